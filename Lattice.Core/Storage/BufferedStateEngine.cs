@@ -189,6 +189,9 @@ internal sealed class BufferedStateEngine : IStateEngine
         _inner.Flush();
     }
 
+    /// <inheritdoc/>
+    public long ApproximateSize(uint group) => _inner.ApproximateSize(group);
+
     /// <summary>Discards everything that is not flushed, as a crash does.</summary>
     public void Dispose()
     {

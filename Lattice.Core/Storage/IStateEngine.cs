@@ -18,6 +18,12 @@ public interface IStateEngine : IStateReader, IDisposable
 
     /// <summary>Makes all batches written before the call durable. Blocks, so it is usually called outside the groups' loops.</summary>
     void Flush();
+
+    /// <summary>
+    /// Estimates the size of a group's rows in bytes; 0 if the engine cannot tell or is closed. Large values count uncompressed. Other
+    /// rows count as stored, and deleted ones until their compaction. The latest megabytes may be missing. May read a few blocks.
+    /// </summary>
+    long ApproximateSize(uint group) => 0;
 }
 
 /// <summary>Reads from an <see cref="IStateEngine"/> or from a snapshot of it.</summary>

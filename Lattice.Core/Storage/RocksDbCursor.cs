@@ -14,7 +14,7 @@ internal sealed unsafe class RocksDbCursor : IStateCursor
     private bool _ended;
     private bool _disposed;
 
-    public RocksDbCursor(RocksDbHandle handle, nint snapshot, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to)
+    public RocksDbCursor(RocksDbHandle handle, nint snapshot, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to, bool keysOnly = false)
     {
         (_handle, _from) = (handle, from);
         nint db = handle.Use();
@@ -29,6 +29,12 @@ internal sealed unsafe class RocksDbCursor : IStateCursor
             // Snapshots are used to read a whole group, which must not evict the blocks that clients need from the block cache.
             RocksDbLibrary.SetSnapshot(_options, snapshot);
             RocksDbLibrary.SetFillCache(_options, 0);
+        }
+
+        if (keysOnly)
+        {
+            // Blob files are not read.
+            RocksDbLibrary.AllowUnpreparedValue(_options, 1);
         }
 
         _iterator = RocksDbLibrary.CreateIterator(db, _options);

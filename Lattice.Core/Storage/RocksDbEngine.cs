@@ -112,6 +112,15 @@ public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
     }
 
     /// <inheritdoc/>
+    public long ApproximateSize(uint group)
+    {
+        lock (_disposing)
+        {
+            return _disposed ? 0 : new GroupSizeEstimator(this, _handle, _db).Estimate(group);
+        }
+    }
+
+    /// <inheritdoc/>
     long IEngineStatistics.GetStatistic(string name)
     {
         lock (_disposing)

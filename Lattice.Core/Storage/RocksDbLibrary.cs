@@ -53,6 +53,28 @@ internal static unsafe partial class RocksDbLibrary
     [LibraryImport(Name, EntryPoint = "rocksdb_property_value", StringMarshalling = StringMarshalling.Utf8)]
     public static partial byte* Property(nint db, string name);
 
+    [LibraryImport(Name, EntryPoint = "rocksdb_size_approximation_options_create")]
+    public static partial nint CreateSizeOptions();
+
+    [LibraryImport(Name, EntryPoint = "rocksdb_size_approximation_options_set_include_memtables")]
+    public static partial void IncludeMemTables(nint options, byte include);
+
+    [LibraryImport(Name, EntryPoint = "rocksdb_size_approximation_options_destroy")]
+    public static partial void DestroySizeOptions(nint options);
+
+    [LibraryImport(Name, EntryPoint = "rocksdb_approximate_sizes_with_options")]
+    public static partial void ApproximateSizes(
+        nint db,
+        nint options,
+        int ranges,
+        byte** from,
+        nuint* fromLength,
+        byte** to,
+        nuint* toLength,
+        out ulong size,
+        out byte* error
+    );
+
     [LibraryImport(Name, EntryPoint = "rocksdb_flushoptions_create")]
     public static partial nint CreateFlushOptions();
 
@@ -109,6 +131,9 @@ internal static unsafe partial class RocksDbLibrary
 
     [LibraryImport(Name, EntryPoint = "rocksdb_readoptions_set_iterate_upper_bound")]
     public static partial void SetUpperBound(nint options, byte* key, nuint length);
+
+    [LibraryImport(Name, EntryPoint = "rocksdb_readoptions_set_allow_unprepared_value")]
+    public static partial void AllowUnpreparedValue(nint options, byte allow);
 
     [LibraryImport(Name, EntryPoint = "rocksdb_readoptions_destroy")]
     public static partial void DestroyReadOptions(nint options);

@@ -1,0 +1,64 @@
+using System.Text;
+using Lattice.Core.Storage;
+using Xunit;
+
+namespace Lattice.Core.Tests.State;
+
+public sealed class GroupSizeTests
+{
+    [Fact]
+    public void Each_group_has_the_size_of_its_own_small_and_large_records()
+    {
+        (int Records, int ValueBytes)[] groups = [(5_000, 1_000), (10, 1_000_000), (100, 20_000), (6_000, 17_000), (0, 0)];
+        using var folder = new TemporaryFolder();
+        using var inner = RocksDbEngine.Open(folder.Path, new RocksDbOptions());
+        using var engine = new BufferedStateEngine(inner, 1 << 20, () => { });
+        for (uint group = 0; group < groups.Length; group++)
+        {
+            Write(inner, group, groups[group].Records, groups[group].ValueBytes);
+        }
+
+        engine.Flush();
+        for (uint group = 0; group < groups.Length; group++)
+        {
+            long bytes = groups[group].Records * groups[group].ValueBytes;
+            Assert.InRange(engine.ApproximateSize(group), 0.8 * bytes, 1.2 * bytes);
+        }
+    }
+
+    [Fact]
+    public void Records_count_before_they_are_flushed()
+    {
+        using var folder = new TemporaryFolder();
+        using var engine = RocksDbEngine.Open(folder.Path, new RocksDbOptions());
+        Write(engine, 1, 5_000, 1_000);
+
+        // RocksDB estimates from the random levels of a skip list.
+        Assert.InRange(engine.ApproximateSize(1), 100_000, 6_000_000);
+    }
+
+    [Fact]
+    public void A_closed_engine_reports_no_size()
+    {
+        using var folder = new TemporaryFolder();
+        var engine = RocksDbEngine.Open(folder.Path, new RocksDbOptions());
+        Write(engine, 1, 100, 1_000);
+        engine.Dispose();
+        Assert.Equal(0, engine.ApproximateSize(1));
+    }
+
+    private static void Write(RocksDbEngine engine, uint group, int records, int valueBytes)
+    {
+        var keys = new StateKeys(group, epoch: 3);
+        var random = new Random(1);
+        byte[] row = new byte[StateRecord.HeaderSize + valueBytes];
+        using StateBatch batch = engine.CreateBatch();
+        for (int i = 0; i < records; i++)
+        {
+            random.NextBytes(row.AsSpan(StateRecord.HeaderSize, 1_000));
+            RecordRows.Put(batch, keys, Encoding.UTF8.GetBytes($"key/{i}"), row, wasLarge: false);
+        }
+
+        engine.Write(batch);
+    }
+}
