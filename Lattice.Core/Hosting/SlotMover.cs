@@ -52,14 +52,14 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
     private async Task<bool> TryMoveAsync()
     {
         SlotTable own = await source.Table.ReadAsync().ConfigureAwait(false);
+        SlotTable to = await target.ReadAsync().ConfigureAwait(false);
 
-        // In this order: if the move is completed by another node after this check, the table has changed, and no step succeeds.
+        // In this order: if the move is completed by another node after this check, the tables have changed, and no step succeeds.
         if ((await catalog.ReadAsync().ConfigureAwait(false)).NextMove?.Id != order.Id)
         {
             return true;
         }
 
-        SlotTable to = await target.ReadAsync().ConfigureAwait(false);
         if (to.Owned.Contains(_slots))
         {
             await CompleteAsync(own, isDone: true).ConfigureAwait(false);

@@ -26,6 +26,49 @@ public sealed class SlotMoveTests
         public override bool Drops(uint group, Message message) => group == SystemCatalog.Group && message.To == Node;
     }
 
+    /// <summary>Pauses the leader of group 1 when a certain write after <see cref="Arm"/> arrives at its group.</summary>
+    private sealed class PauseAtWrite(int number) : DeliberateBreak
+    {
+        private NodeProcess? _leader;
+        private int _writes;
+
+        public void Arm(NodeProcess leader) => _leader = leader;
+
+        public override ReadOnlyMemory<byte> RewriteWrite(ReadOnlyMemory<byte> batch)
+        {
+            if (_leader is not null && ++_writes == number)
+            {
+                _leader.Pause();
+            }
+
+            return batch;
+        }
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void A_leader_that_was_paused_while_slots_moved_away_and_back_changes_nothing(int write)
+    {
+        var pause = new PauseAtWrite(write);
+        SimulatedCluster cluster = QuietCluster.Start(1, _clock, profile => profile with { Shards = 2 }, rule: pause);
+        _clock.RunUntil(_clock.Now + (10 * VirtualClock.Second));
+        NodeProcess leader = cluster[cluster.LeaderOf(_clock, 1)].Process!;
+        Order(cluster, (catalog, _) => ShardPlan.Merge(catalog, 1, into: 2, id: 1));
+        pause.Arm(leader);
+        Until(() => cluster.Catalog.LastMove == 1, "the slots have moved");
+        Order(cluster, (catalog, _) => ShardPlan.Merge(catalog, 2, into: 1, id: 2));
+        Until(() => cluster.Catalog.LastMove == 2 && cluster.LeaderOf(2, out _)?.Slots?.HasLeftovers == false, "the slots are back");
+        Assert.True(leader.Paused);
+        ulong version = cluster.LeaderOf(2, out _)!.Slots!.Version;
+
+        _clock.After(0, leader.Resume);
+        _clock.RunUntil(_clock.Now + (10 * VirtualClock.Second));
+
+        Assert.Equal(version, cluster.LeaderOf(2, out _)!.Slots!.Version);
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
