@@ -1,4 +1,5 @@
 using System.Text;
+using Lattice.Core.Consensus;
 using Lattice.Core.State;
 
 namespace Lattice.Core.Catalog;
@@ -15,6 +16,7 @@ internal sealed class ClusterRecords
     private LeaderPreference _preference = LeaderPreference.None;
     private NodeRegistry _registry = NodeRegistry.Empty;
     private ClusterLevel _level = ClusterLevel.Unset;
+    private Configuration _members = Configuration.Empty;
     private ulong _catalogRevision;
 
     /// <summary>Groups and shard map.</summary>
@@ -25,6 +27,9 @@ internal sealed class ClusterRecords
 
     /// <summary>Nodes that an operator added.</summary>
     public NodeRegistry Registry => Volatile.Read(ref _registry);
+
+    /// <summary>The nodes of the cluster: the members of the system group.</summary>
+    public Configuration Members => Volatile.Read(ref _members);
 
     /// <summary>The cluster's feature level.</summary>
     public ClusterLevel Level => Volatile.Read(ref _level);
@@ -42,6 +47,7 @@ internal sealed class ClusterRecords
         );
         Volatile.Write(ref _registry, SystemRecord.Read(state, NodeRegistry.Key, static v => NodeRegistry.Decode(v)) ?? NodeRegistry.Empty);
         Volatile.Write(ref _level, SystemRecord.Read(state, ClusterLevel.Key, static v => ClusterLevel.Decode(v)) ?? ClusterLevel.Unset);
+        Volatile.Write(ref _members, state.Configuration);
         _tokens.Renew(state);
         ulong revision = state.Records.ReadToWrite(CatalogKey).Revision;
         if (revision == _catalogRevision)

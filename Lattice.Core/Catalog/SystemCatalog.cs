@@ -34,11 +34,6 @@ public sealed record SlotMoveOrder(ulong Id, uint From, uint To, ImmutableArray<
 /// <param name="Slots">The slots, ordered.</param>
 public sealed record FormerSlots(uint From, ulong AtMs, ImmutableArray<SlotSpan> Slots);
 
-/// <summary>A data group in the catalog.</summary>
-/// <param name="Id">Number of the group, from 1.</param>
-/// <param name="Founders">Initial members by node id, each with its incarnation; 0: none accepted yet.</param>
-public sealed record GroupRecord(uint Id, ImmutableSortedDictionary<int, ulong> Founders);
-
 /// <summary>
 /// Identity, data groups and shard map of the cluster, a record of the system group (group 0). The leader writes it when it
 /// bootstraps the cluster. It changes when groups are added and slots move. Immutable.
@@ -91,6 +86,12 @@ public sealed record SystemCatalog
     /// </summary>
     public ImmutableArray<FormerSlots> Former { get; init; } = [];
 
+    /// <summary>Nodes that store each data group; 0: all nodes.</summary>
+    public int Replicas { get; init; }
+
+    /// <summary>Whether an operator has paused automatic splits, merges and moves.</summary>
+    public bool IsBalancingPaused { get; init; }
+
     /// <summary>Limits of commands and queries. They affect the results of commands, so all replicas need the same limits.</summary>
     public StateLimits Limits { get; init; } = new();
 
@@ -119,17 +120,39 @@ public sealed record SystemCatalog
     public IReadOnlyList<uint> RecentGroupsOf(int slot) =>
         [.. Former.Where(move => move.Slots.Any(span => span.Contains(slot))).Select(move => move.From), GroupIn(Map, slot)];
 
-    /// <summary>Adds a group without slots, on the members of the system group.</summary>
-    public SystemCatalog AddGroup(Configuration system) =>
-        this with
-        {
-            Groups = Groups.Add(
-                new GroupRecord(
-                    Groups[^1].Id + 1,
-                    system.Voters.ToImmutableSortedDictionary(node => node, node => system.Incarnations.GetValueOrDefault(node))
-                )
-            ),
-        };
+    /// <summary>The group's placement (<see cref="GroupRecord.Nodes"/>); empty for the system group and for unknown groups.</summary>
+    public ImmutableArray<int> NodesOf(uint group) => group == Group || group > Groups.Length ? [] : Groups[(int)group - 1].Nodes;
+
+    /// <summary>Whether a node is to store a group.</summary>
+    public bool IsOn(uint group, int node) => NodesOf(group) is var nodes && (nodes.IsEmpty || nodes.Contains(node));
+
+    /// <summary>The node that should lead a group; 0 if the group has no placement and no node was chosen.</summary>
+    /// <param name="group">The group.</param>
+    /// <param name="chosen">Node that an operator chose to lead all groups; 0: none.</param>
+    public int PreferredLeaderOf(uint group, int chosen) => IsOn(group, chosen) ? chosen : NodesOf(group)[0];
+
+    /// <summary>Changes the placement of a group.</summary>
+    public SystemCatalog Place(uint group, ImmutableArray<int> nodes) => With(Groups[(int)group - 1] with { Nodes = nodes });
+
+    /// <summary>Replaces the record of a group.</summary>
+    public SystemCatalog With(GroupRecord record) => this with { Groups = Groups.SetItem((int)record.Id - 1, record) };
+
+    /// <summary>Adds a group without slots.</summary>
+    /// <param name="system">Members of the system group.</param>
+    /// <param name="nodes">Placement of the group; by default it is on all nodes.</param>
+    public SystemCatalog AddGroup(Configuration system, ImmutableArray<int> nodes = default)
+    {
+        IEnumerable<int> members = nodes.IsDefaultOrEmpty ? system.Voters : nodes;
+        var record = new GroupRecord(Groups[^1].Id + 1, members.ToImmutableSortedDictionary(node => node, system.IncarnationOf));
+        return this with { Groups = Groups.Add(record with { Nodes = nodes }) };
+    }
+
+    /// <summary>Sets the number of replicas. Groups without a placement get one with all of these nodes, where they already are.</summary>
+    public SystemCatalog WithReplicas(int replicas, IReadOnlyList<int> nodes)
+    {
+        ImmutableArray<int> All(uint group) => [.. nodes.Select((_, i) => nodes[(int)((group + i) % nodes.Count)])];
+        return this with { Replicas = replicas, Groups = [.. Groups.Select(g => g.Nodes.IsEmpty ? g with { Nodes = All(g.Id) } : g)] };
+    }
 
     /// <summary>Adds a move of slots.</summary>
     public SystemCatalog AddMove(SlotMoveOrder move) => this with { Moves = Moves.Add(move) };

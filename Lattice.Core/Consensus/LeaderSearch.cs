@@ -91,6 +91,7 @@ internal sealed class LeaderSearch(RaftCore core)
         Configuration latest = core.Configurations.Latest;
         var nodes = new SortedSet<int>(core.Options.Peers);
         nodes.UnionWith(core.Options.BootstrapPeers);
+        nodes.UnionWith(core.Options.ClusterNodes() ?? []);
         nodes.UnionWith(latest.Voters);
         nodes.UnionWith(latest.OutgoingVoters);
         nodes.Remove(core.Node);

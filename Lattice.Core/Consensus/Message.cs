@@ -54,7 +54,7 @@ public enum MessageKind : byte
     /// <summary>Answers <see cref="RecoveryVote"/>.</summary>
     RecoveryVoteReply = 17,
 
-    /// <summary>Tells a replica that it was removed from the group.</summary>
+    /// <summary>Tells a replica that it was removed. <see cref="Message.Index"/> is a committed entry without it, or 0.</summary>
     Removed = 18,
 
     /// <summary>

@@ -6,6 +6,9 @@ namespace Lattice.Core.Consensus;
 /// </summary>
 internal sealed class MessageGate(RaftCore core)
 {
+    /// <summary>A committed entry at which this node is not a member, as a leader reported; index 0: none.</summary>
+    public LogPosition RemovedAt { get; private set; }
+
     public void Step(Message message)
     {
         if (message.Term >= core.Term || core.Configuration.Accepts(message.From, message.FromIncarnation))
@@ -167,13 +170,17 @@ internal sealed class MessageGate(RaftCore core)
 
     private void OnRemoved(Message message)
     {
+        RemovedAt = new LogPosition(message.Index, message.LogTerm);
         if (message.Term >= core.Term)
         {
             core.MarkRemoved();
         }
     }
 
-    private void TellRemoved(int node) =>
+    private void TellRemoved(int node)
+    {
+        // A configuration that is not applied yet may add the node again.
+        LogPosition without = core.Configurations.HasPending ? default : core.Log.Committed;
         core.Outbox.Send(
             new Message
             {
@@ -182,6 +189,9 @@ internal sealed class MessageGate(RaftCore core)
                 FromIncarnation = core.Incarnation,
                 To = node,
                 Term = core.Term,
+                Index = without.Index,
+                LogTerm = without.Term,
             }
         );
+    }
 }

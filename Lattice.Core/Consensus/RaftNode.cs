@@ -80,6 +80,12 @@ public sealed class RaftNode
     /// </summary>
     public bool IsQuiescent => _core.Role.IsQuiescent;
 
+    /// <summary>
+    /// Whether the group no longer relies on this replica's log: it has committed an entry without this member, and the log has nothing
+    /// later. The role does not show that, because a restarted replica applies earlier configurations again.
+    /// </summary>
+    public bool IsObsolete => _gate.RemovedAt.Index > 0 && _gate.RemovedAt.IsAtLeast(_core.Log.Last);
+
     /// <summary>Whether <see cref="TakeReady"/> would return any work.</summary>
     public bool HasReady => _core.Log.HasUnsaved || _core.Log.HasCommitted || !_core.Outbox.IsEmpty || _core.Role.HasWork || Hard != _saved;
 
@@ -164,6 +170,9 @@ public sealed class RaftNode
             leader.Transfer.Begin(node);
         }
     }
+
+    /// <summary>Asks the leader to accept this replica. The leader tells a removed one that it was removed.</summary>
+    public void AskToJoin() => _core.Search.AskToJoin();
 
     /// <summary>Starts a campaign if this replica is allowed to.</summary>
     public void Campaign()

@@ -22,6 +22,12 @@ public sealed record RaftOptions
     public IReadOnlyList<int> Peers { get; init; } = [];
 
     /// <summary>
+    /// For a group that moves between nodes: returns all nodes of the cluster, any of which may have a replica. They take the place of
+    /// <see cref="Peers"/> in a recovery. Returns null for a group that is on every node.
+    /// </summary>
+    public Func<IEnumerable<int>?> ClusterNodes { get; init; } = static () => null;
+
+    /// <summary>
     /// Nodes that may bootstrap the cluster together, including this one. Empty if this node has ever belonged to a cluster.
     /// </summary>
     public IReadOnlyList<int> BootstrapPeers { get; init; } = [];

@@ -151,7 +151,7 @@ internal sealed class RecoveryRound(RaftCore core)
         LogPosition last = core.Log.Last;
         foreach (int node in core.Search.KnownNodes())
         {
-            if (core.Configurations.Latest.Removed.Contains(node))
+            if (!MayHoldEntries(node))
             {
                 continue;
             }
@@ -176,6 +176,12 @@ internal sealed class RecoveryRound(RaftCore core)
             CampaignIfAllAgree();
         }
     }
+
+    // A group that moves may have returned to a node that this replica knows as removed.
+    private bool MayHoldEntries(int node) =>
+        core.Options.ClusterNodes() is { } nodes
+            ? nodes.Contains(node) || core.Configurations.Latest.IsMember(node)
+            : !core.Configurations.Latest.Removed.Contains(node);
 
     private void CampaignIfAllAgree()
     {

@@ -37,7 +37,10 @@ internal sealed class CatalogBootstrap(NodeCoreOptions options)
 
         // The write requires that the record does not exist. If two successive leaders write a catalog, the first one wins.
         byte[] key = Encoding.UTF8.GetBytes(SystemCatalog.Key);
-        byte[] value = SystemCatalog.CreateNew(options.ClusterName, raft.Configuration, options.Shards, options.Limits).Encode();
+        SystemCatalog catalog = SystemCatalog.CreateNew(options.ClusterName, raft.Configuration, options.Shards, options.Limits);
+
+        // The groups begin on all nodes, whose zones are unknown here. The balancer removes the surplus replicas.
+        byte[] value = (options.Replicas == 0 ? catalog : catalog.WithReplicas(options.Replicas, raft.Configuration.Voters)).Encode();
         _underWay = true;
         system.Write(SystemRecordBatch.Write(key, value, Condition.IsAbsent(key)), _ => _underWay = false);
     }

@@ -1,7 +1,7 @@
 namespace Lattice.Core.Hosting;
 
-/// <summary>Flushes full memtables to the state engine.</summary>
-internal sealed class StateFlushThread(Action<Exception> fatal) : IDisposable
+/// <summary>Runs a task that blocks on the disk whenever it is requested, and repeats it until it succeeds.</summary>
+internal sealed class DiskTaskThread(string name, Action<Exception> fatal) : IDisposable
 {
     // Retry interval while the volume is full.
     private static readonly TimeSpan PauseWhenFull = TimeSpan.FromSeconds(1);
@@ -10,13 +10,14 @@ internal sealed class StateFlushThread(Action<Exception> fatal) : IDisposable
     private Thread? _thread;
     private volatile bool _stopping;
 
-    public void Start(NodeCore core)
+    /// <param name="task">Returns false if it has to be repeated.</param>
+    public void Start(Func<bool> task)
     {
-        _thread = new Thread(() => Work(core)) { Name = "lattice-state", IsBackground = true };
+        _thread = new Thread(() => Work(task)) { Name = name, IsBackground = true };
         _thread.Start();
     }
 
-    /// <summary>Requests a flush. Thread-safe. Before the start and after the end, the next checkpoint flushes instead.</summary>
+    /// <summary>Requests a run. Thread-safe. Has no effect after the end.</summary>
     public void Wake()
     {
         if (!_stopping)
@@ -25,7 +26,7 @@ internal sealed class StateFlushThread(Action<Exception> fatal) : IDisposable
         }
     }
 
-    /// <summary>Stops after the current flush.</summary>
+    /// <summary>Stops after the current run.</summary>
     public void Dispose()
     {
         _stopping = true;
@@ -33,7 +34,7 @@ internal sealed class StateFlushThread(Action<Exception> fatal) : IDisposable
         _thread?.Join();
     }
 
-    private void Work(NodeCore core)
+    private void Work(Func<bool> task)
     {
         try
         {
@@ -46,12 +47,12 @@ internal sealed class StateFlushThread(Action<Exception> fatal) : IDisposable
                     return;
                 }
 
-                timeout = core.Checkpoints.FlushMemTables() ? Timeout.InfiniteTimeSpan : PauseWhenFull;
+                timeout = task() ? Timeout.InfiniteTimeSpan : PauseWhenFull;
             }
         }
         catch (Exception e)
         {
-            // Effects that the engine does not accept would be lost after the next log compaction.
+            // The node cannot continue: effects that the engine does not accept would be lost after the next log compaction.
             fatal(e);
         }
     }

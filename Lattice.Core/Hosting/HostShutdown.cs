@@ -34,11 +34,14 @@ internal sealed class HostShutdown(NodeCore core, ReplicaHostOptions options, Ti
         {
             var source = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             done.Add(source.Task);
-            replica.Do(r =>
-            {
-                r.Shutdown();
-                source.SetResult();
-            });
+            replica.Do(
+                r =>
+                {
+                    r.Shutdown();
+                    source.SetResult();
+                },
+                ifRetired: source.SetResult
+            );
         }
 
         await Task.WhenAny(Task.WhenAll(done), fatal).ConfigureAwait(false);

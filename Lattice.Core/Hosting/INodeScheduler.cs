@@ -11,6 +11,9 @@ internal interface INodeScheduler : IReplicaEvents
     /// <summary>Has <see cref="StateCheckpoints.FlushMemTables"/> called soon, on a thread that runs no replicas.</summary>
     void StateGathered();
 
+    /// <summary>Schedules calls of <see cref="NodeCore.UpdateReplicas"/> until one succeeds, on a thread that runs no replicas.</summary>
+    void ReplicasOutdated();
+
     /// <summary>Records of the system group changed.</summary>
     void SystemChanged() { }
 

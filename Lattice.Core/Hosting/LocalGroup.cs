@@ -31,17 +31,20 @@ internal sealed class LocalGroup(Replica replica, SlotTable initial, Func<Task> 
     public Task<T> RunAsync<T>(Func<ReplicaLoop, T> action)
     {
         var done = new TaskCompletionSource<T>();
-        replica.Do(loop =>
-        {
-            if (loop.Raft.Role == RaftRole.Leader)
+        replica.Do(
+            loop =>
             {
-                done.SetResult(action(loop));
-            }
-            else
-            {
-                done.SetException(new LeadershipLostException());
-            }
-        });
+                if (loop.Raft.Role == RaftRole.Leader)
+                {
+                    done.SetResult(action(loop));
+                }
+                else
+                {
+                    done.SetException(new LeadershipLostException());
+                }
+            },
+            ifRetired: () => done.SetException(new LeadershipLostException())
+        );
         return done.Task;
     }
 

@@ -21,23 +21,26 @@ internal static class LoopCalls
         }
 
         var answer = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        replica.Do(r =>
-        {
-            try
+        replica.Do(
+            r =>
             {
-                answer.SetResult(call(r));
-            }
-            catch (Exception e) when (e is not StateDivergenceException and not InvariantViolationException)
-            {
-                answer.SetException(e);
-            }
-            catch (Exception)
-            {
-                // The caller gets an answer, and the replica fences itself.
-                answer.SetResult(interrupted ?? absent);
-                throw;
-            }
-        });
+                try
+                {
+                    answer.SetResult(call(r));
+                }
+                catch (Exception e) when (e is not StateDivergenceException and not InvariantViolationException)
+                {
+                    answer.SetException(e);
+                }
+                catch (Exception)
+                {
+                    // The caller gets an answer, and the replica fences itself.
+                    answer.SetResult(interrupted ?? absent);
+                    throw;
+                }
+            },
+            ifRetired: () => answer.SetResult(absent)
+        );
         return answer.Task;
     }
 

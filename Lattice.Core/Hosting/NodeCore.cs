@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Lattice.Core.Catalog;
 using Lattice.Core.Consensus;
@@ -21,7 +20,7 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
     private readonly BufferedStateEngine _engine;
     private readonly IReplicaTransport _transport;
     private readonly INodeScheduler _scheduler;
-    private readonly ConcurrentDictionary<uint, Replica> _replicas = new();
+    private readonly ReplicaSet _replicas;
     private readonly NodeIdentityFile _identity;
     private readonly ClusterRecords _records = new();
     private readonly CatalogBootstrap _bootstrap;
@@ -46,7 +45,8 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
         _bootstrap = new CatalogBootstrap(options);
         _levels = new FeatureLevelController(options, devices.Time);
         _wallClock = new ClusterWallClock(options.Node, devices.Time);
-        _factory = new ReplicaFactory(options, devices, startup, wal, _engine, Trace, _levels, _wallClock);
+        _factory = new ReplicaFactory(options, devices, startup, _identity, _records, wal, _engine, Trace, _levels, _wallClock);
+        _replicas = new ReplicaSet(this, _factory, _identity, wal, _engine);
         _moves = new SlotMoves(devices.Writer, _scheduler);
         _level = Math.Max(Identity.Level, options.Levels.Oldest);
         _transport.UseLevel(_level);
@@ -75,7 +75,7 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
 
     public SystemCatalog Catalog => _records.Catalog;
 
-    public ICollection<Replica> Replicas => _replicas.Values;
+    public ICollection<Replica> Replicas => _replicas.All;
 
     /// <inheritdoc/>
     public IReplicaEvents Events => _scheduler;
@@ -113,9 +113,7 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
         try
         {
             core = new NodeCore(options, startup, wal, devices);
-            Replica system = core._factory.CreateSystemGroup(core);
-            core._replicas[0] = system;
-            core.ReadRecords(system.Loop.State);
+            core.ReadRecords(core._replicas.OpenSystemGroup().Loop.State);
 
             // What recovery appended to the log counts as durable from here on.
             wal.Flush();
@@ -129,8 +127,11 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
         }
     }
 
-    /// <summary>The replica of a group; null: this node has none yet.</summary>
-    public Replica? Find(uint group) => _replicas.GetValueOrDefault(group);
+    /// <summary>The replica of a group; null: this node has none.</summary>
+    public Replica? Find(uint group) => _replicas.Find(group);
+
+    /// <inheritdoc cref="ReplicaSet.Update"/>
+    public bool UpdateReplicas() => _replicas.Update();
 
     /// <summary>Hands the messages in a peer's frame to their replicas.</summary>
     /// <exception cref="MessageFormatException">The frame is damaged or of another version. It was counted; no message of a damaged
@@ -147,7 +148,7 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
             {
                 if (message.To == _options.Node)
                 {
-                    Find(group)?.Receive(message);
+                    Deliver(group, message);
                 }
             }
         }
@@ -213,6 +214,13 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
     public void JoinedCluster(ulong clusterId) => _identity.JoinCluster(clusterId);
 
     /// <inheritdoc/>
+    public void ReplicaRetired(uint group)
+    {
+        _replicas.Retired(group);
+        _scheduler.ReplicasOutdated();
+    }
+
+    /// <inheritdoc/>
     public void Recovered(uint group)
     {
         if (group == 0)
@@ -265,14 +273,27 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
             );
         }
 
+        bool isFirst = !Catalog.IsFounded;
         _records.Use(catalog);
-        foreach (Replica replica in _factory.CreateDataGroups(catalog, catalog.Groups.Where(g => !_replicas.ContainsKey(g.Id)), this))
+        if (isFirst)
         {
-            _replicas[replica.Group] = replica;
-            if (_factory.LeadsFirst(replica, PreferredLeader))
-            {
-                replica.Do(static r => r.Raft.Campaign());
-            }
+            _replicas.OpenDataGroups();
+        }
+
+        _scheduler.ReplicasOutdated();
+    }
+
+    private void Deliver(uint group, Message message)
+    {
+        if (Find(group) is { } replica)
+        {
+            replica.Receive(message);
+        }
+        else if (message.Kind == MessageKind.RecoveryVote && group <= Catalog.Groups.Length)
+        {
+            // A recovery needs the answer of every node. The group's next leader removes the replica again.
+            _replicas.Request(group);
+            _scheduler.ReplicasOutdated();
         }
     }
 

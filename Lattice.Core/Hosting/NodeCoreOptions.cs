@@ -25,6 +25,9 @@ public sealed record NodeCoreOptions
     /// <summary>Data groups of a new cluster (<c>[cluster] shards</c>). An existing cluster uses its catalog instead.</summary>
     public int Shards { get; init; } = 1;
 
+    /// <summary>Nodes that store each data group of a new cluster (<c>[cluster] replicas</c>); 0: all.</summary>
+    public int Replicas { get; init; }
+
     public ReplicaSettings Replica { get; init; } = new();
 
     public LogOptions Log { get; init; } = new();

@@ -16,7 +16,7 @@ public sealed record NodeIdentity
 
     private const string UnfinishedName = FileName + ".tmp";
     private const int Version = 1;
-    private const int MaxBytes = 4096;
+    private const int MaxBytes = 32 << 10;
     private const string ChecksumKey = "checksum";
 
     /// <summary>Node id, from 1.</summary>
@@ -33,6 +33,12 @@ public sealed record NodeIdentity
 
     /// <summary>The cluster's last known feature level; 0: unknown.</summary>
     public int Level { get; init; }
+
+    /// <summary>Replicas that this incarnation has deleted.</summary>
+    internal ReplicaGenerations Generations { get; init; } = ReplicaGenerations.None;
+
+    /// <summary>Incarnation of the node's replica of a group.</summary>
+    public ulong IncarnationIn(uint group) => Incarnation + Generations.Of(group);
 
     /// <summary>Whether the node never joined a cluster. Only then may it bootstrap one, or vote for nodes that do.</summary>
     public bool MayBootstrap => ClusterId == 0;
@@ -74,7 +80,7 @@ public sealed record NodeIdentity
             CultureInfo.InvariantCulture,
             $"# Identity of this Lattice node. Do not edit, copy to another node or delete.\n"
                 + $"version={Version}\nnode={Node}\nincarnation={Incarnation:x16}\ncluster={ClusterId:x16}\n"
-                + $"name={ClusterName}\nlevel={Level}\n"
+                + $"name={ClusterName}\nlevel={Level}\ngenerations={Generations}\n"
         );
         return string.Create(CultureInfo.InvariantCulture, $"{text}{ChecksumKey}={Checksum(text):x16}\n");
     }
@@ -127,6 +133,7 @@ public sealed record NodeIdentity
             || !values.TryGetValue("cluster", out string? cluster)
             || !TryParseHex(cluster, out ulong clusterId)
             || !int.TryParse(values.GetValueOrDefault("level", "0"), NumberStyles.None, CultureInfo.InvariantCulture, out int level)
+            || ReplicaGenerations.TryParse(values.GetValueOrDefault("generations", "")) is not { } generations
         )
         {
             throw new NodeIdentityException(path, "a value is missing or malformed.");
@@ -139,6 +146,7 @@ public sealed record NodeIdentity
             ClusterId = clusterId,
             ClusterName = values.GetValueOrDefault("name", ""),
             Level = level,
+            Generations = generations,
         };
     }
 

@@ -66,6 +66,16 @@ internal sealed class NodeIdentityFile(NodeCoreOptions options, IDisk disk, Node
         }
     }
 
+    /// <summary>Records that the replica of a group is deleted, or that it is created again.</summary>
+    /// <exception cref="DiskFullException">Nothing was changed.</exception>
+    public void NextGeneration(uint group)
+    {
+        lock (_gate)
+        {
+            Save(_identity with { Generations = _identity.Generations.Next(group) });
+        }
+    }
+
     private void Save(NodeIdentity changed)
     {
         changed.Save(disk, options.DataDirectory);

@@ -17,6 +17,8 @@ internal sealed class ReplicaFactory(
     NodeCoreOptions options,
     NodeDevices devices,
     StartupIdentity startup,
+    NodeIdentityFile identity,
+    ClusterRecords cluster,
     WriteAheadLog log,
     IStateEngine engine,
     CausalTrace trace,
@@ -26,8 +28,6 @@ internal sealed class ReplicaFactory(
 {
     /// <summary>Where the first configuration of a data group stands.</summary>
     private static readonly LogPosition First = new(1, 1);
-
-    private readonly ulong _incarnation = startup.Identity.Incarnation;
 
     /// <summary>Records in memory, shared by all groups.</summary>
     public RecordCache Cache { get; } = new(options.CacheSize);
@@ -50,17 +50,18 @@ internal sealed class ReplicaFactory(
     {
         var states = new List<(uint Group, StateMachine State)>();
         bool bootstrapped = false;
+        HashSet<uint> logged = [.. log.Groups];
         foreach (GroupRecord record in records)
         {
-            // Evaluated before WriteAheadLog.Group makes the group known.
-            bool isFirstMember = record.Founders.GetValueOrDefault(options.Node) == _incarnation && !log.Groups.Contains(record.Id);
+            bool isFirstMember = IsInitialMember(record) && !logged.Contains(record.Id);
             var state = new StateMachine(engine, record.Id, catalog.Limits, Cache, slot => catalog.FirstGroupOf(slot) == record.Id);
             if (isFirstMember && state.Applied.Index == 0)
             {
                 state.Bootstrap(FirstConfiguration(catalog, record), First);
-                bootstrapped = true;
             }
 
+            // An earlier attempt may have written the state, and failed to flush it.
+            bootstrapped |= isFirstMember;
             Check(state);
             states.Add((record.Id, state));
         }
@@ -74,10 +75,14 @@ internal sealed class ReplicaFactory(
         return [.. states.Select(s => Create(s.Group, s.State, context))];
     }
 
+    /// <summary>Whether this node's replica is one with which the group begins.</summary>
+    public bool IsInitialMember(GroupRecord record) =>
+        record.Founders.GetValueOrDefault(options.Node) == identity.Identity.IncarnationIn(record.Id);
+
     /// <summary>Whether a new group should be led by this node: it campaigns at once, without an election timeout.</summary>
-    public bool LeadsFirst(Replica replica, int preferred) =>
+    public bool LeadsFirst(Replica replica, IReplicaContext context) =>
         replica.Loop.State.Applied == First
-        && LeaderBalancer.Preferred(replica.Group, replica.Loop.State.Configuration, preferred) == options.Node;
+        && LeaderBalancer.Preferred(replica.Group, replica.Loop.State.Configuration, context) == options.Node;
 
     private static Configuration FirstConfiguration(SystemCatalog catalog, GroupRecord record) =>
         new()
@@ -98,11 +103,13 @@ internal sealed class ReplicaFactory(
 
     private Replica Create(uint group, StateMachine state, IReplicaContext context)
     {
+        ulong incarnation = identity.Identity.IncarnationIn(group);
         GroupLog groupLog = log.Group(group);
         LogRecoveryRules.Reconcile(group, options.DataDirectory, groupLog, state);
-        RaftOptions raftOptions = options.Replica.Raft(options.Node, _incarnation, new Random(devices.Random.Next())) with
+        RaftOptions raftOptions = options.Replica.Raft(options.Node, incarnation, new Random(devices.Random.Next())) with
         {
             Peers = options.Peers,
+            ClusterNodes = () => cluster.Catalog.NodesOf(group).IsEmpty ? null : cluster.Members.Incarnations.Keys,
             BootstrapPeers = group == 0 && startup.MayBootstrap ? options.Peers : [],
             BootstrapClusterId = (ulong)devices.Random.NextInt64(1, long.MaxValue),
             TimeOfRecovery = voters => TimeOfRecovery(voters, context.Level),
@@ -111,7 +118,7 @@ internal sealed class ReplicaFactory(
         var components = new ReplicaComponents(
             group,
             options.Node,
-            _incarnation,
+            incarnation,
             raft,
             groupLog,
             log,

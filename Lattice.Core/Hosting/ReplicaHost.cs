@@ -23,17 +23,16 @@ public sealed class ReplicaHost : IAsyncDisposable
     private readonly NodeCore _core;
     private readonly ReplicaWorkers _workers;
     private readonly NodeMetrics _metrics;
-    private readonly StateFlushThread _stateFlush;
+    private readonly DiskTaskThread _stateFlush;
+    private readonly DiskTaskThread _placement;
     private readonly CheckpointThread _checkpoints;
     private readonly ScrubThread _scrub;
     private readonly DiskSpaceLog _space;
+    private readonly HostLogObserver _logObserver;
     private readonly LeaderWriter _writer = new();
     private readonly TaskCompletionSource<Exception> _fatal = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private LogWriter? _logWriter;
     private TickThread? _ticks;
-    private long _loggedBytes;
-    private long _flushes;
-    private long _syncTicks;
     private int _stopped;
 
     private ReplicaHost(ReplicaHostOptions options, ReplicaHostDevices devices)
@@ -43,7 +42,8 @@ public sealed class ReplicaHost : IAsyncDisposable
         _log = new ReplicaHostLog(devices.Logger, devices.Time);
         _metrics = new NodeMetrics(devices.Meter, devices.Time);
         _workers = new ReplicaWorkers(options.WorkerThreads, devices.Time, devices.Transport, Fail);
-        _stateFlush = new StateFlushThread(FailDiverged);
+        _stateFlush = new DiskTaskThread("lattice-state", FailDiverged);
+        _placement = new DiskTaskThread("lattice-placement", FailDiverged);
         var ballast = new BallastFile(devices.Disk, options.Node);
         ballast.DeleteIfNeeded();
         _core = NodeCore.Open(
@@ -62,6 +62,7 @@ public sealed class ReplicaHost : IAsyncDisposable
                 Writer = _writer,
             }
         );
+        _logObserver = new HostLogObserver(_core, _metrics, _log, Fail);
         var snapshots = new SnapshotFileStore(_core, options.Node, devices.Disk, devices.Time);
         _checkpoints = new CheckpointThread(_core, options, snapshots, ballast, () => LoggedBytes, FailDiverged);
         _space = new DiskSpaceLog(_core.Space, () => _core.DiskFull, devices.Logger);
@@ -128,7 +129,7 @@ public sealed class ReplicaHost : IAsyncDisposable
 
     internal NodeCore Core => _core;
 
-    internal long LoggedBytes => Interlocked.Read(ref _loggedBytes);
+    internal long LoggedBytes => _logObserver.Bytes;
 
     /// <summary>Opens the node's data, which the caller has locked. Nothing runs before <see cref="Start"/>.</summary>
     /// <exception cref="NodeStartException">The data directory belongs to another node, or its parts do not fit together.</exception>
@@ -140,8 +141,9 @@ public sealed class ReplicaHost : IAsyncDisposable
     {
         _log.Recovered(_core.Log.Recovery.Segments, _core.Log.Recovery.Entries, _core.Log.Recovery.TornBytes);
         _workers.Start();
-        _logWriter = new LogWriter(_core.Log, _time, new LogObserver(this));
-        _stateFlush.Start(_core);
+        _logWriter = new LogWriter(_core.Log, _time, _logObserver);
+        _stateFlush.Start(_core.Checkpoints.FlushMemTables);
+        _placement.Start(_core.UpdateReplicas);
         _checkpoints.Start();
         _scrub.Start();
         _ticks = new TickThread(Tick, _options.Node.Replica.TickInterval, _time, Fail);
@@ -222,8 +224,8 @@ public sealed class ReplicaHost : IAsyncDisposable
             LogSegments = _core.Log.SegmentCount,
             Recovery = _core.Log.Recovery,
             LoggedBytes = LoggedBytes,
-            Flushes = Interlocked.Read(ref _flushes),
-            SyncTime = new TimeSpan(Interlocked.Read(ref _syncTicks)),
+            Flushes = _logObserver.Flushes,
+            SyncTime = _logObserver.SyncTime,
             DroppedFrames = _core.DroppedFrames,
             DiskFull = _core.DiskFull,
             Volume = _core.Space.Latest,
@@ -238,6 +240,7 @@ public sealed class ReplicaHost : IAsyncDisposable
         }
 
         _scrub.Dispose();
+        _placement.Dispose();
         if (_ticks is not null)
         {
             await LeaveGroupsAsync(_ticks, cancellation).ConfigureAwait(false);
@@ -345,6 +348,8 @@ public sealed class ReplicaHost : IAsyncDisposable
 
         public void StateGathered() => host._stateFlush.Wake();
 
+        public void ReplicasOutdated() => host._placement.Wake();
+
         public void LeaderChanged(uint group, int leader) => host.LeaderChanged?.Invoke(group, leader);
 
         public void MoveFailed(Exception reason) => host._log.MoveFailed(reason);
@@ -368,32 +373,5 @@ public sealed class ReplicaHost : IAsyncDisposable
         }
 
         public void Diverged(Divergence divergence) => host.Diverged(divergence);
-    }
-
-    private sealed class LogObserver(ReplicaHost host) : ILogObserver
-    {
-        public void Flushed(long durableSequence) => host._core.LogFlushed();
-
-        public void Measured(LogFlush flush, TimeSpan write, TimeSpan sync)
-        {
-            Interlocked.Add(ref host._loggedBytes, flush.Bytes);
-            Interlocked.Increment(ref host._flushes);
-            Interlocked.Add(ref host._syncTicks, sync.Ticks);
-            host._metrics.Flushed(flush, write, sync);
-        }
-
-        public void Full(string message)
-        {
-            host._core.LogDiskFull = true;
-            host._log.DiskFull(message);
-        }
-
-        public void DiskAvailable()
-        {
-            host._core.LogDiskFull = false;
-            host._log.DiskHasRoom();
-        }
-
-        public void Failed(Exception reason) => host.Fail(reason);
     }
 }

@@ -177,7 +177,9 @@ internal sealed class ReplicaWorkers : IDisposable
 
         private void Run(Replica replica)
         {
+            long began = _time.GetTimestamp();
             replica.Run();
+            replica.Counters.Ran(_time.GetElapsedTime(began));
             bool waits = replica.WakeAt != long.MaxValue;
             if (waits && !_waiting.Contains(replica))
             {

@@ -196,7 +196,11 @@ internal sealed class ScrubThread : IDisposable
     {
         try
         {
-            (GroupSnapshot state, IReadOnlyList<Entry> entries) = Open(replica);
+            if (Open(replica) is not ({ } state, var entries))
+            {
+                return;
+            }
+
             using (state)
             {
                 _applied += state.Header.Meta.Applied.Index;
@@ -220,24 +224,27 @@ internal sealed class ScrubThread : IDisposable
 
     /// <summary>
     /// Opens a snapshot of the group's state and copies its cached log entries, in the group's loop. Both are immutable, so they
-    /// can be verified concurrently.
+    /// can be verified concurrently. The state is null if the group has moved away.
     /// </summary>
-    private (GroupSnapshot State, IReadOnlyList<Entry> Entries) Open(Replica replica)
+    private (GroupSnapshot? State, IReadOnlyList<Entry> Entries) Open(Replica replica)
     {
-        var opening = new TaskCompletionSource<(GroupSnapshot State, IReadOnlyList<Entry> Entries)>(
+        var opening = new TaskCompletionSource<(GroupSnapshot? State, IReadOnlyList<Entry> Entries)>(
             TaskCreationOptions.RunContinuationsAsynchronously
         );
-        replica.Do(r =>
-        {
-            try
+        replica.Do(
+            r =>
             {
-                opening.SetResult((r.State.OpenSnapshot(), [.. r.Log.Cached]));
-            }
-            catch (Exception e)
-            {
-                opening.SetException(e);
-            }
-        });
+                try
+                {
+                    opening.SetResult((r.State.OpenSnapshot(), [.. r.Log.Cached]));
+                }
+                catch (Exception e)
+                {
+                    opening.SetException(e);
+                }
+            },
+            ifRetired: () => opening.SetResult((null, []))
+        );
         try
         {
             return opening.Task.WaitAsync(_stop.Token).GetAwaiter().GetResult();
@@ -246,7 +253,7 @@ internal sealed class ScrubThread : IDisposable
         {
             // The snapshot may still be opened later, and must be disposed.
             _ = opening.Task.ContinueWith(
-                static t => t.Result.State.Dispose(),
+                static t => t.Result.State?.Dispose(),
                 CancellationToken.None,
                 TaskContinuationOptions.OnlyOnRanToCompletion,
                 TaskScheduler.Default

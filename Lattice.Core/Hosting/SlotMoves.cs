@@ -33,19 +33,20 @@ internal sealed class SlotMoves(IGroupWriter? writer, INodeScheduler scheduler)
             return;
         }
 
+        // A task may end after its group has moved away from this node.
+        foreach ((uint group, Task task) in _running.Where(running => running.Value.IsCompleted).ToList())
+        {
+            _running.Remove(group);
+            if (task.Exception?.InnerException is { } failure and not LeadershipLostException)
+            {
+                scheduler.MoveFailed(failure);
+                _running[group] = PauseAsync();
+            }
+        }
+
         foreach (Replica replica in replicas)
         {
-            ReplicaStatus status = replica.Status;
-            if (_running.TryGetValue(replica.Group, out Task? task) && task.IsCompleted)
-            {
-                _running.Remove(replica.Group);
-                if (task.Exception?.InnerException is { } failure and not LeadershipLostException)
-                {
-                    scheduler.MoveFailed(failure);
-                    _running[replica.Group] = PauseAsync();
-                }
-            }
-            else if (task is null && status.Role == RaftRole.Leader)
+            if (replica.Status is { Role: RaftRole.Leader } status && !_running.ContainsKey(replica.Group))
             {
                 Start(catalog, replica, status.Slots);
             }

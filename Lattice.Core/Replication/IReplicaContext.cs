@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Lattice.Core.Catalog;
 using Lattice.Core.State;
 
 namespace Lattice.Core.Replication;
@@ -14,6 +15,9 @@ internal interface IReplicaContext
 
     /// <summary>Whether the state's volume was full when it was last written.</summary>
     bool StateDiskFull { set; }
+
+    /// <summary>Groups and their placement, as applied here.</summary>
+    SystemCatalog Catalog { get; }
 
     /// <summary>The node that an operator chose to lead all groups; 0: none.</summary>
     int PreferredLeader { get; }
@@ -36,6 +40,9 @@ internal interface IReplicaContext
     /// again takes part in bootstrapping another cluster.
     /// </summary>
     void JoinedCluster(ulong clusterId);
+
+    /// <summary>The group has moved to other nodes, and this node's replica has ended. Its data can be deleted.</summary>
+    void ReplicaRetired(uint group);
 
     /// <summary>The group was recovered, from a backup or by a forced election.</summary>
     void Recovered(uint group);

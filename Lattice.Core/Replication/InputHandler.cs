@@ -10,6 +10,7 @@ internal sealed class InputHandler(
     ReplicaTrace trace,
     ReplicaDiskSpace diskSpace,
     LeaderBalancer balancer,
+    MembershipController membership,
     ClientRequests requests,
     MessageSender sender,
     EntryApplier applier,
@@ -42,9 +43,13 @@ internal sealed class InputHandler(
         if (raft.Role == RaftRole.Leader && !requests.IsStopped)
         {
             diskSpace.Tick(raft);
-            MembershipController.Tick(raft);
+            membership.TickAsLeader(raft);
             balancer.Tick(raft);
             requests.ExpireRecords();
+        }
+        else if (raft.Leader == 0)
+        {
+            membership.TickWithoutLeader(raft);
         }
 
         sender.Tick();

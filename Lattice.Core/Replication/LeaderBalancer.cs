@@ -6,7 +6,7 @@ namespace Lattice.Core.Replication;
 /// Distributes the leaders of the groups over the nodes: group g prefers the voter at position g modulo the number of voters.
 /// Another leader transfers leadership once the preferred voter has been active and caught up for a while. So a restarted node
 /// regains its groups, and no leader moves while the cluster is unstable. A node with a full disk receives no leadership. If an
-/// operator chose a node, it is preferred for all groups.
+/// operator chose a node, it is preferred for all of its groups. Otherwise a group with a placement prefers the first node of it.
 /// </summary>
 internal sealed class LeaderBalancer(uint group, ReplicaSettings settings, IReplicaContext context, ReplicaDiskSpace diskSpace)
 {
@@ -20,7 +20,7 @@ internal sealed class LeaderBalancer(uint group, ReplicaSettings settings, IRepl
 
     public void Tick(RaftNode raft)
     {
-        int preferred = Preferred(group, raft.Configuration, context.PreferredLeader);
+        int preferred = Preferred(group, raft.Configuration, context);
         if (
             preferred == raft.Node
             || preferred == 0
@@ -41,20 +41,20 @@ internal sealed class LeaderBalancer(uint group, ReplicaSettings settings, IRepl
     }
 
     /// <summary>The preferred leader; 0: none at present.</summary>
-    /// <param name="wanted">Node that an operator chose as leader; 0: none.</param>
-    public static int Preferred(uint group, Configuration configuration, int wanted)
+    public static int Preferred(uint group, Configuration configuration, IReplicaContext context)
     {
         if (configuration.Voters.IsEmpty || configuration.IsJoint)
         {
             return 0;
         }
 
+        int wanted = context.Catalog.PreferredLeaderOf(group, context.PreferredLeader);
         if (configuration.Voters.Contains(wanted))
         {
             return wanted;
         }
 
-        return LeaderDistribution.Of(group, configuration.Voters);
+        return context.Catalog.NodesOf(group).IsEmpty ? LeaderDistribution.Of(group, configuration.Voters) : 0;
     }
 
     private static bool IsCaughtUp(RaftNode raft, int node)

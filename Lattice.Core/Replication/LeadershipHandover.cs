@@ -16,7 +16,7 @@ internal sealed class LeadershipHandover(Replica replica)
     public bool IsFinished => _finished;
 
     /// <summary>Checks the replica's role in its loop, and tries the next voter. Thread-safe.</summary>
-    public void Advance() => replica.Do(Step);
+    public void Advance() => replica.Do(Step, ifRetired: () => _finished = true);
 
     private void Step(ReplicaLoop self) =>
         _finished = self.Raft.Role switch

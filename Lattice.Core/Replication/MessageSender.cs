@@ -9,6 +9,7 @@ internal sealed class MessageSender : IDisposable
     private readonly ReplicaComponents _components;
     private readonly IReplicaTransport _transport;
     private readonly ReplicaDiskSpace _diskSpace;
+    private readonly MembershipController _membership;
     private readonly ReplicaTrace _trace;
     private readonly SnapshotStreams _streams;
 
@@ -18,12 +19,14 @@ internal sealed class MessageSender : IDisposable
         TimeProvider time,
         IReplicaTransport transport,
         ReplicaDiskSpace diskSpace,
+        MembershipController membership,
         ReplicaTrace trace
     )
     {
         _components = components;
         _transport = transport;
         _diskSpace = diskSpace;
+        _membership = membership;
         _trace = trace;
 
         // Stream numbers must be unique across restarts. Otherwise a receiver could mix the chunks of two snapshots.
@@ -57,7 +60,7 @@ internal sealed class MessageSender : IDisposable
                 applier.Exchange?.NeedsSnapshot(messages[i].To);
                 _components.Raft.ReportSnapshot(messages[i].To, success: false);
             }
-            else if (_streams.Begin(messages[i].To, _components.State))
+            else if (BeginStream(messages[i].To))
             {
                 _trace.SnapshotStarted(messages[i].To, _components.State.Applied.Index);
             }
@@ -91,6 +94,13 @@ internal sealed class MessageSender : IDisposable
     public void EndStreams() => _streams.EndSending();
 
     public void Dispose() => _streams.Dispose();
+
+    private bool BeginStream(int to) =>
+        _streams.Begin(
+            new Member(to, _components.Raft.Configuration.IncarnationOf(to)),
+            _components.State,
+            canWait: _membership.IsCompleteWithout(_components.Raft, to)
+        );
 
     private void StreamEnded(int to, bool delivered)
     {

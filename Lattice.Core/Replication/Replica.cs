@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Lattice.Core.Consensus;
+using Lattice.Core.Verification;
 
 namespace Lattice.Core.Replication;
 
@@ -112,9 +113,21 @@ internal sealed class Replica : IDisposable
     }
 
     /// <summary>Runs a command in the loop.</summary>
-    public void Do(Action<ReplicaLoop> command)
+    /// <param name="command">The command.</param>
+    /// <param name="ifRetired">Runs instead if the group has moved away from this node.</param>
+    public void Do(Action<ReplicaLoop> command, Action? ifRetired = null)
     {
-        _inbox.PutCommand(command);
+        _inbox.PutCommand(loop =>
+        {
+            if (loop.IsRetired)
+            {
+                ifRetired?.Invoke();
+            }
+            else
+            {
+                command(loop);
+            }
+        });
         Schedule();
     }
 
@@ -126,6 +139,16 @@ internal sealed class Replica : IDisposable
         if (Loop.Run())
         {
             Schedule();
+        }
+        else if (
+            Loop.Raft.IsObsolete
+            && Status.Verification != VerificationState.Diverged
+            && !Loop.IsClosed
+            && !_context.Catalog.IsOn(Group, Node)
+        )
+        {
+            Loop.Retire();
+            _context.ReplicaRetired(Group);
         }
     }
 

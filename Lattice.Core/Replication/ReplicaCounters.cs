@@ -10,6 +10,7 @@ internal sealed class ReplicaCounters
     private long _leaderChanges;
     private long _applied;
     private long _refused;
+    private long _busy;
     private IReadOnlyList<PeerProgress> _followers = [];
 
     /// <summary>Elections that this replica started.</summary>
@@ -28,6 +29,11 @@ internal sealed class ReplicaCounters
 
     /// <summary>Progress of the followers at the last tick; empty unless this replica leads.</summary>
     public IReadOnlyList<PeerProgress> Followers => Volatile.Read(ref _followers);
+
+    /// <summary>Time that the loop has run.</summary>
+    public TimeSpan Busy => new(Volatile.Read(ref _busy));
+
+    public void Ran(TimeSpan duration) => Volatile.Write(ref _busy, _busy + duration.Ticks);
 
     public void Observe(RaftNode raft)
     {

@@ -55,8 +55,8 @@ internal sealed class ReplicaLoop : IDisposable
         _clock = new TickClock(settings, time);
         _trace = new ReplicaTrace(components.Trace, components.Group);
         _diskSpace = new ReplicaDiskSpace(settings, context);
-        _membership = new MembershipController(context);
-        _sender = new MessageSender(components, settings, time, transport, _diskSpace, _trace);
+        _membership = new MembershipController(Group, context);
+        _sender = new MessageSender(components, settings, time, transport, _diskSpace, _membership, _trace);
         _appender = new LogAppender(components, time);
         _requests = new ClientRequests(components, settings, time, context, inbox, _diskSpace, _trace, Counters);
         _applier = new EntryApplier(components, settings, context, time, _trace, Counters, _sender.SendOutsideRaft, _requests);
@@ -65,7 +65,19 @@ internal sealed class ReplicaLoop : IDisposable
         _reporter = new ReplicaReporter(components, context, time, inbox, Counters);
         _reporter.Publish(GetStatus());
         var balancer = new LeaderBalancer(components.Group, settings, context, _diskSpace);
-        _handler = new InputHandler(Raft, context, _trace, _diskSpace, balancer, _requests, _sender, _applier, _installation, _reporter);
+        _handler = new InputHandler(
+            Raft,
+            context,
+            _trace,
+            _diskSpace,
+            balancer,
+            _membership,
+            _requests,
+            _sender,
+            _applier,
+            _installation,
+            _reporter
+        );
     }
 
     public uint Group { get; }
@@ -92,6 +104,9 @@ internal sealed class ReplicaLoop : IDisposable
     /// <summary>Whether <see cref="Shutdown"/> was called. Any thread.</summary>
     public bool IsClosed => _closed;
 
+    /// <summary>Whether the replica has ended for good. Its log and state may be deleted at any time.</summary>
+    public bool IsRetired { get; private set; }
+
     /// <summary>Whether something waits for a flush of the log. Any thread.</summary>
     public bool WaitsForDisk => _appender.WaitsForDisk;
 
@@ -114,7 +129,7 @@ internal sealed class ReplicaLoop : IDisposable
     /// <returns>Whether another turn is due at once.</returns>
     public bool Run()
     {
-        if (_fenced)
+        if (_fenced || IsRetired)
         {
             RejectInputs();
             return false;
@@ -170,6 +185,14 @@ internal sealed class ReplicaLoop : IDisposable
         _closed = true;
         _requests.Stop();
         _appender.Close();
+    }
+
+    /// <summary>Ends the replica, so that its data can be deleted. Called between two turns.</summary>
+    public void Retire()
+    {
+        Shutdown();
+        Dispose();
+        IsRetired = true;
     }
 
     /// <summary>Answers requests that came while the replica was shut down, after its last turn.</summary>

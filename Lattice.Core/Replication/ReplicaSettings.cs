@@ -41,6 +41,9 @@ public sealed record ReplicaSettings
     /// <summary>Maximum number of unacknowledged chunks per snapshot stream.</summary>
     public int SnapshotWindow { get; init; } = 4;
 
+    /// <summary>Rate at which a group that has all its replicas is copied to another node (<c>move_mb_per_second</c>).</summary>
+    public long MoveBytesPerSecond { get; init; } = 8 << 20;
+
     /// <summary>Ticks without progress after which a snapshot stream is aborted and restarted.</summary>
     public int SnapshotTimeoutTicks { get; init; } = 200;
 

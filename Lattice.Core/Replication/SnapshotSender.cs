@@ -19,12 +19,25 @@ internal sealed class SnapshotSender : IDisposable
     private readonly Action<Message> _send;
     private readonly int _to;
     private readonly ulong _stream;
+    private readonly double _chunksPerTick;
+    private double _allowance;
     private ulong _acknowledged;
     private bool _ended;
     private int _ticksWithoutProgress;
 
-    public SnapshotSender(ReplicaSettings settings, GroupSnapshot source, int to, ulong stream, Action<Message> send)
+    public SnapshotSender(
+        ReplicaSettings settings,
+        GroupSnapshot source,
+        int to,
+        ulong stream,
+        Action<Message> send,
+        bool isThrottled = false
+    )
     {
+        _chunksPerTick = isThrottled
+            ? settings.MoveBytesPerSecond * settings.TickInterval.TotalSeconds / SnapshotBlock.MaxContent
+            : double.PositiveInfinity;
+        _allowance = _chunksPerTick + settings.SnapshotWindow;
         _settings = settings;
         _source = source;
         _to = to;
@@ -72,6 +85,8 @@ internal sealed class SnapshotSender : IDisposable
 
     public void Tick()
     {
+        _allowance = Math.Min(_allowance, 1) + _chunksPerTick;
+        Fill();
         _ticksWithoutProgress++;
         if (_ticksWithoutProgress > _settings.SnapshotTimeoutTicks)
         {
@@ -95,7 +110,7 @@ internal sealed class SnapshotSender : IDisposable
 
     private void Fill()
     {
-        while (!_ended && _underWay.Count < _settings.SnapshotWindow)
+        while (!_ended && _underWay.Count < _settings.SnapshotWindow && _allowance >= 1)
         {
             if (!_blocks.MoveNext())
             {
@@ -103,6 +118,7 @@ internal sealed class SnapshotSender : IDisposable
                 return;
             }
 
+            _allowance--;
             _underWay.Enqueue(_blocks.Current);
             Send(_acknowledged + (ulong)_underWay.Count - 1, _blocks.Current);
         }

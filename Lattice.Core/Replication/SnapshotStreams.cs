@@ -12,16 +12,23 @@ internal sealed class SnapshotStreams(ReplicaSettings settings, ulong firstStrea
 {
     private readonly Dictionary<int, SnapshotSender> _senders = [];
     private ulong _lastStream = firstStream;
+    private Member _lastReceiver;
 
     /// <summary>Starts a stream of the current state; false: a stream to the node is already in progress.</summary>
-    public bool Begin(int to, StateMachine state)
+    /// <param name="to">The receiver, with its incarnation.</param>
+    /// <param name="state">The state.</param>
+    /// <param name="canWait">Whether the group has all its replicas without the receiver.</param>
+    public bool Begin(Member to, StateMachine state, bool canWait)
     {
-        if (_senders.ContainsKey(to))
+        if (_senders.ContainsKey(to.Node))
         {
             return false;
         }
 
-        _senders.Add(to, new SnapshotSender(settings, state.OpenSnapshot(), to, ++_lastStream, send));
+        // A second stream is not throttled: the first may have taken so long that the log no longer continues it.
+        bool isThrottled = canWait && _lastReceiver != to;
+        _lastReceiver = to;
+        _senders.Add(to.Node, new SnapshotSender(settings, state.OpenSnapshot(), to.Node, ++_lastStream, send, isThrottled));
         return true;
     }
 

@@ -19,6 +19,10 @@ internal static class EpochCleanup
         }
     }
 
+    /// <summary>Deletes all rows of a data group.</summary>
+    public static void DropGroup(IStateEngine engine, uint group) =>
+        DropIfAny(engine, StateKeys.EpochStart(group, 0), StateKeys.EpochStart(group + 1, 0));
+
     // Checks for rows first: a range tombstone slows readers down until compaction removes it, and the range is almost always
     // empty.
     private static void DropIfAny(IStateEngine engine, byte[] from, byte[] to)

@@ -94,6 +94,15 @@ public sealed class RecordCache
 
     internal void Remove(ulong scope, byte[] key) => _records?.TryRemove(new CacheKey(scope, key));
 
+    /// <summary>Removes the records of a deleted replica. A later replica of the group uses the same epochs again.</summary>
+    internal void RemoveGroup(uint group)
+    {
+        foreach (CacheKey key in _records?.Keys.Where(key => key.Scope >> 32 == group) ?? [])
+        {
+            _records!.TryRemove(key);
+        }
+    }
+
     // The scope is a group and its epoch.
     private readonly record struct CacheKey(ulong Scope, byte[] Key);
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using Lattice.Core.Commands;
 using Lattice.Core.Consensus;
 using Lattice.Core.Replication;
+using Lattice.Core.Storage;
 using Lattice.Core.Tracing;
 using Lattice.Core.Verification;
 using Lattice.Simulation.Breaks;
@@ -266,8 +267,9 @@ internal sealed class SimulationRun
         CheckPreferredLeader();
         foreach (uint group in _cluster.Groups)
         {
-            Machine first = _cluster.Machines.First();
-            foreach (Machine machine in _cluster.Machines)
+            List<Machine> machines = [.. _cluster.Machines.Where(m => _cluster.Catalog.IsOn(group, m.Id))];
+            Machine first = machines[0];
+            foreach (Machine machine in machines)
             {
                 if (Observe(machine, group).Fingerprint() != Observe(first, group).Fingerprint())
                 {
@@ -289,7 +291,10 @@ internal sealed class SimulationRun
             return;
         }
 
-        bool Leads() => _cluster.Groups.All(group => _cluster.LeaderOf(group, out int leader) is not null && leader == wanted);
+        bool Leads() =>
+            _cluster.Groups.All(group =>
+                _cluster.LeaderOf(group, out int leader) is not null && leader == _cluster.Catalog.PreferredLeaderOf(group, wanted)
+            );
         if (!_clock.RunUntil(_clock.Now + Timeout, Leads) || _clock.RunUntil(_clock.Now + (10 * VirtualClock.Second), () => !Leads()))
         {
             throw new SimulationFailure(
@@ -314,7 +319,14 @@ internal sealed class SimulationRun
         foreach (Machine machine in _cluster.Machines)
         {
             ReplicaStatus? status = machine.Process is { Alive: true } process ? process.Core.Find(group)?.Status : null;
-            if (
+            if (!_cluster.Catalog.IsOn(group, machine.Id))
+            {
+                if (status is not null || leader.Configuration.IsMember(machine.Id) || HasRemains(machine, group))
+                {
+                    return false;
+                }
+            }
+            else if (
                 status is null
                 || status.Applied != leader.Applied
                 || status.Commit != leader.Commit
@@ -329,6 +341,11 @@ internal sealed class SimulationRun
 
         return true;
     }
+
+    private static bool HasRemains(Machine machine, uint group) =>
+        machine.Process is not { Alive: true } process
+        || process.Core.Log.Groups.Contains(group)
+        || process.Core.Find(0)!.Loop.State.Records.Engine.Get(StateKeys.Root(group)) is not null;
 
     private string Describe()
     {
@@ -348,7 +365,8 @@ internal sealed class SimulationRun
                         )
                     )
         );
-        return string.Join(Environment.NewLine, lines.Append($"  shard map {string.Join(' ', _cluster.Catalog.Map)}"));
+        string placement = string.Join(", ", _cluster.Catalog.Groups.Select(g => string.Join(' ', g.Nodes)));
+        return string.Join(Environment.NewLine, lines.Append($"  shard map {string.Join(' ', _cluster.Catalog.Map)}; nodes {placement}"));
     }
 
     private static string DescribeSlots(SlotTable? table) =>

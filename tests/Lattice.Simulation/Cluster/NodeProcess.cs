@@ -203,6 +203,8 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
 
     void INodeScheduler.StateGathered() => After(_machine.Random.Between(20L, 5_000L), FlushMemTables);
 
+    void INodeScheduler.ReplicasOutdated() => After(_machine.Random.Between(20L, 20_000L), UpdateReplicas);
+
     void IReplicaEvents.LeaderChanged(uint group, int leader) => _cluster.Trace.Line(_machine.Id, $"group {group}: the leader is {leader}");
 
     void IReplicaEvents.SnapshotWaits(uint group)
@@ -293,6 +295,12 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
         replica.Run();
         if (_dead)
         {
+            return;
+        }
+
+        if (replica.Loop.IsRetired)
+        {
+            _cluster.Coverage.Count("placement: turns of retired replicas");
             return;
         }
 
@@ -403,6 +411,14 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
         {
             _cluster.Coverage.Count("node: memtable not flushed, disk full");
             After(100 * VirtualClock.Millisecond, FlushMemTables);
+        }
+    }
+
+    private void UpdateReplicas()
+    {
+        if (!Core.UpdateReplicas())
+        {
+            After(100 * VirtualClock.Millisecond, UpdateReplicas);
         }
     }
 

@@ -24,9 +24,9 @@ internal sealed class SafetyMonitor(Trace trace, Coverage coverage)
         ReplicaStatus status = replica.Status;
         int node = process.Machine.Id;
         Seen seen = _seen.GetValueOrDefault((node, replica.Group));
-        if (!ReferenceEquals(seen.Process, process))
+        if (!ReferenceEquals(seen.Replica, replica))
         {
-            seen = new Seen(process, RaftRole.Follower, 0, 0);
+            seen = new Seen(replica, RaftRole.Follower, 0, 0);
         }
 
         if (status.Role == RaftRole.Leader)
@@ -65,7 +65,7 @@ internal sealed class SafetyMonitor(Trace trace, Coverage coverage)
         }
 
         trace.Mix(((ulong)node << 32) | replica.Group, status.Applied.Index);
-        _seen[(node, replica.Group)] = new Seen(process, status.Role, status.Term, status.Applied.Index);
+        _seen[(node, replica.Group)] = new Seen(replica, status.Role, status.Term, status.Applied.Index);
     }
 
     /// <summary>Forgets the history when a group continues from a backup or without a part of its log.</summary>
@@ -109,5 +109,5 @@ internal sealed class SafetyMonitor(Trace trace, Coverage coverage)
         }
     }
 
-    private readonly record struct Seen(NodeProcess? Process, RaftRole Role, ulong Term, ulong Applied);
+    private readonly record struct Seen(Replica? Replica, RaftRole Role, ulong Term, ulong Applied);
 }

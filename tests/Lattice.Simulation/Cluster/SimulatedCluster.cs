@@ -344,6 +344,12 @@ internal sealed class SimulatedCluster : ICluster
     public void WriteToLeader(NodeProcess from, uint group, ReadOnlyMemory<byte> batch, Action<Outcome> completed)
     {
         int leader = from.Core.Find(group)?.Status.Leader ?? 0;
+        if (leader == 0 && !from.Core.Catalog.NodesOf(group).IsEmpty)
+        {
+            // The product asks the group's nodes for the leader.
+            LeaderOf(group, out leader);
+        }
+
         bool isAnswered = false;
         if (leader == 0)
         {

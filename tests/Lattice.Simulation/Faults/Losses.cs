@@ -41,6 +41,5 @@ internal static class Losses
         machine.Process is { Alive: true } process
         && !machine.Damaged
         && machine.Corruption is null
-        && process.Core.Identity.Incarnation == leader.Configuration.Incarnations.GetValueOrDefault(machine.Id)
-        && process.Core.Find(group) is not null;
+        && process.Core.Find(group)?.Loop.Incarnation == leader.Configuration.IncarnationOf(machine.Id);
 }

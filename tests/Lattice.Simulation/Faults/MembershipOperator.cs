@@ -74,7 +74,9 @@ internal sealed class MembershipOperator(SimulatedCluster cluster, SeededRandom 
     private ConfigurationChange? NextChange(uint group, ReplicaStatus status)
     {
         Configuration configuration = status.Configuration;
-        if (configuration.IsJoint)
+
+        // A group with a placement changes its members by itself. A node leaves the cluster after it has left these groups.
+        if (configuration.IsJoint || !cluster.Catalog.NodesOf(group).IsEmpty)
         {
             return null;
         }
@@ -83,7 +85,7 @@ internal sealed class MembershipOperator(SimulatedCluster cluster, SeededRandom 
         {
             // A careful operator does not remove a healthy node while another one is down or has lost data. A careless one may
             // leave no majority, and the group must recover once all remaining nodes are reachable.
-            if (_removed.Contains(node) && (!_careful || Losses.AllIntact(cluster, group, status, except: node)))
+            if (_removed.Contains(node) && IsDrained(node) && (!_careful || Losses.AllIntact(cluster, group, status, except: node)))
             {
                 return ConfigurationChange.Remove(node);
             }
@@ -99,6 +101,11 @@ internal sealed class MembershipOperator(SimulatedCluster cluster, SeededRandom 
 
         return NewMember(configuration);
     }
+
+    private bool IsDrained(int node) =>
+        cluster.Catalog.Groups.All(g =>
+            g.Nodes.IsEmpty || (!g.Nodes.Contains(node) && cluster.LeaderOf(g.Id, out _)?.Configuration.IsMember(node) == false)
+        );
 
     /// <summary>
     /// Adds machines that were created later: the other nodes have them in their configuration files only after a restart.

@@ -23,6 +23,7 @@ internal sealed class Nemesis
     private readonly List<Action> _open = [];
     private readonly long _pause;
     private readonly long _pauseOfMoves;
+    private readonly long _pauseOfPlacements;
     private bool _stopped;
 
     public Nemesis(SimulatedCluster cluster, SeededRandom random, IReadOnlyList<Fault> corruptions)
@@ -43,6 +44,7 @@ internal sealed class Nemesis
         double share = random.Pick([0.2, 0.5, 1.0]);
         _faults = [.. all.Where(_ => random.Chance(share))];
         _corruptions = corruptions;
+        _pauseOfPlacements = random.Pick([0L, 0L, 1L, 4L]) * VirtualClock.Second;
     }
 
     public void Start(long after)
@@ -50,6 +52,7 @@ internal sealed class Nemesis
         _membership.Start();
         _cluster.Clock.After(after, Next);
         MoveSlots();
+        MoveGroups();
     }
 
     /// <summary>Heals all links, disks and processes.</summary>
@@ -83,8 +86,18 @@ internal sealed class Nemesis
     {
         if (_pauseOfMoves > 0 && !_stopped)
         {
-            _ = SlotFaults.Move(_cluster, _random);
+            SlotFaults.Move(_cluster, _random);
             _cluster.Clock.After(_random.Exponential(_pauseOfMoves), MoveSlots);
+        }
+    }
+
+    /// <summary>In half of the runs, groups have three replicas, and move between the nodes all the time.</summary>
+    private void MoveGroups()
+    {
+        if (_pauseOfPlacements > 0 && !_stopped)
+        {
+            PlacementFaults.Move(_cluster, _random, _membership.Removed);
+            _cluster.Clock.After(_random.Exponential(_pauseOfPlacements), MoveGroups);
         }
     }
 
