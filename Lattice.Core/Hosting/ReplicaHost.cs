@@ -210,6 +210,9 @@ public sealed class ReplicaHost : IAsyncDisposable
     /// <summary>The group's leader as this node knows it; 0: none, or no such group.</summary>
     public int LeaderOf(uint group) => _core.Find(group)?.Status.Leader ?? 0;
 
+    /// <summary>The status of this node's replica of a group; null: there is none.</summary>
+    public ReplicaStatus? StatusOf(uint group) => _core.Find(group)?.Status;
+
     /// <summary>Reports a finding of code that reads the node's state outside of its loops: the node has to stop.</summary>
     public void ReportFatal(Exception reason) => FailDiverged(reason);
 
