@@ -106,9 +106,11 @@ internal sealed class SlotSet : IEquatable<SlotSet>
                 return false;
             }
 
-            for (int slot = first; slot < end; slot++)
+            for (int slot = first; slot < end; )
             {
-                words[slot / BitsPerWord] |= 1UL << (slot % BitsPerWord);
+                int bits = Math.Min(end - slot, BitsPerWord - (slot % BitsPerWord));
+                words[slot / BitsPerWord] |= ulong.MaxValue >> (BitsPerWord - bits) << (slot % BitsPerWord);
+                slot += bits;
             }
 
             previous = end;

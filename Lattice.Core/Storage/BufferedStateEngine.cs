@@ -35,7 +35,7 @@ internal sealed class BufferedStateEngine : IStateEngine
     private StateBatch? _flushBatch;
 
     // The newest first; all others are sealed. The array is replaced, never changed, so that snapshots can keep it.
-    private MemTable[] _memTables = [new MemTable()];
+    private MemTable[] _memTables;
 
     // The newest first.
     private MemTable[] _flushed = [];
@@ -52,7 +52,7 @@ internal sealed class BufferedStateEngine : IStateEngine
     /// <param name="memTableFull">Called at that size: the caller should soon call <see cref="FlushMemTables"/>, outside the groups'
     /// loops.</param>
     public BufferedStateEngine(IStateEngine inner, long memTableBytes, Action memTableFull) =>
-        (_inner, _memTableBytes, _memTableFull) = (inner, memTableBytes, memTableFull);
+        (_inner, _memTableBytes, _memTableFull, _memTables) = (inner, memTableBytes, memTableFull, [new MemTable(memTableBytes)]);
 
     /// <inheritdoc/>
     public StateBatch CreateBatch() => new RowBatch();
@@ -200,7 +200,7 @@ internal sealed class BufferedStateEngine : IStateEngine
             Release();
             lock (_gate)
             {
-                _memTables = [new MemTable()];
+                _memTables = [new MemTable(_memTableBytes)];
                 (_flushed, _spare) = ([], null);
             }
         }
@@ -347,7 +347,7 @@ internal sealed class BufferedStateEngine : IStateEngine
         if (_memTables[0].Count > 0)
         {
             _sealedBytes += _memTables[0].Bytes;
-            _memTables = [_spare ?? new MemTable(), .. _memTables];
+            _memTables = [_spare ?? new MemTable(_memTableBytes), .. _memTables];
             _spare = null;
         }
     }

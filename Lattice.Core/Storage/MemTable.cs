@@ -16,13 +16,15 @@ internal readonly ref struct HashedKey(ReadOnlySpan<byte> key)
 /// </summary>
 internal sealed class MemTable : ISortedRows
 {
-    private const int BlockBytes = 1 << 20;
+    private const int MinBlockBytes = 4 << 10;
+    private const int MaxBlockBytes = 1 << 20;
     private const int FilterBits = 1 << 17;
 
     // One bit for the hash of each key. Most lookups are for keys that a memtable does not have, and this filter fits into the
     // CPU cache.
     private readonly ulong[] _filter = new ulong[FilterBits / 64];
 
+    private readonly int _blockBytes;
     private readonly List<byte[]> _blocks = [];
     private readonly Dictionary<Place, Place> _rows;
     private readonly Dictionary<Place, Place>.AlternateLookup<HashedKey> _lookup;
@@ -31,8 +33,10 @@ internal sealed class MemTable : ISortedRows
     private int _free;
     private int _users;
 
-    public MemTable()
+    /// <param name="expectedBytes">Size at which it is flushed.</param>
+    public MemTable(long expectedBytes)
     {
+        _blockBytes = (int)Math.Clamp(expectedBytes / 8, MinBlockBytes, MaxBlockBytes);
         _rows = new Dictionary<Place, Place>(new KeyComparer(this));
         _lookup = _rows.GetAlternateLookup<HashedKey>();
     }
@@ -128,7 +132,7 @@ internal sealed class MemTable : ISortedRows
     {
         _rows.Clear();
         _filter.AsSpan().Clear();
-        _blocks.RemoveAll(static block => block.Length > BlockBytes);
+        _blocks.RemoveAll(block => block.Length > _blockBytes);
         _sorted = null;
         (_lastBlock, _free, Bytes) = (-1, 0, 0);
     }
@@ -141,19 +145,19 @@ internal sealed class MemTable : ISortedRows
     private Place Reserve(int length)
     {
         Bytes += length;
-        if (length > BlockBytes / 4)
+        if (length > _blockBytes / 4)
         {
             // Large values get a block of their own, which Clear releases. Later values continue in the current block.
-            _blocks.Add(GC.AllocateUninitializedArray<byte>(Math.Max(length, BlockBytes + 1)));
+            _blocks.Add(GC.AllocateUninitializedArray<byte>(Math.Max(length, _blockBytes + 1)));
             return new Place(_blocks.Count - 1, 0, length);
         }
 
-        if (_lastBlock < 0 || _free + length > BlockBytes)
+        if (_lastBlock < 0 || _free + length > _blockBytes)
         {
-            _lastBlock = _blocks.FindIndex(_lastBlock + 1, static block => block.Length == BlockBytes);
+            _lastBlock = _blocks.FindIndex(_lastBlock + 1, block => block.Length == _blockBytes);
             if (_lastBlock < 0)
             {
-                _blocks.Add(GC.AllocateUninitializedArray<byte>(BlockBytes));
+                _blocks.Add(GC.AllocateUninitializedArray<byte>(_blockBytes));
                 _lastBlock = _blocks.Count - 1;
             }
 

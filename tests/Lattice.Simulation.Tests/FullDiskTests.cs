@@ -198,7 +198,7 @@ public sealed class FullDiskTests
     public void A_node_with_a_full_disk_survives_a_raised_feature_level_and_follows_when_it_has_space(int seed)
     {
         Create(seed);
-        Machine full = _cluster.Machines.First();
+        Machine full = _cluster.Machines[0];
         Assert.True(_clock.RunUntil(Timeout, () => full.Process is { Alive: true } process && process.Core.Catalog.IsFounded));
         Replica system = full.Process!.Core.Find(0)!;
         ulong founded = system.Status.LastIndex;

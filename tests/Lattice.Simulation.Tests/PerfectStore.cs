@@ -54,7 +54,7 @@ internal sealed class PerfectStore : ICluster
 
     public uint GroupOf(uint unit) => 1;
 
-    public IReadOnlyList<bool>? SlotsOf(uint group) => null;
+    public ulong? SlotsOf(uint group) => null;
 
     public void Call(int node, CallKind kind, uint group, ReadOnlyMemory<byte> payload, Action<Reply> reply) =>
         _network.Send(0, node, payload.Length, mayDuplicate: false, () =>

@@ -285,7 +285,7 @@ internal sealed class SimulationRun
     /// <summary>Checks that the preferred node becomes the leader of all groups and stays it.</summary>
     private void CheckPreferredLeader()
     {
-        int wanted = _cluster.Machines.First().Process!.Core.Records.Preference.Node;
+        int wanted = _cluster.Machines[0].Process!.Core.Records.Preference.Node;
         if (wanted == 0)
         {
             return;

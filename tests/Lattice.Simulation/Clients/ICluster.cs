@@ -12,8 +12,8 @@ internal interface ICluster
     /// <summary>The group of a unit, as the cluster tells its clients. It may have changed since.</summary>
     uint GroupOf(uint unit);
 
-    /// <summary>The slots of a group, as the cluster tells its clients; null if they never change.</summary>
-    IReadOnlyList<bool>? SlotsOf(uint group);
+    /// <summary>Hash of the slots of a group, as the cluster tells its clients; null if they never change.</summary>
+    ulong? SlotsOf(uint group);
 
     /// <summary>Calls a node. The reply arrives later, at most once, and possibly never.</summary>
     void Call(int node, CallKind kind, uint group, ReadOnlyMemory<byte> payload, Action<Reply> reply);

@@ -6,14 +6,14 @@ namespace Lattice.Simulation.Clients;
 internal static class Invariants
 {
     /// <summary>Checks one reply, which is a snapshot of the group.</summary>
-    public static void Check(string label, GroupKeys keys, IReadOnlyDictionary<string, SeenRecord> seen)
+    public static void Check(PendingCall call, GroupKeys keys, IReadOnlyDictionary<string, SeenRecord> seen)
     {
         foreach (string[] pair in keys.Pairs)
         {
             if (seen.TryGetValue(pair[0], out SeenRecord a) && seen.TryGetValue(pair[1], out SeenRecord b) && a != b)
             {
                 throw new SimulationFailure(
-                    $"{label}: a pair that is always written together was read as {pair[0]} = {a} and {pair[1]} = {b}."
+                    $"{call}: a pair that is always written together was read as {pair[0]} = {a} and {pair[1]} = {b}."
                 );
             }
         }
@@ -37,7 +37,7 @@ internal static class Invariants
         if (open != 0 && (open != keys.Accounts.Count || sum != GroupKeys.Money))
         {
             throw new SimulationFailure(
-                $"{label}: {open} of {keys.Accounts.Count} accounts exist and hold {sum} instead of {GroupKeys.Money}."
+                $"{call}: {open} of {keys.Accounts.Count} accounts exist and hold {sum} instead of {GroupKeys.Money}."
             );
         }
     }

@@ -354,7 +354,7 @@ internal sealed class SimulatedClient
             _mix.See(key, record);
         }
 
-        Invariants.Check(call.ToString(), _workload.Keys.Of(call.Unit), seen);
+        Invariants.Check(call, _workload.Keys.Of(call.Unit), seen);
     }
 
     /// <summary>The keys that a result covers: those returned, and those of the range that are absent.</summary>

@@ -14,6 +14,8 @@ internal static class WireFormat
     /// <summary>Reason of a rejection: another group owns the slot.</summary>
     public const int WrongGroup = 10;
 
+    public const int Slots = 16_384;
+
     private const byte Version = 1;
     private const uint RefusedQuery = 0xFFFFFFFF;
 
@@ -22,7 +24,7 @@ internal static class WireFormat
         int open = key.IndexOf('{', StringComparison.Ordinal);
         int close = open < 0 ? -1 : key.IndexOf('}', open);
         string hashed = close > open + 1 ? key[(open + 1)..close] : key;
-        return (int)(XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(hashed)) % 16_384);
+        return (int)(XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(hashed)) % Slots);
     }
 
     public static byte[] Write(UInt128 client, ulong lowest, IReadOnlyList<Command> commands)
@@ -68,8 +70,8 @@ internal static class WireFormat
     }
 
     /// <param name="queries">The queries.</param>
-    /// <param name="slots">Slots that the group has to own; null: any.</param>
-    public static byte[] Write(IReadOnlyList<Query> queries, IReadOnlyList<bool>? slots = null)
+    /// <param name="slots">Hash of the slots that the group has to own; null: any.</param>
+    public static byte[] Write(IReadOnlyList<Query> queries, ulong? slots = null)
     {
         Writer writer = new();
         writer.U8(Version);
@@ -77,7 +79,7 @@ internal static class WireFormat
         if (slots is not null)
         {
             writer.U8(3);
-            writer.U64(HashOf(slots));
+            writer.U64(slots.Value);
         }
 
         foreach (Query query in queries)
@@ -183,12 +185,13 @@ internal static class WireFormat
         return new QueryResults(applied, results, 0, "");
     }
 
-    private static ulong HashOf(IReadOnlyList<bool> slots)
+    /// <summary>Hash of a set of slots.</summary>
+    public static ulong HashOf(Func<int, bool> contains)
     {
-        byte[] bitmap = new byte[slots.Count / 8];
-        for (int slot = 0; slot < slots.Count; slot++)
+        byte[] bitmap = new byte[Slots / 8];
+        for (int slot = 0; slot < Slots; slot++)
         {
-            bitmap[slot / 8] |= slots[slot] ? (byte)(1 << (slot % 8)) : (byte)0;
+            bitmap[slot / 8] |= contains(slot) ? (byte)(1 << (slot % 8)) : (byte)0;
         }
 
         return XxHash3.HashToUInt64(bitmap);

@@ -21,13 +21,15 @@ internal sealed class SimulatedCluster : ICluster
     // Until a node takes an unanswered write to another node for lost.
     private const long NodeCallTimeout = 500 * VirtualClock.Millisecond;
 
-    private readonly SortedDictionary<int, Machine> _machines = [];
+    private static readonly Dictionary<MessageKind, string> MessageCounters = Enum.GetValues<MessageKind>()
+        .ToDictionary(kind => kind, kind => $"message: {kind}");
+
+    private readonly List<Machine> _machines = [];
     private readonly SeededRandom _random;
     private List<int> _peers;
     private ulong _catalogAt;
-    private readonly List<(int First, int End)> _ranges;
     private SystemCatalog? _slotsFrom;
-    private readonly Dictionary<uint, bool[]> _slots = [];
+    private readonly Dictionary<uint, ulong> _slots = [];
 
     public SimulatedCluster(
         ClusterProfile profile,
@@ -47,10 +49,6 @@ internal sealed class SimulatedCluster : ICluster
         Network = new SimulatedNetwork(clock, random.Fork(), coverage) { Default = profile.Network };
         Monitor = new SafetyMonitor(trace, coverage);
         Units = [.. Enumerable.Range(1, 2 * profile.Shards).Select(unit => (uint)unit)];
-        _ranges =
-        [
-            .. Enumerable.Range(0, 16_384).GroupBy(UnitOf).OrderBy(unit => unit.Key).Select(slots => (slots.First(), slots.Last() + 1)),
-        ];
         _peers = [.. Enumerable.Range(1, profile.Nodes)];
         foreach (int node in _peers)
         {
@@ -75,7 +73,7 @@ internal sealed class SimulatedCluster : ICluster
     /// <summary>Feature levels that nodes support when started from now on.</summary>
     public LevelRange Levels { get; set; } = FeatureLevels.OfThisBinary;
 
-    public IReadOnlyCollection<Machine> Machines => _machines.Values;
+    public IReadOnlyList<Machine> Machines => _machines;
 
     /// <summary>The system group and the data groups.</summary>
     public IEnumerable<uint> Groups => Enumerable.Range(0, Math.Max(Profile.Shards, Catalog.Groups.Length) + 1).Select(g => (uint)g);
@@ -88,7 +86,7 @@ internal sealed class SimulatedCluster : ICluster
     {
         get
         {
-            foreach (Machine machine in Machines)
+            foreach (Machine machine in _machines)
             {
                 if (
                     machine.Process is { Alive: true } process
@@ -107,35 +105,37 @@ internal sealed class SimulatedCluster : ICluster
 
     public IReadOnlyList<int> Gateways => _peers;
 
-    public Machine this[int node] => _machines[node];
+    public Machine this[int node] => _machines[node - 1];
 
-    public uint UnitOf(int slot) => (uint)(((long)slot * Units.Count / 16_384) + 1);
+    public uint UnitOf(int slot) => (uint)(((long)slot * Units.Count / WireFormat.Slots) + 1);
 
     public uint GroupOf(uint unit)
     {
         (int first, _) = RangeOf(unit);
-        return Catalog.GroupOf(first) ?? (uint)(((long)first * Profile.Shards / 16_384) + 1);
+        return Catalog.GroupOf(first) ?? (uint)(((long)first * Profile.Shards / WireFormat.Slots) + 1);
     }
 
-    public IReadOnlyList<bool> SlotsOf(uint group)
+    public ulong? SlotsOf(uint group)
     {
         SystemCatalog catalog = Catalog;
-        if (!ReferenceEquals(catalog, _slotsFrom))
+        if (_slotsFrom?.Map.SequenceEqual(catalog.Map) != true)
         {
             _slotsFrom = catalog;
             _slots.Clear();
         }
 
-        if (!_slots.TryGetValue(group, out bool[]? slots))
+        if (!_slots.TryGetValue(group, out ulong slots))
         {
-            _slots[group] = slots = [.. Enumerable.Range(0, 16_384).Select(slot => catalog.GroupOf(slot) == group)];
+            _slots[group] = slots = WireFormat.HashOf(slot => catalog.GroupOf(slot) == group);
         }
 
         return slots;
     }
 
     /// <summary>First slot of a unit, and the first one after it.</summary>
-    public (int First, int End) RangeOf(uint unit) => _ranges[(int)unit - 1];
+    public (int First, int End) RangeOf(uint unit) => (EndOf(unit - 1), EndOf(unit));
+
+    private int EndOf(uint unit) => (((int)unit * WireFormat.Slots) + Units.Count - 1) / Units.Count;
 
     /// <summary>A node's settings, as in its configuration file.</summary>
     public NodeCoreOptions OptionsOf(Machine machine) =>
@@ -169,7 +169,7 @@ internal sealed class SimulatedCluster : ICluster
     /// <summary>Starts every stopped machine, except those that a fault keeps down.</summary>
     public void StartAll()
     {
-        foreach (Machine machine in Machines)
+        foreach (Machine machine in _machines)
         {
             Start(machine);
         }
@@ -298,7 +298,7 @@ internal sealed class SimulatedCluster : ICluster
     /// <summary>Runs an action in the replica's loop, if the node is running.</summary>
     public void Do(int node, uint group, Action<ReplicaLoop> action)
     {
-        if (_machines[node].Process is { Alive: true } process)
+        if (this[node].Process is { Alive: true } process)
         {
             process.Enter(() => process.Core.Find(group)?.Do(action));
         }
@@ -309,7 +309,7 @@ internal sealed class SimulatedCluster : ICluster
     {
         ReplicaStatus? best = null;
         node = 0;
-        foreach (Machine machine in Machines)
+        foreach (Machine machine in _machines)
         {
             if (
                 machine.Process is { Alive: true } process
@@ -327,8 +327,8 @@ internal sealed class SimulatedCluster : ICluster
 
     public void SendFrame(int from, uint group, Message message, byte[] frame)
     {
-        Coverage.Count($"message: {message.Kind}");
-        if (!Break.Drops(group, message) && _machines.TryGetValue(message.To, out Machine? target))
+        Coverage.Count(MessageCounters[message.Kind]);
+        if (!Break.Drops(group, message) && _machines.ElementAtOrDefault(message.To - 1) is { } target)
         {
             Network.SendFrame(from, message.To, frame, (received, damaged) =>
             {
@@ -360,7 +360,7 @@ internal sealed class SimulatedCluster : ICluster
         Clock.After(NodeCallTimeout, () => Answer(Outcome.Failed(OutcomeKind.Unknown)));
         Network.Send(from.Machine.Id, leader, batch.Length, mayDuplicate: true, () =>
         {
-            if (_machines[leader].Process is { Alive: true } process)
+            if (this[leader].Process is { Alive: true } process)
             {
                 process.Enter(() =>
                     process
@@ -384,7 +384,7 @@ internal sealed class SimulatedCluster : ICluster
 
     public void Call(int node, CallKind kind, uint group, ReadOnlyMemory<byte> payload, Action<Reply> reply)
     {
-        Machine machine = _machines[node];
+        Machine machine = this[node];
         Network.Send(0, node, payload.Length, mayDuplicate: false, () =>
         {
             if (machine.Process is not { Alive: true } process)
@@ -442,7 +442,7 @@ internal sealed class SimulatedCluster : ICluster
         machine.Clock.Skew = TimeSpan.FromMilliseconds((2 * skew * _random.NextDouble()) - skew);
         machine.Clock.Rate = 0.98 + (0.04 * _random.NextDouble());
         Break.Install(machine, Clock);
-        _machines.Add(node, machine);
+        _machines.Add(machine);
         return machine;
     }
 }

@@ -133,7 +133,7 @@ internal sealed class SimulatedDisk(SeededRandom random, PowerSwitch power, Cove
     public long FreeBytes(string path)
     {
         Enter();
-        return Math.Max(0, Capacity - Used);
+        return Capacity == long.MaxValue ? Capacity : Math.Max(0, Capacity - Used);
     }
 
     public long TotalBytes(string path)

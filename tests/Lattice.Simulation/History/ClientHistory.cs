@@ -10,7 +10,7 @@ namespace Lattice.Simulation.History;
 /// </summary>
 internal sealed class ClientHistory(long expirySlack)
 {
-    private readonly SortedDictionary<string, List<Observed>> _byKey = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, List<Observed>> _byKey = new(StringComparer.Ordinal);
     private readonly Dictionary<(string Key, ulong Revision), string> _values = [];
     private readonly Dictionary<uint, RevisionOrder> _revisions = [];
 
@@ -126,7 +126,7 @@ internal sealed class ClientHistory(long expirySlack)
             order.Check();
         }
 
-        foreach ((string key, List<Observed> observed) in _byKey)
+        foreach ((string key, List<Observed> observed) in _byKey.OrderBy(pair => pair.Key, StringComparer.Ordinal))
         {
             if (RegisterChecker.Explain([.. observed.Select(o => Reduce(key, o))]) is { } explanation)
             {
