@@ -26,6 +26,7 @@ namespace Lattice.Cli;
 [JsonSerializable(typeof(VerifyReport))]
 [JsonSerializable(typeof(OperationOutput))]
 [JsonSerializable(typeof(OperationsOutput))]
+[JsonSerializable(typeof(RebalancePlanOutput))]
 [JsonSerializable(typeof(AuditOutput))]
 [JsonSerializable(typeof(IncidentsReport))]
 [JsonSerializable(typeof(BackupManifest))]

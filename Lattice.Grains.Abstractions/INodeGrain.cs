@@ -153,6 +153,10 @@ public sealed record ClusterStatus
     /// <summary>All members, other running nodes and nodes that are expected to join, in order of node id.</summary>
     [Id(3)]
     public IReadOnlyList<NodeStatus> Nodes { get; init; } = [];
+
+    /// <summary>The data groups and their nodes; null before the bootstrap, and from earlier versions.</summary>
+    [Id(4)]
+    public ClusterPlacement? Placement { get; init; }
 }
 
 /// <summary>Status of a node.</summary>
@@ -243,6 +247,14 @@ public sealed record NodeStatus
     /// </summary>
     [Id(60)]
     public string MembershipFailure { get; init; } = "";
+
+    /// <summary>Zone of the node (<c>[node] zone</c>); empty if it has none.</summary>
+    [Id(70)]
+    public string Zone
+    {
+        get => field ?? "";
+        init;
+    }
 }
 
 /// <summary>Status of a replica of a group.</summary>
@@ -315,6 +327,10 @@ public sealed record GroupStatus
     /// <summary>Commit index a few seconds ago; 0 if the replica has just started, and from earlier versions.</summary>
     [Id(14)]
     public ulong EarlierCommit { get; init; }
+
+    /// <summary>Estimated size of the state on disk in bytes, without the latest megabytes; 0 from earlier versions.</summary>
+    [Id(15)]
+    public long StateBytes { get; init; }
 }
 
 /// <summary>Connection of a node to a peer.</summary>

@@ -57,7 +57,7 @@ public sealed partial class FaultInjectionService(
                 + "Nothing was done.";
         }
 
-        if (!host.Catalog.Groups.Any(g => g.Id == group) && group != 0)
+        if (host.StatusOf(group) is null)
         {
             return $"Node {node.Node} has no group {group}. Nothing was done.";
         }

@@ -5,7 +5,7 @@ namespace Lattice.Grains;
 /// <summary>Local replicas as seen by the <see cref="LeaderForwarder"/>.</summary>
 public interface ILocalShards
 {
-    /// <summary>Returns the leader that the local replica knows; 0 if none.</summary>
+    /// <summary>Returns the leader that the local replica knows, or the presumed one of a group on other nodes; 0 if none.</summary>
     int LeaderOf(uint group);
 
     /// <summary>Completes when the leader differs from <paramref name="known"/>.</summary>
@@ -13,15 +13,28 @@ public interface ILocalShards
 
     /// <summary>Writes through the local replica.</summary>
     Task<ShardReply> WriteAsync(uint group, ReadOnlyMemory<byte> batch);
+
+    /// <summary>Reports the reply of the node that <see cref="LeaderOf"/> named; null if there was none.</summary>
+    void Observe(uint group, int asked, ShardReply? reply) { }
 }
 
-public sealed class HostShards(ReplicaHost host, LeaderChangeNotifier leaderChanges) : ILocalShards
+public sealed class HostShards(ReplicaHost host, LeaderChangeNotifier leaderChanges, RemoteGroups remote) : ILocalShards
 {
     /// <inheritdoc/>
-    public int LeaderOf(uint group) => host.LeaderOf(group);
+    public int LeaderOf(uint group) => host.Placement.IsLocal(group) ? host.LeaderOf(group) : remote.LeaderOf(group);
 
     /// <inheritdoc/>
-    public Task LeaderChange(uint group, int known) => leaderChanges.ChangeFrom(group, known);
+    public Task LeaderChange(uint group, int known) =>
+        host.Placement.IsLocal(group) ? leaderChanges.ChangeFrom(group, known) : remote.FailureOf(known);
+
+    /// <inheritdoc/>
+    public void Observe(uint group, int asked, ShardReply? reply)
+    {
+        if (!host.Placement.IsLocal(group))
+        {
+            remote.Observe(group, asked, reply);
+        }
+    }
 
     /// <inheritdoc/>
     public async Task<ShardReply> WriteAsync(uint group, ReadOnlyMemory<byte> batch) =>

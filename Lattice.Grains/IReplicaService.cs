@@ -26,6 +26,11 @@ public interface IReplicaService : IGrainService
     [ResponseTimeout("00:00:30")]
     ValueTask<ShardReply> Write(uint group, ReadOnlyMemory<byte> batch);
 
+    /// <summary>Reads from this node's replica, for a node that has none. The query is not forwarded again.</summary>
+    [Alias("query")]
+    [ResponseTimeout("00:00:30")]
+    ValueTask<ShardReply> Query(uint group, ReadOnlyMemory<byte> batch, bool linearizable);
+
     [Alias("status")]
     [ResponseTimeout("00:00:05")]
     ValueTask<NodeStatus> GetStatus();

@@ -51,6 +51,7 @@ public static class LatticeGrainServices
         silo.Services.AddSingleton<LoadCollector>();
         silo.Services.AddHostedService<LoadSampler>();
         silo.Services.AddSingleton<LeaderChangeNotifier>();
+        silo.Services.AddSingleton<RemoteGroups>();
         silo.Services.AddSingleton<HostShards>();
         silo.Services.AddSingleton<ShardRouter>();
         silo.Services.AddHostedService(static services => services.GetRequiredService<ShardRouter>());
@@ -75,6 +76,7 @@ public static class LatticeGrainServices
         silo.Services.AddSingleton<SystemRecordStore>();
         silo.Services.AddSingleton<TokenCollector>();
         silo.Services.AddHostedService<OperationScheduler>();
+        silo.Services.AddHostedService<Balancer>();
         silo.Services.AddHostedService<RemovalReporter>();
         silo.Services.AddHostedService<RecoveryReporter>();
         silo.Services.AddHostedService<PeerMonitor>();

@@ -72,12 +72,13 @@ internal sealed class LeaderForwarder(
 
             Task change = local.LeaderChange(group, leader);
             ShardReply? reply = leader == 0 ? null : await AskAsync(leader, group, batch, change, left).ConfigureAwait(false);
+            local.Observe(group, leader, reply);
             switch (reply?.Status)
             {
                 case ShardStatus.OutcomeUnknown when RetrySafety.IsSafe(batch.Span):
                     mayBeDone = true;
                     break;
-                case null or ShardStatus.Unavailable:
+                case null or ShardStatus.Unavailable or ShardStatus.NoSuchGroup:
                 case ShardStatus.ShuttingDown when leader != node:
                     break;
                 case ShardStatus.Ok when mayBeDone && WriteBatch.IsSessionForgotten(reply.Payload):

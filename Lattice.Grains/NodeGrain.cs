@@ -41,6 +41,7 @@ public sealed class NodeGrain(
             Name = info.ClusterName,
             ClusterId = catalog.ClusterId,
             AnsweredBy = info.Node,
+            Placement = own.GetPlacement(),
             Nodes = [.. nodes.Where(n => n.Reachable || expected.Contains(n.Node))],
         };
     }

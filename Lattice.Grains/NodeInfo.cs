@@ -17,6 +17,18 @@ public sealed record NodeInfo
     /// <summary>Client address, host:port.</summary>
     public string Gateway { get; init; } = "";
 
+    /// <summary>Zone of the node; empty if it has none.</summary>
+    public string Zone { get; init; } = "";
+
+    /// <summary>Threads that run the node's groups.</summary>
+    public int Workers { get; init; } = 1;
+
+    /// <summary>Time after which the groups of a node that is down move to other nodes; zero: never.</summary>
+    public TimeSpan ReplaceAfter { get; init; }
+
+    /// <summary>Size above which a group is split; 0: groups are neither split nor merged automatically.</summary>
+    public long SplitBytes { get; init; }
+
     public required string Version { get; init; }
 
     public required string DataDirectory { get; init; }

@@ -1,3 +1,4 @@
+using Lattice.Core.Catalog;
 using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
 using Lattice.Core.Upgrade;
@@ -28,6 +29,7 @@ public sealed class NodeStatusSource(
             Address = node.Addresses.GetValueOrDefault(node.Node, ""),
             UptimeSeconds = (time.GetUtcNow() - node.StartedAt).TotalSeconds,
             Version = node.Version,
+            Zone = node.Zone,
             SyncOnWrite = node.SyncOnWrite,
             Level = status.Level,
             NewestLevel = FeatureLevels.Newest,
@@ -46,7 +48,30 @@ public sealed class NodeStatusSource(
         };
     }
 
-    private static GroupStatus Group(ReplicaStatus replica) =>
+    /// <summary>Returns the data groups and their nodes; null before the bootstrap.</summary>
+    public ClusterPlacement? GetPlacement()
+    {
+        SystemCatalog catalog = host.Catalog;
+        int[] slots = catalog.CountSlots();
+        GroupPlacement Describe(GroupRecord group) =>
+            new()
+            {
+                Group = group.Id,
+                Nodes = group.Nodes.ToArray(),
+                Slots = slots[group.Id],
+                SlotsMoveTo = catalog.NextMove is { } move && move.From == group.Id ? move.To : 0,
+            };
+        return catalog.IsFounded
+            ? new ClusterPlacement
+            {
+                Replicas = catalog.Replicas,
+                IsBalancing = catalog.IsBalancing,
+                Groups = [.. catalog.Groups.Select(Describe)],
+            }
+            : null;
+    }
+
+    private GroupStatus Group(ReplicaStatus replica) =>
         new()
         {
             Group = replica.Group,
@@ -58,6 +83,7 @@ public sealed class NodeStatusSource(
             Applied = replica.Applied.Index,
             LastIndex = replica.LastIndex,
             LogBytes = replica.LogBytes,
+            StateBytes = host.Placement.UsageOf(replica.Group).Bytes,
             Voters = [.. replica.Configuration.Voters],
             Learners = [.. replica.Configuration.Learners],
             Verification = replica.Verification.ToString(),

@@ -42,6 +42,12 @@ public sealed class ReplicaService(
     public ValueTask<ShardReply> Write(uint group, ReadOnlyMemory<byte> batch) => new(shards.WriteAsync(group, batch));
 
     /// <inheritdoc/>
+    public async ValueTask<ShardReply> Query(uint group, ReadOnlyMemory<byte> batch, bool linearizable) =>
+        host.Placement.IsLocal(group)
+            ? ShardReplies.From(group, await host.QueryAsync(group, batch, linearizable))
+            : ShardReplies.Unavailable(group, host.LeaderOf(group));
+
+    /// <inheritdoc/>
     public ValueTask<NodeStatus> GetStatus() => ValueTask.FromResult(status.Get());
 
     /// <inheritdoc/>

@@ -11,7 +11,7 @@ namespace Lattice.Grains;
 
 /// <summary>
 /// Routes client requests that arrive through shard grains or client connections: writes to the leader, reads to the local
-/// replica.
+/// replica, or to one of the group's nodes if there is none.
 /// </summary>
 public sealed class ShardRouter : IHostedService
 {
@@ -25,23 +25,17 @@ public sealed class ShardRouter : IHostedService
 
     private readonly ReplicaHost _host;
     private readonly TimeProvider _time;
-    private readonly LeaderChangeNotifier _leaderChanges;
+    private readonly HostShards _shards;
+    private readonly PeerDirectory _peers;
     private readonly LeaderForwarder _forwarder;
     private readonly RequestMetrics _metrics;
 
-    public ShardRouter(
-        NodeInfo node,
-        ReplicaHost host,
-        HostShards shards,
-        PeerDirectory peers,
-        LeaderChangeNotifier leaderChanges,
-        RequestMetrics metrics,
-        TimeProvider time
-    )
+    public ShardRouter(NodeInfo node, ReplicaHost host, HostShards shards, PeerDirectory peers, RequestMetrics metrics, TimeProvider time)
     {
         _host = host;
         _time = time;
-        _leaderChanges = leaderChanges;
+        _shards = shards;
+        _peers = peers;
         _metrics = metrics;
         _forwarder = new LeaderForwarder(node.Node, shards, (to, group, batch) => peers.Find(to)?.Write(group, batch), time);
     }
@@ -96,7 +90,7 @@ public sealed class ShardRouter : IHostedService
         return reply;
     }
 
-    /// <summary>Executes a query batch on the local replica.</summary>
+    /// <summary>Executes a query batch on the local replica, or on one of the group's nodes.</summary>
     /// <param name="group">Group id.</param>
     /// <param name="request">The batch.</param>
     /// <param name="caller">Trace context of the caller; the default value for the current activity.</param>
@@ -123,24 +117,49 @@ public sealed class ShardRouter : IHostedService
         TimeSpan timeout = Timeout(request);
         int requests = RequestCount.OfQueries(request.Payload.Span);
         _metrics.ReadsBegin(requests);
-        for (; ; )
+        bool isLinearizable = request.Consistency == ReadConsistency.Linearizable;
+        for (TimeSpan left = timeout; ; )
         {
-            int leader = _host.LeaderOf(group);
-            Outcome outcome = await _host
-                .QueryAsync(group, request.Payload, request.Consistency == ReadConsistency.Linearizable)
-                .ConfigureAwait(false);
-            TimeSpan left = timeout - _time.GetElapsedTime(began);
-            if (outcome.Kind != OutcomeKind.NotLeader || left <= TimeSpan.Zero)
+            // No reply: another attempt may succeed.
+            int leader = _shards.LeaderOf(group);
+            ShardReply? reply = _host.Placement.IsLocal(group)
+                ? ReplyTo(group, await _host.QueryAsync(group, request.Payload, isLinearizable).ConfigureAwait(false))
+                : await QueryRemoteAsync(leader, group, request.Payload, isLinearizable, left).ConfigureAwait(false);
+            left = timeout - _time.GetElapsedTime(began);
+            if (reply is not null || left <= TimeSpan.Zero)
             {
-                ShardReply reply = ShardReplies.From(group, outcome);
+                reply ??= ShardReplies.Unavailable(group, _host.LeaderOf(group));
                 _metrics.ReadsEnd(group, requests, reply.Status, _time.GetElapsedTime(began));
                 End(activity, requests, reply);
                 return reply;
             }
 
-            await Task.WhenAny(_leaderChanges.ChangeFrom(group, leader), Task.Delay(leader == 0 ? left : ReadPause, _time))
+            await Task.WhenAny(_shards.LeaderChange(group, leader), Task.Delay(leader == 0 ? left : ReadPause, _time))
                 .ConfigureAwait(false);
         }
+    }
+
+    // The replica of a new group exists shortly after the catalog names it.
+    private ShardReply? ReplyTo(uint group, Outcome outcome) =>
+        outcome.Kind == OutcomeKind.NotLeader || (outcome.Kind == OutcomeKind.NoSuchGroup && _host.Catalog.IsFounded)
+            ? null
+            : ShardReplies.From(group, outcome);
+
+    private async Task<ShardReply?> QueryRemoteAsync(int node, uint group, ReadOnlyMemory<byte> batch, bool isLinearizable, TimeSpan left)
+    {
+        ShardReply? reply = null;
+        if (_peers.Find(node) is { } service)
+        {
+            Task failure = _shards.LeaderChange(group, node);
+            Task<ShardReply> call = service.Query(group, batch, isLinearizable).AsTask();
+            call.Ignore();
+            Task first = Task.WhenAny(call, failure);
+            await first.WaitAsync(left, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            reply = call.IsCompletedSuccessfully ? await call.ConfigureAwait(false) : null;
+        }
+
+        _shards.Observe(group, node, reply);
+        return reply?.Status is ShardStatus.Unavailable or ShardStatus.NoSuchGroup or ShardStatus.ShuttingDown ? null : reply;
     }
 
     /// <summary>

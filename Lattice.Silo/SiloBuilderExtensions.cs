@@ -134,6 +134,10 @@ public static class SiloBuilderExtensions
             ClusterName = settings.Cluster.Name,
             Addresses = settings.Cluster.Peers.ToDictionary(p => p.Id, p => p.Address),
             Gateway = settings.Self.Gateway,
+            Zone = settings.Zone,
+            Workers = settings.Performance.WorkerThreads,
+            ReplaceAfter = settings.Cluster.ReplaceAfter,
+            SplitBytes = settings.Cluster.SplitBytes,
             Version = typeof(SiloBuilderExtensions)
                 .Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!
                 .InformationalVersion,

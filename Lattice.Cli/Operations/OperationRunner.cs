@@ -51,16 +51,7 @@ internal sealed class OperationRunner
         ClusterConnection connection = await ClusterConnection.OpenAsync(_location, _timeout, cancellation, Attempt).ConfigureAwait(false);
         await using (connection.ConfigureAwait(false))
         {
-            OperationPlan plan = await RetryAsync(
-                    () => connection.Administration.PlanOperationAsync(request, cancellation),
-                    "Nothing was done."
-                )
-                .ConfigureAwait(false);
-            if (plan.Refusal is { } refusal)
-            {
-                throw new CommandFailedException(ExitCodes.Negative, refusal);
-            }
-
+            OperationPlan plan = await PlanAsync(connection, request, cancellation).ConfigureAwait(false);
             if (plan.Confirmation.Length > 0)
             {
                 OperationConfirmation.Require(_shell, plan, isAgreed);
@@ -87,6 +78,30 @@ internal sealed class OperationRunner
             report = await WatchAsync(connection.Administration, report, cancellation).ConfigureAwait(false);
             return await PrintAsync(report, describe).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Returns the plan of an operation without starting it.</summary>
+    public async Task<OperationPlan> PlanAsync(OperationRequest request, CancellationToken cancellation)
+    {
+        ClusterConnection connection = await ClusterConnection.OpenAsync(_location, _timeout, cancellation, Attempt).ConfigureAwait(false);
+        await using (connection.ConfigureAwait(false))
+        {
+            return await PlanAsync(connection, request, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    private static async Task<OperationPlan> PlanAsync(
+        ClusterConnection connection,
+        OperationRequest request,
+        CancellationToken cancellation
+    )
+    {
+        OperationPlan plan = await RetryAsync(
+                () => connection.Administration.PlanOperationAsync(request, cancellation),
+                "Nothing was done."
+            )
+            .ConfigureAwait(false);
+        return plan.Refusal is { } refusal ? throw new CommandFailedException(ExitCodes.Negative, refusal) : plan;
     }
 
     /// <summary>The first characters of an operation's id, for the operator.</summary>

@@ -7,7 +7,7 @@ using Spectre.Console;
 namespace Lattice.Cli.Status;
 
 /// <summary>
-/// The tables of <c>lattice status --verbose</c>: groups, links, disks and verifiers. They fit a terminal with 80 columns.
+/// The tables of <c>lattice status --verbose</c>: groups, links, disks, verifiers and placement. They fit a terminal with 80 columns.
 /// </summary>
 internal static class StatusDetails
 {
@@ -23,6 +23,32 @@ internal static class StatusDetails
         console.Write(Disks(nodes));
         console.WriteLine();
         console.Write(Verifiers(view));
+        if (view.Placement is { } placement)
+        {
+            console.WriteLine();
+            console.WriteLine(PlacementText.Summary(placement));
+            console.Write(Placement(placement));
+        }
+    }
+
+    private static Table Placement(PlacementReport placement)
+    {
+        Table table = New(padding: 2, "Group", "Slots", "Size", "Led by", "Nodes", "Moving");
+        foreach (PlacedGroupReport g in placement.Groups)
+        {
+            string leader = g.Leader == 0 ? "none" : Text(g.Leader);
+            Row(
+                table,
+                Text(g.Group),
+                Text(g.Slots),
+                HumanText.Bytes(g.Bytes),
+                leader,
+                string.Join(' ', g.Nodes),
+                string.Join(", ", PlacementText.Moves(g))
+            );
+        }
+
+        return table;
     }
 
     private static Table Groups(List<NodeView> nodes, List<NodeStatus> all)

@@ -56,6 +56,7 @@ internal static class StatusText
             );
         }
 
+        text.Append(PlacementText.Of(view.Placement));
         return text.Append("Verification: ").Append(VerificationText.Of(view)).Append('\n').Append(CredentialText.Of(view)).ToString();
     }
 
@@ -104,6 +105,7 @@ internal static class StatusText
             );
         }
 
+        line = node.Status.Zone.Length > 0 ? $"{line}   zone {node.Status.Zone}" : line;
         line = node.Status.HasNoRoom ? $"{line}   no room: {HumanText.Bytes(node.Status.FreeBytes)} free, writes refused" : line;
         if (view.OpenIncidents.FirstOrDefault(i => i.Kind != IncidentKind.NoMajority && i.Nodes.Contains(node.Status.Node)) is { } incident)
         {

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Lattice.Core.Commands;
 using Lattice.Core.Consensus;
 
@@ -15,8 +16,16 @@ public static class ShardPlan
     /// <param name="at">First slot that moves; null: half of the slots stay.</param>
     /// <param name="members">Members of the system group.</param>
     /// <param name="id">Number of the move.</param>
+    /// <param name="nodes">Placement of a new group; by default it is on all nodes.</param>
     /// <exception cref="ShardPlanException">The group cannot be split.</exception>
-    public static SystemCatalog Split(SystemCatalog catalog, uint group, int? at, Configuration members, ulong id)
+    public static SystemCatalog Split(
+        SystemCatalog catalog,
+        uint group,
+        int? at,
+        Configuration members,
+        ulong id,
+        ImmutableArray<int> nodes = default
+    )
     {
         SlotSet owned = SlotsOf(catalog, group);
         int[] slots = [.. owned.Ranges().SelectMany(range => Enumerable.Range(range.First, range.End - range.First))];
@@ -32,12 +41,13 @@ public static class ShardPlan
         }
 
         SystemCatalog next = catalog;
-        GroupRecord? target = catalog.Groups.FirstOrDefault(record => SlotsOf(catalog, record.Id, mayBeEmpty: true).IsEmpty);
+        int[] counts = catalog.CountSlots();
+        GroupRecord? target = catalog.Groups.FirstOrDefault(record => counts[record.Id] == 0);
         if (target is null)
         {
             next =
                 catalog.Groups.Length < SystemCatalog.MaxGroups
-                    ? catalog.AddGroup(members)
+                    ? catalog.AddGroup(members, nodes)
                     : throw new ShardPlanException($"The cluster has {SystemCatalog.MaxGroups} groups, which is the maximum.");
             target = next.Groups[^1];
         }

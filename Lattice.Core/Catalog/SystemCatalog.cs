@@ -89,8 +89,10 @@ public sealed record SystemCatalog
     /// <summary>Nodes that store each data group; 0: all nodes.</summary>
     public int Replicas { get; init; }
 
-    /// <summary>Whether an operator has paused automatic splits, merges and moves.</summary>
-    public bool IsBalancingPaused { get; init; }
+    /// <summary>
+    /// Whether groups are split, merged and moved automatically. Off in clusters of earlier versions, whose clients a split slows down.
+    /// </summary>
+    public bool IsBalancing { get; init; }
 
     /// <summary>Limits of commands and queries. They affect the results of commands, so all replicas need the same limits.</summary>
     public StateLimits Limits { get; init; } = new();
@@ -119,6 +121,22 @@ public sealed record SystemCatalog
     /// <summary>Groups that had the slot in the last minutes, and then the one that has it; oldest first.</summary>
     public IReadOnlyList<uint> RecentGroupsOf(int slot) =>
         [.. Former.Where(move => move.Slots.Any(span => span.Contains(slot))).Select(move => move.From), GroupIn(Map, slot)];
+
+    /// <summary>Returns the number of slots of each group, by its id.</summary>
+    public int[] CountSlots()
+    {
+        int[] counts = new int[Groups.Length + 1];
+        ImmutableArray<SlotRange> map = Map;
+        for (int i = 0; i < map.Length; i++)
+        {
+            counts[map[i].Group] += (i + 1 < map.Length ? map[i + 1].First : SlotHash.Slots) - map[i].First;
+        }
+
+        return counts;
+    }
+
+    /// <summary>Whether groups can have this many replicas. An even number tolerates no more failures than the odd one below.</summary>
+    public static bool IsValidReplicas(int replicas) => replicas is 3 or 5 or 7;
 
     /// <summary>The group's placement (<see cref="GroupRecord.Nodes"/>); empty for the system group and for unknown groups.</summary>
     public ImmutableArray<int> NodesOf(uint group) => group == Group || group > Groups.Length ? [] : Groups[(int)group - 1].Nodes;
@@ -204,6 +222,7 @@ public sealed record SystemCatalog
             Groups = groups.MoveToImmutable(),
             Slots = slots.MoveToImmutable(),
             Limits = limits,
+            IsBalancing = true,
         };
     }
 

@@ -80,8 +80,9 @@ public sealed record NodeIdentity
             CultureInfo.InvariantCulture,
             $"# Identity of this Lattice node. Do not edit, copy to another node or delete.\n"
                 + $"version={Version}\nnode={Node}\nincarnation={Incarnation:x16}\ncluster={ClusterId:x16}\n"
-                + $"name={ClusterName}\nlevel={Level}\ngenerations={Generations}\n"
+                + $"name={ClusterName}\nlevel={Level}\n"
         );
+        text += Generations == ReplicaGenerations.None ? "" : $"generations={Generations}\n";
         return string.Create(CultureInfo.InvariantCulture, $"{text}{ChecksumKey}={Checksum(text):x16}\n");
     }
 

@@ -24,7 +24,6 @@ public sealed class ReplicaHost : IAsyncDisposable
     private readonly ReplicaWorkers _workers;
     private readonly NodeMetrics _metrics;
     private readonly DiskTaskThread _stateFlush;
-    private readonly DiskTaskThread _placement;
     private readonly CheckpointThread _checkpoints;
     private readonly ScrubThread _scrub;
     private readonly DiskSpaceLog _space;
@@ -43,7 +42,6 @@ public sealed class ReplicaHost : IAsyncDisposable
         _metrics = new NodeMetrics(devices.Meter, devices.Time);
         _workers = new ReplicaWorkers(options.WorkerThreads, devices.Time, devices.Transport, Fail);
         _stateFlush = new DiskTaskThread("lattice-state", FailDiverged);
-        _placement = new DiskTaskThread("lattice-placement", FailDiverged);
         var ballast = new BallastFile(devices.Disk, options.Node);
         ballast.DeleteIfNeeded();
         _core = NodeCore.Open(
@@ -69,6 +67,7 @@ public sealed class ReplicaHost : IAsyncDisposable
         _scrub = new ScrubThread(_core, options, devices.Disk, devices.Time, FailDiverged);
         var compaction = new LogCompaction(_core, ballast, devices.Time);
         Administration = new NodeAdministration(this, _core, options.Node, devices, _log, snapshots, compaction, _scrub);
+        Placement = new NodePlacement(_core, devices, FailDiverged);
         Evidence = new NodeEvidence(_core, Fatal);
         ReplicaMetrics.AddTo(devices.Meter, _core);
         StorageMetrics.AddTo(devices.Meter, _core, snapshots, _scrub, devices.Engine.Value, devices.Time);
@@ -76,6 +75,9 @@ public sealed class ReplicaHost : IAsyncDisposable
 
     /// <summary>A group has another leader, or none (0). Raised on the group's loop: handlers must be quick.</summary>
     public event Action<uint, int>? LeaderChanged;
+
+    /// <summary>The process of another node seems to be gone.</summary>
+    public event Action<int>? PeerFailed;
 
     /// <summary>Records of the system group changed here. Raised on the group's loop: handlers must be quick.</summary>
     public event Action? SystemChanged;
@@ -97,6 +99,9 @@ public sealed class ReplicaHost : IAsyncDisposable
 
     /// <summary>Operators' actions.</summary>
     public NodeAdministration Administration { get; }
+
+    /// <summary>The groups that are on this node.</summary>
+    public NodePlacement Placement { get; }
 
     /// <summary>Comparisons with other nodes.</summary>
     public NodeEvidence Evidence { get; }
@@ -143,7 +148,7 @@ public sealed class ReplicaHost : IAsyncDisposable
         _workers.Start();
         _logWriter = new LogWriter(_core.Log, _time, _logObserver);
         _stateFlush.Start(_core.Checkpoints.FlushMemTables);
-        _placement.Start(_core.UpdateReplicas);
+        Placement.Start();
         _checkpoints.Start();
         _scrub.Start();
         _ticks = new TickThread(Tick, _options.Node.Replica.TickInterval, _time, Fail);
@@ -163,7 +168,11 @@ public sealed class ReplicaHost : IAsyncDisposable
     }
 
     /// <summary>The node's process seems to be gone: groups that it leads elect another leader soon.</summary>
-    public void PeerDown(int node) => _core.DoInAll(r => r.Raft.ReportPeerDown(node));
+    public void PeerDown(int node)
+    {
+        _core.DoInAll(r => r.Raft.ReportPeerDown(node));
+        PeerFailed?.Invoke(node);
+    }
 
     /// <summary>The node found one of its replicas to be wrong and stops: groups that it leads elect another leader soon.</summary>
     public void PeerDiverged(int node, uint group, string what)
@@ -243,7 +252,7 @@ public sealed class ReplicaHost : IAsyncDisposable
         }
 
         _scrub.Dispose();
-        _placement.Dispose();
+        Placement.Dispose();
         if (_ticks is not null)
         {
             await LeaveGroupsAsync(_ticks, cancellation).ConfigureAwait(false);
@@ -351,7 +360,8 @@ public sealed class ReplicaHost : IAsyncDisposable
 
         public void StateGathered() => host._stateFlush.Wake();
 
-        public void ReplicasOutdated() => host._placement.Wake();
+        // Null while the node opens. The start updates the replicas then.
+        public void ReplicasOutdated() => host.Placement?.Wake();
 
         public void LeaderChanged(uint group, int leader) => host.LeaderChanged?.Invoke(group, leader);
 

@@ -24,6 +24,12 @@ public interface IStateEngine : IStateReader, IDisposable
     /// rows count as stored, and deleted ones until their compaction. The latest megabytes may be missing. May read a few blocks.
     /// </summary>
     long ApproximateSize(uint group) => 0;
+
+    /// <summary>
+    /// Frees the space of a group's deleted rows that are flushed. Waits for the snapshots that see them, and rewrites the other rows.
+    /// After a cancellation, which is meant for the end of the process, no call frees any space.
+    /// </summary>
+    void Compact(uint group, CancellationToken cancellation) { }
 }
 
 /// <summary>Reads from an <see cref="IStateEngine"/> or from a snapshot of it.</summary>

@@ -121,6 +121,25 @@ public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
     }
 
     /// <inheritdoc/>
+    public void Compact(uint group, CancellationToken cancellation)
+    {
+        // A compaction keeps the rows that an open snapshot can see, such as that of a scrub or a backup.
+        long deleted = RocksDbLibrary.LatestSequence(_db);
+        while (((IEngineStatistics)this).GetStatistic("rocksdb.oldest-snapshot-sequence") is > 0 and var oldest && oldest < deleted)
+        {
+            if (cancellation.WaitHandle.WaitOne(TimeSpan.FromSeconds(1)))
+            {
+                return;
+            }
+        }
+
+        // This call reports no errors. One of the disk fails the next write or flush.
+        using CancellationTokenRegistration stop = cancellation.Register(() => RocksDbLibrary.DisableManualCompaction(_db));
+        (byte[] from, byte[] to) = (StateKeys.EpochStart(group, 0), StateKeys.EpochStart(group, uint.MaxValue));
+        RocksDbLibrary.CompactRange(_db, from, (nuint)from.Length, to, (nuint)to.Length);
+    }
+
+    /// <inheritdoc/>
     long IEngineStatistics.GetStatistic(string name)
     {
         lock (_disposing)

@@ -53,6 +53,15 @@ internal static unsafe partial class RocksDbLibrary
     [LibraryImport(Name, EntryPoint = "rocksdb_property_value", StringMarshalling = StringMarshalling.Utf8)]
     public static partial byte* Property(nint db, string name);
 
+    [LibraryImport(Name, EntryPoint = "rocksdb_get_latest_sequence_number")]
+    public static partial long LatestSequence(nint db);
+
+    [LibraryImport(Name, EntryPoint = "rocksdb_compact_range")]
+    public static partial void CompactRange(nint db, ReadOnlySpan<byte> from, nuint fromLength, ReadOnlySpan<byte> to, nuint toLength);
+
+    [LibraryImport(Name, EntryPoint = "rocksdb_disable_manual_compaction")]
+    public static partial void DisableManualCompaction(nint db);
+
     [LibraryImport(Name, EntryPoint = "rocksdb_size_approximation_options_create")]
     public static partial nint CreateSizeOptions();
 

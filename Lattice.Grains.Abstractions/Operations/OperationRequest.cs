@@ -38,6 +38,18 @@ public enum OperationKind
 
     /// <summary>Moves all slots of a data group to another one.</summary>
     MergeGroups = 12,
+
+    /// <summary>Moves a replica of a data group from one node to another.</summary>
+    MoveGroup = 13,
+
+    /// <summary>Distributes the data groups and their leaders evenly over the nodes and zones.</summary>
+    Rebalance = 14,
+
+    /// <summary>Stops automatic splits, merges and moves. Replicas of lost nodes are still replaced.</summary>
+    PauseBalancing = 15,
+
+    /// <summary>Starts automatic splits, merges and moves.</summary>
+    ResumeBalancing = 16,
 }
 
 /// <summary>Request for an operation.</summary>
@@ -80,7 +92,7 @@ public sealed record OperationRequest
     [Id(8)]
     public bool IsForced { get; init; }
 
-    /// <summary>The data group (<see cref="OperationKind.SplitGroup"/>, <see cref="OperationKind.MergeGroups"/>).</summary>
+    /// <summary>The data group that is split, merged or moved.</summary>
     [Id(9)]
     public uint Group { get; init; }
 
@@ -91,6 +103,22 @@ public sealed record OperationRequest
     /// <summary>First slot that moves to the new group; null: half of the slots move (<see cref="OperationKind.SplitGroup"/>).</summary>
     [Id(11)]
     public int? Slot { get; init; }
+
+    /// <summary>The node that takes the place of <see cref="Node"/> (<see cref="OperationKind.MoveGroup"/>).</summary>
+    [Id(12)]
+    public int ToNode { get; init; }
+
+    /// <summary>New number of replicas of each data group; 0: unchanged (<see cref="OperationKind.Rebalance"/>).</summary>
+    [Id(13)]
+    public int Replicas { get; init; }
+
+    /// <summary>The moves to make; null: all that balance the cluster (<see cref="OperationKind.Rebalance"/>).</summary>
+    [Id(14)]
+    public IReadOnlyList<GroupMove>? Moves { get; init; }
+
+    /// <summary>Why the cluster began the operation by itself; null for an operator's operation.</summary>
+    [Id(15)]
+    public string? Reason { get; init; }
 }
 
 /// <summary>Effects and preconditions of an operation.</summary>
@@ -111,4 +139,8 @@ public sealed record OperationPlan
     /// <summary>Text that the operator types to confirm; empty if no confirmation is needed.</summary>
     [Id(2)]
     public string Confirmation { get; init; } = "";
+
+    /// <summary>The moves that the operation would make now (<see cref="OperationKind.Rebalance"/>); null for other operations.</summary>
+    [Id(3)]
+    public IReadOnlyList<GroupMove>? Moves { get; init; }
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Lattice.Core.Balancing;
 
 namespace Lattice.Grains.Operations;
 
@@ -10,6 +11,7 @@ internal sealed class AddNodeOperation(
     OperationRequest request,
     ClusterObserver observer,
     MembershipChanges changes,
+    PlacementChanges placement,
     RemoveNodeOperation removal,
     TimeProvider time
 ) : IOperation
@@ -53,7 +55,7 @@ internal sealed class AddNodeOperation(
             };
         }
 
-        if (!isCorrection && latest.Groups.All(g => g.Members.Voters.Contains(request.Node)))
+        if (!isCorrection && latest.GroupsOnAllNodes.All(g => g.Members.Voters.Contains(request.Node)))
         {
             return new OperationPlan { Refusal = $"Node {request.Node} is already a member of all groups. Nothing was done." };
         }
@@ -102,7 +104,7 @@ internal sealed class AddNodeOperation(
 
     private async Task ReadmitAsync(StepProgress progress, CancellationToken cancellation)
     {
-        if ((await observer.GetSnapshotAsync()).Groups.Any(g => g.Members.Removed.Contains(request.Node)))
+        if ((await observer.GetSnapshotAsync()).GroupsOnAllNodes.Any(g => g.Members.Removed.Contains(request.Node)))
         {
             progress.SetFact(WasRemoved, "true");
         }
@@ -158,9 +160,14 @@ internal sealed class AddNodeOperation(
                     lastThere = time.GetTimestamp();
                 }
 
-                left = [.. snapshot.Groups.Where(g => !g.Members.Voters.Contains(request.Node) || g.Members.IsJoint).Select(g => g.Group)];
-                ulong all = snapshot.Groups.Aggregate(0UL, (sum, g) => sum + g.Members.Commit);
-                ulong there = snapshot.Groups.Aggregate(0UL, (sum, g) =>
+                left =
+                [
+                    .. snapshot
+                        .GroupsOnAllNodes.Where(g => !g.AvailableVoters.Contains(request.Node) || g.Members.IsJoint)
+                        .Select(g => g.Group),
+                ];
+                ulong all = snapshot.GroupsOnAllNodes.Aggregate(0UL, (sum, g) => sum + g.Members.Commit);
+                ulong there = snapshot.GroupsOnAllNodes.Aggregate(0UL, (sum, g) =>
                     sum + Math.Min(g.Members.Commit, g.Replicas.GetValueOrDefault(request.Node)?.Applied ?? 0)
                 );
                 progress.Report(
@@ -174,6 +181,9 @@ internal sealed class AddNodeOperation(
             cancellation
         );
         Require(left, "has no vote yet in");
+
+        // Groups that lack a replica get it now. The balancer moves others later.
+        await placement.FollowAsync(snapshot => PlacementPlanner.Repair(snapshot.Usage()), progress, cancellation);
     }
 
     private void Require(IReadOnlyList<uint> left, string what)

@@ -63,7 +63,7 @@ internal sealed class BalanceLeadersOperation(ClusterObserver observer, Leadersh
     /// <summary>Returns the preferred leader of a group; 0 if it is unavailable, so that it does not block the others.</summary>
     private static int Wanted(GroupObservation group) =>
         group.Members.Voters.Count > 0
-        && LeaderDistribution.Of(group.Group, group.Members.Voters) is var best
+        && (group.IsPlaced ? group.Placement[0] : LeaderDistribution.Of(group.Group, group.Members.Voters)) is var best
         && group.AvailableVoters.Contains(best)
             ? best
             : 0;

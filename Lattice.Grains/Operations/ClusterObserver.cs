@@ -1,7 +1,9 @@
+using Lattice.Core.Hosting;
+
 namespace Lattice.Grains.Operations;
 
 /// <summary>Queries all nodes for their membership, and calls them.</summary>
-public sealed class ClusterObserver(PeerDirectory peers, OperatorDirectory operators, TimeProvider time)
+public sealed class ClusterObserver(PeerDirectory peers, OperatorDirectory operators, ReplicaHost host, TimeProvider time)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(700);
 
@@ -12,7 +14,7 @@ public sealed class ClusterObserver(PeerDirectory peers, OperatorDirectory opera
     internal async Task<ClusterSnapshot> GetSnapshotAsync()
     {
         NodeMembership?[] answers = await Task.WhenAll(peers.Known.Select(known => AskAsync(known.Node)));
-        return new ClusterSnapshot(answers.OfType<NodeMembership>());
+        return new ClusterSnapshot(answers.OfType<NodeMembership>(), host.Catalog);
     }
 
     /// <summary>Takes snapshots until a condition holds.</summary>

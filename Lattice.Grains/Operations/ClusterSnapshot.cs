@@ -1,24 +1,34 @@
+using System.Collections.Immutable;
+using Lattice.Core.Balancing;
 using Lattice.Core.Catalog;
+using Lattice.Core.Upgrade;
 
 namespace Lattice.Grains.Operations;
 
 /// <summary>State of the cluster at one time, as its nodes see it.</summary>
 internal sealed class ClusterSnapshot
 {
-    public ClusterSnapshot(IEnumerable<NodeMembership> nodes)
+    public ClusterSnapshot(IEnumerable<NodeMembership> nodes, SystemCatalog catalog)
     {
+        Catalog = catalog;
         Nodes = new SortedDictionary<int, NodeMembership>(nodes.ToDictionary(n => n.Node));
+        ILookup<uint, KeyValuePair<int, GroupMembership>> replicas = Nodes
+            .Values.SelectMany(n => n.Groups.Select(g => KeyValuePair.Create(n.Node, g)))
+            .ToLookup(replica => replica.Value.Group);
         Groups =
         [
-            .. Nodes
-                .Values.SelectMany(n => n.Groups)
-                .Select(g => g.Group)
+            .. replicas
+                .Select(g => g.Key)
+                .Concat(catalog.Groups.Select(g => g.Id))
                 .Append(SystemCatalog.Group)
                 .Distinct()
                 .Order()
-                .Select(g => new GroupObservation(g, Nodes)),
+                .Select(g => new GroupObservation(g, replicas[g], catalog.NodesOf(g))),
         ];
     }
+
+    /// <summary>The catalog, as this node has applied it.</summary>
+    public SystemCatalog Catalog { get; }
 
     /// <summary>The nodes that responded.</summary>
     public SortedDictionary<int, NodeMembership> Nodes { get; }
@@ -35,17 +45,55 @@ internal sealed class ClusterSnapshot
     public NodeMembership? MostUpToDateNode =>
         Nodes.GetValueOrDefault(System.Leader)
         ?? Nodes.Values.OrderByDescending(n => n.Groups.Count > 0 ? n.Groups[0].Applied : 0).FirstOrDefault();
+
+    /// <summary>Groups that every member stores. The others change their members by themselves, as their placement says.</summary>
+    public IEnumerable<GroupObservation> GroupsOnAllNodes => Groups.Where(g => !g.IsPlaced);
+
+    /// <summary>Members that did not respond, or cannot vote yet.</summary>
+    public IReadOnlyList<int> MissingMembers => [.. System.Members.Voters.Except(System.AvailableVoters), .. System.Members.Learners];
+
+    /// <summary>Why groups and slots cannot move with the versions of these nodes; null if they can.</summary>
+    public string? UpgradeRefusal =>
+        Nodes.Values.Any(node => node.Level < FeatureLevels.SlotMoves)
+            ? "Some nodes run an earlier version, or the upgrade is not finalized. Upgrade all nodes, and run "
+                + "'lattice admin finalize-upgrade'. Nothing was done."
+            : null;
+
+    /// <summary>Returns the input of the planners.</summary>
+    /// <param name="catalog">The catalog to plan for; by default <see cref="Catalog"/>.</param>
+    /// <param name="leaving">A member that is being removed; 0 if none.</param>
+    /// <param name="lost">Members that have been down for too long.</param>
+    public ClusterUsage Usage(SystemCatalog? catalog = null, int leaving = 0, IReadOnlyCollection<int>? lost = null)
+    {
+        Dictionary<uint, GroupUsage> groups = Groups
+            .Where(g => g.Leader != 0)
+            .ToDictionary(g => g.Group, g => new GroupUsage(g.Members.Bytes, g.Members.Busy, g.Members.IsShrinking));
+
+        // A compaction of a new replica needs its size once more.
+        long needed = 2 * Groups.Max(g => g.Members.Bytes);
+        NodeCapacity Capacity(int id)
+        {
+            NodeMembership? node = Nodes.GetValueOrDefault(id);
+            NodeAvailability availability =
+                node?.UsableBytes > needed && System.AvailableVoters.Contains(id) ? NodeAvailability.Available
+                : node is null && lost?.Contains(id) == true ? NodeAvailability.Lost
+                : NodeAvailability.Unavailable;
+            return new NodeCapacity(id, node?.Zone ?? "", availability, node?.Workers ?? 0);
+        }
+
+        IEnumerable<int> members = System.Members.Voters.Concat(System.Members.Learners).Where(id => id != leaving);
+        return new ClusterUsage(catalog ?? Catalog, [.. members.Select(Capacity)], groups);
+    }
 }
 
 /// <summary>State of a group at one time.</summary>
 internal sealed class GroupObservation
 {
-    public GroupObservation(uint group, IReadOnlyDictionary<int, NodeMembership> nodes)
+    public GroupObservation(uint group, IEnumerable<KeyValuePair<int, GroupMembership>> replicas, ImmutableArray<int> placement)
     {
         Group = group;
-        Replicas = new SortedDictionary<int, GroupMembership>(
-            nodes.Values.SelectMany(n => n.Groups.Where(g => g.Group == group).Select(g => KeyValuePair.Create(n.Node, g))).ToDictionary()
-        );
+        Placement = placement;
+        Replicas = new SortedDictionary<int, GroupMembership>(replicas.ToDictionary());
 
         // A deposed leader that does not know its successor yet has a lower term.
         Leader = Replicas.Where(r => r.Value.Leads).OrderByDescending(r => r.Value.Term).Select(r => r.Key).FirstOrDefault();
@@ -55,6 +103,17 @@ internal sealed class GroupObservation
     }
 
     public uint Group { get; }
+
+    /// <summary>Nodes that are to store the group, beginning with the preferred leader; empty: all nodes.</summary>
+    public ImmutableArray<int> Placement { get; }
+
+    public bool IsPlaced => !Placement.IsEmpty;
+
+    /// <summary>Whether the members differ from the placement.</summary>
+    public bool IsMoving => IsPlaced && (Members.Learners.Count > 0 || !Members.Voters.SequenceEqual(Placement.Order()));
+
+    /// <summary>Returns whether a node is to store the group.</summary>
+    public bool IsOn(int node) => !IsPlaced || Placement.Contains(node);
 
     /// <summary>Node id of the leader; 0 if no leader responded.</summary>
     public int Leader { get; }

@@ -63,7 +63,7 @@ internal sealed class MembershipChanges(ClusterObserver observer, TimeProvider t
     /// <returns>Groups that did not commit the change.</returns>
     public Task<IReadOnlyList<uint>> ReadmitAsync(int node, StepProgress progress, CancellationToken cancellation) =>
         ChangeAsync(
-            group => !group.Members.Removed.Contains(node),
+            group => group.IsPlaced || !group.Members.Removed.Contains(node),
             (group, service) => service.ChangeMembers(group.Group, MembershipStep.Readmit, node, 0),
             progress,
             Timeout,
@@ -74,7 +74,7 @@ internal sealed class MembershipChanges(ClusterObserver observer, TimeProvider t
     /// <returns>Groups that did not add it.</returns>
     public Task<IReadOnlyList<uint>> TakeInAsync(int node, ulong incarnation, StepProgress progress, CancellationToken cancellation) =>
         ChangeAsync(
-            group => group.Has(node),
+            group => group.IsPlaced || group.Has(node),
             (group, service) => service.ChangeMembers(group.Group, MembershipStep.Learn, node, incarnation),
             progress,
             Timeout,

@@ -1,25 +1,30 @@
 using System.Buffers.Binary;
+using System.Collections.Immutable;
+using Lattice.Core.Balancing;
 using Lattice.Core.Catalog;
+using Lattice.Core.Consensus;
 using Lattice.Core.Hosting;
-using Lattice.Core.Upgrade;
 
 namespace Lattice.Grains.Operations;
 
 /// <summary>
 /// Splits a data group, or merges two. The leader of the group that gives up slots moves them while clients read and write.
 /// </summary>
-internal sealed class MoveSlotsOperation(OperationRequest request, ClusterObserver observer, ReplicaHost host, SystemRecordStore store)
-    : IOperation
+internal sealed class MoveSlotsOperation(
+    OperationRequest request,
+    ClusterObserver observer,
+    ReplicaHost host,
+    CatalogStore store,
+    TimeProvider time
+) : IOperation
 {
-    private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(10);
-
     // Hundreds of gigabytes take hours.
     private static readonly TimeSpan MoveTimeout = TimeSpan.FromDays(2);
 
     private readonly ulong _id = BinaryPrimitives.ReadUInt64LittleEndian(request.Id.ToByteArray());
 
     /// <inheritdoc/>
-    public IReadOnlyList<string> LockedResources => [OperationCatalog.Cluster];
+    public IReadOnlyList<string> LockedResources => [OperationCatalog.ResourceOf(request)];
 
     /// <inheritdoc/>
     public IReadOnlyList<OperationStep> Steps => [new("plan the move", PlanMoveAsync), new("move the slots", WaitAsync)];
@@ -28,17 +33,14 @@ internal sealed class MoveSlotsOperation(OperationRequest request, ClusterObserv
     public async Task<OperationPlan> PlanAsync(bool isCorrection, CancellationToken cancellation)
     {
         ClusterSnapshot snapshot = await observer.GetSnapshotAsync();
-        if (snapshot.Nodes.Values.Any(node => node.Level < FeatureLevels.SlotMoves))
+        if (snapshot.UpgradeRefusal is { } refusal)
         {
-            return Refused(
-                "Some nodes run an earlier version, or the upgrade is not finalized. Upgrade all nodes, and run "
-                    + "'lattice admin finalize-upgrade'. Nothing was done."
-            );
+            return Refused(refusal);
         }
 
         try
         {
-            _ = Change(host.Catalog);
+            _ = Change(host.Catalog, snapshot);
             return OperationPlan.Go;
         }
         catch (ShardPlanException e)
@@ -53,57 +55,44 @@ internal sealed class MoveSlotsOperation(OperationRequest request, ClusterObserv
 
     private static OperationPlan Refused(string why) => new() { Refusal = why };
 
-    private SystemCatalog? Change(SystemCatalog catalog) =>
+    private SystemCatalog? Change(SystemCatalog catalog, ClusterSnapshot snapshot) =>
         catalog.LastMove == _id || catalog.Moves.Any(move => move.Id == _id) ? null
         : catalog.NextMove is { } other
             ? throw new ShardPlanException($"Slots are moving from group {other.From} to group {other.To}. Wait until that is complete.")
-        : request.Kind == OperationKind.SplitGroup
-            ? ShardPlan.Split(catalog, request.Group, request.Slot, host.Status().Replicas[0].Configuration, _id)
+        : request.Kind == OperationKind.SplitGroup ? Split(catalog, snapshot)
         : ShardPlan.Merge(catalog, request.Group, request.Into, _id);
+
+    private SystemCatalog Split(SystemCatalog catalog, ClusterSnapshot snapshot)
+    {
+        // The records are copied anyway, so the new group begins where the balancer would move it.
+        ImmutableArray<int> nodes = PlacementPlanner.ForNewGroup(snapshot.Usage(catalog));
+        nodes = nodes.Length < catalog.Replicas ? catalog.NodesOf(request.Group) : nodes;
+        Configuration members = host.StatusOf(SystemCatalog.Group)!.Configuration;
+        SystemCatalog next = ShardPlan.Split(catalog, request.Group, request.Slot, members, _id, nodes);
+        return next.With(next.Groups.Single(g => g.Id == next.NextMove!.To) with { IsAutomatic = request.Reason is not null });
+    }
 
     private async Task PlanMoveAsync(StepProgress progress, CancellationToken cancellation)
     {
-        SystemValue known = await store.ReadAsync(SystemCatalog.Key, WriteTimeout) ?? throw new OperationFailedException(NoLeader);
-        string? failure = null;
-        try
-        {
-            failure = await store.ChangeAsync(
-                SystemCatalog.Key,
-                known,
-                value => Change(SystemCatalog.Decode(value.Span))?.Encode(),
-                WriteTimeout
-            );
-        }
-        catch (ShardPlanException e)
-        {
-            failure = e.Message;
-        }
-
-        if (failure is not null)
-        {
-            throw new OperationFailedException(failure);
-        }
+        ClusterSnapshot snapshot = await observer.GetSnapshotAsync();
+        await store.ChangeAsync(catalog => Change(catalog, snapshot));
     }
 
     private async Task WaitAsync(StepProgress progress, CancellationToken cancellation)
     {
-        bool isDone = await observer.WaitForAsync(
-            _ =>
-            {
-                SystemCatalog catalog = host.Catalog;
-                SlotMoveOrder? move = catalog.Moves.FirstOrDefault(order => order.Id == _id);
-                progress.Report(move is null ? "" : $"moving slots from group {move.From} to group {move.To}");
-                return Task.FromResult(catalog.LastMove == _id);
-            },
-            MoveTimeout,
-            cancellation
-        );
-        if (!isDone)
+        // After a failure of the node that planned the move, this one may not have applied it yet.
+        await store.ChangeAsync(static _ => null);
+        for (long began = time.GetTimestamp(); host.Catalog.Moves.FirstOrDefault(order => order.Id == _id) is { } move; )
         {
-            throw new OperationFailedException("The slots are still moving. 'lattice status' shows when the move is complete.");
-        }
-    }
+            if (time.GetElapsedTime(began) > MoveTimeout)
+            {
+                throw new OperationFailedException("The slots are still moving. 'lattice status' shows when the move is complete.");
+            }
 
-    private const string NoLeader =
-        "The system group has no leader, so nothing was changed. 'lattice status' shows which nodes are missing.";
+            progress.Report($"moving slots from group {move.From} to group {move.To}");
+            await Task.Delay(ClusterObserver.Pause, time, cancellation);
+        }
+
+        progress.Report("");
+    }
 }

@@ -42,6 +42,18 @@ public sealed record NodeMembership
     /// <summary>Whether the membership table is in that database. Otherwise it is in the system group.</summary>
     [Id(9)]
     public bool UsesDatabase { get; init; }
+
+    /// <summary>Zone of the node; empty if it has none.</summary>
+    [Id(10)]
+    public string Zone { get; init; } = "";
+
+    /// <summary>Threads that run the node's groups.</summary>
+    [Id(11)]
+    public int Workers { get; init; }
+
+    /// <summary>Free space of the node's volume above its reserve, in bytes.</summary>
+    [Id(12)]
+    public long UsableBytes { get; init; }
 }
 
 /// <summary>Membership of a replica in its group, as the replica sees it.</summary>
@@ -89,4 +101,16 @@ public sealed record GroupMembership
     /// <summary>Whether the group is in a joint configuration.</summary>
     [Id(11)]
     public bool IsJoint { get; init; }
+
+    /// <summary>Estimated size of the replica on disk.</summary>
+    [Id(12)]
+    public long Bytes { get; init; }
+
+    /// <summary>Share of one core that the replica uses.</summary>
+    [Id(13)]
+    public double Busy { get; init; }
+
+    /// <summary>Whether the size still includes records of slots that have moved away.</summary>
+    [Id(14)]
+    public bool IsShrinking { get; init; }
 }

@@ -17,6 +17,16 @@ public sealed class OperationCatalog(
     private readonly LeadershipMoves _moves = new(observer, time);
     private readonly MembershipChanges _changes = new(observer, time);
 
+    private CatalogStore Catalog => new(store);
+
+    private PlacementChanges Placement => new(observer, Catalog, time);
+
+    /// <summary>
+    /// The resource that a split, merge or rebalancing locks. Those of the balancer never block an operator: they change the catalog
+    /// once, and then only wait.
+    /// </summary>
+    internal static string ResourceOf(OperationRequest request) => request.Reason is null ? Cluster : $"automatic {request.Kind}";
+
     /// <summary>Returns the operation for a request; null if this version does not support its kind.</summary>
     internal IOperation? Find(OperationRequest request) =>
         request.Kind switch
@@ -36,10 +46,14 @@ public sealed class OperationCatalog(
             OperationKind.FinalizeUpgrade => new FinalizeUpgradeOperation(observer),
             OperationKind.MoveMembership => new MoveMembershipOperation(toDatabase: false, observer),
             OperationKind.ReturnMembership => new MoveMembershipOperation(toDatabase: true, observer),
-            OperationKind.SplitGroup or OperationKind.MergeGroups => new MoveSlotsOperation(request, observer, host, store),
-            OperationKind.AddNode => new AddNodeOperation(request, observer, _changes, Removal(request), time),
+            OperationKind.SplitGroup or OperationKind.MergeGroups => new MoveSlotsOperation(request, observer, host, Catalog, time),
+            OperationKind.MoveGroup => new MoveGroupOperation(request, observer, Catalog, Placement),
+            OperationKind.Rebalance => new RebalanceOperation(request, observer, Catalog, Placement),
+            OperationKind.PauseBalancing => new PauseBalancingOperation(pause: true, observer, Catalog),
+            OperationKind.ResumeBalancing => new PauseBalancingOperation(pause: false, observer, Catalog),
+            OperationKind.AddNode => new AddNodeOperation(request, observer, _changes, Placement, Removal(request), time),
             _ => null,
         };
 
-    private RemoveNodeOperation Removal(OperationRequest request) => new(request, observer, _moves, _changes);
+    private RemoveNodeOperation Removal(OperationRequest request) => new(request, observer, _moves, _changes, Placement);
 }

@@ -244,7 +244,7 @@ internal sealed partial class OperationManager(
         }
 
         Note(request, "began", "");
-        LogBegun(request.Title, request.Who);
+        LogBegun(request.Title, request.Reason is null ? request.Who : $"{request.Who} ({request.Reason})");
         OperationRun run = Add(operation!, report);
         _ = run.RunAsync(_closed.Token);
         return run.Report;
@@ -331,8 +331,14 @@ internal sealed partial class OperationManager(
             && find(o.Request)?.LockedResources.Intersect(operation.LockedResources, StringComparer.Ordinal).Any() == true
         );
 
-    private void Note(OperationRequest request, string what, string detail) =>
-        _events.Add(new AuditEvent(time.GetUtcNow(), request.Who, request.Title, what, detail, request.Id));
+    private void Note(OperationRequest request, string what, string detail)
+    {
+        // The balancer would displace the operators' actions. With access control, no caller has its name: the token's is added.
+        if (request.Who != Balancer.Name || request.Reason is null)
+        {
+            _events.Add(new AuditEvent(time.GetUtcNow(), request.Who, request.Title, what, detail, request.Id));
+        }
+    }
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Operation '{Title}' started for {Who}")]
     private partial void LogBegun(string title, string who);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Lattice.Core.Balancing;
 using Lattice.Core.Consensus;
 using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
@@ -91,10 +92,13 @@ public sealed partial class OperatorService(
                 Incarnation = status.Identity.Incarnation,
                 PreferredLeader = host.Preference.Node,
                 Registered = host.Registry.Addresses.ToDictionary(),
-                Groups = [.. status.Replicas.Select(Describe)],
+                Groups = [.. status.Replicas.Select(replica => Describe(replica, host.Placement.UsageOf(replica.Group)))],
                 Level = status.Level,
                 NewestLevel = FeatureLevels.Newest,
                 Version = node.Version,
+                Zone = node.Zone,
+                Workers = node.Workers,
+                UsableBytes = status.DiskFull ? 0 : status.Volume.FreeBytes - status.Volume.ReserveBytes,
                 HasDatabase = Database is not null,
                 UsesDatabase = Database?.IsInUse == true,
             }
@@ -172,7 +176,7 @@ public sealed partial class OperatorService(
         return ValueTask.CompletedTask;
     }
 
-    private static GroupMembership Describe(ReplicaStatus replica) =>
+    private static GroupMembership Describe(ReplicaStatus replica, GroupUsage usage) =>
         new()
         {
             Group = replica.Group,
@@ -187,6 +191,9 @@ public sealed partial class OperatorService(
             Learners = [.. replica.Configuration.Learners],
             Removed = [.. replica.Configuration.Removed],
             IsJoint = replica.Configuration.IsJoint,
+            Bytes = usage.Bytes,
+            Busy = usage.Busy,
+            IsShrinking = usage.IsShrinking,
         };
 
     [LoggerMessage(

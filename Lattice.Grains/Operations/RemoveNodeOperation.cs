@@ -1,15 +1,18 @@
 using System.Globalization;
+using Lattice.Core.Balancing;
 
 namespace Lattice.Grains.Operations;
 
 /// <summary>
 /// Removes a node from all groups: transfers its leaderships, removes it from the membership of each group, and shuts it down.
+/// Groups that are on some nodes only get a replica on another node first.
 /// </summary>
 internal sealed class RemoveNodeOperation(
     OperationRequest request,
     ClusterObserver observer,
     LeadershipMoves moves,
-    MembershipChanges changes
+    MembershipChanges changes,
+    PlacementChanges placement
 ) : IOperation
 {
     private static readonly TimeSpan ElectionTimeout = TimeSpan.FromSeconds(4);
@@ -64,7 +67,7 @@ internal sealed class RemoveNodeOperation(
             );
         }
 
-        if (DescribeQuorumLoss(latest) is not { } objection)
+        if ((DescribeQuorumLoss(latest) ?? DescribeReplicaLoss(latest)) is not { } objection)
         {
             return OperationPlan.Go;
         }
@@ -144,6 +147,25 @@ internal sealed class RemoveNodeOperation(
         return null;
     }
 
+    /// <summary>Returns why groups would have fewer replicas than the remaining nodes allow; null if they would not.</summary>
+    private string? DescribeReplicaLoss(ClusterSnapshot latest)
+    {
+        ClusterUsage usage = latest.Usage(leaving: request.Node);
+        int possible = Math.Min(usage.Catalog.Replicas, usage.Nodes.Count);
+        return
+            PlacementPlanner.Repair(usage).FirstOrDefault(change => change.To.Length < Math.Min(possible, change.From.Length))
+                is { } lacking
+            ? $"No node can take group {lacking.Group} over: those without it are down, or short of free space."
+            : null;
+    }
+
+    private IReadOnlyList<PlacementChange> Drain(ClusterSnapshot snapshot) =>
+        !request.IsConfirmed && DescribeReplicaLoss(snapshot) is { } objection
+            ? throw new OperationFailedException(
+                $"{objection} Node {request.Node} is still a member. Repeat the command when they are back."
+            )
+            : PlacementPlanner.Repair(snapshot.Usage(leaving: request.Node));
+
     private async Task MoveAsync(StepProgress progress, CancellationToken cancellation)
     {
         ClusterSnapshot latest = await observer.GetSnapshotAsync();
@@ -163,6 +185,7 @@ internal sealed class RemoveNodeOperation(
 
     private async Task RemoveAsync(StepProgress progress, CancellationToken cancellation)
     {
+        await placement.FollowAsync(Drain, progress, cancellation);
         ClusterSnapshot before = await observer.GetSnapshotAsync();
         if (!request.IsConfirmed && DescribeQuorumLoss(before) is { } objection)
         {
@@ -174,7 +197,7 @@ internal sealed class RemoveNodeOperation(
         }
 
         IReadOnlyList<uint> left = await changes.ChangeAsync(
-            group => !group.Has(request.Node) && group.Members.Removed.Contains(request.Node),
+            group => !group.Has(request.Node) && (group.IsPlaced || group.Members.Removed.Contains(request.Node)),
             (group, service) => service.ChangeMembers(group.Group, MembershipStep.Remove, request.Node, 0),
             progress,
             MembershipChanges.Timeout,

@@ -54,7 +54,10 @@ internal sealed class TransferLeadershipOperation(
             return new OperationPlan { Warning = DescribeDataLoss(latest), Confirmation = "yes" };
         }
 
-        uint[] withoutVote = [.. latest.Groups.Where(g => !g.Members.Voters.Contains(request.Node)).Select(g => g.Group)];
+        uint[] withoutVote =
+        [
+            .. latest.Groups.Where(g => g.IsOn(request.Node) && !g.Members.Voters.Contains(request.Node)).Select(g => g.Group),
+        ];
         return withoutVote.Length == 0
             ? OperationPlan.Go
             : new OperationPlan
@@ -156,7 +159,12 @@ internal sealed class TransferLeadershipOperation(
 
     private async Task MoveAsync(StepProgress progress, CancellationToken cancellation)
     {
-        IReadOnlyList<uint> left = await moves.MoveAsync(_ => request.Node, progress, MovesTimeout, cancellation);
+        IReadOnlyList<uint> left = await moves.MoveAsync(
+            g => g.IsOn(request.Node) ? request.Node : 0,
+            progress,
+            MovesTimeout,
+            cancellation
+        );
         if (left.Count > 0)
         {
             throw new OperationFailedException(

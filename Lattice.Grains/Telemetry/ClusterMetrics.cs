@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Diagnostics.Metrics;
 using Lattice.Core.Consensus;
 using Lattice.Core.Hosting;
+using Lattice.Core.Replication;
 using Lattice.Core.Telemetry;
 
 namespace Lattice.Grains;
@@ -114,8 +115,9 @@ internal sealed class ClusterMetrics
     {
         double least = 1;
 
-        // A joining node has replicas that do not know their members yet.
-        foreach (Configuration configuration in _host.Status().Replicas.Select(r => r.Configuration).Where(c => !c.Voters.IsEmpty))
+        // A joining node has replicas that do not know their members yet. Those of groups that have moved away are outdated.
+        IEnumerable<ReplicaStatus> replicas = _host.Status().Replicas.Where(r => _host.Placement.IsLocal(r.Group));
+        foreach (Configuration configuration in replicas.Select(r => r.Configuration).Where(c => !c.Voters.IsEmpty))
         {
             least = Math.Min(least, Reachable(configuration.Voters));
             if (configuration.IsJoint)

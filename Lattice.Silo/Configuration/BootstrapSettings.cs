@@ -9,6 +9,7 @@ internal static class BootstrapSettings
     private static readonly (string Section, string Key, Func<SystemCatalog, long> InEffect)[] All =
     [
         ("cluster", "shards", c => c.Slots.Length),
+        ("cluster", "replicas", c => c.Replicas),
         ("limits", "max_key_bytes", c => c.Limits.MaxKeyBytes),
         ("limits", "max_value_bytes", c => c.Limits.MaxValueBytes),
         ("limits", "max_transaction_operations", c => c.Limits.MaxTransactionOperations),
@@ -36,11 +37,14 @@ internal static class BootstrapSettings
     public static IEnumerable<string> Ineffective(NodeSettings settings, SystemCatalog catalog) =>
         All.Where(s => settings.Bootstrap.TryGetValue(s.Key, out long wanted) && wanted != s.InEffect(catalog))
             .Select(s =>
-                string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"[{s.Section}] {s.Key} = {settings.Bootstrap[s.Key]} has no effect: "
-                        + $"the cluster '{catalog.Name}' was bootstrapped with {s.InEffect(catalog)} and keeps that. "
-                        + $"Write {s.Key} = {s.InEffect(catalog)}. For another value, bootstrap a new cluster and copy the records."
-                )
+                s.Key == "replicas"
+                    ? $"[cluster] replicas = {settings.Bootstrap[s.Key]} has no effect: the cluster '{catalog.Name}' has "
+                        + $"replicas = {catalog.Replicas}. 'lattice admin rebalance --replicas N' changes that."
+                    : string.Create(
+                        CultureInfo.InvariantCulture,
+                        $"[{s.Section}] {s.Key} = {settings.Bootstrap[s.Key]} has no effect: "
+                            + $"the cluster '{catalog.Name}' was bootstrapped with {s.InEffect(catalog)} and keeps that. "
+                            + $"Write {s.Key} = {s.InEffect(catalog)}. For another value, bootstrap a new cluster and copy the records."
+                    )
             );
 }

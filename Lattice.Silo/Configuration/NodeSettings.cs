@@ -14,6 +14,9 @@ public sealed record NodeSettings
     /// <summary><c>[cluster]</c></summary>
     public required ClusterSettings Cluster { get; init; }
 
+    /// <summary><c>[node] zone</c>; empty: none.</summary>
+    public string Zone { get; init; } = "";
+
     /// <summary><c>[membership]</c></summary>
     public required MembershipSettings Membership { get; init; }
 
@@ -77,6 +80,18 @@ public sealed record ClusterSettings(string Name, int Shards, IReadOnlyList<Peer
     /// only an operator finalizes it.
     /// </summary>
     public TimeSpan FinalizeUpgradeAfter { get; init; } = TimeSpan.FromDays(1);
+
+    /// <summary>Nodes that store each data group of a new cluster; 0: all.</summary>
+    public int Replicas { get; init; }
+
+    /// <summary>How long a node is down before its groups are copied to other nodes. Zero: they never are.</summary>
+    public TimeSpan ReplaceAfter { get; init; } = TimeSpan.FromMinutes(10);
+
+    /// <summary>Size on disk above which a data group is split. 0: groups are neither split nor merged automatically.</summary>
+    public long SplitBytes { get; init; } = 4L << 30;
+
+    /// <summary>Rate at which a group that has all its replicas is copied to another node.</summary>
+    public long MoveBytesPerSecond { get; init; } = 8 << 20;
 }
 
 /// <summary>An entry of <c>[[cluster.peers]]</c>.</summary>

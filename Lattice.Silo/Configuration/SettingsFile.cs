@@ -128,7 +128,12 @@ public static class SettingsFile
             Cluster = new ClusterSettings(Text("cluster", "name"), Int("cluster", "shards"), peers)
             {
                 FinalizeUpgradeAfter = TimeSpan.FromHours(Int("cluster", "finalize_upgrade_hours")),
+                Replicas = Int("cluster", "replicas"),
+                ReplaceAfter = TimeSpan.FromMinutes(Int("cluster", "replace_after_minutes")),
+                SplitBytes = (long)Int("cluster", "split_mb") << 20,
+                MoveBytesPerSecond = (long)Int("cluster", "move_mb_per_second") << 20,
             },
+            Zone = Text("node", "zone"),
             Membership = new MembershipSettings(Provider(values, Text("membership", "provider")), Text("membership", "connection")),
             Performance = new PerformanceSettings(
                 Int("performance", "batch_size"),

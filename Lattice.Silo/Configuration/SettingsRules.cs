@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
+using Lattice.Core.Catalog;
 using Microsoft.Data.Sqlite;
 using Npgsql;
 
@@ -11,6 +12,19 @@ namespace Lattice.Silo.Configuration;
 internal static partial class SettingsRules
 {
     private const int HeartbeatsPerElectionTimeout = 4;
+
+    private static void CheckPlacement(NodeSettings settings, Action<string, string> error)
+    {
+        if (settings.Cluster.Replicas != 0 && !SystemCatalog.IsValidReplicas(settings.Cluster.Replicas))
+        {
+            error("cluster.replicas", $"{settings.Cluster.Replicas} is not allowed; use 3, 5 or 7, or 0 for all nodes.");
+        }
+
+        if (settings.Zone.Length > 0 && !ClusterName().IsMatch(settings.Zone))
+        {
+            error("node.zone", $"\"{settings.Zone}\" is not a valid name; allowed are 1 to 64 letters, digits, '-', '_' and '.'.");
+        }
+    }
 
     public static void Check(NodeSettings settings, SettingsValues values, LatticePaths paths, List<SettingsError> errors)
     {
@@ -34,6 +48,7 @@ internal static partial class SettingsRules
             );
         }
 
+        CheckPlacement(settings, Error);
         foreach (
             PeerSettings peer in settings.Cluster.Peers.Where(p =>
                 IPAddress.TryParse(HostPort.Parse(p.Address).Host, out IPAddress? ip) && IsUnspecified(ip)

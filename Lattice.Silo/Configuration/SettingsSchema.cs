@@ -24,6 +24,7 @@ internal static class SettingsSchema
             "Number of data groups (shards) of a new cluster. Later, 'lattice admin split' and 'merge' change it. One group is fastest "
                 + "unless its leader's machine is the bottleneck."
         ),
+        .. PlacementSchema.Cluster,
         Integer(
             "cluster",
             "finalize_upgrade_hours",
@@ -33,6 +34,7 @@ internal static class SettingsSchema
             "Hours that all nodes must run a newer version before the cluster enables its new features. After that, a "
                 + "downgrade is impossible. 0: only 'lattice admin finalize-upgrade' enables them."
         ),
+        PlacementSchema.Zone,
         new(
             "membership",
             "provider",
@@ -350,13 +352,13 @@ internal static class SettingsSchema
 
     public static SettingDefinition? Find(string section, string key) => All.FirstOrDefault(d => d.Section == section && d.Key == key);
 
-    private static SettingDefinition Integer(string section, string key, long value, long min, long max, string meaning) =>
+    internal static SettingDefinition Integer(string section, string key, long value, long min, long max, string meaning) =>
         new(section, key, SettingKind.Integer, (_, _) => value, meaning) { Min = min, Max = max };
 
     private static SettingDefinition Text(string section, string key, string value, string meaning) =>
         new(section, key, SettingKind.Text, (_, _) => value, meaning);
 
-    private static SettingDefinition Optional(string section, string key, string meaning) =>
+    internal static SettingDefinition Optional(string section, string key, string meaning) =>
         Text(section, key, "", meaning) with
         {
             MayBeEmpty = true,

@@ -29,8 +29,23 @@ public sealed class LatticeOptions
     /// </summary>
     public string? ClusterName { get; set; }
 
-    /// <summary>Number of data groups. Null: 1. Fixed when the cluster is bootstrapped.</summary>
+    /// <summary>Number of data groups of a new cluster. Null: 1.</summary>
     public int? Shards { get; set; }
+
+    /// <summary>Nodes that store each data group of a new cluster: 3, 5 or 7. Null or 0: all nodes.</summary>
+    public int? Replicas { get; set; }
+
+    /// <summary>Zone of this node, such as its rack or data center. The replicas of a group are spread over the zones.</summary>
+    public string? Zone { get; set; }
+
+    /// <summary>Minutes that a node is down before its groups are copied to other nodes. Null: 10. 0: never.</summary>
+    public int? ReplaceAfterMinutes { get; set; }
+
+    /// <summary>Size on disk in MiB above which a data group is split. Null: 4096. 0: no automatic splits and merges.</summary>
+    public int? SplitMb { get; set; }
+
+    /// <summary>MiB per second at which a group is copied to another node. Null: 8.</summary>
+    public int? MoveMbPerSecond { get; set; }
 
     /// <summary>
     /// Hours that all nodes must run a newer version of Lattice before the cluster enables its new features. Null: 24. 0: only an

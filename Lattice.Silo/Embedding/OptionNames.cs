@@ -15,6 +15,11 @@ internal static partial class OptionNames
         ["cluster.name"] = nameof(LatticeOptions.ClusterName),
         ["cluster.shards"] = nameof(LatticeOptions.Shards),
         ["cluster.finalize_upgrade_hours"] = nameof(LatticeOptions.FinalizeUpgradeHours),
+        ["cluster.replicas"] = nameof(LatticeOptions.Replicas),
+        ["cluster.replace_after_minutes"] = nameof(LatticeOptions.ReplaceAfterMinutes),
+        ["cluster.split_mb"] = nameof(LatticeOptions.SplitMb),
+        ["cluster.move_mb_per_second"] = nameof(LatticeOptions.MoveMbPerSecond),
+        ["node.zone"] = nameof(LatticeOptions.Zone),
         ["storage.data_dir"] = nameof(LatticeOptions.DataDirectory),
     };
 

@@ -80,6 +80,11 @@ internal static class OptionSettings
             ("cluster", "name", options.ClusterName),
             ("cluster", "shards", options.Shards),
             ("cluster", "finalize_upgrade_hours", options.FinalizeUpgradeHours),
+            ("cluster", "replicas", options.Replicas),
+            ("cluster", "replace_after_minutes", options.ReplaceAfterMinutes),
+            ("cluster", "split_mb", options.SplitMb),
+            ("cluster", "move_mb_per_second", options.MoveMbPerSecond),
+            ("node", "zone", options.Zone),
             // An embedded node has no status page, so its default address may be in use.
             ("metrics", "address", "localhost:1"),
         ];

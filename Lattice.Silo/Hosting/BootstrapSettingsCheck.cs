@@ -1,3 +1,4 @@
+using Lattice.Core.Catalog;
 using Lattice.Core.Hosting;
 using Lattice.Core.Threading;
 using Lattice.Silo.Configuration;
@@ -36,9 +37,24 @@ internal sealed partial class BootstrapSettingsCheck(
             LogIneffective(settings.File, OptionNames.Translate(settings, warning));
         }
 
+        // Of these settings, only the number of replicas changes later.
+        for (int written = -1; !stoppingToken.IsCancellationRequested; )
+        {
+            if (host.Catalog is var catalog && catalog.Replicas != written)
+            {
+                written = catalog.Replicas;
+                WriteLayout(catalog);
+            }
+
+            await Task.Delay(5 * Interval, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private void WriteLayout(SystemCatalog catalog)
+    {
         try
         {
-            ClusterLayoutFile.Write(settings, host.Catalog);
+            ClusterLayoutFile.Write(settings, catalog);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

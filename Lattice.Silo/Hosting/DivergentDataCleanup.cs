@@ -61,7 +61,7 @@ internal sealed partial class DivergentDataCleanup(
         status.DiskFull
         || (
             status.Catalog.IsFounded
-            && status.Replicas.Count > status.Catalog.Groups.Length
+            && status.Replicas.Count > status.Catalog.Groups.Count(g => status.Catalog.IsOn(g.Id, status.Identity.Node))
             && status.Replicas.All(r =>
                 r.Role is RaftRole.Leader or RaftRole.Follower
                 && r.Leader != 0

@@ -77,6 +77,9 @@ internal sealed record ClusterView
     /// <summary>All members, other running nodes and nodes that are expected to join, ordered by id.</summary>
     public required IReadOnlyList<NodeView> Nodes { get; init; }
 
+    /// <summary>The data groups and their nodes; null if the node that answered does not know them.</summary>
+    public PlacementReport? Placement { get; init; }
+
     /// <summary>Number of nodes that refused the connection if no node answered. Their processes do not run.</summary>
     public int RefusingNodes => Nodes.Count(n => n.RefusesConnections);
 
@@ -104,15 +107,21 @@ internal sealed record ClusterView
     public static ClusterView Of(ClusterStatus status)
     {
         List<NodeStatus> reachable = [.. status.Nodes.Where(n => n.Reachable)];
+
+        // All nodes of such a group may be unreachable.
+        Dictionary<uint, IReadOnlyList<int>> placed = (status.Placement?.Groups ?? [])
+            .Where(g => g.Nodes.Count > 0)
+            .ToDictionary(g => g.Group, g => g.Nodes);
         List<GroupView> groups =
         [
             .. reachable
                 .SelectMany(n => n.Groups)
                 .Select(g => g.Group)
+                .Concat(placed.Keys)
                 .Append(SystemCatalog.Group)
                 .Distinct()
                 .Order()
-                .Select(g => GroupView.Of(g, reachable)),
+                .Select(g => GroupView.Of(g, reachable, placed.GetValueOrDefault(g))),
         ];
         long clockMs = ClockOf(reachable);
         List<NodeView> nodes = [.. WithAllMembers(status.Nodes, groups).OrderBy(n => n.Node).Select(n => View(n, groups, clockMs))];
@@ -120,6 +129,7 @@ internal sealed record ClusterView
         GroupView weakest = groups
             .Where(g => g.Voters.Count > 0)
             .OrderBy(g => (double)g.AbleVoters / g.Voters.Count)
+            .ThenBy(g => g.Placement.Count > 0)
             .ThenBy(g => g.AbleVoters)
             .FirstOrDefault(groups[0]);
         uint[] withoutMajority = [.. groups.Where(g => !g.HasMajority).Select(g => g.Group)];
@@ -165,6 +175,7 @@ internal sealed record ClusterView
             ],
             GroupsPartlySeen = [.. groups.Where(g => g.IsPartlySeen).Select(g => g.Group)],
             Nodes = nodes,
+            Placement = status.Placement is { } placement ? PlacementReport.Of(placement, groups) : null,
         };
     }
 
@@ -199,7 +210,8 @@ internal sealed record ClusterView
         ulong applied = 0;
         ulong lag = 0;
         bool ready = isMember;
-        foreach (GroupView group in groups)
+        List<GroupView> own = groups.FindAll(g => g.Needs(node.Node));
+        foreach (GroupView group in own)
         {
             GroupStatus? replica = node.Groups.FirstOrDefault(g => g.Group == group.Group);
             applied += replica?.Applied ?? 0;
@@ -217,7 +229,7 @@ internal sealed record ClusterView
         {
             IsMember = isMember,
             GroupsWithoutVote = isMember
-                ? [.. groups.Where(g => g.Voters.Count > 0 && !g.Voters.Contains(node.Node)).Select(g => g.Group)]
+                ? [.. own.Where(g => g.Voters.Count > 0 && !g.Voters.Contains(node.Node)).Select(g => g.Group)]
                 : [],
             ClockAhead = node.ClockMs == 0 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(node.ClockMs - clockMs),
         };

@@ -16,6 +16,12 @@ internal sealed record GroupView
     /// <summary>Voters according to the most up-to-date replica; empty: not bootstrapped.</summary>
     public required IReadOnlyList<int> Voters { get; init; }
 
+    /// <summary>Nodes that are to store the group; empty: all nodes.</summary>
+    public required IReadOnlyList<int> Placement { get; init; }
+
+    /// <summary>Estimated size of the most up-to-date replica.</summary>
+    public required long Bytes { get; init; }
+
     /// <summary>Voters and learners.</summary>
     public required IReadOnlySet<int> Members { get; init; }
 
@@ -50,7 +56,7 @@ internal sealed record GroupView
     public bool HasMajority => AbleVoters > Voters.Count / 2 || Leader != 0;
 
     /// <summary>Evaluates the replicas of a group.</summary>
-    public static GroupView Of(uint group, IReadOnlyList<NodeStatus> reachable)
+    public static GroupView Of(uint group, IReadOnlyList<NodeStatus> reachable, IReadOnlyList<int>? placement = null)
     {
         List<(int Node, GroupStatus Replica)> replicas =
         [
@@ -65,7 +71,7 @@ internal sealed record GroupView
             .FirstOrDefault();
         GroupStatus? informed = leader.Replica
             ?? replicas.Select(r => r.Replica).OrderByDescending(r => (r.Term, r.Commit)).FirstOrDefault(r => r.Voters.Count > 0);
-        IReadOnlyList<int> voters = informed?.Voters ?? [];
+        IReadOnlyList<int> voters = informed?.Voters ?? [.. (placement ?? []).Order()];
         List<GroupStatus> answered = [.. replicas.Where(r => voters.Contains(r.Node)).Select(r => r.Replica)];
         int leads = leader.Replica is null ? SilentLeader(replicas, reachable) : leader.Node;
         int able = answered.Count(r =>
@@ -77,6 +83,8 @@ internal sealed record GroupView
             Leader = leads,
             IsPartlySeen = leads != 0 && (leader.Replica is null || able <= voters.Count / 2),
             Voters = voters,
+            Placement = placement ?? [],
+            Bytes = informed?.StateBytes ?? 0,
             Members = new HashSet<int>([.. voters, .. informed?.Learners ?? []]),
             ReachableVoters = answered.Count,
             AbleVoters = able,
@@ -100,6 +108,10 @@ internal sealed record GroupView
             .OrderByDescending(r => r.Replica.Term)
             .Select(r => r.Replica.Leader)
             .FirstOrDefault();
+
+    /// <summary>Whether the group relies on a node. It does not on one that it leaves, or that replaces a present voter.</summary>
+    public bool Needs(int node) =>
+        Placement.Count == 0 || (Placement.Contains(node) && (Voters.Contains(node) || Voters.Count < Placement.Count));
 
     /// <summary>Returns the number of committed entries that the replica has not applied.</summary>
     public ulong LagOf(GroupStatus? replica) => Commit > (replica?.Applied ?? 0) ? Commit - (replica?.Applied ?? 0) : 0;

@@ -11,6 +11,8 @@ internal sealed record OperationOutput
 
     public required string Who { get; init; }
 
+    public string? Reason { get; init; }
+
     public required string State { get; init; }
 
     public required DateTimeOffset BeganAt { get; init; }
@@ -37,6 +39,7 @@ internal sealed record OperationOutput
             Id = report.Request.Id.ToString("D"),
             Operation = report.Request.Title,
             Who = report.Request.Who,
+            Reason = report.Request.Reason,
             State = Word(report.State),
             BeganAt = report.BeganAt,
             EndedAt = report.EndedAt,

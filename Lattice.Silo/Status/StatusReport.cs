@@ -20,6 +20,8 @@ internal sealed record StatusReport
 
     public required IReadOnlyList<NodeReport> Nodes { get; init; }
 
+    public PlacementReport? Placement { get; init; }
+
     /// <summary>Creates the report for all nodes or for one of them.</summary>
     public static StatusReport Of(ClusterView view, int? onlyNode = null) =>
         new()
@@ -41,6 +43,7 @@ internal sealed record StatusReport
             },
             Leader = view.Nodes.FirstOrDefault(n => n.Role is "Leader")?.Status.Node ?? 0,
             Verification = ComparisonReport.Of(view),
+            Placement = view.Placement,
             Nodes = [.. view.Nodes.Where(n => onlyNode is null || n.Status.Node == onlyNode).Select(NodeReport.Of)],
         };
 }
@@ -116,6 +119,8 @@ internal sealed record NodeReport
 
     public required string Address { get; init; }
 
+    public required string Zone { get; init; }
+
     public required ulong Applied { get; init; }
 
     public required ulong Lag { get; init; }
@@ -177,6 +182,7 @@ internal sealed record NodeReport
             GroupsWithoutVote = node.GroupsWithoutVote,
             Role = RoleOf(node),
             Address = node.Status.Address,
+            Zone = node.Status.Zone,
             Applied = node.Applied,
             Lag = node.Lag,
             UptimeSeconds = Math.Round(node.Status.UptimeSeconds, 1),

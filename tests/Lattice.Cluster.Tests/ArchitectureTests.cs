@@ -41,6 +41,7 @@ public sealed class ArchitectureTests
         "Verification",
         "Reports",
         "Catalog",
+        "Balancing",
         "Replication",
         "Hosting",
     ];

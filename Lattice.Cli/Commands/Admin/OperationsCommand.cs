@@ -45,6 +45,7 @@ internal static class OperationsCommand
         );
         IEnumerable<string> steps =
             report.State == OperationState.Done ? [] : report.Steps.Select(s => $"    {OperationProgress.Line(s)}\n");
+        head += report.Request.Reason is { } reason ? $"    {reason}\n" : "";
         return head + string.Concat(steps) + (report.Failure is { } failure ? $"    {failure}\n" : "");
     }
 }

@@ -29,6 +29,7 @@ function item(operation) {
       el("strong", null, operation.operation),
       el("span", { class: `state ${kind}` }, el("span", { "aria-hidden": "true" }, `${sign} `), operation.state),
       el("span", { class: "quiet" }, `${operation.who}, ${clock(operation.beganAt)}, ${duration(operation.seconds)}`)),
+    operation.reason ? el("p", { class: "quiet" }, operation.reason) : null,
     operation.failure ? el("p", { class: "bad-text" }, operation.failure) : null,
     operation.state === "running" ? el("ol", null, operation.steps.map(step)) : null);
 }

@@ -7,7 +7,7 @@ internal static class Eventually
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(5);
 
-    public static T Holds<T>(Func<T> look, Func<T, bool> condition, TimeSpan within, Func<string>? explain = null)
+    public static T Holds<T>(Func<T> look, Func<T, bool> condition, TimeSpan within, Func<string>? explain = null, TimeSpan? pause = null)
     {
         long began = Stopwatch.GetTimestamp();
         for (; ; )
@@ -24,7 +24,7 @@ internal static class Eventually
             }
 
             // The processes under test need the processor.
-            Thread.Sleep(Pause);
+            Thread.Sleep(pause ?? Pause);
         }
     }
 }

@@ -1,0 +1,47 @@
+using System.CommandLine;
+using Lattice.Cli.Operations;
+using Lattice.Grains;
+
+namespace Lattice.Cli.Commands.Admin;
+
+/// <summary><c>lattice admin pause-balancing</c> and <c>resume-balancing</c>.</summary>
+internal static class BalancingCommands
+{
+    public static Command Pause(Shell shell) =>
+        Create(
+            shell,
+            new Command(
+                "pause-balancing",
+                "Stops automatic splits, merges and moves of groups. Replicas of lost nodes are still replaced."
+            ),
+            OperationKind.PauseBalancing,
+            "Balancing is paused until 'lattice admin resume-balancing'. A move that has begun is completed."
+        );
+
+    public static Command Resume(Shell shell) =>
+        Create(
+            shell,
+            new Command("resume-balancing", "Starts automatic splits, merges and moves of groups."),
+            OperationKind.ResumeBalancing,
+            "Groups are split, merged and moved automatically."
+        );
+
+    private static Command Create(Shell shell, Command command, OperationKind kind, string result)
+    {
+        var options = new OperationOptions();
+        command.SetAction(
+            (parsed, cancellation) =>
+            {
+                var request = new OperationRequest
+                {
+                    Id = Guid.NewGuid(),
+                    Kind = kind,
+                    Who = Shell.Operator,
+                    Title = command.Name,
+                };
+                return new OperationRunner(shell, options, parsed).RunAsync(request, isAgreed: false, _ => result, cancellation);
+            }
+        );
+        return options.On(command);
+    }
+}

@@ -1,0 +1,75 @@
+using Lattice.Core.Catalog;
+
+namespace Lattice.Core.Balancing;
+
+/// <summary>A group that is to be split or merged.</summary>
+/// <param name="Group">The group.</param>
+/// <param name="Into">The group into which it is merged; 0: it is split.</param>
+/// <param name="Reason">The reason, for operators.</param>
+public sealed record SplitDecision(uint Group, uint Into, string Reason);
+
+/// <summary>Decides when groups are split and merged. Each further group costs throughput, so there are as few as possible.</summary>
+/// <param name="usage">The cluster, with a balanced placement.</param>
+/// <param name="splitBytes">Size above which a group is split.</param>
+/// <param name="nowMs">Time in milliseconds since 1970.</param>
+public sealed class SplitPlanner(ClusterUsage usage, long splitBytes, ulong nowMs)
+{
+    private const double BusyCore = 0.8;
+    private const double IdleCore = 0.05;
+
+    // More groups do not even out the nodes: unequal zones are the cause then.
+    private const int GroupsPerNode = 4;
+
+    // The load is a mean over time. After a split, it describes the former group for a while.
+    private const ulong SettleMs = 5 * 60 * 1000;
+
+    private readonly GroupRecord[] _groups = [.. usage.Catalog.Groups.Where(g => usage.SlotsOf(g.Id) > 0)];
+
+    // Merged groups are half as large at most, so a merge is never undone by the next split.
+    private long SmallestSplit => splitBytes / 64;
+
+    private bool IsLoadSettled => !usage.Catalog.Former.Any(move => move.AtMs + SettleMs > nowMs && usage.SlotsOf(move.From) > 0);
+
+    private IEnumerable<uint> Splittable =>
+        _groups.Length < SystemCatalog.MaxGroups ? _groups.Select(g => g.Id).Where(g => usage.SlotsOf(g) > 1) : [];
+
+    /// <summary>Returns the next split or merge; null if none is due, or the sizes after the last one are not known yet.</summary>
+    public SplitDecision? Next() => usage.IsShrinking ? null : SplitBySize() ?? (IsLoadSettled ? SplitByLoad() ?? Merge() : null);
+
+    private SplitDecision? SplitBySize()
+    {
+        uint largest = Splittable.OrderByDescending(usage.BytesOf).FirstOrDefault();
+        long bytes = largest == 0 ? 0 : usage.BytesOf(largest);
+        if (bytes > splitBytes)
+        {
+            return new SplitDecision(largest, 0, $"it has {bytes >> 20} MiB, and split_mb is {splitBytes >> 20}");
+        }
+
+        return bytes > SmallestSplit && _groups.Length < GroupsPerNode * usage.Nodes.Count && PlacementPlanner.IsUneven(usage)
+            ? new SplitDecision(largest, 0, $"too few groups to spread the data over {usage.Nodes.Count} nodes")
+            : null;
+    }
+
+    private SplitDecision? SplitByLoad()
+    {
+        // Every replica of a busy group needs a thread. Without free threads, a split only adds work.
+        int replicas = usage.Catalog.Replicas == 0 ? usage.Nodes.Count : Math.Min(usage.Catalog.Replicas, usage.Nodes.Count);
+        int active = _groups.Count(g => usage.BusyOf(g.Id) > IdleCore);
+        uint busiest = Splittable.OrderByDescending(usage.BusyOf).FirstOrDefault();
+        return busiest != 0 && usage.BusyOf(busiest) > BusyCore && (active + 1) * replicas <= usage.Nodes.Sum(node => node.Workers)
+            ? new SplitDecision(busiest, 0, $"its leader uses {(int)(100 * usage.BusyOf(busiest))} % of a core")
+            : null;
+    }
+
+    private SplitDecision? Merge()
+    {
+        List<GroupRecord> idle = [.. _groups.Where(g => usage.BusyOf(g.Id) < IdleCore).OrderBy(g => usage.BytesOf(g.Id))];
+        return
+            idle.Find(g => g.IsAutomatic) is { } source
+            && idle.Find(g => g.Id != source.Id) is { } target
+            && usage.BytesOf(source.Id) + usage.BytesOf(target.Id) is var bytes
+            && bytes < SmallestSplit / 2
+            ? new SplitDecision(source.Id, target.Id, $"both are idle, and have {bytes >> 20} MiB together")
+            : null;
+    }
+}

@@ -1,0 +1,106 @@
+using System.Diagnostics.Metrics;
+using Lattice.Core.Balancing;
+using Lattice.Core.Consensus;
+using Lattice.Core.Replication;
+using Lattice.Core.Storage;
+using Lattice.Core.Telemetry;
+
+namespace Lattice.Core.Hosting;
+
+/// <summary>The groups that are on this node: their size and load, and the threads that create and delete them. Thread-safe.</summary>
+public sealed class NodePlacement : IDisposable
+{
+    private readonly NodeCore _core;
+    private readonly SpaceReclaimer _reclaimer;
+    private readonly GroupUsageMeter _usage;
+    private readonly DiskTaskThread _updates;
+    private readonly DiskTaskThread _compactions;
+    private readonly CancellationTokenSource _stop = new();
+
+    internal NodePlacement(NodeCore core, ReplicaHostDevices devices, Action<Exception> fatal)
+    {
+        IStateEngine engine = devices.Engine.Value;
+        _core = core;
+        _reclaimer = new SpaceReclaimer(core, engine);
+        _usage = new GroupUsageMeter(core, engine, _reclaimer, devices.Time);
+        _updates = new DiskTaskThread("lattice-placement", fatal);
+        _compactions = new DiskTaskThread("lattice-reclaim", fatal);
+        AddMetrics(devices.Meter);
+    }
+
+    /// <summary>
+    /// Whether requests for a group go to this node's replica. A replica that joins or leaves its group may be far behind, so they go to
+    /// another node.
+    /// </summary>
+    public bool IsLocal(uint group) =>
+        _core.Catalog.NodesOf(group) is not { IsEmpty: false } nodes
+        || _core.Find(group)?.Status.Role switch
+        {
+            RaftRole.Leader => true,
+            RaftRole.Follower or RaftRole.PreCandidate or RaftRole.Candidate => nodes.Contains(_core.Identity.Node),
+            _ => false,
+        };
+
+    /// <summary>Size and load of this node's replica of a group; zero without one.</summary>
+    public GroupUsage UsageOf(uint group) => _usage.Of(group);
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        _stop.Cancel();
+        _updates.Dispose();
+        _compactions.Dispose();
+        _stop.Dispose();
+    }
+
+    internal void Start()
+    {
+        _compactions.Start(() => _reclaimer.Run(_stop.Token));
+        _updates.Start(Update);
+        Wake();
+    }
+
+    /// <summary>Replicas have to be created or deleted.</summary>
+    internal void Wake() => _updates.Wake();
+
+    private bool Update()
+    {
+        bool isDone = _core.UpdateReplicas();
+        _reclaimer.Observe();
+        _compactions.Wake();
+        return isDone;
+    }
+
+    private void AddMetrics(Meter meter)
+    {
+        meter.CreateObservableGauge("lattice_groups", () => _core.Catalog.Groups.Length, "{group}", "Data groups of the cluster.");
+        meter.CreateObservableGauge("lattice_groups_stored", () => _core.Replicas.Count - 1, "{group}", "Data groups on this node.");
+        meter.CreateObservableGauge(
+            "lattice_groups_moving",
+            () => Led().Count(IsMoving),
+            "{group}",
+            "Groups that this node leads and that move to other nodes, or move slots to another group."
+        );
+        meter.CreateObservableGauge(
+            "lattice_balancing_paused",
+            () => _core.Catalog.IsBalancing ? 0 : 1,
+            null,
+            "1: groups are not split, merged or balanced automatically."
+        );
+        meter.CreateObservableGauge(
+            "lattice_group_size_bytes",
+            () =>
+                _core
+                    .Replicas.GroupBy(r => GroupLabel.Of(r.Group), r => UsageOf(r.Group).Bytes)
+                    .Select(g => new Measurement<long>(g.Sum(), g.Key)),
+            "By",
+            "Estimated size of the group's state on this node's disk."
+        );
+    }
+
+    private IEnumerable<ReplicaStatus> Led() => _core.Replicas.Select(r => r.Status).Where(status => status.Role == RaftRole.Leader);
+
+    private bool IsMoving(ReplicaStatus group) =>
+        _core.Catalog.NextMove?.From == group.Group
+        || (_core.Catalog.NodesOf(group.Group) is { IsEmpty: false } nodes && !group.Configuration.Voters.SetEquals(nodes));
+}

@@ -1,0 +1,121 @@
+using System.Security.Cryptography;
+using System.Text.Json;
+using Lattice.EndToEnd.Tests.Harness;
+using Xunit.Abstractions;
+
+namespace Lattice.EndToEnd.Tests;
+
+/// <summary>Clusters with three replicas of each group, whose nodes come and go.</summary>
+[Trait("Share", "Full")]
+public sealed class GrowthTests(ITestOutputHelper output)
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
+
+    [Fact]
+    public async Task A_cluster_grows_to_sixteen_groups_on_six_nodes_and_shrinks_to_three_others_under_load()
+    {
+        using var cluster = new TestCluster();
+        cluster.Nodes.ToList().ForEach(node => Start(cluster, node, ""));
+        cluster.WaitUntilHealthy();
+        await using var store = await TestStore.ConnectAsync(cluster);
+        await using var load = new WriteLoad(store, writers: 64);
+        load.Start();
+        load.WaitForMore(1000);
+        foreach (int group in new[] { 1, 2, 4, 8 }.SelectMany(groups => Enumerable.Range(1, groups)))
+        {
+            Measure(load, $"split {group}", () => cluster.Run("admin", "split", $"{group}").AssertSucceeded());
+        }
+
+        for (int added = 0; added < 3; added++)
+        {
+            int node = cluster.AddNode(isListedByOthers: true);
+            Start(cluster, node, "");
+            Measure(load, $"add-node {node}", () => cluster.Run("admin", "add-node", $"{node}", cluster.AddressOf(node)).AssertSucceeded());
+        }
+
+        Measure(load, "balancing", () => WaitFor(cluster, groups => cluster.Nodes.All(n => groups.Count(g => g.Nodes.Contains(n)) == 8)));
+        for (int node = 1; node <= 3; node++)
+        {
+            Measure(load, $"remove-node {node}", () => cluster.Run("admin", "remove-node", $"{node}").AssertSucceeded());
+            cluster.Unlist(node);
+            File.Delete(cluster.ConfigurationOf(node));
+        }
+
+        await load.StopAsync();
+        await load.VerifyAsync(store);
+        await cluster.AssertStatesAreEqualAsync();
+        Assert.All(GroupsOf(cluster), group => Assert.Equal([4, 5, 6], group.Nodes));
+        output.WriteLine($"{load.Acknowledged} writes");
+    }
+
+    [Fact]
+    public async Task Six_nodes_store_half_of_the_data_each_and_replace_one_that_is_killed()
+    {
+        const int Records = 20_000;
+        using var cluster = new TestCluster(nodes: 6);
+        cluster.Nodes.ToList().ForEach(node => Start(cluster, node, "replace_after_minutes = 1"));
+        cluster.WaitUntilHealthy();
+        await using var store = await TestStore.ConnectAsync(cluster);
+        string[] values = [.. Enumerable.Range(0, Records).Select(_ => Convert.ToBase64String(RandomNumberGenerator.GetBytes(6_000)))];
+        var parallel = new ParallelOptions { MaxDegreeOfParallelism = 32 };
+        await Parallel.ForAsync(0, Records, parallel, async (i, _) => await store.PutAsync($"key-{i}", values[i]));
+
+        WaitFor(cluster, groups => groups.Length > 1);
+        cluster.Nodes.ToList().ForEach(node => cluster.Run("admin", "compact-log", $"{node}", "1000").AssertSucceeded());
+        long[] sizes = Eventually.Holds(
+            () => cluster.Nodes.Select(node => StateBytes(cluster, node)).ToArray(),
+            all => all.All(size => Math.Abs((size / all.Average()) - 1) < 0.15 && size < 1.15 * Records * values[0].Length / 2),
+            Timeout,
+            () => cluster.Run("status", "--verbose").Output
+        );
+        output.WriteLine($"MiB in state/: {string.Join(' ', sizes.Select(size => size >> 20))}");
+        Assert.All(GroupsOf(cluster), group => Assert.Equal(3, group.Nodes.Select(ZoneOf).Distinct().Count()));
+
+        int lost = cluster.LeaderNode();
+        cluster[lost].Kill();
+        WaitFor(cluster, groups => !groups.Any(g => g.Nodes.Contains(lost)));
+
+        await Parallel.ForAsync(0, Records, parallel, async (i, _) => Assert.Equal(values[i], await store.GetAsync($"key-{i}")));
+        output.WriteLine(cluster.Run("admin", "operations").Output + cluster.Run("status").Output);
+    }
+
+    private static void Start(TestCluster cluster, int node, string setting)
+    {
+        cluster.Set(node, "[cluster]", $"[node]\nzone = \"{ZoneOf(node)}\"\n[cluster]\nreplicas = 3\n{setting}");
+        cluster.Start(node);
+    }
+
+    private static char ZoneOf(int node) => "abc"[node % 3];
+
+    private static long StateBytes(TestCluster cluster, int node) =>
+        new DirectoryInfo(Path.Combine(cluster.DataOf(node), "state")).EnumerateFiles().Sum(file => file.Exists ? file.Length : 0);
+
+    /// <summary>Waits until all groups have three replicas, none moves, and a condition holds.</summary>
+    private static void WaitFor(TestCluster cluster, Func<Group[], bool> condition) =>
+        Eventually.Holds(
+            () => GroupsOf(cluster),
+            groups => groups.Length > 0 && groups.All(g => g is { Nodes.Length: 3, MovesTo: [], SlotsMoveTo: 0 }) && condition(groups),
+            Timeout,
+            () => cluster.Run("admin", "operations").Output + cluster.Logs(),
+            pause: TimeSpan.FromSeconds(2)
+        );
+
+    private static Group[] GroupsOf(TestCluster cluster) =>
+        JsonSerializer.Deserialize<Status>(cluster.Run("status", "--json").Output, JsonSerializerOptions.Web)!.Placement?.Groups ?? [];
+
+    private void Measure(WriteLoad load, string name, Action change)
+    {
+        load.ResetGap();
+        change();
+        load.WaitForMore(100);
+        output.WriteLine($"{DateTime.UtcNow:HH:mm:ss} {name}: no write for at most {load.LongestGap.TotalMilliseconds:0} ms");
+        Assert.True(load.LongestGap < LongestPause, $"{name}: writes paused for {load.LongestGap.TotalMilliseconds:0} ms.");
+    }
+
+    private sealed record Status(Placement? Placement);
+
+    private sealed record Placement(Group[] Groups);
+
+    private sealed record Group(int[] Nodes, int[] MovesTo, uint SlotsMoveTo);
+}
