@@ -92,7 +92,7 @@ public class WireFormatTests
                 HasSlotChecks = true,
             }
         );
-        bool[] slots = [.. Enumerable.Range(0, SlotHash.Slots).Select(slot => slot is < 100 or >= 300)];
+        ulong slots = Documented.WireFormat.HashOf(slot => slot is < 100 or >= 300);
         byte[] scan = Documented.WireFormat.Write([new Documented.Query("a", "b", 7)], slots);
 
         Assert.Equal(
