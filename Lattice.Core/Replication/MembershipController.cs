@@ -104,10 +104,16 @@ internal sealed class MembershipController(uint group, IReplicaContext context)
         {
             raft.ProposeConfiguration(ConfigurationChange.Remove(learner), out _);
         }
-        else if (raft.TransferTarget == 0 && members.Voters.Except(nodes) is [var voter, ..] && AreReady(raft, nodes))
+        else if (raft.TransferTarget == 0 && members.Voters.Except(nodes) is { IsEmpty: false } leaving && AreReady(raft, nodes))
         {
             if (nodes.Contains(raft.Node))
             {
+                // Failed voters leave first. Otherwise they could become half of the remaining ones.
+                int voter = raft
+                    .Progress.Where(peer => leaving.Contains(peer.Node))
+                    .OrderBy(peer => (peer.RecentActive, peer.Match))
+                    .First()
+                    .Node;
                 raft.ProposeConfiguration(ConfigurationChange.Remove(voter), out _);
             }
             else

@@ -85,6 +85,17 @@ public sealed class PlacementTests
     }
 
     [Fact]
+    public void A_group_keeps_its_majority_by_removing_failed_voters_before_working_ones()
+    {
+        Stop(3);
+        _clock.RunUntil(_clock.Now + (5 * VirtualClock.Second));
+
+        MoveTo(1);
+
+        Assert.Equal("first", Get(1));
+    }
+
+    [Fact]
     public void Nodes_without_a_replica_do_not_block_a_recovery()
     {
         foreach (int node in new[] { 1, 2 })
