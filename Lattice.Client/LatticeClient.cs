@@ -15,7 +15,7 @@ namespace Lattice.Client;
 public sealed partial class LatticeClient : ILatticeClient, IAsyncDisposable
 {
     private readonly LatticeClientOptions _options;
-    private readonly GatewayPool _pool;
+    private readonly IGatewayPool _pool;
 
     // Not needed for administration.
     private readonly Lazy<GroupRouter> _router;
@@ -25,11 +25,11 @@ public sealed partial class LatticeClient : ILatticeClient, IAsyncDisposable
     private readonly ShardMap _map;
 
     /// <summary>Creates a client that connects on first use.</summary>
-    internal LatticeClient(LatticeClientOptions options)
+    internal LatticeClient(LatticeClientOptions options, IGatewayPool? pool = null)
     {
         options.Validate();
         _options = options;
-        _pool = new GatewayPool(options);
+        _pool = pool ?? new GatewayPool(options);
         _router = new Lazy<GroupRouter>(() => new GroupRouter(_pool.Choose, options));
         _calls = new GatewayCalls(_pool, options);
         _map = new ShardMap(_calls, options);
@@ -73,7 +73,7 @@ public sealed partial class LatticeClient : ILatticeClient, IAsyncDisposable
         CancellationToken cancellation = default
     )
     {
-        for (long began = Environment.TickCount64; ; )
+        for (long began = _options.Runtime.NowMs; ; )
         {
             ObjectDisposedException.ThrowIf(_pool.IsDisposed, this);
             Topology known = await _map.GetAsync(cancellation).ConfigureAwait(false);
@@ -143,7 +143,7 @@ public sealed partial class LatticeClient : ILatticeClient, IAsyncDisposable
     /// <inheritdoc/>
     public async Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancellation = default)
     {
-        for (long began = Environment.TickCount64; ; )
+        for (long began = _options.Runtime.NowMs; ; )
         {
             ObjectDisposedException.ThrowIf(_pool.IsDisposed, this);
             Topology known = await _map.GetAsync(cancellation).ConfigureAwait(false);
@@ -178,6 +178,7 @@ public sealed partial class LatticeClient : ILatticeClient, IAsyncDisposable
     {
         MergedScan? scan = null;
         ReadOnlyMemory<byte>? last = null;
+        long began = _options.Runtime.NowMs;
         while (true)
         {
             Topology known = await _map.GetAsync(cancellation).ConfigureAwait(false);
@@ -188,7 +189,6 @@ public sealed partial class LatticeClient : ILatticeClient, IAsyncDisposable
                 to,
                 keysOnly
             );
-            long began = Environment.TickCount64;
             ScannedRecord? record;
             try
             {
@@ -209,6 +209,7 @@ public sealed partial class LatticeClient : ILatticeClient, IAsyncDisposable
 
             last = record.Key;
             yield return record;
+            began = _options.Runtime.NowMs;
         }
     }
 

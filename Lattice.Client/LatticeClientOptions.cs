@@ -1,3 +1,4 @@
+using Lattice.Client.Groups;
 using Microsoft.Extensions.Logging;
 
 namespace Lattice.Client;
@@ -63,6 +64,8 @@ public sealed class LatticeClientOptions
 
     /// <summary>Receives the log of the connections; null to disable logging.</summary>
     public ILoggerFactory? LoggerFactory { get; set; }
+
+    internal ClientRuntime Runtime { get; init; } = ClientRuntime.Default;
 
     /// <summary>Sets the cluster's name from a gateway's greeting, unless it is already set.</summary>
     /// <param name="told">The reported name; empty if the node's version does not report it.</param>

@@ -16,8 +16,7 @@ internal sealed class GatewayCalls(IGatewayPool pool, LatticeClientOptions optio
     /// <exception cref="LatticeException">No gateway answered in time, or the cluster rejects this client.</exception>
     public async Task ConnectAsync(CancellationToken cancellation)
     {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        deadline.CancelAfter(options.RequestTimeout);
+        using CancellationTokenSource deadline = options.Runtime.Deadline(options.RequestTimeout, cancellation);
         await ConnectAsync(deadline.Token, cancellation).ConfigureAwait(false);
     }
 
@@ -64,10 +63,9 @@ internal sealed class GatewayCalls(IGatewayPool pool, LatticeClientOptions optio
     /// <exception cref="LatticeException">No node answered in time, or the cluster rejects this client.</exception>
     public async Task<T> AskAsync<T>(Func<IGateway, Task<T>> ask, CancellationToken cancellation)
     {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        deadline.CancelAfter(options.RequestTimeout);
+        using CancellationTokenSource deadline = options.Runtime.Deadline(options.RequestTimeout, cancellation);
         await ConnectAsync(deadline.Token, cancellation).ConfigureAwait(false);
-        var time = new AttemptTimeout(options.AttemptTimeout);
+        var time = new AttemptTimeout(options.AttemptTimeout, runtime: options.Runtime);
         var asked = new List<Task<T>>();
         IGateway? gateway = null;
         Exception? last = null;
@@ -98,7 +96,7 @@ internal sealed class GatewayCalls(IGatewayPool pool, LatticeClientOptions optio
                     last = first.Exception?.InnerException;
                 }
 
-                await Task.Delay(Pause, deadline.Token).ConfigureAwait(false);
+                await Task.Delay(Pause, options.Runtime.Time, options.Runtime.ForDelay(deadline.Token)).ConfigureAwait(false);
             }
             catch (TimeoutException e)
             {

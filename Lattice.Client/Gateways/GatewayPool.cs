@@ -7,7 +7,7 @@ namespace Lattice.Client.Gateways;
 /// nodes are replaced. The first gateway that answers is used at once. The others are connected soon after, so that a lost node
 /// is replaced without delay. Requests prefer the node that leads their group, which saves a hop.
 /// </summary>
-internal sealed class GatewayPool : IGatewayPool, IAsyncDisposable
+internal sealed class GatewayPool : IGatewayPool
 {
     // Delay before the next gateway is tried in parallel while none is connected.
     private static readonly TimeSpan HeadStart = TimeSpan.FromMilliseconds(150);

@@ -1,8 +1,11 @@
 namespace Lattice.Client.Gateways;
 
 /// <summary>Chooses the gateway for a call.</summary>
-internal interface IGatewayPool
+internal interface IGatewayPool : IAsyncDisposable
 {
+    /// <summary>Addresses of the connected gateways.</summary>
+    IEnumerable<string> Connected { get; }
+
     bool IsDisposed { get; }
 
     /// <summary>Whether a gateway was connected before. Since then, lost connections are replaced in the background.</summary>

@@ -9,13 +9,16 @@ namespace Lattice.Client.Groups;
 /// </summary>
 /// <param name="first">Timeout of the first attempt.</param>
 /// <param name="bytes">Size of the request.</param>
-internal sealed class AttemptTimeout(TimeSpan first, int bytes = 0)
+/// <param name="runtime">Source of time; null: the system.</param>
+internal sealed class AttemptTimeout(TimeSpan first, int bytes = 0, ClientRuntime? runtime = null)
 {
     // Bytes in buffers of this machine and the network are in transit without visible activity.
     private const double SlowestBytesPerSecond = 512 << 10;
 
     // Longer than any request. Timers accept at most 49 days.
     private static readonly TimeSpan Longest = TimeSpan.FromHours(1);
+
+    private readonly ClientRuntime _runtime = runtime ?? ClientRuntime.Default;
 
     /// <summary>Timeout of the current or next attempt.</summary>
     public TimeSpan Current { get; private set; } = Bounded(first + TimeSpan.FromSeconds(bytes / SlowestBytesPerSecond));
@@ -29,11 +32,11 @@ internal sealed class AttemptTimeout(TimeSpan first, int bytes = 0)
         {
             try
             {
-                return await call.WaitAsync(left, cancellation).ConfigureAwait(false);
+                return await call.WaitAsync(left, _runtime.Time, cancellation).ConfigureAwait(false);
             }
             catch (TimeoutException) when (!call.IsCompleted)
             {
-                left = Current - TimeSpan.FromMilliseconds(Environment.TickCount64 - gateway.LastActivity);
+                left = Current - TimeSpan.FromMilliseconds(_runtime.NowMs - gateway.LastActivity);
                 if (left <= TimeSpan.Zero)
                 {
                     Current = Bounded(2 * Current);

@@ -40,8 +40,7 @@ internal sealed class BatchQueue<TRequest>
 
     private async ValueTask WaitForRoomAsync(TRequest request, CancellationToken cancellation)
     {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        deadline.CancelAfter(_options.RequestTimeout);
+        using CancellationTokenSource deadline = _options.Runtime.Deadline(_options.RequestTimeout, cancellation);
         try
         {
             await _waiting.Writer.WriteAsync(request, deadline.Token).ConfigureAwait(false);
@@ -101,7 +100,7 @@ internal sealed class BatchQueue<TRequest>
                 await _send(batch).ConfigureAwait(false);
 
                 // Let the answered callers run first, so that their next requests join the next batch.
-                await Task.Yield();
+                await _options.Runtime.Yield();
             }
 
             Interlocked.Decrement(ref _calls);

@@ -48,7 +48,7 @@ internal sealed class GroupReader
             .ConfigureAwait(false);
 
         // The caller's code must not run on the thread that reads answers.
-        await Task.Yield();
+        await _options.Runtime.Yield();
         return QueryBatch.DecodeScan(answer);
     }
 

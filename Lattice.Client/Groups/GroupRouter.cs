@@ -31,7 +31,7 @@ internal sealed class GroupRouter
     {
         _choose = choose;
         _options = options;
-        _retries = new ResiliencePipelineBuilder<ShardReply>()
+        _retries = new ResiliencePipelineBuilder<ShardReply> { TimeProvider = options.Runtime.Time }
             .AddRetry(
                 new RetryStrategyOptions<ShardReply>
                 {
@@ -39,6 +39,7 @@ internal sealed class GroupRouter
                     MaxRetryAttempts = int.MaxValue,
                     BackoffType = DelayBackoffType.Exponential,
                     UseJitter = true,
+                    Randomizer = options.Runtime.NextJitter,
                     Delay = FirstPause,
                     MaxDelay = LongestPause,
                     ShouldHandle = arguments => new ValueTask<bool>(arguments.Outcome.Result is { } reply && IsRetryable(reply.Status)),
@@ -58,15 +59,14 @@ internal sealed class GroupRouter
     )
     {
         within = consistency is null && within > LongestWrite ? LongestWrite : within;
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        deadline.CancelAfter(within > TimeSpan.Zero ? within : TimeSpan.Zero);
-        var attempt = new Attempt(new AttemptTimeout(_options.AttemptTimeout, payload.Length));
+        using CancellationTokenSource deadline = _options.Runtime.Deadline(within > TimeSpan.Zero ? within : TimeSpan.Zero, cancellation);
+        var attempt = new Attempt(new AttemptTimeout(_options.AttemptTimeout, payload.Length, _options.Runtime));
         try
         {
             ShardReply reply = await _retries
                 .ExecuteAsync(
-                    async token => attempt.Last = await TryAsync(group, payload, consistency, attempt, token).ConfigureAwait(false),
-                    deadline.Token
+                    async _ => attempt.Last = await TryAsync(group, payload, consistency, attempt, deadline.Token).ConfigureAwait(false),
+                    _options.Runtime.ForDelay(deadline.Token)
                 )
                 .ConfigureAwait(false);
             if (reply.Status != ShardStatus.Ok)
@@ -103,6 +103,7 @@ internal sealed class GroupRouter
         CancellationToken cancellation
     )
     {
+        cancellation.ThrowIfCancellationRequested();
         bool write = consistency is null;
         var request = new ShardRequest
         {
@@ -185,7 +186,7 @@ internal sealed class GroupRouter
         }
     }
 
-    private static LatticeTimeoutException UnknownOutcome(string message, Exception? inner) =>
+    public static LatticeTimeoutException UnknownOutcome(string message, Exception? inner) =>
         new($"{message} The write may have been applied, or may still be. Read the record before you repeat the write.", inner);
 
     private LatticeException Failure(Attempt attempt, TimeSpan within, Exception? inner)

@@ -6,10 +6,8 @@ namespace Lattice.Client.Groups;
 /// A session with one group. It numbers the commands, so that the group applies a retried batch only once. A retried command
 /// keeps its number. The group may forget results below the lowest number that is still in flight.
 /// </summary>
-/// <param name="applied">An index that the group has applied.</param>
-internal sealed class GroupSession(ulong applied)
+internal sealed class GroupSession(Guid id)
 {
-    private readonly Guid _id = WriteBatch.NewSession(applied);
     private readonly Lock _gate = new();
     private readonly SortedSet<ulong> _underWay = [];
     private ulong _last;
@@ -34,7 +32,16 @@ internal sealed class GroupSession(ulong applied)
             numbered[i] = (first + (ulong)i, commands[i]);
         }
 
-        return WriteBatch.Encode(_id, lowest, numbered);
+        return WriteBatch.Encode(id, lowest, numbered);
+    }
+
+    /// <summary>Encodes empty commands that use up numbers of a batch in flight, so that the group never executes its commands.</summary>
+    public byte[] Withdraw(IEnumerable<ulong> sequences)
+    {
+        lock (_gate)
+        {
+            return WriteBatch.Encode(id, _underWay.Min, [.. sequences.Select(sequence => (sequence, new Command([], [])))]);
+        }
     }
 
     /// <summary>Marks a batch as completed or abandoned.</summary>

@@ -18,6 +18,9 @@ internal sealed class GroupWriter
         public Command Command { get; } = command;
     }
 
+    /// <summary>A write that the group rejected because it does not own the slot.</summary>
+    private readonly record struct MovedWrite(Pending Request, ulong Sequence, CommandResult Rejection);
+
     public GroupWriter(uint group, GroupRouter router, LatticeClientOptions options)
     {
         _group = group;
@@ -46,11 +49,7 @@ internal sealed class GroupWriter
         using Activity? activity = ClientActivity.Call("lattice.write", _group, batch.Select(pending => pending.Caller));
         try
         {
-            CommandResult[] results = WriteBatch.DecodeResults(await CallAsync(batch).ConfigureAwait(false));
-            for (int i = 0; i < batch.Count; i++)
-            {
-                batch[i].Answer(results[i]);
-            }
+            await CallAsync(batch).ConfigureAwait(false);
         }
         catch (WireFormatException e)
         {
@@ -70,7 +69,7 @@ internal sealed class GroupWriter
         }
     }
 
-    private async Task<ReadOnlyMemory<byte>> CallAsync(List<Pending> batch)
+    private async Task CallAsync(List<Pending> batch)
     {
         Command[] commands = [.. batch.Select(pending => pending.Command)];
         for (; ; )
@@ -81,6 +80,7 @@ internal sealed class GroupWriter
                 current = Renew(current);
             }
 
+            await _options.Runtime.Shared(current.Value).ConfigureAwait(false);
             GroupSession open = await current.Value.ConfigureAwait(false);
             byte[] payload = open.Begin(commands, out ulong first);
             try
@@ -90,7 +90,12 @@ internal sealed class GroupWriter
                     .ConfigureAwait(false);
                 if (!WriteBatch.IsSessionForgotten(results))
                 {
-                    return results;
+                    if (Answer(batch, WriteBatch.DecodeResults(results), first) is { } moved)
+                    {
+                        await WithdrawAsync(open, moved).ConfigureAwait(false);
+                    }
+
+                    return;
                 }
             }
             finally
@@ -102,6 +107,63 @@ internal sealed class GroupWriter
             Renew(current);
         }
     }
+
+    /// <summary>Answers the writes, except those whose slots have moved. Returns these; null if there are none.</summary>
+    private static List<MovedWrite>? Answer(List<Pending> batch, CommandResult[] results, ulong first)
+    {
+        List<MovedWrite>? moved = null;
+        for (int i = 0; i < batch.Count; i++)
+        {
+            if (results[i].Reason == RefusalReason.WrongGroup)
+            {
+                (moved ??= []).Add(new MovedWrite(batch[i], first + (ulong)i, results[i]));
+            }
+            else
+            {
+                batch[i].Answer(results[i]);
+            }
+        }
+
+        return moved;
+    }
+
+    /// <summary>
+    /// Makes rejections final before the callers send their writes anew. The group does not remember rejections, and may get the slots
+    /// back. It would then execute a delayed attempt, of this client or of a node that forwarded the write.
+    /// </summary>
+    private async Task WithdrawAsync(GroupSession session, List<MovedWrite> moved)
+    {
+        byte[] payload = session.Withdraw(moved.Select(write => write.Sequence));
+        CommandResult[] results;
+        try
+        {
+            TimeSpan left = moved.Max(write => write.Request.Left);
+            results = WriteBatch.DecodeResults(
+                await _router.CallAsync(_group, payload, null, left, CancellationToken.None).ConfigureAwait(false)
+            );
+        }
+        catch (LatticeException e)
+        {
+            moved.ForEach(write => write.Request.Fail(NotWithdrawn(e)));
+            return;
+        }
+
+        for (int i = 0; i < moved.Count; i++)
+        {
+            if (results[i].Status == CommandStatus.Refused)
+            {
+                moved[i].Request.Fail(NotWithdrawn(new LatticeRequestException(results[i].Reason, results[i].Message)));
+            }
+            else
+            {
+                // A result with records is that of a delayed attempt. A command without records has no effect.
+                moved[i].Request.Answer(results[i].Records.Count > 0 ? results[i] : moved[i].Rejection);
+            }
+        }
+    }
+
+    private LatticeTimeoutException NotWithdrawn(Exception reason) =>
+        GroupRouter.UnknownOutcome($"The record is moving, and group {_group} did not confirm that it has discarded the write.", reason);
 
     private Lazy<Task<GroupSession>> Renew(Lazy<Task<GroupSession>> former)
     {
@@ -119,6 +181,6 @@ internal sealed class GroupWriter
             ReadOnlyMemory<byte> answer = await _router
                 .CallAsync(_group, QueryBatch.EncodeGets([]), ReadConsistency.Linearizable, _options.RequestTimeout, CancellationToken.None)
                 .ConfigureAwait(false);
-            return new GroupSession(QueryBatch.AppliedIndexOf(answer));
+            return new GroupSession(_options.Runtime.NewSession(QueryBatch.AppliedIndexOf(answer)));
         });
 }

@@ -3,27 +3,30 @@ using System.Diagnostics;
 namespace Lattice.Client.Groups;
 
 /// <summary>A queued request. Its caller waits for at most <see cref="LatticeClientOptions.RequestTimeout"/> from its arrival.</summary>
-internal abstract class PendingRequest<TResult>(LatticeClientOptions options)
+internal abstract class PendingRequest<TResult>(LatticeClientOptions options) : IThreadPoolWorkItem
 {
     // The call that carries the request ends at the same deadline with a more precise message. It gets time to report it.
     private static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(250);
 
-    private readonly long _arrived = Environment.TickCount64;
+    private readonly long _arrived = options.Runtime.NowMs;
 
     private readonly TaskCompletionSource<TResult> _done = new();
+    private TResult? _result;
+    private Exception? _failure;
+    private bool _isCompleted;
 
     /// <summary>Trace context of the caller.</summary>
     public ActivityContext Caller { get; } = ClientActivity.Caller;
 
     /// <summary>Remaining time.</summary>
-    public TimeSpan Left => options.RequestTimeout - TimeSpan.FromMilliseconds(Environment.TickCount64 - _arrived);
+    public TimeSpan Left => options.RequestTimeout - TimeSpan.FromMilliseconds(options.Runtime.NowMs - _arrived);
 
     public async Task<TResult> WaitAsync(CancellationToken cancellation)
     {
         try
         {
             TimeSpan timeout = Left + Grace;
-            return await _done.Task.WaitAsync(timeout > Grace ? timeout : Grace, cancellation).ConfigureAwait(false);
+            return await _done.Task.WaitAsync(timeout > Grace ? timeout : Grace, options.Runtime.Time, cancellation).ConfigureAwait(false);
         }
         catch (TimeoutException e)
         {
@@ -39,16 +42,12 @@ internal abstract class PendingRequest<TResult>(LatticeClientOptions options)
     /// Completes the request. The caller continues on another thread, because the loop that answers a batch must not run callers'
     /// code. Callers continue in the order of their answers.
     /// </summary>
-    public void Answer(TResult result) =>
-        ThreadPool.UnsafeQueueUserWorkItem(static answer => answer._done.TrySetResult(answer.result), (_done, result), preferLocal: false);
+    public void Answer(TResult result) => Complete(result, null);
 
     /// <inheritdoc cref="Answer"/>
-    public void Fail(Exception reason) =>
-        ThreadPool.UnsafeQueueUserWorkItem(
-            static answer => answer._done.TrySetException(answer.reason),
-            (_done, reason),
-            preferLocal: false
-        );
+    public void Fail(Exception reason) => Complete(default, reason);
+
+    void IThreadPoolWorkItem.Execute() => _ = _failure is null ? _done.TrySetResult(_result!) : _done.TrySetException(_failure);
 
     /// <summary>Fails the request if it timed out in the queue.</summary>
     public bool FailIfTimedOut()
@@ -65,5 +64,15 @@ internal abstract class PendingRequest<TResult>(LatticeClientOptions options)
             )
         );
         return true;
+    }
+
+    // Only the call that carries the request completes it, so this needs no lock.
+    private void Complete(TResult? result, Exception? failure)
+    {
+        if (!_isCompleted)
+        {
+            (_isCompleted, _result, _failure) = (true, result, failure);
+            options.Runtime.Queue(this);
+        }
     }
 }

@@ -25,11 +25,11 @@ internal sealed class ShardMap(GatewayCalls calls, LatticeClientOptions options)
 
     /// <summary>Called when a group does not own the slots of a request, which it did not execute. Fetches the map again.</summary>
     /// <param name="outdated">The map by which the request was sent.</param>
-    /// <param name="began">When the request began, in milliseconds of <see cref="Environment.TickCount64"/>.</param>
+    /// <param name="began">When the request began, in milliseconds of <see cref="ClientRuntime.NowMs"/>.</param>
     /// <param name="cancellation">Cancels the request.</param>
     /// <exception cref="LatticeUnavailableException">The request has timed out.</exception>
     public Task FollowMoveAsync(Topology outdated, long began, CancellationToken cancellation) =>
-        Environment.TickCount64 - began < options.RequestTimeout.TotalMilliseconds
+        options.Runtime.NowMs - began < options.RequestTimeout.TotalMilliseconds
             ? ShareAsync(outdated, FetchCurrentAsync, cancellation)
             : throw new LatticeUnavailableException(
                 $"The records are moving to another group, and no group served them for {options.RequestTimeout.TotalSeconds:0.#} s. "
@@ -53,13 +53,13 @@ internal sealed class ShardMap(GatewayCalls calls, LatticeClientOptions options)
             }
 
             _fetching = _fetching.IsCompleted ? fetch() : _fetching;
-            return _fetching.WaitAsync(cancellation);
+            return options.Runtime.Shared(_fetching).WaitAsync(cancellation);
         }
     }
 
     private async Task FetchCurrentAsync()
     {
-        await Task.Delay(MovePollInterval).ConfigureAwait(false);
+        await Task.Delay(MovePollInterval, options.Runtime.Time).ConfigureAwait(false);
         ClusterTopology current = await calls
             .AskAsync(gateway => gateway.TopologyAsync(isCurrent: true), CancellationToken.None)
             .ConfigureAwait(false);
@@ -68,7 +68,7 @@ internal sealed class ShardMap(GatewayCalls calls, LatticeClientOptions options)
 
     private async Task FetchFirstAsync()
     {
-        using var deadline = new CancellationTokenSource(options.RequestTimeout);
+        using var deadline = new CancellationTokenSource(options.RequestTimeout, options.Runtime.Time);
         await calls.ConnectAsync(CancellationToken.None).ConfigureAwait(false);
         while (true)
         {
@@ -89,7 +89,7 @@ internal sealed class ShardMap(GatewayCalls calls, LatticeClientOptions options)
                 );
             }
 
-            await Task.Delay(BootstrapPollInterval).ConfigureAwait(false);
+            await Task.Delay(BootstrapPollInterval, options.Runtime.Time).ConfigureAwait(false);
         }
     }
 }

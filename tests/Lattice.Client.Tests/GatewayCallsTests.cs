@@ -37,6 +37,10 @@ public sealed class GatewayCallsTests
 
     private sealed class Pool(FakeGateway first, FakeGateway second) : IGatewayPool
     {
+        public IEnumerable<string> Connected => [];
+
+        public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+
         public bool IsDisposed => false;
 
         public bool IsStarted => true;
