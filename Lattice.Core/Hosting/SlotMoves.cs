@@ -103,7 +103,16 @@ internal sealed class SlotMoves(IGroupWriter? writer, INodeScheduler scheduler)
     private static SlotTable InitialTable(SystemCatalog catalog, uint group) =>
         new() { Owned = SlotSet.Of(slot => catalog.FirstGroupOf(slot) == group) };
 
-    private Task NextTick() => Volatile.Read(ref _tick).Task;
+    // Each caller gets a task of its own. Of several that await one task, all but the first would continue on the thread pool.
+    private Task NextTick() =>
+        Volatile
+            .Read(ref _tick)
+            .Task.ContinueWith(
+                static _ => { },
+                CancellationToken.None,
+                TaskContinuationOptions.ExecuteSynchronously,
+                TaskScheduler.Default
+            );
 
     private Task<Outcome> WriteAsync(uint group, ReadOnlyMemory<byte> batch)
     {

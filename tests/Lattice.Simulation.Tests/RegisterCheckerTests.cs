@@ -90,6 +90,15 @@ public sealed class RegisterCheckerTests
         Accepts(Put("u", 0, Never, "a"), Swap("s", 1, Never, Present, "b"), Get("g", 5, 6, "b"));
 
     [Fact]
+    public void Many_unseen_writes_with_unknown_outcomes_do_not_exhaust_the_search() =>
+        Accepts([
+            .. Enumerable.Range(0, 40).Select(i => Put($"u{i}", 0, RegisterOperation.Never, $"v{i}")),
+            Get("exists", 1, 2, RegisterOperation.Present),
+            Put("p", 3, 4, "a"),
+            Get("g", 5, 6, "a"),
+        ]);
+
+    [Fact]
     public void A_valid_order_is_found_among_many_concurrent_operations()
     {
         List<RegisterOperation> history = [Put("p0", 0, 1, "v0")];

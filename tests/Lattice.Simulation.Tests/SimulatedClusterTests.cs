@@ -58,6 +58,9 @@ public sealed class SimulatedClusterTests(ITestOutputHelper output)
     [InlineData("follower-reads")]
     [InlineData("forget-last-changes")]
     [InlineData("own-early")]
+    [InlineData("serve-after-move")]
+    [InlineData("forget-session-in-move")]
+    [InlineData("finalize-early")]
     public void A_deliberate_defect_is_detected_within_200_seeds(string rule)
     {
         for (ulong seed = 1; seed <= 200; seed++)
@@ -94,7 +97,7 @@ public sealed class SimulatedClusterTests(ITestOutputHelper output)
         Assert.Equal(Run(7, null).Fingerprint, traced.Fingerprint);
         Assert.Contains(lines, line => line.Contains("becomes Leader", StringComparison.Ordinal));
         Assert.Contains(lines, line => line.Contains("FAULT", StringComparison.Ordinal));
-        Assert.Contains(lines, line => line.Contains("client 1 calls", StringComparison.Ordinal));
+        Assert.Contains(lines, line => line.Contains("client 3 calls", StringComparison.Ordinal));
     }
 
     internal static RunReport Run(ulong seed, string? breakRule) =>
@@ -132,8 +135,15 @@ public sealed class SimulatedClusterTests(ITestOutputHelper output)
                 "node: dropped a damaged frame",
                 "trace: effects with their causes",
                 "slots: have moved",
+                "placement: moves ordered",
+                "disk: reads failed",
+                "client: sessions expired",
+                "library: moves followed",
+                "library: attempts timed out",
+                "upgrade: nodes rolled back",
             ],
             name => Assert.True(coverage[name] > 0, name)
         );
+        Assert.Contains(coverage.Counts, count => count.Key.StartsWith("lasting: ", StringComparison.Ordinal));
     }
 }

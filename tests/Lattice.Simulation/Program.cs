@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Lattice.Simulation;
 using Lattice.Simulation.Breaks;
 using Lattice.Simulation.CommandLine;
 using Lattice.Simulation.Faults;
@@ -16,6 +17,10 @@ Option<string?> breakRule = new("--break")
 Option<bool> corrupt = new("--corrupt") { Description = "Corrupts memory and disks, and checks that the nodes detect it." };
 Option<string?> only = new("--only") { Description = "With --corrupt: the only kind of corruption, named as in the summary." };
 only.AcceptOnlyFromAmong([.. CorruptionFaults.All.Select(fault => fault.Name)]);
+Option<string[]> without = new("--without") { Description = "Omits a kind of fault. Can be repeated.", HelpName = "fault" };
+without.AcceptOnlyFromAmong([.. FaultFilter.Names]);
+Option<int?> faults = new("--faults") { Description = "Injects only the first so many faults." };
+Option<bool> shrink = new("--shrink") { Description = "Reduces the first failed seed to few faults and operations." };
 Option<bool> trace = new("--trace") { Description = "Prints a readable trace. For a single seed." };
 Option<bool> all = new("--all") { Description = "Continues after a failed seed." };
 Option<int> parallel = new("--parallel") { Description = "Number of seeds to run concurrently.", DefaultValueFactory = _ => 2 };
@@ -29,6 +34,9 @@ RootCommand root = new("Runs one simulated cluster per seed and checks the resul
     breakRule,
     corrupt,
     only,
+    without,
+    faults,
+    shrink,
     trace,
     all,
     parallel,
@@ -41,13 +49,19 @@ root.SetAction(result =>
             new SeedRunnerOptions
             {
                 Seeds = result.GetValue(seeds),
-                Start = result.GetValue(start),
-                Operations = result.GetValue(operations),
-                Nodes = result.GetValue(nodes),
-                Break = result.GetValue(breakRule),
-                Corrupts = result.GetValue(corrupt),
-                OnlyCorruption = result.GetValue(only),
-                Trace = result.GetValue(trace),
+                First = new RunOptions
+                {
+                    Seed = result.GetValue(start),
+                    Operations = result.GetValue(operations),
+                    Nodes = result.GetValue(nodes),
+                    Break = result.GetValue(breakRule),
+                    Corrupts = result.GetValue(corrupt),
+                    OnlyCorruption = result.GetValue(only),
+                    Without = result.GetValue(without) ?? [],
+                    MaxFaults = result.GetValue(faults),
+                    Trace = result.GetValue(trace) ? Console.Out.WriteLine : null,
+                },
+                Shrinks = result.GetValue(shrink),
                 GoOn = result.GetValue(all),
                 Parallel = result.GetValue(parallel),
             }

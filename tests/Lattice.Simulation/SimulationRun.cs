@@ -1,8 +1,5 @@
-using System.Globalization;
 using Lattice.Core.Commands;
-using Lattice.Core.Consensus;
 using Lattice.Core.Replication;
-using Lattice.Core.Storage;
 using Lattice.Core.Tracing;
 using Lattice.Core.Verification;
 using Lattice.Simulation.Breaks;
@@ -10,36 +7,10 @@ using Lattice.Simulation.Clients;
 using Lattice.Simulation.Cluster;
 using Lattice.Simulation.Faults;
 using Lattice.Simulation.History;
+using Lattice.Simulation.Library;
 using Lattice.Simulation.Runtime;
-using Lattice.Simulation.State;
 
 namespace Lattice.Simulation;
-
-/// <summary>The inputs that determine a run.</summary>
-internal sealed record RunOptions
-{
-    public required ulong Seed { get; init; }
-
-    /// <summary>Commands and queries of all clients together.</summary>
-    public int Operations { get; init; } = 2_000;
-
-    /// <summary>Number of nodes; null: drawn from the seed.</summary>
-    public int? Nodes { get; init; }
-
-    /// <summary>Name of a rule to break on purpose.</summary>
-    public string? Break { get; init; }
-
-    /// <summary>Whether to corrupt memory and disks.</summary>
-    public bool Corrupts { get; init; }
-
-    /// <summary>The only kind of corruption to inject; null: every kind.</summary>
-    public string? OnlyCorruption { get; init; }
-
-    /// <summary>Receives the lines of the readable trace.</summary>
-    public Action<string>? Trace { get; init; }
-}
-
-internal sealed record RunReport(ulong Seed, string? Failure, ulong Fingerprint, TimeSpan VirtualTime, long Events, Coverage Coverage);
 
 /// <summary>One cluster from its bootstrap to the final checks.</summary>
 internal sealed class SimulationRun
@@ -47,8 +18,13 @@ internal sealed class SimulationRun
     /// <summary>Maximum duration of the phase with faults, in virtual time.</summary>
     private const long MaxFaultTime = 180 * VirtualClock.Second;
 
-    /// <summary>Maximum time until the cluster serves all clients after the last fault.</summary>
-    private const long Timeout = 60 * VirtualClock.Second;
+    /// <summary>Maximum wait for the groups to tolerate a lasting failure. Small clusters never do.</summary>
+    private const long MaxRepairTime = 5 * VirtualClock.Second;
+
+    /// <summary>Additional operations during a lasting failure.</summary>
+    private const int LastingOperations = 150;
+
+    private const string Healed = "although all faults are healed";
 
     /// <summary>Maximum time until the replicas have compared their states after the last fault.</summary>
     private const long MaxComparisonTime = 20 * VirtualClock.Second;
@@ -62,7 +38,11 @@ internal sealed class SimulationRun
     private readonly SimulatedCluster _cluster;
     private readonly Workload _workload;
     private readonly Nemesis _nemesis;
-    private readonly List<SimulatedClient> _clients = [];
+    private readonly FaultFilter _filter;
+    private readonly ConvergenceCheck _check;
+    private readonly UpgradeOperator? _upgrade;
+    private readonly bool _hasLastingFailure;
+    private readonly List<IClient> _clients = [];
     private readonly SeededRandom _random;
 
     // Corruptions that are gone. The result of the run tells whether they did harm.
@@ -74,6 +54,18 @@ internal sealed class SimulationRun
         _trace = new Trace(_clock, options.Trace);
         ClusterProfile profile = ClusterProfile.Draw(_random.Fork(), options.Nodes);
         WorkloadOptions load = WorkloadOptions.Draw(_random.Fork(), options.Operations);
+        _filter = new FaultFilter(options);
+        StateLimits shortSessions = new()
+        {
+            SessionTimeout = TimeSpan.FromMilliseconds(_random.Pick([300, 2_000])),
+            MaxSessions = _random.Pick([6, 1_000]),
+        };
+        bool sessionsExpire = _random.Chance(0.25) && _filter.Allows(FaultFilter.ExpiringSessions);
+        profile = profile with
+        {
+            Limits = sessionsExpire ? shortSessions : profile.Limits,
+            FinalizeAfter = TimeSpan.FromSeconds(_random.Pick([0, 1])),
+        };
         _trace.Line(0, $"seed {options.Seed}: {profile}");
         _trace.Line(0, $"{load}");
         _cluster = new SimulatedCluster(profile, DeliberateBreak.Create(options.Break), _clock, _random.Fork(), _trace, _coverage);
@@ -87,12 +79,20 @@ internal sealed class SimulationRun
             Keys = new KeySpace(_cluster.Units, _cluster.UnitOf),
             History = new ClientHistory(slack),
             Options = load,
+            SessionsExpire = sessionsExpire,
         };
         _nemesis = new Nemesis(
             _cluster,
             _random.Fork(),
-            options.Corrupts ? [.. CorruptionFaults.All.Where(f => options.OnlyCorruption is null || f.Name == options.OnlyCorruption)] : []
+            options.Corrupts
+                ? [.. CorruptionFaults.All.Where(f => options.OnlyCorruption is null || f.Name == options.OnlyCorruption)]
+                : [],
+            _filter
         );
+        _check = new ConvergenceCheck(_cluster);
+        UpgradeOperator upgrade = new(_cluster, _random.Fork());
+        _upgrade = _random.Chance(0.2) && _filter.Allows(FaultFilter.Upgrade) ? upgrade : null;
+        _hasLastingFailure = _random.Chance(0.5);
     }
 
     /// <summary>Executes the run; never throws because of a failure of the system under test.</summary>
@@ -122,19 +122,28 @@ internal sealed class SimulationRun
             TimeSpan.FromMicroseconds(run._clock.Now),
             run._clock.Executed,
             run._coverage
-        );
+        )
+        {
+            FaultKinds = run._filter.Kinds,
+            Faults = run._filter.Count,
+        };
     }
 
     private void Run()
     {
+        _upgrade?.Start();
         foreach (Machine machine in _cluster.Machines)
         {
             _clock.After(_random.Between(0L, 500L) * VirtualClock.Millisecond, () => _cluster.Start(machine));
         }
 
+        int libraries = _random.Between(0, 2);
         for (int i = 1; i <= _workload.Options.Clients; i++)
         {
-            SimulatedClient client = new(i, _workload, _random.Fork());
+            IClient client =
+                i <= libraries
+                    ? new LibraryClient(i, _workload, _cluster, _random.Fork())
+                    : new SimulatedClient(i, _workload, _random.Fork());
             _clients.Add(client);
             client.Start();
         }
@@ -143,22 +152,58 @@ internal sealed class SimulationRun
         _clock.RunUntil(MaxFaultTime, () => _workload.OperationsLeft == 0);
         _workload.TakeOperations(int.MaxValue);
         _clock.RunUntil(_clock.Now + _random.Between(0L, 5L) * VirtualClock.Second);
+        _upgrade?.Stop();
         _nemesis.Stop();
         CheckCorruption();
-        if (!_clock.RunUntil(_clock.Now + Timeout, () => _clients.TrueForAll(c => c.Working == 0)))
+        if (_hasLastingFailure && _filter.Allows(FaultFilter.LastingFailure))
         {
-            throw new SimulationFailure(
-                $"The cluster makes no progress although all faults are healed. Pending: "
-                    + $"{string.Join("; ", _clients.SelectMany(c => c.UnderWay).Take(5))}.{Environment.NewLine}{Describe()}"
-            );
+            ServeWithBrokenMinority();
+        }
+
+        AwaitClients(Healed);
+        if (_upgrade is not null)
+        {
+            _upgrade.Complete();
+            _check.Await(() => _upgrade.IsFinalized, () => $"The upgrade is not finalized {Healed}.");
         }
 
         _clock.RunUntil(_clock.Now + MaxTimeToLive + (2 * (long)_cluster.Profile.ClockSkew.TotalMicroseconds) + VirtualClock.Second);
-        FinishMoves();
+        _check.FinishMoves(Healed);
         ReadEverything();
-        Converge();
+        _check.Converge();
         CausalOrder.Check(MergeTraces(), _coverage);
         _workload.History.Check();
+    }
+
+    private void AwaitClients(string circumstances) =>
+        _check.Await(
+            () => _clients.TrueForAll(c => c.Working == 0),
+            () =>
+                $"The cluster makes no progress {circumstances}. "
+                + $"Pending: {string.Join("; ", _clients.SelectMany(c => c.UnderWay).Take(5))}."
+        );
+
+    private void ServeWithBrokenMinority()
+    {
+        LastingFailure failure = new(_cluster, _random.Fork());
+        if (_cluster.Machines.Count < 3 || !_clock.RunUntil(_clock.Now + MaxRepairTime, () => failure.IsPossible))
+        {
+            return;
+        }
+
+        // A move may create a group on any three nodes, which tolerates only one failure.
+        bool moves = _random.Chance(0.3) && _filter.Allows(FaultFilter.SlotMoves);
+        if (moves)
+        {
+            SlotFaults.Move(_cluster, _random.Fork());
+        }
+
+        failure.Begin(limit: moves ? 1 : int.MaxValue);
+        _workload.AddOperations(LastingOperations);
+        _clients.ForEach(client => client.Start());
+        AwaitClients($"while {failure}");
+        _check.FinishMoves($"while {failure}");
+        failure.Heal();
     }
 
     /// <summary>
@@ -184,7 +229,8 @@ internal sealed class SimulationRun
             if (machine.Corruption!.IsThere())
             {
                 throw new SimulationFailure(
-                    $"Node {machine.Id} was corrupted ({machine.Corruption.Kind}) and does not detect it.{Environment.NewLine}{Describe()}"
+                    $"Node {machine.Id} was corrupted ({machine.Corruption.Kind}) and does not detect it."
+                        + $"{Environment.NewLine}{_check.Describe()}"
                 );
             }
 
@@ -216,23 +262,6 @@ internal sealed class SimulationRun
     private MergedTrace MergeTraces() =>
         MergedTrace.Join(_cluster.Machines.Where(m => m.Process is { Alive: true }).Select(m => m.Process!.Core.Trace.Read()));
 
-    /// <summary>Waits until the ordered moves of slots are complete, and nothing is left in the groups that gave slots up.</summary>
-    private void FinishMoves()
-    {
-        bool IsFinished() =>
-            _cluster.Catalog.NextMove is null
-            && _cluster.Groups.All(g => _cluster.LeaderOf(g, out _) is { Slots: null or { HasLeftovers: false, Move: null } });
-        if (!_clock.RunUntil(_clock.Now + Timeout, IsFinished))
-        {
-            throw new SimulationFailure($"A move of slots does not finish: {_cluster.Catalog.NextMove}.{Environment.NewLine}{Describe()}");
-        }
-
-        if (_cluster.Catalog.Moved.Length > 0)
-        {
-            _coverage.Count("slots: have moved");
-        }
-    }
-
     /// <summary>Checks with linearizable reads of all keys that every acknowledged write is still there.</summary>
     private void ReadEverything()
     {
@@ -242,11 +271,7 @@ internal sealed class SimulationRun
             reader.ReadAll(unit);
         }
 
-        if (!_clock.RunUntil(_clock.Now + Timeout, () => reader.Working == 0))
-        {
-            throw new SimulationFailure($"The final reads get no reply.{Environment.NewLine}{Describe()}");
-        }
-
+        _check.Await(() => reader.Working == 0, () => "The final reads get no reply.");
         foreach (string key in _workload.Keys.Units.SelectMany(unit => _workload.Keys.Of(unit).Expiring))
         {
             if (reader.LastSeen(key).Present)
@@ -255,122 +280,4 @@ internal sealed class SimulationRun
             }
         }
     }
-
-    /// <summary>Waits until all replicas have applied the same index, and compares their states.</summary>
-    private void Converge()
-    {
-        if (!_clock.RunUntil(_clock.Now + Timeout, () => _cluster.Groups.All(IsSettled)))
-        {
-            throw new SimulationFailure($"The replicas do not converge although all faults are healed.{Environment.NewLine}{Describe()}");
-        }
-
-        CheckPreferredLeader();
-        foreach (uint group in _cluster.Groups)
-        {
-            List<Machine> machines = [.. _cluster.Machines.Where(m => _cluster.Catalog.IsOn(group, m.Id))];
-            Machine first = machines[0];
-            foreach (Machine machine in machines)
-            {
-                if (Observe(machine, group).Fingerprint() != Observe(first, group).Fingerprint())
-                {
-                    throw new SimulationFailure(
-                        $"Group {group}: the states of nodes {first.Id} and {machine.Id} differ at the "
-                            + $"end:{Environment.NewLine}{Observe(first, group).DifferencesFrom(Observe(machine, group))}"
-                    );
-                }
-            }
-        }
-    }
-
-    /// <summary>Checks that the preferred node becomes the leader of all groups and stays it.</summary>
-    private void CheckPreferredLeader()
-    {
-        int wanted = _cluster.Machines[0].Process!.Core.Records.Preference.Node;
-        if (wanted == 0)
-        {
-            return;
-        }
-
-        bool Leads() =>
-            _cluster.Groups.All(group =>
-                _cluster.LeaderOf(group, out int leader) is not null && leader == _cluster.Catalog.PreferredLeaderOf(group, wanted)
-            );
-        if (!_clock.RunUntil(_clock.Now + Timeout, Leads) || _clock.RunUntil(_clock.Now + (10 * VirtualClock.Second), () => !Leads()))
-        {
-            throw new SimulationFailure(
-                $"Node {wanted} is the preferred leader but does not lead all groups.{Environment.NewLine}{Describe()}"
-            );
-        }
-
-        _coverage.Count("leaders: preferred node leads");
-        if (!_clock.RunUntil(_clock.Now + Timeout, () => _cluster.Groups.All(IsSettled)))
-        {
-            throw new SimulationFailure($"The replicas do not converge after the leadership transfer.{Environment.NewLine}{Describe()}");
-        }
-    }
-
-    private bool IsSettled(uint group)
-    {
-        if (_cluster.LeaderOf(group, out _) is not { } leader || leader.Configuration.IsJoint)
-        {
-            return false;
-        }
-
-        foreach (Machine machine in _cluster.Machines)
-        {
-            ReplicaStatus? status = machine.Process is { Alive: true } process ? process.Core.Find(group)?.Status : null;
-            if (!_cluster.Catalog.IsOn(group, machine.Id))
-            {
-                if (status is not null || leader.Configuration.IsMember(machine.Id) || HasRemains(machine, group))
-                {
-                    return false;
-                }
-            }
-            else if (
-                status is null
-                || status.Applied != leader.Applied
-                || status.Commit != leader.Commit
-                || status.LastIndex != leader.LastIndex
-                || status.Role is not (RaftRole.Leader or RaftRole.Follower)
-                || !leader.Configuration.Voters.Contains(machine.Id)
-            )
-            {
-                return false;
-            }
-        }
-
-        return true;
-    }
-
-    private static bool HasRemains(Machine machine, uint group) =>
-        machine.Process is not { Alive: true } process
-        || process.Core.Log.Groups.Contains(group)
-        || process.Core.Find(0)!.Loop.State.Records.Engine.Get(StateKeys.Root(group)) is not null;
-
-    private string Describe()
-    {
-        IEnumerable<string> lines = _cluster.Machines.SelectMany(machine =>
-            machine.Process is not { Alive: true } process
-                ? [string.Create(CultureInfo.InvariantCulture, $"  node {machine.Id}: down")]
-                : process
-                    .Core.Replicas.OrderBy(r => r.Group)
-                    .Select(r =>
-                        string.Create(
-                            CultureInfo.InvariantCulture,
-                            $"  node {machine.Id} group {r.Group}: "
-                                + $"{r.Status.Role} term {r.Status.Term} leader {r.Status.Leader} first {r.Status.FirstIndex} last "
-                                + $"{r.Status.LastIndex} commit {r.Status.Commit} applied {r.Status.Applied.Index} voters "
-                                + $"[{string.Join(' ', r.Status.Configuration.Voters)}] learners "
-                                + $"[{string.Join(' ', r.Status.Configuration.Learners)}]{DescribeSlots(r.Status.Slots)}"
-                        )
-                    )
-        );
-        string placement = string.Join(", ", _cluster.Catalog.Groups.Select(g => string.Join(' ', g.Nodes)));
-        return string.Join(Environment.NewLine, lines.Append($"  shard map {string.Join(' ', _cluster.Catalog.Map)}; nodes {placement}"));
-    }
-
-    private static string DescribeSlots(SlotTable? table) =>
-        table is null ? "" : $" slots {table.Owned}{(table.Move is { } move ? $", {move.Role} of {move.Slots}" : "")}";
-
-    private static GroupObservation Observe(Machine machine, uint group) => new(machine.Process!.Core.Find(group)!.Loop.State);
 }

@@ -1,6 +1,7 @@
 using Lattice.Core.Consensus;
 using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
+using Lattice.Core.Upgrade;
 using Lattice.Simulation.Cluster;
 using Lattice.Simulation.Runtime;
 
@@ -21,6 +22,9 @@ internal class DeliberateBreak
         ["forget-session"] = ("commands reach the replicas without their session", () => new ForgetSession()),
         ["forget-last-changes"] = ("slots move without the records that changed meanwhile", () => new ForgetLastChanges()),
         ["own-early"] = ("a group owns slots before the other one has given them up", () => new OwnEarly()),
+        ["serve-after-move"] = ("a group still answers reads of slots that another group serves", () => new ServeAfterMove()),
+        ["forget-session-in-move"] = ("a group forgets the results of slots that it gives up", () => new ForgetSessionInMove()),
+        ["finalize-early"] = ("nodes of the former version announce the newest feature level", () => new FinalizeEarly()),
         ["follower-reads"] = ("any replica answers linearizable reads from its local state", () => new FollowerReads()),
     };
 
@@ -50,6 +54,15 @@ internal class DeliberateBreak
 
     /// <summary>The write batch to execute instead of the client's.</summary>
     public virtual ReadOnlyMemory<byte> RewriteWrite(ReadOnlyMemory<byte> batch) => batch;
+
+    /// <summary>The write batch that a certain replica executes instead of the client's.</summary>
+    public virtual ReadOnlyMemory<byte> RewriteWrite(Replica replica, ReadOnlyMemory<byte> batch) => RewriteWrite(batch);
+
+    /// <summary>The outcome of a query batch that the client gets instead of the replica's.</summary>
+    public virtual Outcome RewriteAnswer(Replica replica, ReadOnlyMemory<byte> query, Outcome outcome) => outcome;
+
+    /// <summary>The feature levels that a node reports to its peers.</summary>
+    public virtual LevelRange Announce(LevelRange supported) => supported;
 
     /// <summary>Whether the replica answers a linearizable query from its local state, without a quorum.</summary>
     public virtual bool AnswersLocally(Replica replica) => false;

@@ -11,6 +11,31 @@ internal sealed class CommandMix(int client, KeySpace keys, WorkloadOptions opti
 
     public void See(string key, SeenRecord record) => _seen[key] = record;
 
+    public void See(Command command, CommandResult result)
+    {
+        if (result.Status == CommandStatus.ConditionFailed)
+        {
+            for (int i = 0; i < command.Conditions.Count; i++)
+            {
+                See(command.Conditions[i].Key, result.Records[i]);
+            }
+
+            return;
+        }
+
+        foreach (Operation operation in command.Operations)
+        {
+            if (operation.Kind == OperationKind.Put)
+            {
+                See(operation.Key, new SeenRecord(true, result.Revision, 0, operation.Value));
+            }
+            else if (operation.Kind == OperationKind.Delete)
+            {
+                See(operation.Key, default);
+            }
+        }
+    }
+
     /// <summary>The last seen version of a key; absent if the key was never seen.</summary>
     public SeenRecord LastSeen(string key) => _seen.GetValueOrDefault(key);
 

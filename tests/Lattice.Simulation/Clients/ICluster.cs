@@ -23,6 +23,9 @@ internal enum CallKind
 {
     Write,
 
+    /// <summary>A write that the node forwards to the leader.</summary>
+    ForwardedWrite,
+
     /// <summary>A query batch that must see every write acknowledged before it.</summary>
     LinearizableQuery,
 

@@ -32,15 +32,20 @@ internal sealed class PendingCall(uint unit, CallKind kind, string label)
 
     public int Attempts { get; set; }
 
+    /// <summary>The session in which the commands were sent to <see cref="Group"/>; 0: none yet.</summary>
+    public UInt128 SessionId { get; set; }
+
+    /// <summary>Whether the present attempt only asks for the index at which a new session begins.</summary>
+    public bool OpensSession => Session && SessionId == 0;
+
     /// <summary>Whether an attempt ended without proof that it was not executed.</summary>
     public bool HasUnknownOutcome { get; set; }
 
-    public bool IsCompleted { get; set; }
-
     /// <summary>Describes one command of the batch.</summary>
-    public string LabelOf(int command)
+    public string LabelOf(int command) => Describe(Label, Commands[command]);
+
+    public static string Describe(string label, Command c)
     {
-        Command c = Commands[command];
         string conditions = string.Join(
             ", ",
             c.Conditions.Select(o => string.Create(CultureInfo.InvariantCulture, $"{o.Kind} {o.Key} {o.Revision}{Short(o.Value)}"))
@@ -48,7 +53,7 @@ internal sealed class PendingCall(uint unit, CallKind kind, string label)
         string operations = string.Join(", ", c.Operations.Select(o => $"{o.Kind} {o.Key} {Short(o.Value)}"));
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"{Label}/{c.Sequence} {(conditions.Length > 0 ? $"if {conditions}: " : "")}{operations}"
+            $"{label}/{c.Sequence} {(conditions.Length > 0 ? $"if {conditions}: " : "")}{operations}"
         );
     }
 

@@ -14,6 +14,9 @@ internal static class WireFormat
     /// <summary>Reason of a rejection: another group owns the slot.</summary>
     public const int WrongGroup = 10;
 
+    /// <summary>Reason of a rejection: the session has expired.</summary>
+    public const int SessionForgotten = 9;
+
     public const int Slots = 16_384;
 
     private const byte Version = 1;
@@ -142,6 +145,9 @@ internal static class WireFormat
         reader.End();
         return results;
     }
+
+    public static bool IsRejectedQuery(ReadOnlySpan<byte> results) =>
+        BinaryPrimitives.ReadUInt32LittleEndian(results[(1 + sizeof(ulong))..]) == RefusedQuery;
 
     public static QueryResults ReadQueryResults(ReadOnlySpan<byte> bytes, IReadOnlyList<Query> queries)
     {

@@ -30,7 +30,12 @@ internal sealed class Workload
         }
     }
 
+    /// <summary>Whether the limits of the cluster let sessions expire within a run.</summary>
+    public bool SessionsExpire { get; init; }
+
     public int OperationsLeft => _left;
+
+    public void AddOperations(int count) => _left += count;
 
     /// <summary>Takes up to <paramref name="wanted"/> of the remaining operations; returns how many.</summary>
     public int TakeOperations(int wanted)

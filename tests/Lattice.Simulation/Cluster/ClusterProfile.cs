@@ -1,3 +1,4 @@
+using Lattice.Core.Commands;
 using Lattice.Core.Log;
 using Lattice.Core.Replication;
 using Lattice.Simulation.Network;
@@ -39,6 +40,11 @@ internal sealed record ClusterProfile
 
     /// <summary>Maximum wall clock error of a machine, in either direction.</summary>
     public required TimeSpan ClockSkew { get; init; }
+
+    public StateLimits Limits { get; init; } = new();
+
+    /// <summary>Time after which an upgrade is finalized without an operator.</summary>
+    public TimeSpan FinalizeAfter { get; init; } = TimeSpan.FromDays(1);
 
     public static ClusterProfile Draw(SeededRandom random, int? nodes)
     {

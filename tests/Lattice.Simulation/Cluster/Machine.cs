@@ -1,3 +1,4 @@
+using Lattice.Core.Upgrade;
 using Lattice.Simulation.Disk;
 using Lattice.Simulation.Faults;
 using Lattice.Simulation.Runtime;
@@ -46,6 +47,12 @@ internal sealed class Machine
 
     /// <summary>An injected corruption that has not been detected yet, if any.</summary>
     public Corruption? Corruption { get; set; }
+
+    /// <summary>Feature levels of the installed binary, if that is an earlier version.</summary>
+    public LevelRange? FormerVersion { get; set; }
+
+    /// <summary>Whether the node has always been a member and run the former version. The feature level must not exceed its own.</summary>
+    public bool BlocksUpgrade { get; set; }
 
     /// <summary>Number of starts.</summary>
     public int Starts { get; set; }

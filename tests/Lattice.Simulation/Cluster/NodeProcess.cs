@@ -4,10 +4,12 @@ using Lattice.Core.Consensus;
 using Lattice.Core.Disk;
 using Lattice.Core.Divergences;
 using Lattice.Core.Hosting;
+using Lattice.Core.Log;
 using Lattice.Core.Replication;
 using Lattice.Core.Storage;
 using Lattice.Core.Tracing;
 using Lattice.Core.Upgrade;
+using Lattice.Simulation.Faults;
 using Lattice.Simulation.Runtime;
 using Lattice.Simulation.State;
 
@@ -23,23 +25,25 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
 
     private readonly SimulatedCluster _cluster;
     private readonly LevelRange _levels;
+    private readonly LevelRange? _formerVersion;
     private int _level;
     private readonly Machine _machine;
     private readonly List<Action> _held = [];
     private readonly Dictionary<Replica, long> _wakes = [];
     private readonly Dictionary<int, List<(uint Group, Message Message)>> _canWait = [];
+    private readonly NodeDiskWork _disk;
     private NodeCore? _core;
     private bool _dead;
     private bool _paused;
     private bool _tickHeld;
     private int _restingTicks;
-    private bool _flushing;
-    private long _lastSync;
 
     public NodeProcess(SimulatedCluster cluster, Machine machine)
     {
         _cluster = cluster;
-        _levels = cluster.Levels;
+        _levels = cluster.Break.Announce(machine.FormerVersion ?? cluster.Levels);
+        _formerVersion = machine.FormerVersion;
+        _disk = new NodeDiskWork(cluster, this);
         _machine = machine;
         Lamport = new LamportClock(machine.Clock);
     }
@@ -74,10 +78,8 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
                 Writer = this,
             }
         );
-        _core.Log.Appended = () => ScheduleWrite(_machine.Random.Between(2L, 40L));
         ScheduleTick();
-        ScheduleCheckpoint();
-        ScheduleIdleWork();
+        _disk.Start();
     }
 
     /// <summary>The process is dead; its pending events are ignored.</summary>
@@ -167,6 +169,15 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
             _cluster.Trace.Line(_machine.Id, $"{e}");
             _cluster.ProcessDied(_machine, e.Message);
         }
+        catch (LogCorruptException e) when (_machine.Damaged)
+        {
+            _cluster.Coverage.Count("node: stopped by a damaged log");
+            _cluster.ProcessDied(_machine, e.Message);
+        }
+        catch (FeatureLevelException e) when (_formerVersion is not null)
+        {
+            UpgradeOperator.Outdated(_cluster, _machine, e);
+        }
         catch (Exception e) when (e is CatalogFormatException or FeatureLevelException && _machine.Corruption is not null)
         {
             _cluster.Unreadable(_machine, e);
@@ -178,8 +189,13 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
     }
 
     /// <summary>Receives a frame. A damaged frame must be rejected, an intact one accepted.</summary>
-    public void Receive(byte[] frame, bool damaged)
+    public void Receive(byte[] frame, bool damaged, Message content)
     {
+        if (_formerVersion is { } known)
+        {
+            UpgradeOperator.ThrowIfUnreadable(content, known);
+        }
+
         try
         {
             Core.Receive(frame);
@@ -201,9 +217,9 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
 
     void IReplicaEvents.QuiescenceEnded() => _restingTicks = 0;
 
-    void INodeScheduler.StateGathered() => After(_machine.Random.Between(20L, 5_000L), FlushMemTables);
+    void INodeScheduler.StateGathered() => After(_machine.Random.Between(20L, 5_000L), _disk.FlushMemTables);
 
-    void INodeScheduler.ReplicasOutdated() => After(_machine.Random.Between(20L, 20_000L), UpdateReplicas);
+    void INodeScheduler.ReplicasOutdated() => After(_machine.Random.Between(20L, 20_000L), _disk.UpdateReplicas);
 
     void IReplicaEvents.LeaderChanged(uint group, int leader) => _cluster.Trace.Line(_machine.Id, $"group {group}: the leader is {leader}");
 
@@ -227,7 +243,7 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
         throw new SimulationFailure($"Node {_machine.Id} cannot move slots: {reason.Message}", reason);
 
     void IGroupWriter.Write(uint group, ReadOnlyMemory<byte> batch, Action<Outcome> completed) =>
-        _cluster.WriteToLeader(this, group, batch, completed);
+        _cluster.Requests.WriteToLeader(this, group, batch, mayDuplicate: true, completed);
 
     void IReplicaEvents.Diverged(Divergence divergence) => _cluster.Diverged(_machine, divergence);
 
@@ -288,7 +304,8 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
         _cluster.SendFrame(_machine.Id, group, message, frame);
     }
 
-    private void After(long delay, Action action) => _cluster.Clock.After(delay, () => Enter(action));
+    /// <summary>Runs an action in the process after a delay in microseconds.</summary>
+    public void After(long delay, Action action) => _cluster.Clock.After(delay, () => Enter(action));
 
     private void Run(Replica replica)
     {
@@ -326,52 +343,6 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
         }
     }
 
-    private void ScheduleWrite(long delay)
-    {
-        if (!_flushing)
-        {
-            _flushing = true;
-            After(delay, Write);
-        }
-    }
-
-    /// <summary>First half of a flush: writes pending entries, which a crash may lose until they are synced.</summary>
-    private void Write()
-    {
-        try
-        {
-            Core.Log.Write();
-            Core.LogDiskFull = false;
-        }
-        catch (DiskFullException)
-        {
-            // Like the product's log writer: syncs what was written before and retries the rest when there may be free space.
-            Core.LogDiskFull = true;
-            _cluster.Coverage.Count("node: log refused, disk full");
-        }
-
-        After(_machine.Random.Exponential(_machine.SyncTime), Sync);
-    }
-
-    /// <summary>Second half of a flush. Entries appended since the first half are not covered.</summary>
-    private void Sync()
-    {
-        if (Core.Log.Options.SyncOnWrite || _cluster.Clock.Now - _lastSync >= (long)Core.Log.Options.SyncInterval.TotalMicroseconds)
-        {
-            Core.Log.Sync();
-            _lastSync = _cluster.Clock.Now;
-        }
-
-        Core.LogFlushed();
-        _flushing = false;
-        if (Core.Log.HasPending)
-        {
-            ScheduleWrite(
-                Core.DiskFull ? _machine.Random.Between(50L, 1_000L) * VirtualClock.Millisecond : _machine.Random.Between(2L, 40L)
-            );
-        }
-    }
-
     private void ScheduleTick()
     {
         double interval = _cluster.Profile.Replica.TickInterval.TotalMicroseconds / _machine.Clock.Rate;
@@ -404,57 +375,4 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
             });
         });
     }
-
-    private void FlushMemTables()
-    {
-        if (!Core.Checkpoints.FlushMemTables())
-        {
-            _cluster.Coverage.Count("node: memtable not flushed, disk full");
-            After(100 * VirtualClock.Millisecond, FlushMemTables);
-        }
-    }
-
-    private void UpdateReplicas()
-    {
-        if (!Core.UpdateReplicas())
-        {
-            After(100 * VirtualClock.Millisecond, UpdateReplicas);
-        }
-    }
-
-    private void ScheduleCheckpoint() => After(_machine.Random.Exponential(_cluster.Profile.CheckpointInterval), () =>
-        {
-            ScheduleCheckpoint();
-            try
-            {
-                Core.Checkpoints.Run();
-            }
-            catch (DiskFullException)
-            {
-                _cluster.Coverage.Count("node: checkpoint refused, disk full");
-            }
-        });
-
-    /// <summary>Background work of the log's threads: preparing and sealing segments.</summary>
-    private void ScheduleIdleWork() => After(_machine.Random.Exponential(500 * VirtualClock.Millisecond), () =>
-        {
-            ScheduleIdleWork();
-            try
-            {
-                if (Core.Log.WantsNextSegment)
-                {
-                    Core.Log.PrepareNextSegment();
-                }
-
-                if (!Core.Log.IsSealed && _machine.Random.Chance(0.3))
-                {
-                    Core.Log.Seal();
-                    Core.LogFlushed();
-                }
-            }
-            catch (DiskFullException)
-            {
-                _cluster.Coverage.Count("node: log refused, disk full");
-            }
-        });
 }

@@ -18,9 +18,6 @@ namespace Lattice.Simulation.Cluster;
 /// <summary>A whole cluster: machines, their processes, the network and the client interface.</summary>
 internal sealed class SimulatedCluster : ICluster
 {
-    // Until a node takes an unanswered write to another node for lost.
-    private const long NodeCallTimeout = 500 * VirtualClock.Millisecond;
-
     private static readonly Dictionary<MessageKind, string> MessageCounters = Enum.GetValues<MessageKind>()
         .ToDictionary(kind => kind, kind => $"message: {kind}");
 
@@ -47,6 +44,7 @@ internal sealed class SimulatedCluster : ICluster
         _random = random;
         Break = deliberateBreak;
         Network = new SimulatedNetwork(clock, random.Fork(), coverage) { Default = profile.Network };
+        Requests = new ClusterRequests(this);
         Monitor = new SafetyMonitor(trace, coverage);
         Units = [.. Enumerable.Range(1, 2 * profile.Shards).Select(unit => (uint)unit)];
         _peers = [.. Enumerable.Range(1, profile.Nodes)];
@@ -65,6 +63,8 @@ internal sealed class SimulatedCluster : ICluster
     public Coverage Coverage { get; }
 
     public SimulatedNetwork Network { get; }
+
+    public ClusterRequests Requests { get; }
 
     public SafetyMonitor Monitor { get; }
 
@@ -154,7 +154,9 @@ internal sealed class SimulatedCluster : ICluster
                 ReserveBytes = Profile.ReserveBytes,
                 MaxSegments = 4,
                 TraceCapacity = 4_096,
-                Levels = Levels,
+                Levels = machine.FormerVersion ?? Levels,
+                Limits = Profile.Limits,
+                FinalizeAfter = Profile.FinalizeAfter,
             }
         );
 
@@ -184,17 +186,25 @@ internal sealed class SimulatedCluster : ICluster
 
         machine.Power.TurnOn();
         machine.Starts++;
+        machine.BlocksUpgrade &= machine.FormerVersion is not null;
         NodeProcess process = new(this, machine);
         machine.Process = process;
         try
         {
             process.Start();
+
+            // A start verifies the whole log.
+            machine.Damaged = false;
             Trace.Line(machine.Id, $"starts, incarnation {process.Core.Identity.Incarnation:x}");
             Coverage.Count("node: starts");
         }
         catch (Exception) when (machine.Power.Off)
         {
             Interrupted(machine);
+        }
+        catch (FeatureLevelException e) when (machine.FormerVersion is not null)
+        {
+            UpgradeOperator.Outdated(this, machine, e);
         }
         catch (StateDivergenceException e)
         {
@@ -334,103 +344,14 @@ internal sealed class SimulatedCluster : ICluster
             {
                 if (target.Process is { Alive: true } process)
                 {
-                    process.Enter(() => process.Receive(received, damaged));
+                    process.Enter(() => process.Receive(received, damaged, message));
                 }
             });
         }
     }
 
-    /// <summary>Sends a node's write to the leader that the node knows. Requests and answers may be lost or come twice.</summary>
-    public void WriteToLeader(NodeProcess from, uint group, ReadOnlyMemory<byte> batch, Action<Outcome> completed)
-    {
-        int leader = from.Core.Find(group)?.Status.Leader ?? 0;
-        if (leader == 0 && !from.Core.Catalog.NodesOf(group).IsEmpty)
-        {
-            // The product asks the group's nodes for the leader.
-            LeaderOf(group, out leader);
-        }
-
-        bool isAnswered = false;
-        if (leader == 0)
-        {
-            Answer(Outcome.Failed(OutcomeKind.NotLeader));
-            return;
-        }
-
-        Clock.After(NodeCallTimeout, () => Answer(Outcome.Failed(OutcomeKind.Unknown)));
-        Network.Send(from.Machine.Id, leader, batch.Length, mayDuplicate: true, () =>
-        {
-            if (this[leader].Process is { Alive: true } process)
-            {
-                process.Enter(() =>
-                    process
-                        .Core.Find(group)
-                        ?.Write(Break.RewriteWrite(batch), outcome =>
-                            Network.Send(leader, from.Machine.Id, outcome.Result.Length, mayDuplicate: true, () => Answer(outcome))
-                        )
-                );
-            }
-        });
-
-        void Answer(Outcome outcome)
-        {
-            if (!isAnswered)
-            {
-                isAnswered = true;
-                from.Enter(() => completed(outcome));
-            }
-        }
-    }
-
-    public void Call(int node, CallKind kind, uint group, ReadOnlyMemory<byte> payload, Action<Reply> reply)
-    {
-        Machine machine = this[node];
-        Network.Send(0, node, payload.Length, mayDuplicate: false, () =>
-        {
-            if (machine.Process is not { Alive: true } process)
-            {
-                // The connection is refused.
-                Answer(node, new Reply(ReplyStatus.Unavailable), reply);
-                return;
-            }
-
-            process.Enter(() => Serve(process, kind, group, payload, outcome => Answer(node, outcome, reply)));
-        });
-    }
-
-    private void Serve(NodeProcess process, CallKind kind, uint group, ReadOnlyMemory<byte> payload, Action<Reply> reply)
-    {
-        if (process.Core.Find(group) is not { } replica)
-        {
-            reply(new Reply(ReplyStatus.Unavailable));
-            return;
-        }
-
-        if (kind == CallKind.Write)
-        {
-            replica.Write(Break.RewriteWrite(payload), outcome => reply(Translate(outcome)));
-        }
-        else
-        {
-            bool linearizable = kind == CallKind.LinearizableQuery && !Break.AnswersLocally(replica);
-            replica.Query(payload, linearizable, outcome => reply(Translate(outcome)));
-        }
-    }
-
-    private void Answer(int node, Reply answer, Action<Reply> reply) =>
-        Network.Send(node, 0, answer.Payload.Length + 32, mayDuplicate: false, () => reply(answer));
-
-    private static Reply Translate(Outcome outcome) =>
-        outcome.Kind switch
-        {
-            OutcomeKind.Done => new Reply(ReplyStatus.Ok, outcome.Result, outcome.Leader),
-            OutcomeKind.NotLeader => new Reply(ReplyStatus.NotLeader, default, outcome.Leader),
-            OutcomeKind.Overloaded => new Reply(ReplyStatus.Overloaded, default, outcome.Leader),
-            OutcomeKind.Unknown => new Reply(ReplyStatus.Unknown, default, outcome.Leader),
-            OutcomeKind.DiskFull => new Reply(ReplyStatus.DiskFull, default, outcome.Leader),
-            OutcomeKind.NoSuchGroup or OutcomeKind.ShuttingDown or OutcomeKind.Diverged => new Reply(ReplyStatus.Unavailable),
-            _ => throw new SimulationFailure($"A well-formed request was answered with {outcome.Kind}."),
-        };
+    public void Call(int node, CallKind kind, uint group, ReadOnlyMemory<byte> payload, Action<Reply> reply) =>
+        Requests.Call(node, kind, group, payload, reply);
 
     private void RestartLater(Machine machine) =>
         Clock.After(_random.Between(100L, 3_000L) * VirtualClock.Millisecond, () => Start(machine));

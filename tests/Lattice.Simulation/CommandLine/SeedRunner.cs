@@ -10,19 +10,11 @@ internal sealed record SeedRunnerOptions
 {
     public required int Seeds { get; init; }
 
-    public required ulong Start { get; init; }
+    /// <summary>The first run. The others differ in their seeds.</summary>
+    public required RunOptions First { get; init; }
 
-    public required int Operations { get; init; }
-
-    public int? Nodes { get; init; }
-
-    public string? Break { get; init; }
-
-    public bool Corrupts { get; init; }
-
-    public string? OnlyCorruption { get; init; }
-
-    public bool Trace { get; init; }
+    /// <summary>Whether the first failed seed is reduced to a smaller run.</summary>
+    public bool Shrinks { get; init; }
 
     public bool GoOn { get; init; }
 
@@ -36,7 +28,7 @@ internal sealed class SeedRunner(SeedRunnerOptions options)
 
     private readonly Lock _gate = new();
     private readonly Coverage _coverage = new();
-    private readonly SortedDictionary<ulong, string> _failures = [];
+    private readonly SortedDictionary<ulong, RunReport> _failures = [];
     private readonly Stopwatch _elapsed = Stopwatch.StartNew();
     private TimeSpan _lastProgress;
     private TimeSpan _virtualTime;
@@ -48,18 +40,20 @@ internal sealed class SeedRunner(SeedRunnerOptions options)
     public int Run()
     {
         // Rejects an unknown name before the first run.
-        _ = DeliberateBreak.Create(options.Break);
+        _ = DeliberateBreak.Create(options.First.Break);
         List<Thread> threads = [];
-        for (int i = 0; i < Math.Max(1, options.Trace ? 1 : options.Parallel); i++)
+        for (int i = 0; i < Math.Max(1, options.First.Trace is not null ? 1 : options.Parallel); i++)
         {
-            // The history checkers and trees recurse deeply.
-            Thread thread = new(Work, maxStackSize: 16 << 20) { IsBackground = true, Name = "simulation" };
-            threads.Add(thread);
-            thread.Start();
+            threads.Add(Start(Work));
         }
 
         threads.ForEach(t => t.Join());
         Summarize();
+        if (options.Shrinks && _failures.Count > 0)
+        {
+            Shrink(_failures.Values.First());
+        }
+
         return _failures.Count == 0 ? 0 : 1;
     }
 
@@ -75,8 +69,8 @@ internal sealed class SeedRunner(SeedRunnerOptions options)
                 }
             }
 
-            ulong seed = options.Start + (ulong)(number - 1);
-            RunReport report = Execute(seed);
+            ulong seed = options.First.Seed + (ulong)(number - 1);
+            RunReport report = Execute(RunOf(seed));
             lock (_gate)
             {
                 Take(report);
@@ -84,18 +78,27 @@ internal sealed class SeedRunner(SeedRunnerOptions options)
         }
     }
 
-    private RunReport Execute(ulong seed)
+    private void Shrink(RunReport failed)
     {
-        RunOptions run = new()
-        {
-            Seed = seed,
-            Operations = options.Operations,
-            Nodes = options.Nodes,
-            Break = options.Break,
-            Corrupts = options.Corrupts,
-            OnlyCorruption = options.OnlyCorruption,
-            Trace = options.Trace ? Console.Out.WriteLine : null,
-        };
+        Shrinker shrinker = new(RunOf(failed.Seed) with { Trace = null }, failed, Execute);
+        Start(shrinker.Run).Join();
+        Console.WriteLine($"seed {failed.Seed} still FAILS: {shrinker.Report.Failure}");
+        Console.WriteLine($"with {shrinker.Report.Faults} of {failed.Faults} faults: {string.Join("; ", shrinker.Report.FaultKinds)}");
+        Console.WriteLine($"replay: {ReplayCommand(shrinker.Options)}");
+    }
+
+    private static Thread Start(ThreadStart work)
+    {
+        // The history checkers and trees recurse deeply.
+        Thread thread = new(work, maxStackSize: 16 << 20) { IsBackground = true, Name = "simulation" };
+        thread.Start();
+        return thread;
+    }
+
+    private RunOptions RunOf(ulong seed) => options.First with { Seed = seed };
+
+    private static RunReport Execute(RunOptions run)
+    {
         try
         {
             return SimulationRun.Execute(run);
@@ -103,7 +106,7 @@ internal sealed class SeedRunner(SeedRunnerOptions options)
         catch (Exception e)
         {
             // An unexpected exception fails the seed, whether the simulator or the product caused it.
-            return new RunReport(seed, e.ToString(), 0, TimeSpan.Zero, 0, new Coverage());
+            return new RunReport(run.Seed, e.ToString(), 0, TimeSpan.Zero, 0, new Coverage());
         }
     }
 
@@ -115,9 +118,9 @@ internal sealed class SeedRunner(SeedRunnerOptions options)
         _coverage.Add(report.Coverage);
         if (report.Failure is not null)
         {
-            _failures.Add(report.Seed, report.Failure);
+            _failures.Add(report.Seed, report);
             Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"seed {report.Seed} FAILS: {report.Failure}"));
-            Console.WriteLine($"replay: {ReplayCommand(report.Seed)}");
+            Console.WriteLine($"replay: {ReplayCommand(RunOf(report.Seed))}");
         }
 
         if (options.Seeds == 1)
@@ -143,17 +146,19 @@ internal sealed class SeedRunner(SeedRunnerOptions options)
         }
     }
 
-    private string ReplayCommand(ulong seed)
+    private static string ReplayCommand(RunOptions run)
     {
         string command = string.Create(
             CultureInfo.InvariantCulture,
             $"dotnet run -c Release --project tests/Lattice.Simulation -- "
-                + $"--seeds 1 --start {seed} --operations {options.Operations} --trace"
+                + $"--seeds 1 --start {run.Seed} --operations {run.Operations} --trace"
         );
-        command += options.Nodes is { } nodes ? string.Create(CultureInfo.InvariantCulture, $" --nodes {nodes}") : "";
-        command += options.Corrupts ? " --corrupt" : "";
-        command += options.OnlyCorruption is { } only ? $" --only \"{only}\"" : "";
-        return command + (options.Break is { } name ? $" --break {name}" : "");
+        command += run.Nodes is { } nodes ? string.Create(CultureInfo.InvariantCulture, $" --nodes {nodes}") : "";
+        command += run.Corrupts ? " --corrupt" : "";
+        command += run.OnlyCorruption is { } only ? $" --only \"{only}\"" : "";
+        command += run.MaxFaults is { } faults ? string.Create(CultureInfo.InvariantCulture, $" --faults {faults}") : "";
+        command += string.Concat(run.Without.Select(fault => $" --without \"{fault}\""));
+        return command + (run.Break is { } name ? $" --break {name}" : "");
     }
 
     private void Summarize()
@@ -165,7 +170,7 @@ internal sealed class SeedRunner(SeedRunnerOptions options)
         }
 
         Console.WriteLine();
-        if (options.Corrupts)
+        if (options.First.Corrupts)
         {
             foreach (string line in CorruptionSummary.Describe(_coverage))
             {
@@ -178,14 +183,14 @@ internal sealed class SeedRunner(SeedRunnerOptions options)
         Console.WriteLine(
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"{_done} seeds of {options.Operations} operations, {_virtualTime.TotalSeconds:F0} s of virtual time, "
+                $"{_done} seeds of {options.First.Operations} operations, {_virtualTime.TotalSeconds:F0} s of virtual time, "
                     + $"{_events:N0} events in {_elapsed.Elapsed.TotalSeconds:F1} s: "
                     + $"{(_failures.Count == 0 ? "all passed" : $"{_failures.Count} failed")}"
             )
         );
         if (_failures.Count > 0)
         {
-            Console.WriteLine($"first failing seed: {_failures.Keys.First()}; replay: {ReplayCommand(_failures.Keys.First())}");
+            Console.WriteLine($"first failing seed: {_failures.Keys.First()}; replay: {ReplayCommand(RunOf(_failures.Keys.First()))}");
         }
     }
 }

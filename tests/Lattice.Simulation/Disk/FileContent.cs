@@ -156,6 +156,15 @@ internal sealed class FileContent
         }
     }
 
+    /// <summary>Replaces durable bytes in both versions. The length stays.</summary>
+    public void Damage(long offset, ReadOnlySpan<byte> data)
+    {
+        for (int i = 0; i < data.Length && offset + i < _durableLength; i++)
+        {
+            _visible[offset + i] = _durable[offset + i] = data[i];
+        }
+    }
+
     private static void Apply(Change change, byte[] target, ref long length)
     {
         if (change.Data is { } data)

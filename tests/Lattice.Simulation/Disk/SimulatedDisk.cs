@@ -16,6 +16,12 @@ internal sealed class SimulatedDisk(SeededRandom random, PowerSwitch power, Cove
     /// <summary>Makes every sync fail until the next crash.</summary>
     public bool FailSyncs { get; set; }
 
+    /// <summary>Probability that a read fails.</summary>
+    public double ReadFailure { get; set; }
+
+    /// <summary>A misdirected write that has not taken effect yet.</summary>
+    public MisdirectedWrite? Misdirected { get; set; }
+
     /// <summary>For a lying disk, which confirms a sync at once: receives the actual sync, to run it later.</summary>
     public Action<Action>? SyncLater { get; set; }
 
@@ -147,6 +153,7 @@ internal sealed class SimulatedDisk(SeededRandom random, PowerSwitch power, Cove
     {
         Life++;
         FailSyncs = false;
+        Misdirected = null;
         foreach (DirectoryContent directory in _directories.Values)
         {
             directory.Crash(random, coverage);
@@ -158,6 +165,7 @@ internal sealed class SimulatedDisk(SeededRandom random, PowerSwitch power, Cove
     {
         Life++;
         FailSyncs = false;
+        Misdirected = null;
     }
 
     /// <summary>
@@ -243,6 +251,15 @@ internal sealed class SimulatedDisk(SeededRandom random, PowerSwitch power, Cove
         {
             coverage.Count("disk: syncs failed");
             throw new DiskFailedException($"{path}: fdatasync failed.");
+        }
+    }
+
+    internal void FailIfUnreadable(string path)
+    {
+        if (ReadFailure > 0 && random.Chance(ReadFailure))
+        {
+            coverage.Count("disk: reads failed");
+            throw new DiskFailedException($"{path}: input/output error.");
         }
     }
 

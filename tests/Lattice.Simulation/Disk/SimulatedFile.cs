@@ -23,6 +23,7 @@ internal sealed class SimulatedFile(SimulatedDisk disk, string path, FileContent
     public int Read(long offset, Span<byte> buffer)
     {
         Check();
+        disk.FailIfUnreadable(path);
         return content.Read(offset, buffer);
     }
 
@@ -45,13 +46,14 @@ internal sealed class SimulatedFile(SimulatedDisk disk, string path, FileContent
         // A real disk rewrites the whole block, so bytes behind the appended ones would be lost.
         long end = offset + data.Length;
         Span<byte> behind = stackalloc byte[(int)(-end & (BlockBytes - 1))];
-        behind = behind[..Read(end, behind)];
+        behind = behind[..content.Read(end, behind)];
         if (behind.IndexOfAnyExcept((byte)0) >= 0)
         {
             throw new SimulationFailure($"{path}: {data.Length} bytes were appended at {offset}, before existing data.");
         }
 
         Write(offset, data);
+        disk.Misdirected?.Appended(path, content, offset, data);
     }
 
     public void Preallocate(long length)
@@ -90,6 +92,7 @@ internal sealed class SimulatedFile(SimulatedDisk disk, string path, FileContent
         if (disk.SyncLater is not { } later)
         {
             content.Sync();
+            disk.Misdirected?.Synced(content);
             return;
         }
 

@@ -14,7 +14,7 @@ internal static class CrashFaults
             new("a node stops during a write", StopWhileWriting),
             new("all nodes are killed", KillAll),
             new("all machines lose power", PowerLossOfAll),
-            new("a node stays down", KeepDown),
+            new("a node stays down", KeepOneDown),
             new("a node is paused", PauseOne),
             new("a leader is paused", PauseLeader),
         ];
@@ -101,13 +101,11 @@ internal static class CrashFaults
         return Healing.None;
     }
 
-    private static Healing? KeepDown(SimulatedCluster cluster, SeededRandom random)
-    {
-        if (Victim(cluster, random) is not { } machine)
-        {
-            return null;
-        }
+    private static Healing? KeepOneDown(SimulatedCluster cluster, SeededRandom random) =>
+        Victim(cluster, random) is { } machine ? KeepDown(cluster, machine, random) : null;
 
+    public static Healing KeepDown(SimulatedCluster cluster, Machine machine, SeededRandom random)
+    {
         machine.KeptDown = true;
         Kill(cluster, machine, random);
         return Healing.Between(random, 2_000, 15_000, () =>
@@ -123,7 +121,7 @@ internal static class CrashFaults
     private static Healing? PauseLeader(SimulatedCluster cluster, SeededRandom random) =>
         cluster.LeaderOf(random.Pick([.. cluster.Groups]), out int node) is null ? null : Pause(cluster, cluster[node], random);
 
-    private static Healing Pause(SimulatedCluster cluster, Machine machine, SeededRandom random)
+    public static Healing Pause(SimulatedCluster cluster, Machine machine, SeededRandom random)
     {
         NodeProcess process = machine.Process!;
         process.Pause();

@@ -17,6 +17,8 @@ internal static class DiskFaults
             new("a log is lost", LoseLog),
             new("a backup is restored", RestoreBackup),
             new("a bit of the log flips", FlipBit),
+            new("reads fail", FailReads),
+            new("a write is misdirected", Misdirect),
         ];
 
     private static Healing Slow(SimulatedCluster cluster, SeededRandom random)
@@ -26,9 +28,10 @@ internal static class DiskFaults
         return Healing.Between(random, 500, 10_000, () => machine.SyncTime = cluster.Profile.SyncTime);
     }
 
-    private static Healing Full(SimulatedCluster cluster, SeededRandom random)
+    private static Healing Full(SimulatedCluster cluster, SeededRandom random) => Fill(cluster, random.Pick(cluster.Machines), random);
+
+    public static Healing Fill(SimulatedCluster cluster, Machine machine, SeededRandom random)
     {
-        Machine machine = random.Pick([.. cluster.Machines]);
         machine.Disk.Capacity = machine.Disk.Used + random.Pick([0L, 700L, 5_000L]);
         machine.Store.Full = random.Chance(0.3);
 
@@ -53,6 +56,30 @@ internal static class DiskFaults
 
         machine.Disk.FailSyncs = true;
         return Healing.None;
+    }
+
+    /// <summary>The failures outlast restarts, so they also interrupt the recovery.</summary>
+    private static Healing FailReads(SimulatedCluster cluster, SeededRandom random)
+    {
+        Machine machine = random.Pick(cluster.Machines);
+        machine.Disk.ReadFailure = random.Pick([0.02, 0.2, 1.0]);
+        machine.Store.ReadFailure = random.Pick([0.0, 0.01, 0.2]);
+        return Healing.Between(random, 500, 8_000, () => machine.Disk.ReadFailure = machine.Store.ReadFailure = 0);
+    }
+
+    /// <summary>The node runs on. It has to notice the damage when it reads the entries, or else at its next start.</summary>
+    private static Healing? Misdirect(SimulatedCluster cluster, SeededRandom random)
+    {
+        Machine machine = random.Pick(cluster.Machines);
+        if (!Losses.MayLose(cluster, machine))
+        {
+            return null;
+        }
+
+        machine.Damaged = true;
+        machine.Disk.Misdirected = new MisdirectedWrite(machine.Disk, random, cluster.Coverage);
+        cluster.Trace.Line(machine.Id, $"its next write is misdirected");
+        return Healing.Between(random, 100, 4_000, () => cluster.ProcessDied(machine, "killed"));
     }
 
     private static Healing? Exchange(SimulatedCluster cluster, SeededRandom random) => Lose(cluster, random, machine => machine.Wipe());

@@ -26,6 +26,7 @@ internal static class MembershipFaults
             return null;
         }
 
+        cluster[node].BlocksUpgrade = false;
         membership.Remove(node);
         return Healing.Between(random, 1_000, 15_000, () => membership.Readmit(node));
     }
@@ -34,7 +35,7 @@ internal static class MembershipFaults
     /// One fault at a time: with one corrupt replica and another one removed or without a vote, there is no majority to tell
     /// which replica is right.
     /// </summary>
-    private static bool IsCorrupt(SimulatedCluster cluster) => cluster.Machines.Any(m => m.Corruption is not null);
+    private static bool IsCorrupt(SimulatedCluster cluster) => cluster.Machines.Any(m => m.Corruption is not null || m.Damaged);
 
     private static Healing? Add(SimulatedCluster cluster, SeededRandom random)
     {

@@ -12,12 +12,17 @@ internal sealed class Nemesis
 {
     private const int MaxAtOnce = 3;
 
+    // A node may lose data only at moments when all groups tolerate it, which are rare under load.
+    private const int Attempts = 10;
+    private const long AttemptInterval = 200 * VirtualClock.Millisecond;
+
     // Many corruptions find no target, so they are tried more often than other faults.
     private const double ShareOfCorruptions = 0.4;
 
     private readonly SimulatedCluster _cluster;
     private readonly SeededRandom _random;
     private readonly MembershipOperator _membership;
+    private readonly FaultFilter _filter;
     private readonly List<Fault> _faults;
     private readonly IReadOnlyList<Fault> _corruptions;
     private readonly List<Action> _open = [];
@@ -26,33 +31,30 @@ internal sealed class Nemesis
     private readonly long _pauseOfPlacements;
     private bool _stopped;
 
-    public Nemesis(SimulatedCluster cluster, SeededRandom random, IReadOnlyList<Fault> corruptions)
+    public Nemesis(SimulatedCluster cluster, SeededRandom random, IReadOnlyList<Fault> corruptions, FaultFilter filter)
     {
+        _filter = filter;
         _cluster = cluster;
         _random = random;
         _membership = new MembershipOperator(cluster, random.Fork());
         _pause = random.Pick([500L, 1_500L, 4_000L]) * VirtualClock.Millisecond;
-        List<Fault> all =
-        [
-            .. CrashFaults.All,
-            .. NetworkFaults.All,
-            .. DiskFaults.All,
-            .. LeadershipFaults.All,
-            .. MembershipFaults.All(_membership),
-        ];
         _pauseOfMoves = random.Pick([0L, 0L, 1L, 4L]) * VirtualClock.Second;
         double share = random.Pick([0.2, 0.5, 1.0]);
-        _faults = [.. all.Where(_ => random.Chance(share))];
+        _faults = [.. Faults(_membership).Where(_ => random.Chance(share))];
         _corruptions = corruptions;
         _pauseOfPlacements = random.Pick([0L, 0L, 1L, 4L]) * VirtualClock.Second;
     }
+
+    /// <summary>All kinds of single faults. They use the operator only when they are injected.</summary>
+    public static IEnumerable<Fault> Faults(MembershipOperator membership) =>
+        [.. CrashFaults.All, .. NetworkFaults.All, .. DiskFaults.All, .. LeadershipFaults.All, .. MembershipFaults.All(membership)];
 
     public void Start(long after)
     {
         _membership.Start();
         _cluster.Clock.After(after, Next);
-        MoveSlots();
-        MoveGroups();
+        Repeat(FaultFilter.SlotMoves, _pauseOfMoves, random => SlotFaults.Move(_cluster, random));
+        Repeat(FaultFilter.GroupMoves, _pauseOfPlacements, random => PlacementFaults.Move(_cluster, random, _membership.Removed));
     }
 
     /// <summary>Heals all links, disks and processes.</summary>
@@ -81,23 +83,19 @@ internal sealed class Nemesis
         _cluster.Trace.Line(0, $"all faults are healed");
     }
 
-    /// <summary>In half of the runs, slots move all the time, while the other faults happen.</summary>
-    private void MoveSlots()
+    /// <summary>Repeats a change all the time, while the other faults happen. A mean pause of 0 means never.</summary>
+    private void Repeat(string name, long pause, Action<SeededRandom> change)
     {
-        if (_pauseOfMoves > 0 && !_stopped)
+        if (pause == 0 || _stopped)
         {
-            SlotFaults.Move(_cluster, _random);
-            _cluster.Clock.After(_random.Exponential(_pauseOfMoves), MoveSlots);
+            return;
         }
-    }
 
-    /// <summary>In half of the runs, groups have three replicas, and move between the nodes all the time.</summary>
-    private void MoveGroups()
-    {
-        if (_pauseOfPlacements > 0 && !_stopped)
+        SeededRandom random = _random.Fork();
+        _cluster.Clock.After(_random.Exponential(pause), () => Repeat(name, pause, change));
+        if (_filter.Allows(name))
         {
-            PlacementFaults.Move(_cluster, _random, _membership.Removed);
-            _cluster.Clock.After(_random.Exponential(_pauseOfPlacements), MoveGroups);
+            change(random);
         }
     }
 
@@ -109,16 +107,26 @@ internal sealed class Nemesis
         }
 
         _cluster.Clock.After(_random.Exponential(_pause), Next);
-        if (_open.Count >= MaxAtOnce)
+        SeededRandom random = _random.Fork();
+        Fault fault = random.Pick(
+            _faults.Count == 0 || (_corruptions.Count > 0 && random.Chance(ShareOfCorruptions)) ? _corruptions : _faults
+        );
+        if (_open.Count < MaxAtOnce && _filter.Allows(fault.Name))
+        {
+            Inject(fault, random, Attempts);
+        }
+    }
+
+    private void Inject(Fault fault, SeededRandom random, int attempts)
+    {
+        if (_stopped || attempts == 0 || _open.Count >= MaxAtOnce)
         {
             return;
         }
 
-        Fault fault = _random.Pick(
-            _faults.Count == 0 || (_corruptions.Count > 0 && _random.Chance(ShareOfCorruptions)) ? _corruptions : _faults
-        );
-        if (fault.Begin(_cluster, _random) is not { } healing)
+        if (fault.Begin(_cluster, random) is not { } healing)
         {
+            _cluster.Clock.After(AttemptInterval, () => Inject(fault, random, attempts - 1));
             return;
         }
 

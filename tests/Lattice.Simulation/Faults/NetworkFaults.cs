@@ -11,8 +11,10 @@ internal static class NetworkFaults
             new("partition into two parts", Halves),
             new("a node is isolated", IsolateOne),
             new("a leader is isolated", IsolateLeader),
-            new("a node's messages are lost", (cluster, random) => OneWay(cluster, random, hears: true)),
-            new("messages to a node are lost", (cluster, random) => OneWay(cluster, random, hears: false)),
+            new("a node's messages are lost", (cluster, random) => OneWay(cluster, random, random.Pick(cluster.Machines).Id, hears: true)),
+            new("messages to a node are lost", (cluster, random) =>
+                OneWay(cluster, random, random.Pick(cluster.Machines).Id, hears: false)
+            ),
             new("two nodes cannot reach each other", CutPair),
             new("clients cannot reach a node", CutClients),
             new("links become bad", BadLinks),
@@ -39,14 +41,11 @@ internal static class NetworkFaults
     private static Healing? IsolateLeader(SimulatedCluster cluster, SeededRandom random) =>
         cluster.LeaderOf(random.Pick([.. cluster.Groups]), out int leader) is null ? null : Isolate(cluster, random, leader);
 
-    private static Healing? Isolate(SimulatedCluster cluster, SeededRandom random, int node) =>
+    public static Healing? Isolate(SimulatedCluster cluster, SeededRandom random, int node) =>
         Cut(cluster, random, Others(cluster, node).SelectMany(other => new[] { (node, other), (other, node) }));
 
-    private static Healing? OneWay(SimulatedCluster cluster, SeededRandom random, bool hears)
-    {
-        int node = random.Pick([.. cluster.Machines.Select(m => m.Id)]);
-        return Cut(cluster, random, Others(cluster, node).Select(other => hears ? (node, other) : (other, node)));
-    }
+    public static Healing? OneWay(SimulatedCluster cluster, SeededRandom random, int node, bool hears) =>
+        Cut(cluster, random, Others(cluster, node).Select(other => hears ? (node, other) : (other, node)));
 
     private static Healing? CutPair(SimulatedCluster cluster, SeededRandom random)
     {

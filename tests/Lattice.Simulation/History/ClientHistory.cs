@@ -17,8 +17,8 @@ internal sealed class ClientHistory(long expirySlack)
     /// <summary>Number of recorded operations; each key of a command counts.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Records a command with a known result.</summary>
-    public void Record(string label, uint group, Command command, CommandResult result, long invoked, long returned)
+    /// <summary>Records a command with a known result, and its group if the client knows it.</summary>
+    public void Record(string label, uint? group, Command command, CommandResult result, long invoked, long returned)
     {
         if (result.Status == CommandStatus.Refused)
         {
@@ -78,9 +78,9 @@ internal sealed class ClientHistory(long expirySlack)
             }
         }
 
-        if (writes)
+        if (writes && group is not null)
         {
-            RevisionsOf(group).Wrote(label, result.Revision, invoked, returned);
+            RevisionsOf(group.Value).Wrote(label, result.Revision, invoked, returned);
         }
     }
 

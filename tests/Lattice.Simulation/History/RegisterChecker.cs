@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 using System.Text;
 
 namespace Lattice.Simulation.History;
@@ -22,6 +23,10 @@ internal sealed class RegisterChecker
     private readonly Call?[] _pending = new Call?[MaxPending];
     private HashSet<Possible> _possible = [];
     private HashSet<int> _stillToCome = [];
+    private int _usedSlots;
+
+    // Slots of the pending calls that need not take effect.
+    private ulong _optional;
 
     private RegisterChecker() { }
 
@@ -103,6 +108,8 @@ internal sealed class RegisterChecker
 
         call.Slot = slot;
         _pending[slot] = call;
+        _usedSlots = Math.Max(_usedSlots, slot + 1);
+        _optional = call.Operation.IsOptional ? _optional | (1UL << slot) : _optional & ~(1UL << slot);
         if (call.Sets == Unchanged)
         {
             _possible = [.. _possible.Select(Look)];
@@ -115,7 +122,7 @@ internal sealed class RegisterChecker
     private Possible Look(Possible possible)
     {
         ulong taken = possible.Taken;
-        for (int slot = 0; slot < MaxPending; slot++)
+        for (int slot = 0; slot < _usedSlots; slot++)
         {
             if (_pending[slot] is { Sets: Unchanged } call && call.CanFollow(possible.Content))
             {
@@ -133,9 +140,9 @@ internal sealed class RegisterChecker
     private bool Complete(Call call)
     {
         ulong bit = 1UL << call.Slot;
-        HashSet<Possible> done = [];
-        HashSet<Possible> seen = [];
-        Stack<Possible> open = new();
+        StateSet done = new(_optional);
+        StateSet seen = new(_optional);
+        Queue<Possible> open = new();
         foreach (Possible possible in _possible)
         {
             if ((possible.Taken & bit) != 0)
@@ -144,13 +151,13 @@ internal sealed class RegisterChecker
             }
             else if (seen.Add(possible))
             {
-                open.Push(possible);
+                open.Enqueue(possible);
             }
         }
 
-        while (open.TryPop(out Possible from))
+        while (open.TryDequeue(out Possible from))
         {
-            for (int slot = 0; slot < MaxPending; slot++)
+            for (int slot = 0; slot < _usedSlots; slot++)
             {
                 if (_pending[slot] is not { } next || (from.Taken & (1UL << slot)) != 0 || !next.CanFollow(from.Content))
                 {
@@ -164,7 +171,7 @@ internal sealed class RegisterChecker
                 }
                 else if (seen.Add(to))
                 {
-                    open.Push(to);
+                    open.Enqueue(to);
                 }
             }
 
@@ -179,7 +186,7 @@ internal sealed class RegisterChecker
             return false;
         }
 
-        _possible = done;
+        _possible = [.. done.States];
         _pending[call.Slot] = null;
         _stillToCome.Remove(call.Sets);
         Retire();
@@ -189,7 +196,7 @@ internal sealed class RegisterChecker
     /// <summary>Removes optional calls that have taken effect in every possible state, or can no longer do so in any.</summary>
     private void Retire()
     {
-        for (int slot = 0; slot < MaxPending; slot++)
+        for (int slot = 0; slot < _usedSlots; slot++)
         {
             if (_pending[slot] is not { Operation.IsOptional: true } call)
             {
@@ -252,6 +259,33 @@ internal sealed class RegisterChecker
     }
 
     private readonly record struct Possible(int Content, ulong Taken);
+
+    /// <summary>
+    /// Omits a state that differs from another one only by having used more of the optional calls. The other one can continue in every
+    /// way that it can. Without this, each unknown outcome could double the number of states.
+    /// </summary>
+    private sealed class StateSet(ulong optional)
+    {
+        private readonly Dictionary<Possible, List<Possible>> _similar = [];
+
+        public int Count { get; private set; }
+
+        public IEnumerable<Possible> States => _similar.Values.SelectMany(states => states);
+
+        public bool Add(Possible state)
+        {
+            Possible key = state with { Taken = state.Taken & ~optional };
+            List<Possible> states = CollectionsMarshal.GetValueRefOrAddDefault(_similar, key, out _) ??= [];
+            if (states.Exists(other => (other.Taken & ~state.Taken) == 0))
+            {
+                return false;
+            }
+
+            Count += 1 - states.RemoveAll(other => (state.Taken & ~other.Taken) == 0);
+            states.Add(state);
+            return true;
+        }
+    }
 
     private sealed class Call(RegisterOperation operation, int requires, int sets)
     {

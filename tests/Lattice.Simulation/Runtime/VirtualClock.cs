@@ -14,6 +14,8 @@ internal sealed class VirtualClock : TimeProvider
 
     private readonly PriorityQueue<ScheduledEvent, (long Time, long Sequence)> _queue = new();
     private long _sequence;
+    private int _thread;
+    private volatile string? _foreignCall;
 
     /// <summary>Microseconds since the start.</summary>
     public long Now { get; private set; }
@@ -25,6 +27,12 @@ internal sealed class VirtualClock : TimeProvider
     public ScheduledEvent At(long time, Action action)
     {
         ScheduledEvent scheduled = new(action);
+        if (_thread != 0 && _thread != Environment.CurrentManagedThreadId)
+        {
+            _foreignCall = Environment.StackTrace;
+            return scheduled;
+        }
+
         _queue.Enqueue(scheduled, (Math.Max(time, Now), _sequence++));
         return scheduled;
     }
@@ -60,6 +68,7 @@ internal sealed class VirtualClock : TimeProvider
         // With the context of a test runner, tasks of the product would continue on other threads.
         SynchronizationContext? context = SynchronizationContext.Current;
         SynchronizationContext.SetSynchronizationContext(null);
+        _thread = Environment.CurrentManagedThreadId;
         try
         {
             while (condition?.Invoke() != true)
@@ -71,12 +80,17 @@ internal sealed class VirtualClock : TimeProvider
                 }
 
                 Step();
+                if (_foreignCall is { } stack)
+                {
+                    throw new SimulationFailure($"Code ran on another thread, so the run is not repeatable.{Environment.NewLine}{stack}");
+                }
             }
 
             return true;
         }
         finally
         {
+            _thread = 0;
             SynchronizationContext.SetSynchronizationContext(context);
         }
     }

@@ -35,13 +35,13 @@ internal sealed class SimulatedStateEngine(SimulatedStateStore store) : IStateEn
     public byte[]? Get(ReadOnlySpan<byte> key)
     {
         Check();
-        return RowTree.Get(store.Rows, key);
+        return RowTree.Get(store.Read(), key);
     }
 
     public IStateCursor Cursor(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to)
     {
         Check();
-        return new RowCursor(store.Rows, from, to);
+        return new RowCursor(store.Read(), from, to);
     }
 
     public void Dispose() => _closed = true;

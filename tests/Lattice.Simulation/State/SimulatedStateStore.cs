@@ -22,6 +22,9 @@ internal sealed class SimulatedStateStore(SeededRandom random, PowerSwitch power
     /// <summary>Probability that a flush fails for lack of free space while writes to memory succeed.</summary>
     public double FlushRefusal { get; set; }
 
+    /// <summary>Probability that a read fails.</summary>
+    public double ReadFailure { get; set; }
+
     /// <summary>Incremented by each crash and each opening; only the latest engine is valid.</summary>
     public int Life { get; private set; }
 
@@ -155,6 +158,17 @@ internal sealed class SimulatedStateStore(SeededRandom random, PowerSwitch power
 
             return value is null ? RowTree.Remove(tree, row.Key) : RowTree.Set(tree, row.Key, value);
         }
+    }
+
+    internal RowTree? Read()
+    {
+        if (ReadFailure > 0 && random.Chance(ReadFailure))
+        {
+            coverage.Count("state: reads failed");
+            throw new DiskFailedException("The state cannot be read: input/output error.");
+        }
+
+        return Rows;
     }
 
     internal void Write(RowTree? rows)

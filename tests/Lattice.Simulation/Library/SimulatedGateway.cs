@@ -1,0 +1,70 @@
+using Lattice.Client.Gateways;
+using Lattice.Grains;
+using Lattice.Grains.Calls;
+using Lattice.Simulation.Clients;
+using Lattice.Simulation.Cluster;
+
+namespace Lattice.Simulation.Library;
+
+/// <summary>A connection to one node. The node forwards writes to the leader, and reports the shard map that it has applied.</summary>
+internal sealed class SimulatedGateway(SimulatedCluster cluster, int node) : IGateway
+{
+    public int Node => node;
+
+    public bool IsConnected => true;
+
+    public long LastActivity => 0;
+
+    public Task<ShardReply> WriteAsync(uint group, ShardRequest request) => SendAsync(CallKind.ForwardedWrite, group, request);
+
+    public Task<ShardReply> QueryAsync(uint group, ShardRequest request) =>
+        SendAsync(request.Consistency == ReadConsistency.Local ? CallKind.LocalQuery : CallKind.LinearizableQuery, group, request);
+
+    public Task<ClusterTopology> TopologyAsync(bool isCurrent)
+    {
+        TaskCompletionSource<ClusterTopology> done = new();
+        cluster.Coverage.Count(isCurrent ? "library: moves followed" : "library: first shard maps");
+        cluster.Requests.AskForCatalog(node, catalog => done.SetResult(
+                new ClusterTopology
+                {
+                    Name = catalog.Name,
+                    Slots = [.. catalog.Map.Select(range => new SlotRun(range.First, range.Group))],
+                    HasSlotChecks = true,
+                }
+            ));
+        return done.Task;
+    }
+
+    public Task<TResult> CallAsync<TArguments, TResult>(GrainCall<TArguments, TResult> call, TArguments arguments) =>
+        throw new NotSupportedException("Simulated nodes have no grains.");
+
+    public void OnShutdown() { }
+
+    public void Failed() => cluster.Coverage.Count("library: attempts timed out");
+
+    public void Answered() { }
+
+    private Task<ShardReply> SendAsync(CallKind kind, uint group, ShardRequest request)
+    {
+        TaskCompletionSource<ShardReply> done = new();
+        cluster.Call(node, kind, group, request.Payload, reply => done.SetResult(
+                new ShardReply
+                {
+                    Status = Translate(reply.Status),
+                    Payload = reply.Payload,
+                    Leader = reply.Leader,
+                }
+            ));
+        return done.Task;
+    }
+
+    private static ShardStatus Translate(ReplyStatus status) =>
+        status switch
+        {
+            ReplyStatus.Ok => ShardStatus.Ok,
+            ReplyStatus.Overloaded => ShardStatus.Overloaded,
+            ReplyStatus.DiskFull => ShardStatus.DiskFull,
+            ReplyStatus.Unknown => ShardStatus.OutcomeUnknown,
+            _ => ShardStatus.Unavailable,
+        };
+}

@@ -1,0 +1,36 @@
+using Lattice.Client;
+using Lattice.Client.Gateways;
+using Lattice.Simulation.Cluster;
+using Lattice.Simulation.Runtime;
+
+namespace Lattice.Simulation.Library;
+
+/// <summary>A client's connections to all nodes.</summary>
+internal sealed class SimulatedGatewayPool(SimulatedCluster cluster, SeededRandom random) : IGatewayPool
+{
+    public IEnumerable<string> Connected => [];
+
+    public bool IsDisposed => false;
+
+    public bool IsStarted => true;
+
+    public LatticeAccessException? Refusal => null;
+
+    /// <summary>Creates a client of the product for a simulated cluster.</summary>
+    public static LatticeClient CreateClient(SimulatedCluster cluster, SeededRandom random, Action<LatticeClientOptions>? configure = null)
+    {
+        LatticeClientOptions options = new() { Gateways = { "simulated:1" }, Runtime = new SimulatedClientRuntime(cluster.Clock, random) };
+        configure?.Invoke(options);
+        return new LatticeClient(options, new SimulatedGatewayPool(cluster, random));
+    }
+
+    public Task ConnectAsync(CancellationToken cancellation) => Task.CompletedTask;
+
+    public IGateway? Choose(int preferred, IGateway? not)
+    {
+        List<int> nodes = [.. cluster.Gateways.Where(node => node != not?.Node && cluster[node].Process is not null)];
+        return nodes.Count == 0 ? not : new SimulatedGateway(cluster, nodes.Contains(preferred) ? preferred : random.Pick(nodes));
+    }
+
+    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+}
