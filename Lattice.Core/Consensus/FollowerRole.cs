@@ -17,6 +17,35 @@ internal sealed class FollowerRole(RaftCore core) : Role(core)
 
     public override bool IsQuiescent => _isLeaderQuiescent && Core.Leader != 0 && Core.Log.Commit == Core.Log.LastIndex;
 
+    public override bool CanHibernate => IsQuiescent && !_leaderExpectsOtherIncarnation && _forwarded.Count == 0;
+
+    public override void OnTicksSkipped(long ticks, Func<int, int> silentTicksOf)
+    {
+        if (Core.Leader != 0)
+        {
+            // Never more than without hibernation: the leader's lease relies on that.
+            Core.ElectionElapsed = (int)Math.Min(Core.ElectionElapsed + ticks, silentTicksOf(Core.Leader) - Core.Options.QuiescentTicks);
+        }
+    }
+
+    public override void WakePeers()
+    {
+        if (Core.Leader != 0)
+        {
+            // Without a round and a tick, the reply confirms neither a read nor a lease.
+            Core.Outbox.Send(
+                new Message
+                {
+                    Kind = MessageKind.HeartbeatReply,
+                    From = Core.Node,
+                    FromIncarnation = Core.Incarnation,
+                    To = Core.Leader,
+                    Term = Core.Term,
+                }
+            );
+        }
+    }
+
     public override void Tick()
     {
         AgeReads();

@@ -31,6 +31,8 @@ internal sealed class LeaderRole : Role
 
     public override bool IsQuiescent => _isQuiescenceAnnounced && _replicator.IsQuiescent;
 
+    public override bool CanHibernate => IsQuiescent && _transfer.Target == 0 && _replicator.AreAllActive;
+
     /// <summary>Whether the vote that elected this leader is durable, so that a crash cannot erase it.</summary>
     public bool IsEstablished => !_replicator.IsHeld;
 
@@ -66,6 +68,10 @@ internal sealed class LeaderRole : Role
             _heartbeatDue = _replicator.HasMembers;
         }
     }
+
+    public override void OnTicksSkipped(long ticks, Func<int, int> silentTicksOf) => _replicator.OnTicksSkipped(silentTicksOf);
+
+    public override void WakePeers() => _replicator.SendHeartbeats(_reads.Round, canWait: false);
 
     public override void Step(Message message)
     {

@@ -62,6 +62,9 @@ public enum MessageKind : byte
     /// by the replica.
     /// </summary>
     Digest = 19,
+
+    /// <summary>Replaces the heartbeats and heartbeat replies of all hibernating groups of two nodes. Handled by the node.</summary>
+    NodeHeartbeat = 20,
 }
 
 /// <summary>A message between two replicas of a group. Immutable. Fields that a kind does not use keep their defaults.</summary>
@@ -133,6 +136,9 @@ public sealed record Message
     /// </summary>
     public bool IsDiskFull { get; init; }
 
+    /// <summary>Heartbeat: the leader offers to hibernate. HeartbeatReply: the member agrees. Set by the replica; Raft ignores it.</summary>
+    public bool Hibernate { get; init; }
+
     /// <summary>
     /// Whether the message may wait for the next urgent message to the same peer, or for the next tick. Not part of the wire
     /// format.
@@ -143,7 +149,7 @@ public sealed record Message
 
     public SnapshotMetadata? Snapshot { get; init; }
 
-    /// <summary>Snapshot chunk or state digest. An empty digest means that the sender does not know it.</summary>
+    /// <summary>Snapshot chunk, bitmap of groups, or state digest. An empty digest means that the sender does not know it.</summary>
     public ReadOnlyMemory<byte> Data { get; init; }
 }
 

@@ -127,6 +127,13 @@ internal sealed class RaftCore
         Recovery.Tick();
     }
 
+    /// <inheritdoc cref="RaftNode.SkipTicks"/>
+    public void SkipTicks(long ticks, Func<int, int> silentTicksOf)
+    {
+        Ticks += ticks;
+        Role.OnTicksSkipped(ticks, silentTicksOf);
+    }
+
     public void ResetElectionTimer()
     {
         ElectionElapsed = 0;

@@ -92,6 +92,9 @@ public sealed class RaftNode
     /// <summary>Checks the invariants of this replica. Only for the loop that owns it.</summary>
     internal InvariantMonitor Monitor => _core.Monitor;
 
+    /// <summary>Whether the caller may stop the ticks, if it watches the peers itself. See <see cref="SkipTicks"/>.</summary>
+    internal bool CanHibernate => _core.Role.CanHibernate;
+
     private HardState Hard => new(_core.Term, _core.Vote, _core.Log.Commit);
 
     /// <summary>
@@ -127,6 +130,14 @@ public sealed class RaftNode
 
     /// <summary>Advances the logical clock by one tick.</summary>
     public void Tick() => _core.Tick();
+
+    /// <summary>Advances the clock of a hibernating replica. Timeouts continue from the last contacts. A lease is never extended.</summary>
+    /// <param name="ticks">Ticks that were not delivered.</param>
+    /// <param name="silentTicksOf">Returns the ticks since the last contact with a node.</param>
+    internal void SkipTicks(long ticks, Func<int, int> silentTicksOf) => _core.SkipTicks(ticks, silentTicksOf);
+
+    /// <summary>Sends a message that ends the hibernation of the leader, or of the followers.</summary>
+    internal void WakePeers() => _core.Role.WakePeers();
 
     /// <summary>Processes a message of another replica. Snapshot chunks are handled by the caller.</summary>
     /// <exception cref="InvariantViolationException">The message proves that the group's history has forked.</exception>

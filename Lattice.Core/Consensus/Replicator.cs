@@ -58,6 +58,9 @@ internal sealed class Replicator
     /// <summary>Whether every member has held the whole log for an election timeout.</summary>
     public bool IsQuiescent => _quiescentTicks == _core.Options.ElectionTicks && _lastAtTick == _core.Log.LastIndex;
 
+    /// <summary>Whether every member was heard within the timeout, and receives entries.</summary>
+    public bool AreAllActive => Array.TrueForAll(_sendOrder, m => m.State == ProgressState.Replicate && IsRecentlyActive(m));
+
     // In a quiescent group the leader sends heartbeats, a member replies, and the leader looks at the clock only with batched ticks, so
     // three batches may pass between two contacts. The full extension holds for one election timeout after the group wakes up, until
     // every member can have been heard again.
@@ -78,6 +81,16 @@ internal sealed class Replicator
             && Array.TrueForAll(_sendOrder, m => m.State == ProgressState.Replicate && m.Match == last);
         (_lastAtTick, _quiescentTicks) = (last, isCalm ? Math.Min(_quiescentTicks + 1, _core.Options.ElectionTicks) : 0);
         _lastQuiescentTick = IsQuiescent ? _core.Ticks : _lastQuiescentTick;
+    }
+
+    /// <summary>Adopts the contacts that the node had with the members while the group hibernated.</summary>
+    public void OnTicksSkipped(Func<int, int> silentTicksOf)
+    {
+        _lastQuiescentTick = _core.Ticks;
+        foreach (Progress member in _sendOrder)
+        {
+            member.ContactTick = Math.Max(member.ContactTick, _core.Ticks - silentTicksOf(member.Member.Node));
+        }
     }
 
     /// <summary>Adopts the members of the effective configuration.</summary>

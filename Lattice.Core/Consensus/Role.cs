@@ -11,9 +11,18 @@ internal abstract class Role(RaftCore core)
     /// <summary>Whether the group is quiescent: the only traffic is a heartbeat every <see cref="RaftOptions.QuiescentTicks"/>.</summary>
     public virtual bool IsQuiescent => false;
 
+    /// <summary>Whether ticks have no other effect than heartbeats and their timeouts.</summary>
+    public virtual bool CanHibernate => false;
+
     protected RaftCore Core { get; } = core;
 
     public abstract void Tick();
+
+    /// <inheritdoc cref="RaftNode.SkipTicks"/>
+    public virtual void OnTicksSkipped(long ticks, Func<int, int> silentTicksOf) { }
+
+    /// <inheritdoc cref="RaftNode.WakePeers"/>
+    public virtual void WakePeers() { }
 
     /// <summary>
     /// Processes a message of the current term that neither requests a vote nor comes from a leader. A granted

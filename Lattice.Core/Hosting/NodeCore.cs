@@ -28,6 +28,8 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
     private readonly ClusterWallClock _wallClock;
     private readonly ReplicaFactory _factory;
     private readonly SlotMoves _moves;
+    private readonly NodeHeartbeats _heartbeats;
+    private readonly FlushWaiters _flushWaiters;
     private volatile int _level;
     private volatile bool _logDiskFull;
     private long _droppedFrames;
@@ -48,6 +50,8 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
         _factory = new ReplicaFactory(options, devices, startup, _identity, _records, wal, _engine, Trace, _levels, _wallClock);
         _replicas = new ReplicaSet(this, _factory, _identity, wal, _engine);
         _moves = new SlotMoves(devices.Writer, _scheduler);
+        _heartbeats = new NodeHeartbeats(this, options, _transport, devices.Time);
+        _flushWaiters = new FlushWaiters(wal);
         _level = Math.Max(Identity.Level, options.Levels.Oldest);
         _transport.UseLevel(_level);
     }
@@ -160,7 +164,7 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
         }
     }
 
-    /// <summary>Has every group look at the clock.</summary>
+    /// <summary>Schedules the groups that are awake, and sends the heartbeats for the others.</summary>
     /// <returns>
     /// After how many times <see cref="ReplicaSettings.TickInterval"/> the next call is due: 1, or more while all groups are idle.
     /// </returns>
@@ -168,15 +172,21 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
     {
         Space.Look();
         bool isQuiescent = Catalog.IsFounded;
-        foreach (Replica replica in Replicas)
+        Replica[] replicas = _replicas.All;
+        foreach (Replica replica in replicas)
         {
-            isQuiescent &= replica.IsQuiescent;
-            replica.Tick();
+            if (replica.Watch is null)
+            {
+                isQuiescent &= replica.IsQuiescent;
+                replica.Schedule();
+            }
         }
 
-        _moves.Tick(Catalog, Replicas);
+        _moves.Tick(Catalog, replicas);
         Find(0)?.Do(Catalog.IsFounded ? KeepLevel : _bootstrap.Tick);
-        return isQuiescent && !_moves.IsActive ? _options.Replica.QuiescentTicks : 1;
+        isQuiescent &= !_moves.IsActive;
+        _heartbeats.Tick(replicas, isBatch: isQuiescent);
+        return isQuiescent ? _options.Replica.QuiescentTicks : 1;
     }
 
     /// <summary>Raises the feature level as far as all members know. The system group's loop calls <paramref name="done"/>.</summary>
@@ -193,13 +203,10 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
     }
 
     /// <summary>The log has been flushed: messages that waited for it can leave.</summary>
-    public void LogFlushed()
-    {
-        foreach (Replica replica in Replicas)
-        {
-            replica.LogFlushed();
-        }
-    }
+    public void LogFlushed() => _flushWaiters.Release();
+
+    /// <inheritdoc/>
+    public void ScheduleWhenDurable(Replica replica, long sequence) => _flushWaiters.Add(replica, sequence);
 
     /// <inheritdoc/>
     public ulong CalendarMs(ImmutableSortedSet<int> voters) => _wallClock.NowMs(voters);
@@ -285,7 +292,11 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
 
     private void Deliver(uint group, Message message)
     {
-        if (Find(group) is { } replica)
+        if (message.Kind == MessageKind.NodeHeartbeat)
+        {
+            _heartbeats.Receive(_replicas.All, message);
+        }
+        else if (Find(group) is { } replica)
         {
             replica.Receive(message);
         }

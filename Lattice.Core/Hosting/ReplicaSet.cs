@@ -27,12 +27,14 @@ internal sealed class ReplicaSet(
 
     // Deleted groups, each with the log record from which on the deletion is durable.
     private readonly Dictionary<uint, long> _erased = [];
+    private volatile Replica[] _all = [];
 
-    public ICollection<Replica> All => _replicas.Values;
+    /// <summary>The replicas, ordered by group. The array is replaced, never changed.</summary>
+    public Replica[] All => _all;
 
     public Replica? Find(uint group) => _replicas.GetValueOrDefault(group);
 
-    public Replica OpenSystemGroup() => _replicas[SystemCatalog.Group] = factory.CreateSystemGroup(context);
+    public Replica OpenSystemGroup() => Add(factory.CreateSystemGroup(context));
 
     /// <summary>Opens the data groups of the first catalog that the process knows.</summary>
     public void OpenDataGroups()
@@ -61,6 +63,7 @@ internal sealed class ReplicaSet(
                 for (; _retired.TryPeek(out uint group); _retired.TryDequeue(out _))
                 {
                     _replicas.TryRemove(group, out _);
+                    _all = Array.FindAll(_all, replica => replica.Group != group);
                     identity.NextGeneration(group);
                 }
 
@@ -80,6 +83,13 @@ internal sealed class ReplicaSet(
                 return false;
             }
         }
+    }
+
+    private Replica Add(Replica replica)
+    {
+        int place = Array.FindLastIndex(_all, other => other.Group < replica.Group) + 1;
+        _all = [.. _all.AsSpan(0, place), replica, .. _all.AsSpan(place)];
+        return _replicas[replica.Group] = replica;
     }
 
     private bool IsDeleted(uint group) => identity.Identity.Generations.IsDeleted(group);
@@ -122,7 +132,7 @@ internal sealed class ReplicaSet(
         foreach (Replica replica in factory.CreateDataGroups(catalog, missing, context))
         {
             bool leadsFirst = factory.LeadsFirst(replica, context);
-            _replicas[replica.Group] = replica;
+            Add(replica);
             _requested.TryRemove(replica.Group, out _);
             context.Events.QuiescenceEnded();
             if (leadsFirst)

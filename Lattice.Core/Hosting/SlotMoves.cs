@@ -23,7 +23,7 @@ internal sealed class SlotMoves(IGroupWriter? writer, INodeScheduler scheduler)
     public bool IsActive => _running.Count > 0;
 
     /// <summary>Called with every tick of the node.</summary>
-    public void Tick(SystemCatalog catalog, ICollection<Replica> replicas)
+    public void Tick(SystemCatalog catalog, Replica[] replicas)
     {
         TaskCompletionSource tick = _tick;
         _tick = new TaskCompletionSource();
@@ -44,9 +44,14 @@ internal sealed class SlotMoves(IGroupWriter? writer, INodeScheduler scheduler)
             }
         }
 
+        uint? source = catalog.NextMove?.From;
         foreach (Replica replica in replicas)
         {
-            if (replica.Status is { Role: RaftRole.Leader } status && !_running.ContainsKey(replica.Group))
+            if (
+                (replica.Watch is null || replica.Group == source)
+                && replica.Status is { Role: RaftRole.Leader } status
+                && !_running.ContainsKey(replica.Group)
+            )
             {
                 Start(catalog, replica, status.Slots);
             }

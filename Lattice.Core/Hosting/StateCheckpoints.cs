@@ -26,11 +26,11 @@ internal sealed class StateCheckpoints(NodeCore core, NodeCoreOptions options, B
     public void Run()
     {
         List<(Replica Replica, ReplicaStatus Status)> durable = Flush();
-        uint? pinning = core.Log.SegmentCount > options.MaxSegments ? core.Log.OldestPinningGroup : null;
+        HashSet<uint> pinning = core.Log.GroupsPinningMoreThan(options.MaxSegments);
         bool keepForMembers = !core.DiskFull && core.Log.SegmentCount <= SegmentsForMembers * options.MaxSegments;
         foreach ((Replica replica, ReplicaStatus status) in durable)
         {
-            ulong keep = replica.Group == pinning ? 0 : (ulong)options.SnapshotInterval;
+            ulong keep = pinning.Contains(replica.Group) ? 0 : (ulong)options.SnapshotInterval;
             ulong upTo = Math.Min(status.Applied.Index, status.LastIndex > keep ? status.LastIndex - keep : 0);
             if (upTo >= status.FirstIndex)
             {

@@ -98,6 +98,10 @@ internal sealed class LogGroups
         return oldest;
     }
 
+    /// <summary>The groups that pin a segment up to the given one.</summary>
+    public HashSet<uint> Pinning(long upToSegment, long synced) =>
+        [.. _groups.Values.Where(group => group.State.Pin(synced) <= upToSegment).Select(group => group.State.Id)];
+
     private static (uint Segment, GroupState? Group) Older((uint Segment, GroupState? Group) oldest, GroupState group, long synced)
     {
         uint pin = group.Pin(synced);

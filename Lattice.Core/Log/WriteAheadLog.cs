@@ -103,19 +103,12 @@ public sealed class WriteAheadLog : IDisposable
         }
     }
 
-    /// <summary>
-    /// Group whose entries keep the oldest segment from being deleted; null if there is none. An idle group can pin many segments
-    /// with a few entries; compacting its log frees them.
-    /// </summary>
-    public uint? OldestPinningGroup
+    /// <summary>Groups whose entries keep the log from shrinking to a number of segments.</summary>
+    internal HashSet<uint> GroupsPinningMoreThan(int segments)
     {
-        get
+        lock (_gate)
         {
-            lock (_gate)
-            {
-                (uint segment, GroupState? group) = _groups.OldestPin(_flusher.Synced);
-                return segment < _pending.Segment ? group!.Id : null;
-            }
+            return _groups.Pinning(_pending.Segment - segments, _flusher.Synced);
         }
     }
 

@@ -70,6 +70,9 @@ internal sealed class ClientRequests
     /// <summary>Whether queries are ready for the next turn.</summary>
     public bool HasReadyQueries => _queries.HasReady;
 
+    /// <summary>Whether no request is pending, and the group's clock follows the wall clock.</summary>
+    public bool IsIdle => !IsStopped && _inbox is { PendingWrites: 0, PendingQueries: 0 } && ClockAheadMs <= ClockToleranceMs;
+
     /// <summary>Starts a turn of the group. Its time for queries is limited to some milliseconds.</summary>
     public void BeginTurn() => _queries.BeginTurn();
 
@@ -176,6 +179,9 @@ internal sealed class ClientRequests
         ulong calendarMs = _context.CalendarMs(_raft.Configuration.Voters);
         ClockAheadMs = Math.Max(_clock.NowMs, calendarMs) - calendarMs;
     }
+
+    /// <summary>The ticks stop. The sessions are idle from now on.</summary>
+    public void Settle() => _sessionIdle.Mark(_state.Applied.Index);
 
     /// <summary>Records expire when the state's clock advances. In an idle group, the leader advances it with empty entries.</summary>
     public void ExpireRecords()

@@ -15,6 +15,9 @@ internal sealed class CommitHistory(TimeProvider time)
     /// <summary>Commit index of 3 to 6 seconds ago; 0: unknown yet.</summary>
     public ulong Earlier { get; private set; }
 
+    /// <summary>Records a commit index that all replicas have reached.</summary>
+    public void Settle(ulong commit) => Earlier = _observed = commit;
+
     /// <summary>Records the commit index; called at every tick.</summary>
     public void Observe(ulong commit)
     {

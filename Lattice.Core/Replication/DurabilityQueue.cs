@@ -14,21 +14,9 @@ internal sealed class DurabilityQueue(WriteAheadLog wal, TimeProvider time)
 {
     private readonly Queue<(long Sequence, DurableAppend Append)> _waiting = new();
     private long _lastSequence;
-    private int _waits;
 
-    /// <summary>
-    /// Whether an append waits for a log flush. Thread-safe. After a flush, a replica without waiting appends need not be woken:
-    /// <see cref="TryTake"/> compares later appends with the log itself. Full fences on both sides ensure that at least one side
-    /// sees the other's update.
-    /// </summary>
-    public bool Waits
-    {
-        get
-        {
-            Interlocked.MemoryBarrier();
-            return Volatile.Read(ref _waits) != 0;
-        }
-    }
+    /// <summary>Sequence number of the first append that waits for a log flush; null: none.</summary>
+    public long? AwaitedSequence => _waiting.Count > 0 ? _waiting.Peek().Sequence : null;
 
     /// <param name="sequence">Sequence number in the log.</param>
     /// <param name="position">Last entry of the append; default: none.</param>
@@ -45,30 +33,10 @@ internal sealed class DurabilityQueue(WriteAheadLog wal, TimeProvider time)
     /// <summary>Removes the first append if it is durable.</summary>
     public bool TryTake(out DurableAppend durable)
     {
-        durable = default;
-        if (_waiting.Count == 0)
-        {
-            return false;
-        }
-
-        Interlocked.MemoryBarrier();
-        if (_waiting.Peek().Sequence > wal.DurableSequence)
-        {
-            return false;
-        }
-
-        durable = _waiting.Dequeue().Append;
-        if (_waiting.Count == 0)
-        {
-            Volatile.Write(ref _waits, 0);
-        }
-
-        return true;
+        bool isDurable = AwaitedSequence <= wal.DurableSequence;
+        durable = isDurable ? _waiting.Dequeue().Append : default;
+        return isDurable;
     }
 
-    private void Enqueue(long sequence, DurableAppend append)
-    {
-        _waiting.Enqueue((sequence, append));
-        Volatile.Write(ref _waits, 1);
-    }
+    private void Enqueue(long sequence, DurableAppend append) => _waiting.Enqueue((sequence, append));
 }

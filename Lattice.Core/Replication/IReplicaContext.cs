@@ -34,6 +34,9 @@ internal interface IReplicaContext
     /// <summary>Has <see cref="Replica.Run"/> called soon.</summary>
     void Schedule(Replica replica);
 
+    /// <summary>Schedules the replica once the log is durable up to a sequence number.</summary>
+    void ScheduleWhenDurable(Replica replica, long sequence);
+
     /// <summary>
     /// The replica is about to apply the configuration of an existing cluster. On return the node's identity says so durably: the
     /// node never

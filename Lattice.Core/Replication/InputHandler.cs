@@ -3,7 +3,7 @@ using Lattice.Core.Verification;
 
 namespace Lattice.Core.Replication;
 
-/// <summary>Steps a replica when the clock ticks and when a peer sends a message. Used by the replica's loop.</summary>
+/// <summary>Steps a replica on a tick, a request, or a message of a peer. Used by the replica's loop.</summary>
 internal sealed class InputHandler(
     RaftNode raft,
     IReplicaContext context,
@@ -54,6 +54,8 @@ internal sealed class InputHandler(
 
         sender.Tick();
     }
+
+    public void OnRequest(ReplicaInput request) => requests.Take(request, applier);
 
     public void OnMessage(Message message)
     {

@@ -13,8 +13,8 @@ internal sealed class LogAppender(ReplicaComponents components, TimeProvider tim
     private readonly DurabilityQueue _waiting = new(components.Wal, time);
     private HardState? _unsaved;
 
-    /// <summary>Whether an append waits for a log flush. Thread-safe.</summary>
-    public bool WaitsForDisk => _waiting.Waits;
+    /// <inheritdoc cref="DurabilityQueue.AwaitedSequence"/>
+    public long? AwaitedSequence => _waiting.AwaitedSequence;
 
     /// <summary>Appends the data that Raft wants to be durable.</summary>
     public void Append(Ready ready)

@@ -37,6 +37,7 @@ public static class MessageCodec
         Founding = 512,
         Transfer = 1024,
         NoRoom = 2048,
+        Hibernate = 4096,
     }
 
     /// <summary>Appends a message to a frame.</summary>
@@ -223,6 +224,7 @@ public static class MessageCodec
                 IsBootstrap = fields.HasFlag(Fields.Founding),
                 Transfer = fields.HasFlag(Fields.Transfer),
                 IsDiskFull = fields.HasFlag(Fields.NoRoom),
+                Hibernate = fields.HasFlag(Fields.Hibernate),
             }
         );
     }
@@ -272,6 +274,7 @@ public static class MessageCodec
         size += Field(message.IsBootstrap, Fields.Founding, 0, ref fields);
         size += Field(message.Transfer, Fields.Transfer, 0, ref fields);
         size += Field(message.IsDiskFull, Fields.NoRoom, 0, ref fields);
+        size += Field(message.Hibernate, Fields.Hibernate, 0, ref fields);
         for (int i = 0; i < message.Entries.Count; i++)
         {
             size += EntryBytes + message.Entries[i].Data.Length;

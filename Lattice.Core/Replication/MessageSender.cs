@@ -34,6 +34,9 @@ internal sealed class MessageSender : IDisposable
         _streams = new SnapshotStreams(settings, firstStream, SendOutsideRaft, StreamEnded);
     }
 
+    /// <summary>Whether a snapshot is being sent.</summary>
+    public bool IsStreaming => _streams.Count > 0;
+
     /// <summary>Sends messages that had to wait for the log to become durable.</summary>
     public void SendPersisted(IReadOnlyList<Message> messages)
     {
@@ -45,14 +48,14 @@ internal sealed class MessageSender : IDisposable
     }
 
     /// <summary>Sends messages that need not wait, and starts the requested snapshot streams.</summary>
-    public void Send(IReadOnlyList<Message> messages, EntryApplier applier)
+    public void Send(IReadOnlyList<Message> messages, EntryApplier applier, Hibernation hibernation)
     {
         for (int i = 0; i < messages.Count; i++)
         {
             if (messages[i].Kind != MessageKind.Snapshot)
             {
                 _trace.Sends(messages[i]);
-                _transport.Send(_components.Group, _diskSpace.Mark(messages[i]));
+                _transport.Send(_components.Group, hibernation.Mark(_diskSpace.Mark(messages[i])));
             }
             else if (!applier.MayServe)
             {

@@ -15,6 +15,10 @@ internal sealed class Replica : IDisposable
     private readonly IReplicaContext _context;
     private ulong _durableIndex;
     private int _scheduled;
+    private long _awaitedSequence = -1;
+    private volatile HibernationWatch? _watch;
+    private volatile bool _isRunning;
+    private volatile bool _wasPending;
 
     public Replica(
         ReplicaComponents components,
@@ -46,6 +50,9 @@ internal sealed class Replica : IDisposable
 
     /// <summary>Whether the group was idle at the end of the last run: ticks may come less often.</summary>
     public bool IsQuiescent => Loop.IsQuiescent;
+
+    /// <summary>Set if the replica hibernated at the end of the last run: it needs no ticks.</summary>
+    public HibernationWatch? Watch => _watch;
 
     /// <summary>Writes that are not answered yet.</summary>
     public int PendingWrites => _inbox.PendingWrites;
@@ -100,16 +107,22 @@ internal sealed class Replica : IDisposable
         }
     }
 
-    /// <summary>Has the loop look at the clock, which is due every <see cref="ReplicaSettings.TickInterval"/>.</summary>
-    public void Tick() => Schedule();
-
-    /// <summary>The log has been flushed.</summary>
-    public void LogFlushed()
+    /// <summary>Requests a turn. Unless the replica hibernates, one is due every <see cref="ReplicaSettings.TickInterval"/>.</summary>
+    public void Schedule()
     {
-        if (Loop.WaitsForDisk)
+        if (Interlocked.Exchange(ref _scheduled, 1) == 0)
         {
-            Schedule();
+            _context.Schedule(this);
         }
+    }
+
+    /// <summary>Whether a turn was pending at the previous call, and none has ended since. Called by one thread.</summary>
+    public bool CheckStalled()
+    {
+        bool wasPending = _wasPending;
+        bool isPending = Volatile.Read(ref _scheduled) != 0 || _isRunning;
+        _wasPending = isPending;
+        return wasPending && isPending;
     }
 
     /// <summary>Runs a command in the loop.</summary>
@@ -136,7 +149,16 @@ internal sealed class Replica : IDisposable
     {
         // A full fence: a thread that enqueues something after the inbox was found empty has to see that no run is scheduled.
         Interlocked.Exchange(ref _scheduled, 0);
-        if (Loop.Run())
+        _isRunning = true;
+        bool more = Loop.Run();
+        (_watch, _isRunning, _wasPending) = (Loop.Watch, false, false);
+        if (Loop.AwaitedSequence is { } sequence && sequence != _awaitedSequence)
+        {
+            _awaitedSequence = sequence;
+            _context.ScheduleWhenDurable(this, sequence);
+        }
+
+        if (more)
         {
             Schedule();
         }
@@ -156,14 +178,6 @@ internal sealed class Replica : IDisposable
     public void RejectPending() => Loop.RejectPending();
 
     public void Dispose() => Loop.Dispose();
-
-    private void Schedule()
-    {
-        if (Interlocked.Exchange(ref _scheduled, 1) == 0)
-        {
-            _context.Schedule(this);
-        }
-    }
 
     private void Reject(Action<Outcome> completed) =>
         completed(Loop.IsClosed ? Outcome.Failed(OutcomeKind.ShuttingDown) : Outcome.Failed(OutcomeKind.Overloaded, Status.Leader));

@@ -43,6 +43,9 @@ internal sealed class ReplicaInbox(ReplicaSettings settings)
     /// <summary>Writes without a response yet.</summary>
     public int PendingWrites => Volatile.Read(ref _writes);
 
+    /// <summary>Queries without a response yet.</summary>
+    public int PendingQueries => Volatile.Read(ref _queries);
+
     /// <summary>Writes rejected since the start because the inbox was full.</summary>
     public long RefusedWrites => Interlocked.Read(ref _refusedWrites);
 

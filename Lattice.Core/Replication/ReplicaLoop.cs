@@ -9,13 +9,11 @@ namespace Lattice.Core.Replication;
 
 /// <summary>
 /// The work of one Raft group on one node: Raft, its log and its state machine. Calls never overlap, so nothing in here needs a lock.
-/// There are
-/// no threads and no clocks in here either, so the simulator drives the code that runs in production.
+/// There are no threads and no clocks in here either, so the simulator drives the code that runs in production.
 /// </summary>
 internal sealed class ReplicaLoop : IDisposable
 {
-    // Bounds of one turn, so that the groups of a thread alternate.
-    private const int MaxInputsPerTurn = 2048;
+    // Bounds a turn, so that the groups of a thread alternate.
     private const int MaxRoundsPerTurn = 64;
 
     private readonly ReplicaInbox _inbox;
@@ -28,12 +26,11 @@ internal sealed class ReplicaLoop : IDisposable
     private readonly EntryApplier _applier;
     private readonly SnapshotInstallation _installation;
     private readonly MembershipController _membership;
-    private readonly InputHandler _handler;
+    private readonly InboxReader _inputs;
     private readonly WriteTimings.Group? _timings;
     private readonly TimeProvider _time;
-    private readonly TickClock _clock;
+    private readonly Hibernation _hibernation;
     private readonly ReplicaReporter _reporter;
-    private readonly bool _usesLeases;
 
     private RaftRole _lastRole;
     private bool _fenced;
@@ -51,8 +48,6 @@ internal sealed class ReplicaLoop : IDisposable
         (Group, Node, Incarnation) = (components.Group, components.Node, components.Incarnation);
         (Raft, Log, State) = (components.Raft, components.Log, components.State);
         (_inbox, _context, _time, _timings) = (inbox, context, time, components.Timings);
-        _usesLeases = settings.LeaseReads;
-        _clock = new TickClock(settings, time);
         _trace = new ReplicaTrace(components.Trace, components.Group);
         _diskSpace = new ReplicaDiskSpace(settings, context);
         _membership = new MembershipController(Group, context);
@@ -65,7 +60,7 @@ internal sealed class ReplicaLoop : IDisposable
         _reporter = new ReplicaReporter(components, context, time, inbox, Counters);
         _reporter.Publish(GetStatus());
         var balancer = new LeaderBalancer(components.Group, settings, context, _diskSpace);
-        _handler = new InputHandler(
+        var handler = new InputHandler(
             Raft,
             context,
             _trace,
@@ -78,6 +73,10 @@ internal sealed class ReplicaLoop : IDisposable
             _installation,
             _reporter
         );
+        var clock = new TickClock(settings, time);
+        var idle = new IdleCheck(components, context, _requests, _applier, _sender, _reporter);
+        _hibernation = new Hibernation(Raft, settings, time, clock, idle);
+        _inputs = new InboxReader(inbox, settings, clock, handler, _hibernation, _trace);
     }
 
     public uint Group { get; }
@@ -107,8 +106,11 @@ internal sealed class ReplicaLoop : IDisposable
     /// <summary>Whether the replica has ended for good. Its log and state may be deleted at any time.</summary>
     public bool IsRetired { get; private set; }
 
-    /// <summary>Whether something waits for a flush of the log. Any thread.</summary>
-    public bool WaitsForDisk => _appender.WaitsForDisk;
+    /// <inheritdoc cref="DurabilityQueue.AwaitedSequence"/>
+    public long? AwaitedSequence => _appender.AwaitedSequence;
+
+    /// <inheritdoc cref="Hibernation.Watch"/>
+    public HibernationWatch? Watch => _hibernation.Watch;
 
     /// <summary>When the next turn is due at the latest, as a timestamp of the time provider.</summary>
     public long WakeAt => _applier.MayServe ? _requests.Deadline : long.MaxValue;
@@ -131,7 +133,7 @@ internal sealed class ReplicaLoop : IDisposable
     {
         if (_fenced || IsRetired)
         {
-            RejectInputs();
+            _inputs.RejectInputs(this);
             return false;
         }
 
@@ -229,7 +231,7 @@ internal sealed class ReplicaLoop : IDisposable
     private bool RunTurn()
     {
         _requests.BeginTurn();
-        bool more = TakeInputs(); // 1
+        bool more = _inputs.TakeInputs(this); // 1
         if (IsSuspended)
         {
             _requests.RejectAll();
@@ -251,7 +253,7 @@ internal sealed class ReplicaLoop : IDisposable
 
             Ready ready = Raft.TakeReady();
             Append(ready); // 4
-            _sender.Send(ready.Messages, _applier); // 5
+            _sender.Send(ready.Messages, _applier, _hibernation); // 5
             Apply(ready); // 6
             _requests.Answer(ready.Reads, _applier); // 7
             FollowRole(ready);
@@ -266,53 +268,6 @@ internal sealed class ReplicaLoop : IDisposable
         }
 
         return more || (_requests.HasReadyQueries && _applier.MayServe);
-    }
-
-    private bool TakeInputs()
-    {
-        TakeTicks();
-        for (int taken = 0; taken < MaxInputsPerTurn; taken++)
-        {
-            if (!_inbox.TryTake(out ReplicaInput input))
-            {
-                return false;
-            }
-
-            if (_usesLeases)
-            {
-                // The process may have been stopped since: a read that came afterwards must not be answered by a lease of the time before.
-                TakeTicks();
-            }
-
-            Take(input);
-        }
-
-        return true;
-    }
-
-    private void TakeTicks()
-    {
-        for (long ticks = _clock.TakeDue(); ticks > 0; ticks--)
-        {
-            _handler.OnTick();
-        }
-    }
-
-    private void Take(ReplicaInput input)
-    {
-        switch (input.Kind)
-        {
-            case ReplicaInputKind.Message:
-                _handler.OnMessage(input.Message!);
-                _trace.Observe(Raft);
-                break;
-            case ReplicaInputKind.Command:
-                input.Command!(this);
-                break;
-            default:
-                _requests.Take(input, _applier);
-                break;
-        }
     }
 
     private void ReleaseDurable()
@@ -389,29 +344,9 @@ internal sealed class ReplicaLoop : IDisposable
         _trace.Fenced(State.Applied);
         _requests.Stop();
         _sender.EndStreams();
-        RejectInputs();
+        _inputs.RejectInputs(this);
         _reporter.Publish(GetStatus());
         _context.Events.Diverged(divergence);
-    }
-
-    private void RejectInputs()
-    {
-        while (_inbox.TryTake(out ReplicaInput input))
-        {
-            // Commands of the node still run: it has to stop in order, and to collect evidence.
-            if (input.Kind is not ReplicaInputKind.Message)
-            {
-                try
-                {
-                    Take(input);
-                }
-                catch (Exception e) when (e is StateDivergenceException or InvariantViolationException)
-                {
-                    // The node already stops for the first finding and explains that one.
-                    _trace.Fenced(State.Applied);
-                }
-            }
-        }
     }
 
     /// <summary>The status as it is now, in the loop.</summary>

@@ -35,6 +35,9 @@ internal sealed class ReplicaReporter(
         counters.Ticked(_raft);
     }
 
+    /// <summary>The ticks stop, with all members at the same entry.</summary>
+    public void Settle() => _commits.Settle(_raft.Commit);
+
     /// <summary>Reports a new applied index.</summary>
     public void ReportApplied()
     {

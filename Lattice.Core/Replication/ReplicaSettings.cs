@@ -60,6 +60,9 @@ public sealed record ReplicaSettings
     /// </summary>
     internal int QuiescentTicks => Math.Min(LeaseReads ? 4 : 8, ElectionTicks);
 
+    /// <summary>Silence of a peer that wakes a hibernating replica: the shortest election timeout of a quiescent group.</summary>
+    internal int HibernationTimeoutTicks => QuiescentTicks - 1 + ElectionTicks;
+
     internal RaftOptions Raft(int node, ulong incarnation, Random random) =>
         new()
         {

@@ -12,9 +12,21 @@ internal sealed class SessionIdleTracker(TimeSpan timeout, TimeProvider time)
 
     private readonly Queue<(long At, ulong Applied)> _marks = new();
     private long _lastMark = long.MinValue;
+    private ulong _marked;
 
     /// <summary>Sessions without activity after this entry are idle; 0: none yet.</summary>
     public ulong Since { get; private set; }
+
+    /// <summary>Records the last applied entry at once.</summary>
+    public void Mark(ulong applied)
+    {
+        _lastMark = time.GetTimestamp();
+        if (applied != _marked)
+        {
+            _marks.Enqueue((_lastMark, applied));
+            _marked = applied;
+        }
+    }
 
     /// <summary>Records the last applied entry; called at every tick.</summary>
     public void Tick(ulong applied)
@@ -22,8 +34,7 @@ internal sealed class SessionIdleTracker(TimeSpan timeout, TimeProvider time)
         long now = time.GetTimestamp();
         if (_lastMark == long.MinValue || time.GetElapsedTime(_lastMark, now) >= timeout / MarksInTimeout)
         {
-            _marks.Enqueue((now, applied));
-            _lastMark = now;
+            Mark(applied);
         }
 
         while (_marks.TryPeek(out (long At, ulong Applied) mark) && time.GetElapsedTime(mark.At, now) >= timeout)

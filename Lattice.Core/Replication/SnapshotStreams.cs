@@ -14,6 +14,8 @@ internal sealed class SnapshotStreams(ReplicaSettings settings, ulong firstStrea
     private ulong _lastStream = firstStream;
     private Member _lastReceiver;
 
+    public int Count => _senders.Count;
+
     /// <summary>Starts a stream of the current state; false: a stream to the node is already in progress.</summary>
     /// <param name="to">The receiver, with its incarnation.</param>
     /// <param name="state">The state.</param>

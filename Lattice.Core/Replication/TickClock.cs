@@ -22,10 +22,19 @@ internal sealed class TickClock
     }
 
     /// <summary>Ticks due since the last call.</summary>
-    public long TakeDue()
+    public long TakeDue() => Math.Min(TakeAll(), _most);
+
+    /// <summary>Length of some ticks in the unit of timestamps.</summary>
+    public long DurationOf(int ticks) => ticks * _interval;
+
+    /// <summary>Whole ticks between two timestamps.</summary>
+    public int TicksBetween(long from, long to) => (int)Math.Clamp((to - from) / _interval, 0, int.MaxValue / 2);
+
+    /// <summary>Like <see cref="TakeDue"/>, without a limit.</summary>
+    public long TakeAll()
     {
         long ticks = (_time.GetTimestamp() - _last) / _interval;
         _last += ticks * _interval;
-        return Math.Min(ticks, _most);
+        return ticks;
     }
 }

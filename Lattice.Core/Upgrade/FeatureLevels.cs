@@ -25,6 +25,9 @@ public static class FeatureLevels
     /// <summary>Slots can move from one group to another.</summary>
     public const int SlotMoves = 3;
 
+    /// <summary>Idle groups hibernate, and nodes send one heartbeat for all of them.</summary>
+    public const int Hibernation = 3;
+
 #if LATTICE_NEXT
     // The next version, as built by the tests of upgrades (-p:LatticeNext=true). Every entry contains the level at which it was
     // written, so the current version rejects entries of the next one.

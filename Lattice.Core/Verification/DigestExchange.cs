@@ -51,6 +51,9 @@ internal sealed class DigestExchange(uint group, int node, ulong incarnation, in
 
     public DigestRing Digests => _sender.Digests;
 
+    /// <summary>Whether the last entry is compared, so that <see cref="Tick"/> has nothing to do.</summary>
+    public bool IsIdle(Configuration members) => MayServe && (AgreedIndex >= Digests.Last.Index || members.Voters.Count == 1);
+
     /// <summary>Starts from a state, at startup or after a snapshot was installed.</summary>
     /// <param name="isNew">Whether the state needs no confirmation: it is empty, or was verified against its sender's when it
     /// arrived.</param>

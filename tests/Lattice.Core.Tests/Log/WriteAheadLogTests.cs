@@ -230,14 +230,14 @@ public sealed class WriteAheadLogTests
         log.Group(1).Compact(150);
         log.Flush();
         Assert.Equal(0, log.RemoveObsoleteSegments());
-        Assert.Equal(9u, log.OldestPinningGroup);
+        Assert.Equal([9u], log.GroupsPinningMoreThan(log.SegmentCount - 1));
 
         log.Group(9).Compact(1);
         Assert.Equal(0, log.RemoveObsoleteSegments());
         log.Flush();
         Assert.True(log.RemoveObsoleteSegments() > 0);
         Assert.True(log.SegmentCount < all);
-        Assert.Equal(1u, log.OldestPinningGroup);
+        Assert.Equal([1u], log.GroupsPinningMoreThan(log.SegmentCount - 1));
         Assert.False(_disk.Exists(SegmentPath(1)));
 
         _disk.Crash(_ => false);

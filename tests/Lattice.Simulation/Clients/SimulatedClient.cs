@@ -61,7 +61,7 @@ internal sealed class SimulatedClient : IClient
         );
     }
 
-    private void Think() => _workload.Clock.After(_random.Exponential(_workload.Options.ThinkTime), Next);
+    private void Think() => _workload.Clock.After(_workload.PauseLeft + _random.Exponential(_workload.Options.ThinkTime), Next);
 
     private void Next()
     {

@@ -37,6 +37,9 @@ internal sealed class Workload
 
     public void AddOperations(int count) => _left += count;
 
+    /// <summary>Time until the end of the clients' common pause; 0 while they work.</summary>
+    public long PauseLeft => Math.Max(0, Options.Pause - (Clock.Now % (Options.Pause + VirtualClock.Second)));
+
     /// <summary>Takes up to <paramref name="wanted"/> of the remaining operations; returns how many.</summary>
     public int TakeOperations(int wanted)
     {

@@ -17,6 +17,9 @@ internal sealed record WorkloadOptions
     /// <summary>Mean pause between two calls of a lane, in microseconds.</summary>
     public long ThinkTime { get; init; } = 100 * VirtualClock.Millisecond;
 
+    /// <summary>Microseconds for which all clients pause after each second of work, so that faults also hit hibernating groups.</summary>
+    public long Pause { get; init; }
+
     /// <summary>Timeout of one attempt, after which the client tries another node, in microseconds.</summary>
     public long AttemptTimeout { get; init; } = 1 * VirtualClock.Second;
 
@@ -54,5 +57,6 @@ internal sealed record WorkloadOptions
             LocalReads = random.Pick([0.0, 0.1]),
             LargeValues = random.Pick([0.0, 0.02, 0.1]),
             LargeValueSize = random.Pick([1_000, 4_000, 20_000]),
+            Pause = random.Pick([0L, 0L, 0L, 0L, 3L, 6L]) * VirtualClock.Second,
         };
 }

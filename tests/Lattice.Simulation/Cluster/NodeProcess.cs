@@ -296,7 +296,7 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
             )
             .ToArray();
         _cluster.Trace.Mix(XxHash3.HashToUInt64(frame), (ulong)_machine.Id);
-        if (message.Kind is not (MessageKind.Heartbeat or MessageKind.HeartbeatReply))
+        if (message.Kind is not (MessageKind.Heartbeat or MessageKind.HeartbeatReply or MessageKind.NodeHeartbeat))
         {
             _cluster.Trace.Line(_machine.Id, $"group {group}: {MessageText.Describe(message)}");
         }
