@@ -13,7 +13,7 @@ public sealed class MemberDirectory(NodeInfo info, ReplicaHost host)
     /// </summary>
     public SortedSet<int> Members()
     {
-        ReplicaStatus? system = host.Status().Replicas.FirstOrDefault(r => r.Group == 0);
+        ReplicaStatus? system = host.StatusOf(0);
         var members = new SortedSet<int>(info.Addresses.Keys);
         if (system is not null && !system.Configuration.Voters.IsEmpty)
         {

@@ -21,6 +21,9 @@ internal sealed class ScrubThread : IDisposable
     private static readonly TimeSpan LongestRest = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan RestWithoutResources = TimeSpan.FromSeconds(1);
 
+    // Even an empty group costs processor time, which the limit of the read rate does not cover.
+    private static readonly TimeSpan RestPerGroup = TimeSpan.FromMilliseconds(200);
+
     // A file that is being overwritten changes within this time.
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(5);
 
@@ -130,7 +133,8 @@ internal sealed class ScrubThread : IDisposable
             _throttle.IsHeld = true;
         }
 
-        return WaitHandle.WaitAny([_stop.Token.WaitHandle, _demand], _isPeriodic ? _rest : Timeout.InfiniteTimeSpan) != 0;
+        TimeSpan rest = TimeSpan.FromTicks(Math.Clamp(_core.Replicas.Count * RestPerGroup.Ticks, _rest.Ticks, LongestRest.Ticks));
+        return WaitHandle.WaitAny([_stop.Token.WaitHandle, _demand], _isPeriodic ? rest : Timeout.InfiniteTimeSpan) != 0;
     }
 
     /// <summary>
@@ -141,7 +145,7 @@ internal sealed class ScrubThread : IDisposable
     {
         try
         {
-            RunRound();
+            BackgroundThread.Run(RunRound);
         }
         catch (ResourceShortageException)
         {
@@ -152,7 +156,7 @@ internal sealed class ScrubThread : IDisposable
 
     private void RunRound()
     {
-        Replica[] replicas = [.. _core.Replicas.OrderBy(r => r.Group)];
+        Replica[] replicas = [.. _core.Replicas];
         int parts = replicas.Length + 2;
         ulong before = _applied;
         _applied = 0;
@@ -164,9 +168,9 @@ internal sealed class ScrubThread : IDisposable
         }
 
         Begin("log", parts - 2, parts);
-        BackgroundThread.Run(ScrubLog);
+        ScrubLog();
         Begin("snapshot files", parts - 1, parts);
-        BackgroundThread.Run(ScrubSnapshots);
+        ScrubSnapshots();
 
         // Without new writes, the interval between rounds doubles.
         _rest = _applied == before ? TimeSpan.FromTicks(Math.Min(2 * _rest.Ticks, LongestRest.Ticks)) : ShortestRest;
@@ -204,14 +208,11 @@ internal sealed class ScrubThread : IDisposable
             using (state)
             {
                 _applied += state.Header.Meta.Applied.Index;
-                BackgroundThread.Run(() => StateCheck.Run(state, DivergencePhase.Scrub, _throttle.Read));
+                StateCheck.Run(state, DivergencePhase.Scrub, _throttle.Read);
             }
 
-            BackgroundThread.Run(() =>
-            {
-                replica.Loop.State.Records.CheckCached();
-                replica.Loop.Log.ThrowIfDamaged(entries);
-            });
+            replica.Loop.State.Records.CheckCached();
+            replica.Loop.Log.ThrowIfDamaged(entries);
         }
         catch (StateDivergenceException e)
         {

@@ -39,4 +39,8 @@ public sealed record VerifierReport
     /// <summary>Open incidents, newest first.</summary>
     [Id(8)]
     public IReadOnlyList<Incident> OpenIncidents { get; init; } = [];
+
+    /// <summary>Whether the group is unchanged since the comparison. Idle groups are compared in turn, so the report may be old.</summary>
+    [Id(9)]
+    public bool IsIdle { get; init; }
 }

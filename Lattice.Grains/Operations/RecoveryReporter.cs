@@ -27,7 +27,7 @@ internal sealed partial class RecoveryReporter(
     /// <inheritdoc/>
     protected override Task RunOnceAsync(CancellationToken stopping)
     {
-        Look(host.Status().Replicas[0]);
+        Look(host.StatusOf(0)!);
         return Task.CompletedTask;
     }
 

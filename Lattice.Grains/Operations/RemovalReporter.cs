@@ -19,7 +19,7 @@ internal sealed partial class RemovalReporter(NodeInfo node, ReplicaHost host, B
     /// <inheritdoc/>
     protected override Task RunOnceAsync(CancellationToken stopping)
     {
-        bool isRemoved = host.Status().Replicas.Any(r => r is { Group: 0, Role: RaftRole.Removed });
+        bool isRemoved = host.StatusOf(0) is { Role: RaftRole.Removed };
         if (isRemoved && !_wasRemoved)
         {
             LogRemoved(node.Node);

@@ -7,13 +7,25 @@ public sealed class HaltNotices
 
     private readonly Lock _gate = new();
     private readonly List<Incident> _halts = [];
+    private HashSet<uint> _newGroups = [];
 
     public void Add(Incident halt)
     {
         lock (_gate)
         {
             _halts.Add(halt);
+            _newGroups.Add(halt.Group);
             _halts.RemoveRange(0, Math.Max(0, _halts.Count - Most));
+        }
+    }
+
+    /// <summary>Returns the groups for which a halt was reported since the last call.</summary>
+    internal HashSet<uint> TakeNewGroups()
+    {
+        lock (_gate)
+        {
+            (HashSet<uint> taken, _newGroups) = (_newGroups, []);
+            return taken;
         }
     }
 

@@ -8,7 +8,7 @@ public sealed class IncidentCollector(IGrainFactory grains, ReplicaHost host)
     /// <summary>Queries the verifiers in parallel. The result names the groups whose verifier did not respond.</summary>
     public async Task<IncidentHistory> AskAsync()
     {
-        uint[] groups = [.. host.Status().Replicas.Select(r => r.Group)];
+        uint[] groups = [0, .. host.Catalog.Groups.Select(group => group.Id)];
         IncidentHistory?[] answers = await Task.WhenAll(groups.Select(OfAsync));
         return new IncidentHistory
         {

@@ -172,7 +172,7 @@ internal sealed class IncidentRecorder(uint group)
     }
 
     /// <summary>Returns how an incident was resolved; null if it is still open.</summary>
-    private static string? EndOf(Incident incident, VerifierRound round)
+    private string? EndOf(Incident incident, VerifierRound round)
     {
         if (incident.Kind == IncidentKind.NoMajority)
         {
@@ -185,6 +185,11 @@ internal sealed class IncidentRecorder(uint group)
         }
 
         int node = incident.Nodes[0];
+        if (group != 0 && !round.Members.IsEmpty && !round.Members.IsMember(node))
+        {
+            return "The node was removed from the group.";
+        }
+
         if (round.Members.Removed.Contains(node))
         {
             return "The node was removed from the cluster.";

@@ -34,7 +34,16 @@ public sealed class VerifierReports
 
     internal void Update(VerifierReport report) => _latest[report.Group] = (report, _time.GetTimestamp());
 
-    /// <summary>Removes the report of a group that another node leads now.</summary>
+    /// <summary>Sets <see cref="VerifierReport.IsIdle"/> of a group's report.</summary>
+    internal void SetIdle(uint group, bool isIdle)
+    {
+        if (_latest.TryGetValue(group, out (VerifierReport Report, long HeardAt) known) && known.Report.IsIdle != isIdle)
+        {
+            _latest.TryUpdate(group, (known.Report with { IsIdle = isIdle }, known.HeardAt), known);
+        }
+    }
+
+    /// <summary>Removes the report of a group that another node leads now, or that has moved away.</summary>
     internal void Forget(uint group) => _latest.TryRemove(group, out _);
 
     private static VerifierReport Aged(VerifierReport report, double seconds) =>

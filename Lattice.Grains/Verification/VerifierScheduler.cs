@@ -16,13 +16,12 @@ internal sealed class VerifierScheduler(
     PeerLinks links,
     ReplicaHost host,
     VerifierReports reports,
+    HaltNotices halts,
     FallbackVerifiers fallbacks,
     BackgroundTimeProvider time,
     ILogger<VerifierScheduler> logger
 ) : PeriodicService(Interval, time, logger)
 {
-    private const double RestSeconds = 9;
-
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
     // One task per group, so that an unresponsive verifier does not delay the others.
@@ -38,29 +37,50 @@ internal sealed class VerifierScheduler(
     private void AskAll()
     {
         Dictionary<uint, VerifierReport> known = reports.Current().ToDictionary(r => r.Group);
-        SortedSet<int> all = members.Members();
-        bool isWhole = all.All(id => id == node.Node || links.Of(id).Alive);
-        foreach (ReplicaStatus replica in host.Status().Replicas)
+        var plan = new VerifierPlan(node.Node, members.Members().Where(id => id == node.Node || links.Of(id).Alive).ToHashSet());
+        HashSet<uint> halted = halts.TakeNewGroups();
+        List<VerifierReport> idle = [];
+        foreach (ReplicaStatus replica in host.Status().Replicas.Where(plan.IsResponsible))
         {
-            if (replica.Leader != 0 && replica.Leader != node.Node)
+            uint group = replica.Group;
+            if (known.Remove(group, out VerifierReport? report) && !halted.Contains(group) && plan.IsIdle(replica, report))
             {
-                reports.Forget(replica.Group);
+                idle.Add(report);
+                reports.SetIdle(group, !IsAsking(group));
             }
-            else if (
-                !(isWhole && IsProven(replica, known.GetValueOrDefault(replica.Group), all.Count))
-                && (!_asking.TryGetValue(replica.Group, out Task? before) || before.IsCompleted)
-            )
+            else if (IsAsking(group))
             {
-                _asking[replica.Group] = AskAsync(replica.Group);
+                // Not before a comparison is overdue: status would report a missing verifier whenever a group wakes up.
+                reports.SetIdle(group, false);
             }
+            else
+            {
+                Ask(group);
+            }
+        }
+
+        foreach (uint group in VerifierPlan.DueOf(idle.Where(report => !IsAsking(report.Group))))
+        {
+            Ask(group);
+        }
+
+        foreach (uint group in known.Keys)
+        {
+            reports.Forget(group);
         }
     }
 
-    /// <summary>Returns whether all replicas recently agreed at the current last entry.</summary>
-    private static bool IsProven(ReplicaStatus replica, VerifierReport? report, int nodes) =>
-        report is { AgreedAgeSeconds: < RestSeconds, OpenIncidents.Count: 0 }
-        && report.AgreedIndex == replica.Applied.Index
-        && report.Compared.Count == nodes;
+    private bool IsAsking(uint group) => _asking.TryGetValue(group, out Task? task) && !task.IsCompleted;
+
+    private void Ask(uint group)
+    {
+        if (_asking.TryGetValue(group, out Task? before) && !before.IsCompletedSuccessfully)
+        {
+            reports.SetIdle(group, false);
+        }
+
+        _asking[group] = AskAsync(group);
+    }
 
     private async Task AskAsync(uint group)
     {

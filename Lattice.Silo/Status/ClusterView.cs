@@ -7,7 +7,7 @@ namespace Lattice.Silo.Status;
 internal sealed record ClusterView
 {
     /// <summary>
-    /// Age in seconds after which a verifier counts as missing. Verifiers compare at least every nine seconds. If a node hangs,
+    /// Age in seconds after which the verifier of an active group counts as missing. It compares every two seconds. If a node hangs,
     /// its verifiers move to another node after about twelve seconds.
     /// </summary>
     public const double VerifierMissingAfterSeconds = 25;
@@ -141,7 +141,7 @@ internal sealed record ClusterView
         [
             .. reachable
                 .SelectMany(n => n.Verifiers)
-                .Where(v => v.AgeSeconds < VerifierMissingAfterSeconds)
+                .Where(v => v.IsIdle || v.AgeSeconds < VerifierMissingAfterSeconds)
                 .GroupBy(v => v.Group)
                 .Select(g => g.MinBy(v => v.AgeSeconds)!)
                 .OrderBy(v => v.Group),

@@ -167,6 +167,17 @@ public sealed class GroupVerifierTests : IDisposable
     }
 
     [Fact]
+    public async Task An_incident_ends_when_the_group_has_moved_away_from_the_node()
+    {
+        _replicas.SetReplica(1, 'a', halts: ReplicaSamples.Halt(3));
+        _replicas.IsDown(3);
+        Assert.Single((await VerifyAsync()).OpenIncidents);
+        _replicas.Members = _replicas.Members with { Voters = [1, 2] };
+
+        Assert.Empty((await VerifyAsync()).OpenIncidents);
+    }
+
+    [Fact]
     public async Task Removing_a_node_ends_its_incident()
     {
         _replicas.SetReplica(1, 'a', halts: ReplicaSamples.Halt(3));
