@@ -57,7 +57,7 @@ internal sealed class FollowerRole(RaftCore core) : Role(core)
             Core.Search.AskToJoin();
         }
 
-        if (++Core.ElectionElapsed >= Core.ElectionTimeout)
+        if (++Core.ElectionElapsed >= Core.ElectionTimeout + (Core.Leader != 0 ? Core.Options.ElectionBackoffTicks() : 0))
         {
             Core.Search.OnElectionTimeout();
         }

@@ -137,7 +137,8 @@ internal sealed class RaftCore
     public void ResetElectionTimer()
     {
         ElectionElapsed = 0;
-        ElectionTimeout = Options.ElectionTicks + Options.Random.Next(Options.ElectionTicks);
+        ElectionTimeout =
+            Options.ElectionTicks + Options.Random.Next(Options.ElectionTicks + (Leader == 0 ? Options.ElectionBackoffTicks() : 0));
     }
 
     /// <summary>Adopts a term that is at least the current one. A higher term clears the vote.</summary>
@@ -243,6 +244,11 @@ internal sealed class RaftCore
         {
             Monitor.CheckNewLeader(leader, Log.Committed);
             SetLeader(leader);
+            if (ElectionTimeout >= 2 * Options.ElectionTicks)
+            {
+                // The backoff must not delay the next failover.
+                ResetElectionTimer();
+            }
         }
     }
 

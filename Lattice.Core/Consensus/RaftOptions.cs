@@ -45,6 +45,9 @@ public sealed record RaftOptions
     /// <summary>Minimum election timeout in ticks, at least 2. Each timeout is drawn from [ElectionTicks, 2 * ElectionTicks).</summary>
     public int ElectionTicks { get; init; } = 10;
 
+    /// <summary>Returns the ticks by which timeouts are extended at present. A replica without a leader draws a part of them.</summary>
+    internal Func<int> ElectionBackoffTicks { get; init; } = static () => 0;
+
     /// <summary>Ticks between heartbeats, less than <see cref="ElectionTicks"/>.</summary>
     public int HeartbeatTicks { get; init; } = 1;
 

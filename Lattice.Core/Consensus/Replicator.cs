@@ -66,6 +66,7 @@ internal sealed class Replicator
     // every member can have been heard again.
     private int Timeout =>
         _core.Options.ElectionTicks
+        + _core.Options.ElectionBackoffTicks()
         + Math.Min(
             3 * (_core.Options.QuiescentTicks - 1),
             _core.Ticks - _lastQuiescentTick <= _core.Options.ElectionTicks ? int.MaxValue : _core.Options.ElectionTicks / 2

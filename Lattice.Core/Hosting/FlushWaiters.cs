@@ -1,5 +1,6 @@
 using Lattice.Core.Log;
 using Lattice.Core.Replication;
+using Lattice.Core.Threading;
 
 namespace Lattice.Core.Hosting;
 
@@ -26,7 +27,7 @@ internal sealed class FlushWaiters(WriteAheadLog log)
     /// <summary>Schedules the replicas whose appends are durable.</summary>
     public void Release()
     {
-        // Outside the lock: the woken thread may preempt this one, and add a replica.
+        using WakeBatch wakes = WakeBatch.Begin();
         while (TakeDurable() is { } replica)
         {
             replica.Schedule();

@@ -1,6 +1,7 @@
 using Lattice.Core.Consensus;
 using Lattice.Core.Divergences;
 using Lattice.Core.Replication;
+using Lattice.Core.Threading;
 
 namespace Lattice.Core.Hosting;
 
@@ -47,6 +48,7 @@ internal static class LoopCalls
     /// <summary>Runs a command in the loops of all groups.</summary>
     public static void DoInAll(this NodeCore core, Action<ReplicaLoop> command)
     {
+        using WakeBatch wakes = WakeBatch.Begin();
         foreach (Replica replica in core.Replicas)
         {
             replica.Do(command);

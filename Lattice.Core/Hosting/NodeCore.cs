@@ -5,6 +5,7 @@ using Lattice.Core.Log;
 using Lattice.Core.Replication;
 using Lattice.Core.State;
 using Lattice.Core.Storage;
+using Lattice.Core.Threading;
 using Lattice.Core.Tracing;
 
 namespace Lattice.Core.Hosting;
@@ -28,6 +29,7 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
     private readonly ClusterWallClock _wallClock;
     private readonly ReplicaFactory _factory;
     private readonly SlotMoves _moves;
+    private readonly ReplicaTicks _ticks;
     private readonly NodeHeartbeats _heartbeats;
     private readonly FlushWaiters _flushWaiters;
     private volatile int _level;
@@ -50,6 +52,7 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
         _factory = new ReplicaFactory(options, devices, startup, _identity, _records, wal, _engine, Trace, _levels, _wallClock);
         _replicas = new ReplicaSet(this, _factory, _identity, wal, _engine);
         _moves = new SlotMoves(devices.Writer, _scheduler);
+        _ticks = new ReplicaTicks(options.Replica);
         _heartbeats = new NodeHeartbeats(this, options, _transport, devices.Time);
         _flushWaiters = new FlushWaiters(wal);
         _level = Math.Max(Identity.Level, options.Levels.Oldest);
@@ -86,6 +89,9 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
 
     /// <inheritdoc/>
     public int Level => _level;
+
+    /// <inheritdoc/>
+    public int ElectionBackoffTicks => _ticks.ElectionBackoffTicks;
 
     /// <inheritdoc/>
     public int PreferredLeader => _records.Preference.Node;
@@ -142,6 +148,7 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
     /// frame was used.</exception>
     public void Receive(ReadOnlyMemory<byte> frame)
     {
+        using WakeBatch wakes = WakeBatch.Begin();
         int sender = FrameCodec.SenderOf(frame.Span);
         try
         {
@@ -166,28 +173,22 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
 
     /// <summary>Schedules the groups that are awake, and sends the heartbeats for the others.</summary>
     /// <returns>
-    /// After how many times <see cref="ReplicaSettings.TickInterval"/> the next call is due: 1, or more while all groups are idle.
+    /// After how many times <see cref="ReplicaSettings.TickInterval"/> the next call is due.
     /// </returns>
     public int Tick()
     {
         Space.Look();
-        bool isQuiescent = Catalog.IsFounded;
         Replica[] replicas = _replicas.All;
-        foreach (Replica replica in replicas)
-        {
-            if (replica.Watch is null)
-            {
-                isQuiescent &= replica.IsQuiescent;
-                replica.Schedule();
-            }
-        }
-
+        int ticks = _ticks.Tick(replicas);
         _moves.Tick(Catalog, replicas);
         Find(0)?.Do(Catalog.IsFounded ? KeepLevel : _bootstrap.Tick);
-        isQuiescent &= !_moves.IsActive;
-        _heartbeats.Tick(replicas, isBatch: isQuiescent);
-        return isQuiescent ? _options.Replica.QuiescentTicks : 1;
+        ticks = Catalog.IsFounded && !_moves.IsActive ? ticks : 1;
+        _heartbeats.Tick(replicas, isBatch: ticks > 1);
+        return ticks;
     }
+
+    /// <inheritdoc cref="ReplicaTicks.ReportUnreachable"/>
+    public void ReportUnreachable(int node) => _ticks.ReportUnreachable(node);
 
     /// <summary>Raises the feature level as far as all members know. The system group's loop calls <paramref name="done"/>.</summary>
     public void RaiseLevel(Action<RaiseOutcome> done)

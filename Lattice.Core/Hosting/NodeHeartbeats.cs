@@ -1,6 +1,7 @@
 using Lattice.Core.Catalog;
 using Lattice.Core.Consensus;
 using Lattice.Core.Replication;
+using Lattice.Core.Threading;
 
 namespace Lattice.Core.Hosting;
 
@@ -22,6 +23,7 @@ internal sealed class NodeHeartbeats(NodeCore core, NodeCoreOptions options, IRe
     /// <param name="isBatch">Whether the node skips the next ticks.</param>
     public void Tick(Replica[] replicas, bool isBatch)
     {
+        using WakeBatch wakes = WakeBatch.Begin();
         if (HaveConditionsChanged())
         {
             Array.ForEach(replicas, static replica => replica.Schedule());

@@ -109,6 +109,7 @@ internal sealed class ReplicaFactory(
         RaftOptions raftOptions = options.Replica.Raft(options.Node, incarnation, new Random(devices.Random.Next())) with
         {
             Peers = options.Peers,
+            ElectionBackoffTicks = () => group == 0 ? 0 : context.ElectionBackoffTicks,
             ClusterNodes = () => cluster.Catalog.NodesOf(group).IsEmpty ? null : cluster.Members.Incarnations.Keys,
             BootstrapPeers = group == 0 && startup.MayBootstrap ? options.Peers : [],
             BootstrapClusterId = (ulong)devices.Random.NextInt64(1, long.MaxValue),

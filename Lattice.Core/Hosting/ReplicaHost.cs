@@ -184,7 +184,7 @@ public sealed class ReplicaHost : IAsyncDisposable
     }
 
     /// <summary>A message to the node could not be sent.</summary>
-    public void PeerUnreachable(int node) => _core.DoInAll(r => r.Raft.ReportUnreachable(node));
+    public void PeerUnreachable(int node) => _core.ReportUnreachable(node);
 
     /// <summary>Has a write batch replicated, made durable and executed.</summary>
     /// <param name="group">The group.</param>

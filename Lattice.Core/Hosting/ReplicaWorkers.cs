@@ -7,7 +7,7 @@ namespace Lattice.Core.Hosting;
 
 /// <summary>
 /// The threads that run the replicas of a node. A replica always runs on the same thread, so nothing within a group needs a lock, and
-/// the group's data stays in the cache of one core.
+/// the group's data stays in the cache of one core. The system group has an additional thread, so that it never waits for data groups.
 /// </summary>
 internal sealed class ReplicaWorkers : IDisposable
 {
@@ -21,14 +21,15 @@ internal sealed class ReplicaWorkers : IDisposable
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(threads, 1);
         _transport = transport;
-        _workers = new Worker[threads];
-        for (int i = 0; i < threads; i++)
+        _workers = new Worker[1 + threads];
+        for (int i = 0; i < _workers.Length; i++)
         {
             _workers[i] = new Worker(i, time, transport, TickEnded, fatal);
         }
     }
 
-    public void Schedule(Replica replica) => _workers[replica.Group % (uint)_workers.Length].Schedule(replica);
+    public void Schedule(Replica replica) =>
+        _workers[replica.Group == 0 ? 0 : 1 + (replica.Group % (_workers.Length - 1))].Schedule(replica);
 
     public void Start()
     {

@@ -171,9 +171,10 @@ internal sealed class ClientRequests
         Answer(applier);
     }
 
-    public void Tick()
+    public void Tick() => _queries.Tick(_raft.Leader);
+
+    public void UpdateClocks()
     {
-        _queries.Tick(_raft.Leader);
         _sessionIdle.Tick(_state.Applied.Index);
         _clock.MoveTo(_state.ClockMs);
         ulong calendarMs = _context.CalendarMs(_raft.Configuration.Voters);

@@ -25,6 +25,9 @@ internal interface IReplicaContext
     /// <summary>The cluster's feature level as applied here. Entries are written at this level.</summary>
     int Level { get; }
 
+    /// <summary>Ticks by which data groups extend their election timeouts, because many groups have no leader.</summary>
+    int ElectionBackoffTicks { get; }
+
     /// <summary>Milliseconds since 1970 by the clocks of most of these nodes.</summary>
     ulong CalendarMs(ImmutableSortedSet<int> voters);
 

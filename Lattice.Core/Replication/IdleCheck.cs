@@ -33,7 +33,7 @@ internal sealed class IdleCheck(
         && applier.Exchange?.IsIdle(_raft.Configuration) != false
         && (_raft.Role != RaftRole.Leader || IsLeaderIdle(_raft.Configuration));
 
-    public void UpdateClocks() => requests.Tick();
+    public void UpdateClocks() => requests.UpdateClocks();
 
     /// <summary>Records what later ticks would have recorded.</summary>
     public void Settle()

@@ -67,7 +67,7 @@ internal sealed class InboxReader(
             if (hibernation.Watch is null)
             {
                 // Raft acts on the silence of a peer with a tick.
-                handler.OnTick();
+                handler.OnTick(isLast: true);
             }
 
             return;
@@ -75,7 +75,7 @@ internal sealed class InboxReader(
 
         for (long ticks = clock.TakeDue(); ticks > 0; ticks--)
         {
-            handler.OnTick();
+            handler.OnTick(isLast: ticks == 1);
             hibernation.Tick();
         }
     }

@@ -18,7 +18,8 @@ internal sealed class InputHandler(
     ReplicaReporter reporter
 )
 {
-    public void OnTick()
+    /// <param name="isLast">Whether no further tick is due. Work that does not count ticks is done only then.</param>
+    public void OnTick(bool isLast)
     {
         if (installation.IsUnfinished)
         {
@@ -28,7 +29,12 @@ internal sealed class InputHandler(
         }
 
         raft.Tick();
-        reporter.Tick();
+        if (isLast)
+        {
+            reporter.Tick();
+            requests.UpdateClocks();
+        }
+
         trace.Observe(raft);
         applier.Exchange?.Tick(raft.Configuration);
         if (applier.Exchange?.TakeUndecided() is { } undecided)

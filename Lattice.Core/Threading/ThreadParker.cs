@@ -60,7 +60,7 @@ internal sealed partial class ThreadParker
     /// <summary>Wakes the thread, or skips its next sleep. Thread-safe; makes a system call only if the thread sleeps.</summary>
     public void Wake()
     {
-        if (Interlocked.Exchange(ref _state[0], Woken) == Asleep)
+        if (!WakeBatch.TryAdd(this) && Interlocked.Exchange(ref _state[0], Woken) == Asleep)
         {
             if (_substitute is not null)
             {

@@ -4,7 +4,14 @@ using Lattice.Core.Verification;
 namespace Lattice.Grains.Verification;
 
 /// <summary>Collects the status of all replicas of a group.</summary>
-public sealed class SampleCollector(NodeInfo info, SampleSource own, PeerDirectory peers, MemberDirectory members, ReplicaHost host, TimeProvider time)
+public sealed class SampleCollector(
+    NodeInfo info,
+    SampleSource own,
+    PeerDirectory peers,
+    MemberDirectory members,
+    ReplicaHost host,
+    TimeProvider time
+)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(700);
 

@@ -27,6 +27,16 @@ internal sealed class VerifierScheduler(
     // One task per group, so that an unresponsive verifier does not delay the others.
     private readonly Dictionary<uint, Task> _asking = [];
 
+    // Comparisons in progress. Hundreds at once would time out, and delay the messages of Raft.
+    private readonly SemaphoreSlim _slots = new(16);
+
+    /// <inheritdoc/>
+    public override void Dispose()
+    {
+        base.Dispose();
+        _slots.Dispose();
+    }
+
     /// <inheritdoc/>
     protected override Task RunOnceAsync(CancellationToken stopping)
     {
@@ -83,6 +93,19 @@ internal sealed class VerifierScheduler(
     }
 
     private async Task AskAsync(uint group)
+    {
+        await _slots.WaitAsync().ConfigureAwait(false);
+        try
+        {
+            await CompareAsync(group).ConfigureAwait(false);
+        }
+        finally
+        {
+            _slots.Release();
+        }
+    }
+
+    private async Task CompareAsync(uint group)
     {
         try
         {

@@ -10,8 +10,19 @@ namespace Lattice.Cluster.Tests.Verification;
 public sealed class VerifierPlanTests
 {
     private static readonly VerifierPlan Plan = new(1, new HashSet<int> { 1, 2, 3, 4, 5, 6 });
-    private static readonly ReplicaStatus Replica = new() { Group = 1, Applied = new LogPosition(7, 1), Configuration = new() { Voters = [1, 2, 3] } };
-    private static readonly VerifierReport Agreed = new() { Group = 1, Verdict = "Agree", AgreedIndex = 7, Compared = [1, 2, 3] };
+    private static readonly ReplicaStatus Replica = new()
+    {
+        Group = 1,
+        Applied = new LogPosition(7, 1),
+        Configuration = new() { Voters = [1, 2, 3] },
+    };
+    private static readonly VerifierReport Agreed = new()
+    {
+        Group = 1,
+        Verdict = "Agree",
+        AgreedIndex = 7,
+        Compared = [1, 2, 3],
+    };
 
     [Fact]
     public void A_group_is_idle_once_its_own_members_agree_at_the_last_entry()
@@ -38,5 +49,8 @@ public sealed class VerifierPlanTests
 
     [Fact]
     public void Of_many_idle_groups_those_with_the_oldest_reports_are_compared() =>
-        Assert.Equal([1000u, 999u, 998u, 997u], VerifierPlan.DueOf(Enumerable.Range(1, 1000).Select(i => Agreed with { Group = (uint)i, AgeSeconds = i })));
+        Assert.Equal(
+            [1000u, 999u, 998u, 997u],
+            VerifierPlan.DueOf(Enumerable.Range(1, 1000).Select(i => Agreed with { Group = (uint)i, AgeSeconds = i }))
+        );
 }
