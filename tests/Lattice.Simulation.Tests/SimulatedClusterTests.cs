@@ -90,6 +90,17 @@ public sealed class SimulatedClusterTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public void An_event_from_another_thread_fails_the_run()
+    {
+        VirtualClock clock = new();
+        Thread other = new(() => clock.After(0, () => { }));
+        clock.After(0, other.Start);
+        clock.After(1, other.Join);
+
+        Assert.Throws<SimulationFailure>(() => clock.RunUntil(VirtualClock.Second));
+    }
+
+    [Fact]
     public void A_trace_does_not_change_the_run()
     {
         List<string> lines = [];
