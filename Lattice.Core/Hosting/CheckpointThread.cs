@@ -19,6 +19,7 @@ internal sealed class CheckpointThread : IDisposable
     private readonly Action<Exception> _fatal;
     private readonly Dictionary<uint, ulong> _reached = [];
     private readonly ManualResetEventSlim _stop = new();
+    private readonly SnapshotPacer _pacer = new();
     private readonly Thread _thread;
     private int _segmentsAfterLast;
     private bool _started;
@@ -70,6 +71,11 @@ internal sealed class CheckpointThread : IDisposable
                 {
                     TryCheckpoint();
                 }
+
+                if (_pacer.TryTake(_options.CheckpointInterval))
+                {
+                    WriteSnapshotIfDue();
+                }
             }
         }
         catch (Exception e)
@@ -85,12 +91,22 @@ internal sealed class CheckpointThread : IDisposable
         {
             _core.Checkpoints.Run();
             Note();
-            _snapshots.WriteIfDue(_loggedBytes());
+            _pacer.Request();
         }
         catch (DiskFullException)
         {
             // No log entry is dropped before the state is durable. The next interval retries; until then, writes are rejected.
             _core.Checkpoints.DiskFull = true;
+        }
+    }
+
+    private void WriteSnapshotIfDue()
+    {
+        long before = _snapshots.Written;
+        _snapshots.WriteIfDue(_loggedBytes());
+        if (_snapshots.Written > before && _snapshots.Latest is { } latest)
+        {
+            _pacer.Written(latest.Took);
         }
     }
 

@@ -162,7 +162,8 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
         (RefusalReason Code, string Message) refusal = _rules.CheckKey(key);
         if (refusal.Code == RefusalReason.None)
         {
-            WriteResult.WriteRecord(_result, store.Read(key).VisibleAt(clockMs), withValue: true, LatestExpiryMs);
+            StateRecord record = store.Read(key, alwaysCache: false).VisibleAt(clockMs);
+            WriteResult.WriteRecord(_result, record, withValue: true, LatestExpiryMs);
         }
 
         return refusal;

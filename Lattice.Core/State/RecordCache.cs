@@ -19,14 +19,22 @@ public sealed class RecordCache
     // Minimum of the replacement policy.
     private const int SmallestCapacity = 3;
 
+    private const int MaxMissed = 1 << 22;
+
     private readonly ConcurrentLru<CacheKey, byte[]>? _records;
     private readonly IAlternateLookup<CacheProbe, CacheKey, byte[]>? _lookup;
+
+    // Hashes of recently missed keys. Groups use these fields without a lock: a lost update only changes what is cached.
+    private readonly int[] _missed;
+    private int _freeAdmissions;
 
     /// <summary>Creates an empty cache.</summary>
     /// <param name="capacity">Maximum number of records; 0 disables the cache.</param>
     public RecordCache(int capacity)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(capacity);
+        _missed = new int[Math.Min(capacity, MaxMissed)];
+        _freeAdmissions = capacity;
         if (capacity > 0)
         {
             _records = new ConcurrentLru<CacheKey, byte[]>(
@@ -44,6 +52,30 @@ public sealed class RecordCache
     {
         row = null;
         return _lookup is not null && _lookup.TryGet(new CacheProbe(scope, key), out row);
+    }
+
+    /// <summary>
+    /// Records a miss, and returns whether the record is worth caching. Once the cache has filled, that takes a second miss soon after
+    /// the first, as with the doorkeeper of TinyLFU. Records that are read once would only make work for the garbage collector.
+    /// </summary>
+    internal bool Admits(ulong scope, ReadOnlySpan<byte> key)
+    {
+        if (_records is null)
+        {
+            return false;
+        }
+
+        if (_freeAdmissions > 0)
+        {
+            _freeAdmissions--;
+            return true;
+        }
+
+        int hash = CacheKeyComparer.Instance.GetHashCode(new CacheProbe(scope, key));
+        ref int missed = ref _missed[(uint)hash % (uint)_missed.Length];
+        bool isRepeated = missed == hash;
+        missed = hash;
+        return isRepeated;
     }
 
     /// <summary>Adds a record unless it is large.</summary>

@@ -22,8 +22,9 @@ internal sealed class RecordStore(IStateEngine engine, StateKeys keys, RecordCac
     public RecordStore AsOf(IStateSnapshot then) => new(engine, keys, cache, reads) { _snapshot = then };
 
     /// <summary>Returns the record of a key, even if it has expired.</summary>
+    /// <param name="alwaysCache">False: the cache decides whether it admits the record.</param>
     /// <exception cref="StateDivergenceException">The cached or stored record is damaged.</exception>
-    public StateRecord Read(ReadOnlySpan<byte> key)
+    public StateRecord Read(ReadOnlySpan<byte> key, bool alwaysCache = true)
     {
         if (_snapshot is not null)
         {
@@ -39,7 +40,7 @@ internal sealed class RecordStore(IStateEngine engine, StateKeys keys, RecordCac
 
         reads.Miss();
         byte[]? row = ReadStored(key);
-        if (row is not null)
+        if (row is not null && (alwaysCache || cache.Admits(_scope, key)))
         {
             cache.Set(_scope, key.ToArray(), row);
         }

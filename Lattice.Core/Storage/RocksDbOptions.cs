@@ -5,13 +5,13 @@ namespace Lattice.Core.Storage;
 /// <summary>Resource limits of a node's state engine. Immutable.</summary>
 public sealed record RocksDbOptions
 {
-    /// <summary>Size of a memtable.</summary>
-    public long MemtableBytes { get; init; } = 32 << 20;
+    /// <summary>Size of a memtable. Each compaction of level 0 rewrites the next level, so larger flushes need less compaction.</summary>
+    public long MemtableBytes { get; init; } = 64 << 20;
 
     /// <summary>Maximum number of memtables, including those being flushed. If all are full, writers wait.</summary>
     public int Memtables { get; init; } = 2;
 
-    /// <summary>Size of the block cache. Indexes and filters need further memory, about 35 MB for 10 million records.</summary>
+    /// <summary>Size of the block cache. Indexes and filters need further memory, about 20 MB for 10 million records.</summary>
     public long BlockCacheBytes { get; init; } = SmallestBlockCache;
 
     public int MaxOpenFiles { get; init; } = 256;
@@ -42,7 +42,7 @@ public sealed record RocksDbOptions
             write_buffer_size={MemtableBytes};
             max_write_buffer_number={Memtables};
             memtable_whole_key_filtering=true;
-            memtable_prefix_bloom_size_ratio=0.05;
+            memtable_prefix_bloom_size_ratio=0.02;
             max_open_files={MaxOpenFiles};
             max_file_opening_threads=1;
             max_background_jobs={BackgroundThreads};
@@ -67,7 +67,7 @@ public sealed record RocksDbOptions
         garbage > bytes / 2 ? Math.Min(1, cutoff * 2) : Math.Max(SmallestBlobCutoff, cutoff / 2);
 
     // Indexes and filters are outside of the cache: every read needs them, and looking for them in the cache takes as long as the rest of
-    // the read.
+    // the read. Index entries between two restart points are delta-encoded, so more of the index fits into the CPU cache.
     private string Table =>
         string.Create(
             CultureInfo.InvariantCulture,
@@ -75,6 +75,8 @@ public sealed record RocksDbOptions
             {
             block_cache={{BlockCacheBytes}};
             block_size={{4 << 10}};
+            block_restart_interval=4;
+            index_block_restart_interval=8;
             filter_policy=bloomfilter:10:false;
             cache_index_and_filter_blocks=false;
             }
