@@ -2,7 +2,6 @@ using Lattice.Core.Consensus;
 using Lattice.Core.Replication;
 using Lattice.Grains;
 using Lattice.Grains.Verification;
-using Xunit;
 
 namespace Lattice.Cluster.Tests.Verification;
 
