@@ -1,3 +1,4 @@
+using Lattice.Grains.Requests;
 using Lattice.Protocol;
 
 namespace Lattice.Core.Commands;
@@ -19,7 +20,8 @@ internal enum SlotMoveRole : byte
 /// <param name="Role">Role of the group that records it.</param>
 /// <param name="Other">The other group.</param>
 /// <param name="Slots">The slots that move.</param>
-internal sealed record SlotMove(SlotMoveRole Role, uint Other, SlotSet Slots);
+/// <param name="Digest">In the target, the <see cref="CopyDigest"/> of the records that it has received.</param>
+internal sealed record SlotMove(SlotMoveRole Role, uint Other, SlotSet Slots, UInt128 Digest = default);
 
 /// <summary>
 /// The slots that a group owns, and the move that it takes part in. It is stored as the record with the empty key, which clients
@@ -73,9 +75,24 @@ internal sealed record SlotTable
         {
             writer.U32(Move.Other);
             Move.Slots.WriteTo(writer);
+            writer.Id(Move.Digest);
         }
 
         return writer.ToArray();
+    }
+
+    /// <summary>The table that a command of a node writes; null if it writes none.</summary>
+    public static SlotTable? WrittenBy(ParsedCommand command, ReadOnlySpan<byte> batch)
+    {
+        foreach (ref readonly ParsedOperation operation in command.Operations)
+        {
+            if (operation.Kind == OperationKind.Put && batch[operation.Key].IsEmpty)
+            {
+                return TryDecode(batch[operation.Value]);
+            }
+        }
+
+        return null;
     }
 
     /// <summary>Decodes a table; returns null if the bytes are not one, or have a newer format.</summary>
@@ -109,7 +126,7 @@ internal sealed record SlotTable
                 return null;
             }
 
-            move = new SlotMove(role, other, moving);
+            move = new SlotMove(role, other, moving, reader.Id());
         }
 
         return reader.AtEnd ? table with { Owned = owned, Move = move } : null;

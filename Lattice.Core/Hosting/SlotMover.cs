@@ -9,9 +9,10 @@ namespace Lattice.Core.Hosting;
 /// Moves slots from a group that this node leads to another group, while clients read and write:
 /// <list type="number">
 /// <item>The target records that it receives the slots. The source begins to remember which of their records change.</item>
-/// <item>The records are copied, then again those that changed meanwhile, until few are left.</item>
+/// <item>The records are copied, then again those that changed meanwhile, until few are left. The target verifies each page
+/// (<see cref="CopyDigest"/>).</item>
 /// <item>The source gives the slots up. From here on no group serves them.</item>
-/// <item>The target gets the last changes, and owns the slots.</item>
+/// <item>The target gets the last changes. The source verifies the copy against its stored digests. Then the target owns the slots.</item>
 /// <item>The catalog assigns the slots to the target, and the source deletes their records.</item>
 /// </list>
 /// Every step is a compare-and-set of a <see cref="SlotTable"/>. After an interruption, <see cref="RunAsync"/> finds out from both tables
@@ -31,21 +32,40 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
 
     private readonly SlotSet _slots = SlotSet.Of(order.Contains);
 
+    // Reported only after the slots are back, because a pause follows the report.
+    private SlotMoveException? _failure;
+
+    // The term in which this node began to copy.
+    private ulong? _term;
+
     /// <summary>Moves the slots. Returns when the catalog no longer contains the move.</summary>
     /// <exception cref="LeadershipLostException">This node no longer leads the source.</exception>
+    /// <exception cref="SlotMoveException">The attempt failed. The source owns the slots again.</exception>
     public async Task RunAsync()
     {
         try
         {
             while (!await TryMoveAsync().ConfigureAwait(false))
             {
-                await source.NextTickAsync().ConfigureAwait(false);
+                if (_failure is null)
+                {
+                    await source.NextTickAsync().ConfigureAwait(false);
+                }
             }
         }
         finally
         {
             // Otherwise it would remember the deletion of every record that moved.
             source.Do(static group => group.State.Journal = null);
+        }
+
+        if (_failure is not null)
+        {
+            throw new SlotMoveException(
+                $"An attempt to move slots from group {order.From} to group {order.To} was ended, and its copy is discarded. "
+                    + $"{_failure.Message} No data is lost. If this repeats, check the nodes of both groups with 'lattice admin verify'.",
+                _failure
+            );
         }
     }
 
@@ -86,8 +106,21 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
             return true;
         }
 
-        // The leader of the target deletes the leftovers of an earlier attempt first.
-        return to is { HasLeftovers: false, Move: null } && await MoveAsync(own, to).ConfigureAwait(false);
+        if (_failure is not null)
+        {
+            return true;
+        }
+
+        try
+        {
+            // The leader of the target deletes the leftovers of an earlier attempt first.
+            return to is { HasLeftovers: false, Move: null } && await MoveAsync(own, to).ConfigureAwait(false);
+        }
+        catch (SlotMoveException e)
+        {
+            _failure = e;
+            return false;
+        }
     }
 
     private async Task<bool> MoveAsync(SlotTable own, SlotTable to)
@@ -100,7 +133,7 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
             return false;
         }
 
-        MoveJournal journal = await source.RunAsync(group => group.State.Journal = new MoveJournal(_slots)).ConfigureAwait(false);
+        MoveJournal journal = await ReadAsync(state => state.Journal = new MoveJournal(_slots)).ConfigureAwait(false);
         receiving = await CopyAsync(receiving, journal).ConfigureAwait(false);
         receiving = await CopyChangesAsync(receiving, journal, FewChanges).ConfigureAwait(false);
         if (receiving is null || journal.IsIncomplete)
@@ -125,26 +158,7 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
         }
 
         receiving = await CopyChangesAsync(receiving, journal, 0).ConfigureAwait(false);
-        (ulong clockMs, ulong revision) = await source
-            .RunAsync(static group => (group.State.ClockMs, group.State.Revision))
-            .ConfigureAwait(false);
-        if (
-            receiving is null
-            || await target
-                .ReplaceAsync(
-                    receiving,
-                    receiving with
-                    {
-                        Owned = receiving.Owned.Union(_slots),
-                        Move = null,
-                        ClockMs = clockMs,
-                        Revision = revision,
-                    },
-                    []
-                )
-                .ConfigureAwait(false)
-                is null
-        )
+        if (receiving is null || !await SwitchAsync(receiving, journal).ConfigureAwait(false))
         {
             return false;
         }
@@ -153,18 +167,37 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
         return true;
     }
 
+    /// <summary>Makes the target own the slots, if it has the records of the source. Returns false if the move was interrupted.</summary>
+    private async Task<bool> SwitchAsync(SlotTable receiving, MoveJournal journal)
+    {
+        (bool matches, ulong clockMs, ulong revision) = await ReadAsync(state =>
+                (journal.MatchesStoredDigests(state.Records), state.ClockMs, state.Revision)
+            )
+            .ConfigureAwait(false);
+        if (journal.IsIncomplete)
+        {
+            return false;
+        }
+
+        if (!matches || receiving.Move!.Digest != journal.Digest)
+        {
+            throw new SlotMoveException("The records that were copied do not have the digest of the source's records.");
+        }
+
+        SlotTable owning = receiving with { Owned = receiving.Owned.Union(_slots), Move = null, ClockMs = clockMs, Revision = revision };
+        return await target.ReplaceAsync(receiving, owning, []).ConfigureAwait(false) is not null;
+    }
+
     private async Task<SlotTable?> CopyAsync(SlotTable? receiving, MoveJournal journal)
     {
-        byte[]? next = [];
-        while (next is not null && receiving is not null)
+        while (journal.Next is not null && receiving is not null)
         {
-            byte[] at = next;
-            SlotPage page = await source.RunAsync(group => SlotReader.ReadRecords(group.State, _slots, at)).ConfigureAwait(false);
-            receiving = await ImportAsync(receiving, page.Operations).ConfigureAwait(false);
-            next = page.Next;
+            List<Operation> page = await ReadAsync(state => SlotReader.ReadRecords(state, journal)).ConfigureAwait(false);
+            receiving = await ImportAsync(receiving, journal, page).ConfigureAwait(false);
             if (receiving is not null && journal.Count > ManyChanges)
             {
-                receiving = await ImportAsync(receiving, await ReadChangesAsync(journal, 0).ConfigureAwait(false)).ConfigureAwait(false);
+                List<Operation> changes = await ReadChangesAsync(journal, 0).ConfigureAwait(false);
+                receiving = await ImportAsync(receiving, journal, changes).ConfigureAwait(false);
             }
 
             await source.PaceAsync().ConfigureAwait(false);
@@ -184,18 +217,29 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
                 break;
             }
 
-            receiving = await ImportAsync(receiving, changes).ConfigureAwait(false);
+            receiving = await ImportAsync(receiving, journal, changes).ConfigureAwait(false);
         }
 
         return receiving;
     }
 
     private Task<List<Operation>> ReadChangesAsync(MoveJournal journal, int rest) =>
-        source.RunAsync(group => journal.Count <= rest ? [] : SlotReader.ReadChanges(group.State, journal));
+        ReadAsync(state => journal.Count <= rest ? [] : SlotReader.ReadChanges(state, journal));
+
+    /// <summary>Reads the source in its loop, unless another node has led it meanwhile: that one may have ended the attempt.</summary>
+    private async Task<T> ReadAsync<T>(Func<StateMachine, T> read)
+    {
+        (ulong term, T result) = await source.RunAsync(group => (group.Raft.Term, read(group.State))).ConfigureAwait(false);
+        _term ??= term;
+        return term == _term ? result : throw new LeadershipLostException();
+    }
 
     /// <summary>Writes records to the target. Returns its new table; null if the move was interrupted.</summary>
-    private async Task<SlotTable?> ImportAsync(SlotTable receiving, List<Operation> records) =>
-        records.Count == 0 ? receiving : await target.ReplaceAsync(receiving, receiving, records).ConfigureAwait(false);
+    private async Task<SlotTable?> ImportAsync(SlotTable receiving, MoveJournal journal, List<Operation> records)
+    {
+        SlotTable next = receiving with { Move = receiving.Move! with { Digest = journal.Digest } };
+        return records.Count == 0 ? receiving : await target.ReplaceAsync(receiving, next, records).ConfigureAwait(false);
+    }
 
     /// <summary>Publishes the new owner first, so that clients find the slots. Then the source can delete the records.</summary>
     private async Task CompleteAsync(SlotTable own, bool isDone)

@@ -7,6 +7,9 @@ namespace Lattice.Core.Hosting;
 /// <summary>This node no longer leads the group whose slots move. The next leader continues.</summary>
 internal sealed class LeadershipLostException() : Exception("This node no longer leads the group.");
 
+/// <summary>A step of a move was rejected, or the copy differs from the source. The attempt cannot continue.</summary>
+internal sealed class SlotMoveException(string message, Exception? cause = null) : Exception(message, cause);
+
 /// <summary>
 /// Reads and replaces the <see cref="SlotTable"/> of a group. A change requires the table that it replaces, and no table occurs twice. So
 /// a change that is sent again has no further effect, nor has one of an earlier attempt that arrives late.
@@ -57,12 +60,12 @@ internal sealed class SlotTableClient(SlotTable initial, Func<ReadOnlyMemory<byt
                 CommandResult result = WriteBatch.DecodeResults(outcome.Result)[0];
                 return result.Status != CommandStatus.Refused
                     ? result
-                    : throw new InvalidOperationException($"A change of the slot table was rejected: {result.Reason}: {result.Message}");
+                    : throw new SlotMoveException($"A change of the slot table was rejected. {result.Message}");
             }
 
             if (outcome.Kind == OutcomeKind.Malformed)
             {
-                throw new InvalidOperationException($"A batch of {batch.Length} bytes was rejected while slots moved.");
+                throw new SlotMoveException($"A batch of {batch.Length} bytes was rejected while slots moved.");
             }
 
             await pause().ConfigureAwait(false);

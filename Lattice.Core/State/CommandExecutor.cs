@@ -270,6 +270,12 @@ internal sealed class CommandExecutor(
             size += found ? operation.Stored.ValueLength : 0;
         }
 
+        if (_isInternal && !CopyDigest.Matches(slots.Table, _command, batch, records.Whole))
+        {
+            Refuse(RefusalReason.Malformed, CopyDigest.Mismatch);
+            return false;
+        }
+
         if (reads && !FitsAnswer(size))
         {
             return false;
@@ -302,9 +308,11 @@ internal sealed class CommandExecutor(
             }
         }
 
-        if (_isInternal)
+        if (_isInternal && SlotTable.WrittenBy(_command, batch) is { } table)
         {
-            UseSlotTable(batch);
+            slots.Table = table;
+            ClockMs = Math.Max(ClockMs, table.ClockMs);
+            Revision = Math.Max(Revision, table.Revision);
         }
 
         return true;
@@ -326,23 +334,6 @@ internal sealed class CommandExecutor(
         {
             // The expiry index has no rows before the group's clock.
             records.Remove(key, before);
-        }
-    }
-
-    private void UseSlotTable(ReadOnlySpan<byte> batch)
-    {
-        foreach (ref readonly ParsedOperation operation in _command.Operations)
-        {
-            if (
-                batch[operation.Key].IsEmpty
-                && operation.Kind == OperationKind.Put
-                && SlotTable.TryDecode(batch[operation.Value]) is { } table
-            )
-            {
-                slots.Table = table;
-                ClockMs = Math.Max(ClockMs, table.ClockMs);
-                Revision = Math.Max(Revision, table.Revision);
-            }
         }
     }
 

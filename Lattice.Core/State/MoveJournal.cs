@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using Lattice.Core.Commands;
 using Lattice.Core.Storage;
 using Lattice.Grains.Requests;
@@ -6,8 +5,8 @@ using Lattice.Grains.Requests;
 namespace Lattice.Core.State;
 
 /// <summary>
-/// Keys of moving slots whose records changed since they were copied. The leader of the group that gives the slots up keeps it in
-/// memory, and copies these records again. Used by the group's loop.
+/// The progress of a copy of moving slots: the records that changed since they were copied, and the digest of the copy. The leader of the
+/// group that gives the slots up keeps it in memory. Used by the group's loop.
 /// </summary>
 internal sealed class MoveJournal(SlotSet slots)
 {
@@ -15,27 +14,117 @@ internal sealed class MoveJournal(SlotSet slots)
     private const int MaxKeys = 1_000_000;
 
     private readonly HashSet<byte[]> _keys = new(ByteKeyComparer.Instance);
-    private readonly Queue<byte[]> _order = new();
+    private readonly Queue<CopiedRecord> _order = new();
 
-    /// <summary>Number of keys.</summary>
+    // Sums of the hashes of the records before Next: of the moving ones as they were copied, and of the others as they are now.
+    private UInt128 _copied;
+    private UInt128 _staying;
+
+    private bool _isGivenUp;
+
+    /// <summary>The version of a changed record that the target has. The hash is 0 if it has none.</summary>
+    private readonly record struct CopiedRecord(byte[] Key, UInt128 Hash, bool Expires);
+
+    /// <summary>Number of records that changed since they were copied.</summary>
     public int Count => _order.Count;
 
     /// <summary>Whether there were too many keys to remember, so that the move has to start again.</summary>
     public bool IsIncomplete { get; private set; }
 
+    /// <summary>Key at which the first pass over the records continues; null if it is complete.</summary>
+    public byte[]? Next { get; set; } = [];
+
+    /// <summary>The <see cref="CopyDigest"/> that the target has after all operations that were returned.</summary>
+    public UInt128 Digest { get; private set; }
+
     public void Add(IReadOnlyList<Effect> effects)
     {
         for (int i = 0; i < effects.Count && !IsIncomplete; i++)
         {
-            byte[] key = effects[i].Key.ToArray();
-            if (key.Length > 0 && slots.Contains(SlotHash.SlotOf(key)) && _keys.Add(key))
+            if (Next is null || effects[i].Key.Span.SequenceCompareTo(Next) < 0)
             {
-                _order.Enqueue(key);
-                IsIncomplete = _order.Count > MaxKeys;
+                Add(effects[i]);
             }
         }
     }
 
-    /// <summary>Removes the key that changed first.</summary>
-    public bool TryTake([NotNullWhen(true)] out byte[]? key) => _order.TryDequeue(out key) && _keys.Remove(key);
+    /// <summary>Counts a record of the first pass. Returns the operation that copies it; null if it does not move.</summary>
+    public Operation? Copy(RecordStore records, ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored)
+    {
+        records.Check(key, stored);
+        var row = new RowView(stored);
+        if (!Moves(key))
+        {
+            _staying += row.Hash;
+            return null;
+        }
+
+        _copied += row.Hash;
+        Digest += row.Hash;
+        return Operation.ImportRecord(key.ToArray(), row.Value.ToArray(), row.Revision, row.ExpiryMs);
+    }
+
+    /// <summary>Removes the record that changed first. Returns the operation that copies it again; null if none has changed.</summary>
+    public Operation? TakeChange(RecordStore records)
+    {
+        if (!_order.TryDequeue(out CopiedRecord before))
+        {
+            return null;
+        }
+
+        byte[] key = before.Key;
+        _keys.Remove(key);
+        StateRecord now = records.Read(key);
+        _copied += now.Hash - before.Hash;
+        Digest += now.Exists ? now.Hash : CopyDigest.Of(records.Keys.Group, OperationKind.Delete, key);
+        Digest -= before.Expires ? 0 : before.Hash;
+        return now.Exists ? Operation.ImportRecord(key, now.Value, now.Revision, now.ExpiryMs) : Operation.Delete(key);
+    }
+
+    /// <summary>
+    /// Whether the copied records and those that stay add up to the group's stored digests. If so, the copy misses no record and no change.
+    /// Reads one row for each bucket, however many records there are.
+    /// </summary>
+    public bool MatchesStoredDigests(RecordStore records)
+    {
+        // The digests in memory include entries that the leader has executed ahead.
+        var stored = new DigestTable(records.Keys.Group);
+        stored.Load(records.Engine, records.Keys);
+        UInt128 total = 0;
+        foreach (UInt128 sum in stored.Sums[..DigestTable.RecordBuckets])
+        {
+            total += sum;
+        }
+
+        return total == _copied + _staying;
+    }
+
+    private bool Moves(ReadOnlySpan<byte> key) => !key.IsEmpty && slots.Contains(SlotHash.SlotOf(key));
+
+    private void Add(Effect effect)
+    {
+        if (effect.Key.IsEmpty)
+        {
+            _isGivenUp = SlotTable.TryDecode(effect.After.ValueSpan)?.Move is { Role: SlotMoveRole.Source };
+        }
+
+        if (!Moves(effect.Key.Span))
+        {
+            _staying += effect.After.Hash - effect.Before.Hash;
+            return;
+        }
+
+        byte[] key = effect.Key.ToArray();
+        bool expires = effect.Before.ExpiryMs != 0;
+        if (_isGivenUp && expires && !effect.After.Exists && !_keys.Contains(key))
+        {
+            // The record has expired. The target gets this group's clock and removes it too. Copying expiries would prolong the pause.
+            _copied -= effect.Before.Hash;
+        }
+        else if (_keys.Add(key))
+        {
+            _order.Enqueue(new CopiedRecord(key, effect.Before.Hash, expires));
+            IsIncomplete = _order.Count > MaxKeys;
+        }
+    }
 }

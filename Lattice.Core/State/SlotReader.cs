@@ -30,42 +30,44 @@ internal static class SlotReader
                 + "that the other nodes run."
         );
 
-    /// <summary>Returns operations that import the records of these slots into another group.</summary>
-    /// <param name="state">The state.</param>
-    /// <param name="slots">The slots.</param>
-    /// <param name="from">First key.</param>
-    public static SlotPage ReadRecords(StateMachine state, SlotSet slots, byte[] from) =>
-        Read(state, from, slots.Contains, (key, row) => Operation.ImportRecord(key, row.Value.ToArray(), row.Revision, row.ExpiryMs));
+    /// <summary>Returns operations that import the next page of moving records into another group.</summary>
+    public static List<Operation> ReadRecords(StateMachine state, MoveJournal journal)
+    {
+        SlotPage page = Read(state, journal.Next!, (key, row) => journal.Copy(state.Records, key, row));
+        journal.Next = page.Next;
+        return page.Operations;
+    }
 
     /// <summary>Returns operations that delete the records of slots that the group neither owns nor receives.</summary>
-    public static SlotPage ReadLeftovers(StateMachine state, SlotTable table, byte[] from) =>
-        Read(
-            state,
-            from,
-            slot => !table.Owned.Contains(slot) && table.Move?.Slots.Contains(slot) != true,
-            static (key, _) => Operation.Delete(key)
-        );
+    public static SlotPage ReadLeftovers(StateMachine state, SlotTable table, byte[] from) => Read(state, from, (key, row) =>
+        {
+            int slot = SlotHash.SlotOf(key);
+            if (key.IsEmpty || table.Owned.Contains(slot) || table.Move?.Slots.Contains(slot) == true)
+            {
+                return null;
+            }
+
+            state.Records.Check(key, row);
+            return StateRecord.IsExpired(new RowView(row).ExpiryMs, state.ClockMs) ? null : Operation.Delete(key.ToArray());
+        });
 
     /// <summary>Takes changed records from the journal, and returns operations that copy them again.</summary>
     public static List<Operation> ReadChanges(StateMachine state, MoveJournal journal)
     {
         var operations = new List<Operation>();
         long bytes = 0;
-        while (operations.Count < MaxOperations && bytes <= MaxBytes && journal.TryTake(out byte[]? key))
+        while (operations.Count < MaxOperations && bytes <= MaxBytes && journal.TakeChange(state.Records) is { } operation)
         {
-            StateRecord record = state.Records.Read(key).VisibleAt(state.ClockMs);
-            operations.Add(
-                record.Exists ? Operation.ImportRecord(key, record.Value, record.Revision, record.ExpiryMs) : Operation.Delete(key)
-            );
-            bytes += key.Length + record.ValueLength;
+            operations.Add(operation);
+            bytes += operation.Key.Length + operation.Value.Length;
         }
 
         return operations;
     }
 
-    private delegate Operation OperationFor(byte[] key, RowView row);
+    private delegate Operation? OperationFor(ReadOnlySpan<byte> key, ReadOnlySpan<byte> row);
 
-    private static SlotPage Read(StateMachine state, byte[] from, Func<int, bool> isWanted, OperationFor operationFor)
+    private static SlotPage Read(StateMachine state, byte[] from, OperationFor operationFor)
     {
         var operations = new List<Operation>();
         long bytes = 0;
@@ -80,16 +82,9 @@ internal static class SlotReader
             }
 
             scanned += StateLimits.CostOfScannedRecord + cursor.Value.Length;
-            if (key.IsEmpty || !isWanted(SlotHash.SlotOf(key)))
+            if (operationFor(key, cursor.Value) is { } operation)
             {
-                continue;
-            }
-
-            state.Records.Check(key, cursor.Value);
-            var row = new RowView(cursor.Value);
-            if (!StateRecord.IsExpired(row.ExpiryMs, state.ClockMs))
-            {
-                operations.Add(operationFor(key.ToArray(), row));
+                operations.Add(operation);
                 bytes += key.Length + cursor.Value.Length;
             }
         }

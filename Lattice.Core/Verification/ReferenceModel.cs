@@ -239,6 +239,11 @@ internal sealed class ReferenceModel
             }
         }
 
+        if (_isInternal && _slots.Table?.Move is { Role: SlotMoveRole.Target } move && !ModelCopy.Matches(move, _command, batch, _records))
+        {
+            return ModelResult.Refused(_revision, RefusalReason.Malformed);
+        }
+
         if (read is not null && !Answers(size))
         {
             return ModelResult.Refused(_revision, RefusalReason.TransactionTooLarge);
@@ -273,27 +278,13 @@ internal sealed class ReferenceModel
         }
 
         var result = ModelResult.Answered(CommandStatus.Done, _revision, _visible.Count, _answer);
-        if (_isInternal && SlotTableIn(batch.Span) is { } table)
+        if (_isInternal && SlotTable.WrittenBy(_command, batch.Span) is { } table)
         {
             _slots.Table = table;
             (_clockMs, _revision) = (Math.Max(_clockMs, table.ClockMs), Math.Max(_revision, table.Revision));
         }
 
         return result;
-    }
-
-    private SlotTable? SlotTableIn(ReadOnlySpan<byte> batch)
-    {
-        SlotTable? table = null;
-        foreach (ParsedOperation operation in _command.Operations)
-        {
-            if (operation.Kind == OperationKind.Put && batch[operation.Key].Length == 0)
-            {
-                table = SlotTable.TryDecode(batch[operation.Value]);
-            }
-        }
-
-        return table;
     }
 
     private RefusalReason WhyRefused(ReadOnlySpan<byte> batch)

@@ -2,6 +2,8 @@ using System.Text;
 using Lattice.Core.Catalog;
 using Lattice.Core.Consensus;
 using Lattice.Core.Replication;
+using Lattice.Core.State;
+using Lattice.Grains.Requests;
 using Lattice.Simulation.Breaks;
 using Lattice.Simulation.Cluster;
 using Lattice.Simulation.Runtime;
@@ -113,6 +115,47 @@ public sealed class SlotMoveTests
         cluster.Do(cluster.LeaderOf(_clock, 1), 1, group => remembers = group.State.Journal is not null);
         Until(() => remembers is not null, "the leader answers");
         Assert.False(remembers);
+    }
+
+    [Theory]
+    [InlineData("lost", false)]
+    [InlineData("changed", false)]
+    [InlineData("added", false)]
+    [InlineData("lost", true)]
+    [InlineData("changed", true)]
+    public void A_damaged_copy_ends_the_attempt_and_the_next_one_moves_the_slots(string damage, bool isLastChange)
+    {
+        string name = Enumerable.Range(0, 100).Select(i => $"{{{i}}}").First(k => SlotHash.SlotOf(Encoding.UTF8.GetBytes(k)) > 9000);
+        byte[] key = Encoding.UTF8.GetBytes(name);
+        byte[] other = [.. key, 1];
+        SimulatedCluster cluster = null!;
+        bool isBroken = true;
+        var rule = new DamageCopy(sent =>
+            !isBroken || (isLastChange && cluster.LeaderOf(1, out _)!.Slots?.Move is null) ? [sent]
+            : damage == "lost" ? []
+            : damage == "changed" ? [Operation.ImportRecord(key, "wrong"u8.ToArray(), sent.Revision, 0)]
+            : [sent, Operation.ImportRecord(other, sent.Value, 1, 0)]
+        );
+        cluster = QuietCluster.Start(1, _clock, rule: rule);
+        Until(() => cluster.Catalog.IsFounded && cluster.Machines.All(m => m.Process!.Core.Level >= 3), "the cluster is ready");
+        cluster.WriteUntilDone(_clock, 1, SystemRecordBatch.Write(key, "first"u8.ToArray()));
+        Order(cluster, (catalog, members) => ShardPlan.Split(catalog, 1, at: null, members, id: 1));
+        Until(() => StateOf(1).Journal is { Next: null }, "the record was read for the copy");
+        cluster.Do(cluster.LeaderOf(_clock, 1), 1, group => group.Write(SystemRecordBatch.Write(key, "last"u8.ToArray()), _ => { }));
+
+        // The simulator throws what a node logs.
+        var logged = Assert.Throws<SimulationFailure>(() => Until(() => cluster.Catalog.LastMove == 1, "the attempt has ended"));
+
+        Assert.Contains("do not have the digest of the source's records", logged.Message, StringComparison.Ordinal);
+        Assert.True(StateOf(1).Slots.Owns(MovedSlot));
+        Assert.False(StateOf(2).Slots.Owns(MovedSlot));
+        isBroken = false;
+        cluster.Do(cluster.LeaderOf(_clock, 1), 1, group => group.TransferLeadership((group.Raft.Leader % 3) + 1));
+        Until(() => cluster.Catalog.LastMove == 1, "the slots have moved");
+        Assert.Equal("last"u8.ToArray(), StateOf(2).Get(key));
+        Assert.Null(StateOf(2).Get(other));
+
+        StateMachine StateOf(uint group) => cluster[cluster.LeaderOf(_clock, group)].Process!.Core.Find(group)!.Loop.State;
     }
 
     private void Order(SimulatedCluster cluster, Func<SystemCatalog, Configuration, SystemCatalog> plan)

@@ -135,6 +135,7 @@ public sealed class SlotTableTests : IDisposable
     {
         var journal = new MoveJournal(SlotSet.Of(_ => true));
         _f.Machine.Journal = journal;
+        Assert.Empty(SlotReader.ReadRecords(_f.Machine, journal));
         string large = new('x', 100_000);
         for (int i = 0; i < 8; i++)
         {
@@ -160,7 +161,7 @@ public sealed class SlotTableTests : IDisposable
     [Fact]
     public void A_damaged_table_is_rejected()
     {
-        var move = new SlotMove(SlotMoveRole.Target, 3, SlotSet.Range(5, 9));
+        var move = new SlotMove(SlotMoveRole.Target, 3, SlotSet.Range(5, 9), Digest: UInt128.MaxValue - 7);
         var table = new SlotTable
         {
             Version = 4,
