@@ -136,7 +136,7 @@ public sealed record Message
     /// </summary>
     public bool IsDiskFull { get; init; }
 
-    /// <summary>Heartbeat: the leader offers to hibernate. HeartbeatReply: the member agrees. Set by the replica; Raft ignores it.</summary>
+    /// <summary>Heartbeat: offer to hibernate. HeartbeatReply: agreement. Set by the replica; Raft ignores it.</summary>
     public bool Hibernate { get; init; }
 
     /// <summary>

@@ -84,9 +84,7 @@ internal sealed class RaftCore
     /// <summary>Random number drawn at each start. It tells replies to requests of an earlier start apart.</summary>
     public ulong Nonce { get; }
 
-    /// <summary>
-    /// Latest tick at which a configured voter was heard under an incarnation other than the configured one; negative: never.
-    /// </summary>
+    /// <summary>Latest tick at which a voter was heard under an incarnation other than the configured one; negative: never.</summary>
     public long UnknownIncarnationTick { get; private set; } = -1;
 
     /// <summary>

@@ -226,9 +226,7 @@ internal sealed class Replicator
     }
 
     /// <param name="round">Heartbeat round that the replies repeat.</param>
-    /// <param name="canWait">
-    /// Whether the heartbeats may be piggybacked on other messages of this tick, because no read waits for the replies.
-    /// </param>
+    /// <param name="canWait">Whether the heartbeats may be piggybacked on other messages, because no read waits for the replies.</param>
     public void SendHeartbeats(ulong round, bool canWait)
     {
         if (_held)
