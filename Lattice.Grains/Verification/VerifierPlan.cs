@@ -12,7 +12,7 @@ internal sealed class VerifierPlan(int node, IReadOnlySet<int> alive)
     private const double IdleIntervalSeconds = 9;
 
     // Keeps the cost of idle groups independent of their number.
-    private const int IdleGroupsPerRound = 1;
+    private const int IdleGroupsPerRound = 4;
 
     /// <summary>The leader triggers a group's verifier. Without one, all voters do, but no replica that joins or leaves.</summary>
     public bool IsResponsible(ReplicaStatus replica) =>

@@ -47,6 +47,9 @@ public sealed class VerifierPlanTests
     }
 
     [Fact]
-    public void Of_many_idle_groups_the_one_with_the_oldest_report_is_compared() =>
-        Assert.Equal([1000u], VerifierPlan.DueOf(Enumerable.Range(1, 1000).Select(i => Agreed with { Group = (uint)i, AgeSeconds = i })));
+    public void Of_many_idle_groups_those_with_the_oldest_reports_are_compared() =>
+        Assert.Equal(
+            [1000u, 999u, 998u, 997u],
+            VerifierPlan.DueOf(Enumerable.Range(1, 1000).Select(i => Agreed with { Group = (uint)i, AgeSeconds = i }))
+        );
 }
