@@ -54,6 +54,28 @@ public sealed class HomeGroupRouter(ShardRouter router, ReplicaHost host, HomeSe
 
     /// <summary>Whether this node learns from the results that slots have moved.</summary>
     private bool HaveMoved(ReadOnlyMemory<byte> results) =>
-        host.Status().Level >= FeatureLevels.SlotMoves
-        && WriteBatchParts.ReadResults(results).Exists(result => result.Refusal == RefusalReason.WrongGroup);
+        MayHaveWrongGroup(results.Span)
+        && WriteBatchParts.ReadResults(results).Exists(result => result.Refusal == RefusalReason.WrongGroup)
+        && host.Status().Level >= FeatureLevels.SlotMoves;
+
+    /// <summary>
+    /// Searches for the bytes of such a rejection, so that other results need not be decoded: status, revision, reason. A value can contain
+    /// them too.
+    /// </summary>
+    internal static bool MayHaveWrongGroup(ReadOnlySpan<byte> results)
+    {
+        const int ReasonAt = 1 + sizeof(ulong);
+        ReadOnlySpan<byte> reason = [(byte)RefusalReason.WrongGroup, 0];
+        while (results.Length > ReasonAt && results[ReasonAt..].IndexOf(reason) is >= 0 and int start)
+        {
+            if (results[start] == (byte)CommandStatus.Refused)
+            {
+                return true;
+            }
+
+            results = results[(start + 1)..];
+        }
+
+        return false;
+    }
 }

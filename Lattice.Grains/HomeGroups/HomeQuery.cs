@@ -15,12 +15,7 @@ internal sealed class HomeQuery(
     TimeProvider time
 )
 {
-    // While slots move, no group serves them for some milliseconds.
-    private static readonly TimeSpan MovePause = TimeSpan.FromMilliseconds(5);
-
-    private readonly long _began = time.GetTimestamp();
-
-    private TimeSpan Left => TimeSpan.FromMilliseconds(Math.Max(1, request.TimeoutMs)) - time.GetElapsedTime(_began);
+    private readonly HomeDeadline _deadline = new(request, time);
 
     public async Task<ShardReply> RunAsync()
     {
@@ -38,12 +33,10 @@ internal sealed class HomeQuery(
                 return reply;
             }
 
-            if (Left <= MovePause)
+            if (!await _deadline.TryPauseAsync().ConfigureAwait(false))
             {
                 return ShardReplies.Unavailable(home, reply.Leader);
             }
-
-            await Task.Delay(MovePause, time).ConfigureAwait(false);
         }
     }
 
@@ -71,17 +64,10 @@ internal sealed class HomeQuery(
 
     private async Task<ShardReply> ScanAsync(SystemCatalog catalog, ScanPage page)
     {
-        uint[] asked =
-        [
-            .. Enumerable
-                .Range(0, SlotHash.Slots)
-                .Where(slot => catalog.FirstGroupOf(slot) == home)
-                .Select(slot => catalog.GroupOf(slot)!.Value)
-                .Append(home)
-                .Distinct(),
-        ];
+        SlotOwners owners = SlotOwners.Of(catalog);
+        uint[] asked = owners.GroupsOf(home);
         (ShardReply? rejection, ShardReply[] replies) = await QueryAllAsync(asked, group =>
-                QueryBatch.EncodeScan(page, SlotHash.OfSlots(slot => catalog.GroupOf(slot) == group))
+                QueryBatch.EncodeScan(page, owners.HashOf(group))
             )
             .ConfigureAwait(false);
         if (rejection is not null)
@@ -139,7 +125,7 @@ internal sealed class HomeQuery(
             {
                 Payload = payload,
                 Consistency = request.Consistency,
-                TimeoutMs = (int)Math.Max(1, Left.TotalMilliseconds),
+                TimeoutMs = _deadline.TimeoutMs,
             },
             caller
         );

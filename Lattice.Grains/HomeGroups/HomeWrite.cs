@@ -21,15 +21,10 @@ internal sealed class HomeWrite(
     TimeProvider time
 )
 {
-    // While slots move, no group serves them for some milliseconds.
-    private static readonly TimeSpan MovePause = TimeSpan.FromMilliseconds(5);
-
-    private readonly long _began = time.GetTimestamp();
+    private readonly HomeDeadline _deadline = new(request, time);
     private readonly ReadOnlyMemory<byte>?[] _results = new ReadOnlyMemory<byte>?[batch.Commands.Count];
     private bool _hasExecuted;
     private int _leader;
-
-    private TimeSpan Left => TimeSpan.FromMilliseconds(Math.Max(1, request.TimeoutMs)) - time.GetElapsedTime(_began);
 
     /// <param name="first">Reply of the home group, if it already got the whole batch.</param>
     public async Task<ShardReply> RunAsync(ShardReply? first)
@@ -66,12 +61,10 @@ internal sealed class HomeWrite(
                 };
             }
 
-            if (Left <= MovePause)
+            if (!await _deadline.TryPauseAsync().ConfigureAwait(false))
             {
                 return _hasExecuted ? ShardReplies.Unknown(home, _leader) : ShardReplies.Unavailable(home, _leader);
             }
-
-            await Task.Delay(MovePause, time).ConfigureAwait(false);
         }
     }
 
@@ -101,7 +94,7 @@ internal sealed class HomeWrite(
             // A session that has expired rejects its commands. The client repeats the whole batch then, so no other may be executed.
             bool mustLive = groups.Count > 1 || _hasExecuted;
             HomeSession session = await sessions
-                .OpenAsync(home, batch, groups[i].Key, batch.Commands[groups[i].First()].Key, mustLive, Left)
+                .OpenAsync(home, batch, groups[i].Key, batch.Commands[groups[i].First()].Key, mustLive, _deadline.Left)
                 .ConfigureAwait(false);
             if (session.Rejection is { } rejection)
             {
@@ -124,7 +117,7 @@ internal sealed class HomeWrite(
     private ValueTask<ShardReply> WriteAsync(IGrouping<uint, int> group, Guid session) =>
         router.WriteAsync(
             group.Key,
-            new ShardRequest { Payload = batch.Encode(session, [.. group]), TimeoutMs = (int)Math.Max(1, Left.TotalMilliseconds) },
+            new ShardRequest { Payload = batch.Encode(session, [.. group]), TimeoutMs = _deadline.TimeoutMs },
             caller
         );
 
