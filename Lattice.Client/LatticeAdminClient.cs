@@ -94,6 +94,10 @@ public sealed class LatticeAdminClient
     public Task<BackupTicket> OpenBackupAsync(int node, Guid id, string who, CancellationToken cancellation = default) =>
         _calls.CallAsync(GrainCalls.BackupOpen, new BackupOpenArguments(node, id, who), cancellation);
 
+    /// <summary>Starts a backup of some groups of a node. See <see cref="INodeGrain.BackupOpenGroups"/>.</summary>
+    internal Task<BackupTicket> OpenGroupBackupAsync(int node, Guid id, string who, uint[] groups, CancellationToken cancellation) =>
+        _calls.CallAsync(GrainCalls.BackupOpen, new BackupOpenArguments(node, id, who, groups), cancellation);
+
     /// <summary>Reads a part of a backup. See <see cref="INodeGrain.BackupRead"/>.</summary>
     public Task<BackupPart> ReadBackupAsync(int node, Guid id, long number, CancellationToken cancellation = default) =>
         _calls.CallAsync(GrainCalls.BackupRead, new BackupReadArguments(node, id, number), cancellation);

@@ -1,6 +1,6 @@
 namespace Lattice.Grains;
 
-/// <summary>Response to the start of a backup. The backup is a snapshot file of all groups of a node, transferred in parts.</summary>
+/// <summary>Response to the start of a backup. The backup is a snapshot file of the groups of a node, transferred in parts.</summary>
 [GenerateSerializer, Immutable, Alias("lattice.backup-ticket")]
 public sealed record BackupTicket
 {
@@ -31,6 +31,24 @@ public sealed record BackupTicket
     /// <summary>The groups in the backup.</summary>
     [Id(6)]
     public IReadOnlyList<BackupGroup> Groups { get; init; } = [];
+
+    /// <summary>Groups of the cluster that the node does not store.</summary>
+    [Id(7)]
+    public IReadOnlyList<uint> MissingGroups
+    {
+        get => field ?? [];
+        init;
+    }
+
+    /// <summary>
+    /// In a backup of chosen groups, for each of <see cref="Groups"/>: its encoded catalog or slot table, or no bytes if it has none.
+    /// </summary>
+    [Id(8)]
+    public IReadOnlyList<byte[]> Layouts
+    {
+        get => field ?? [];
+        init;
+    }
 }
 
 /// <summary>A group in a backup.</summary>

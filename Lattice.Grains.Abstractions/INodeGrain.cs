@@ -70,6 +70,11 @@ public interface INodeGrain : IGrainWithIntegerKey
     [ResponseTimeout("00:00:15")]
     ValueTask<BackupTicket> BackupOpen(int node, Guid id, string who);
 
+    /// <summary>Like <see cref="BackupOpen"/>, for those of the groups that the node stores.</summary>
+    [Alias("backup-open-groups")]
+    [ResponseTimeout("00:00:15")]
+    ValueTask<BackupTicket> BackupOpenGroups(int node, Guid id, string who, uint[] groups);
+
     /// <summary>
     /// Reads a part of a backup: the next one, or the previous one again. Parts are numbered from 0. The method has no response
     /// timeout of its own because a part has a megabyte and the network may be slow.

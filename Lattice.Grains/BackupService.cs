@@ -20,12 +20,16 @@ public sealed partial class BackupService(
     private Opening? _opening;
     private BackupStream? _current;
 
+    // Logs and journals the start of the current backup; null once that is done.
+    private Action? _recordStart;
+
     private sealed record Opening(Guid Id, string Who, DateTimeOffset Began, Task<BackupTicket> Ticket);
 
     /// <summary>Starts a backup.</summary>
     /// <param name="id">Id of the backup. Idempotent for the same id.</param>
     /// <param name="who">Caller, for the log.</param>
-    public async ValueTask<BackupTicket> OpenAsync(Guid id, string who)
+    /// <param name="groups">The groups that this node contributes to a backup of the cluster; null: a backup of the node.</param>
+    public async ValueTask<BackupTicket> OpenAsync(Guid id, string who, uint[]? groups = null)
     {
         Task<BackupTicket> ticket;
         lock (_gate)
@@ -43,7 +47,7 @@ public sealed partial class BackupService(
 
             if (_opening?.Id != id)
             {
-                _opening = new Opening(id, who, time.GetUtcNow(), BeginAsync(id, who, _current));
+                _opening = new Opening(id, who, time.GetUtcNow(), BeginAsync(id, who, groups, _current));
             }
 
             ticket = _opening.Ticket;
@@ -58,7 +62,7 @@ public sealed partial class BackupService(
 
     private static string Timeout => BackupStream.Timeout.TotalSeconds.ToString(CultureInfo.InvariantCulture);
 
-    private async Task<BackupTicket> BeginAsync(Guid id, string who, BackupStream? abandoned)
+    private async Task<BackupTicket> BeginAsync(Guid id, string who, uint[]? groups, BackupStream? abandoned)
     {
         // Waits for the groups' loops, so it must not block a thread of the silo's scheduler.
         NodeSnapshot? snapshot = await Task.Factory.StartNew(
@@ -77,9 +81,14 @@ public sealed partial class BackupService(
             return new BackupTicket
             {
                 Refusal =
-                    $"Node {node.Node} is too busy to take a snapshot: one of its groups did not respond within 10 s. "
-                    + "Try again, or back up another node.",
+                    $"Node {node.Node} is too busy to take a snapshot: one of its groups did not respond within 10 s, "
+                    + "or is behind a move of slots. Try again, or back up another node.",
             };
+        }
+
+        if (groups is not null)
+        {
+            snapshot.Retain(groups);
         }
 
         var ticket = new BackupTicket
@@ -90,14 +99,25 @@ public sealed partial class BackupService(
             ClusterId = snapshot.Info.ClusterId,
             Version = node.Version,
             Groups = Describe(snapshot),
+            MissingGroups = snapshot.Coverage.Missing.ToArray(),
+            Layouts = groups is null ? [] : snapshot.Groups.Select(g => snapshot.Coverage.Layouts[g.Group]).ToArray(),
         };
         lock (_gate)
         {
             _current = new BackupStream(id, snapshot, time, host.ReportFatal);
+            _recordStart = () =>
+            {
+                LogBegun(ticket.Number, who);
+                history.RecordStart(id, who);
+            };
         }
 
-        LogBegun(ticket.Number, who);
-        history.RecordStart(id, who);
+        // A backup of the cluster discards snapshots until those of all nodes fit together. It starts with its first read.
+        if (groups is null)
+        {
+            RecordStart();
+        }
+
         return ticket;
     }
 
@@ -113,8 +133,16 @@ public sealed partial class BackupService(
             );
     }
 
-    public ValueTask<BackupPart> ReadAsync(Guid id, long number) =>
-        Find(id) is { } stream ? stream.ReadAsync(number) : ValueTask.FromResult(new BackupPart([], IsLast: true, EndedMessage));
+    public ValueTask<BackupPart> ReadAsync(Guid id, long number)
+    {
+        if (Find(id) is not { } stream)
+        {
+            return ValueTask.FromResult(new BackupPart([], IsLast: true, EndedMessage));
+        }
+
+        RecordStart();
+        return stream.ReadAsync(number);
+    }
 
     public async ValueTask CloseAsync(Guid id, bool isWhole)
     {
@@ -140,7 +168,7 @@ public sealed partial class BackupService(
         {
             LogDone(stream.Bytes, who);
         }
-        else
+        else if (_recordStart is null)
         {
             LogGivenUp(stream.Bytes, who);
         }
@@ -163,6 +191,8 @@ public sealed partial class BackupService(
             await open.DisposeAsync();
         }
     }
+
+    private void RecordStart() => Interlocked.Exchange(ref _recordStart, null)?.Invoke();
 
     private BackupStream? Find(Guid id)
     {

@@ -114,6 +114,10 @@ public interface IReplicaService : IGrainService
     [ResponseTimeout("00:00:15")]
     ValueTask<BackupTicket> BackupOpen(Guid id, string who);
 
+    [Alias("backup-open-groups")]
+    [ResponseTimeout("00:00:15")]
+    ValueTask<BackupTicket> BackupOpenGroups(Guid id, string who, uint[] groups);
+
     [Alias("backup-read")]
     [ResponseTimeout("00:00:30")]
     ValueTask<BackupPart> BackupRead(Guid id, long number);

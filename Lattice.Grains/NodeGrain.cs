@@ -132,9 +132,15 @@ public sealed class NodeGrain(
                 {
                     Refusal =
                         $"Node {node} cannot be reached from node {info.Node}: it is not running, or not in this cluster "
-                        + "('lattice status'). Back up another node; each has all data.",
+                        + "('lattice status'). Use 'lattice backup --cluster FILE', which reads the running nodes.",
                 }
             );
+
+    /// <inheritdoc/>
+    public ValueTask<BackupTicket> BackupOpenGroups(int node, Guid id, string who, uint[] groups) =>
+        peers.Find(node) is { } service
+            ? service.BackupOpenGroups(id, CallerContext.Describe(who), groups)
+            : ValueTask.FromResult(new BackupTicket { Refusal = $"Node {node} has become unreachable. Repeat the command." });
 
     /// <inheritdoc/>
     public ValueTask<BackupPart> BackupRead(int node, Guid id, long number) =>

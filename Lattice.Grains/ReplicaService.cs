@@ -128,6 +128,9 @@ public sealed class ReplicaService(
     public ValueTask<BackupTicket> BackupOpen(Guid id, string who) => backups.OpenAsync(id, who);
 
     /// <inheritdoc/>
+    public ValueTask<BackupTicket> BackupOpenGroups(Guid id, string who, uint[] groups) => backups.OpenAsync(id, who, groups);
+
+    /// <inheritdoc/>
     public ValueTask<BackupPart> BackupRead(Guid id, long number) => backups.ReadAsync(id, number);
 
     /// <inheritdoc/>

@@ -1,11 +1,14 @@
 using System.Buffers.Binary;
+using System.Collections.Immutable;
 using System.Formats.Tar;
 using System.Globalization;
 using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using Lattice.Core.Catalog;
 using Lattice.Core.Disk;
+using Lattice.Core.Hosting;
 using Lattice.Core.Snapshots;
 using Lattice.Core.State;
 
@@ -28,8 +31,21 @@ internal static class BackupArchive
             var end = new EndOfStream();
             Content content = Read(path, end, dutyCycle);
             using var file = new ArchivedFile(path, content.Manifest.Snapshot, content.SnapshotBytes, end.Bytes, dutyCycle);
-            CheckSnapshot(content.Manifest, SnapshotFile.Verify(file, $"{path}:{content.Manifest.Snapshot}"));
-            return content;
+            using SnapshotFileReader snapshot = SnapshotFile.Open(file, $"{path}:{content.Manifest.Snapshot}");
+            CheckSnapshot(content.Manifest, snapshot.Info);
+            return SlotCoverage.Verify(snapshot).IsWhole || !content.Manifest.IsOfCluster
+                ? content
+                : throw new InvalidDataException("Its groups do not have every slot exactly once.");
+        });
+
+    /// <summary>Reads the manifest without verifying its checksum; null if the archive does not begin with one.</summary>
+    /// <exception cref="BackupDamagedException">The file is damaged or not a backup.</exception>
+    public static BackupManifest? PeekManifest(string path) => Guard(path, () =>
+        {
+            using FileStream file = File.OpenRead(path);
+            using var unpacked = new GZipStream(file, CompressionMode.Decompress);
+            using var tar = new TarReader(unpacked);
+            return tar.GetNextEntry() is { Name: BackupArchiveWriter.ManifestName } entry ? Parse(ReadText(entry)) : null;
         });
 
     /// <summary>
@@ -68,6 +84,27 @@ internal static class BackupArchive
             return (content, snapshot);
         });
 
+    /// <summary>Like <see cref="Extract"/>, for the groups of one node (<see cref="SnapshotShare"/>). The others need no space.</summary>
+    public static (Content Content, string Snapshot) ExtractShare(
+        string path,
+        string directory,
+        int node,
+        ImmutableSortedSet<int>? newMembers
+    ) => Guard(path, () =>
+        {
+            (BackupManifest manifest, SnapshotFileReader all) = Open(path);
+            string snapshot = Path.Combine(directory, manifest.Snapshot);
+            using (all)
+            using (FileStream file = PrivateFile.Open(snapshot))
+            {
+                SnapshotShare.Write(all, node, newMembers, file.Write);
+                file.Flush(flushToDisk: true);
+            }
+
+            CheckSnapshot(manifest, SnapshotFile.Verify(new PhysicalDisk(), snapshot));
+            return (new Content(manifest, new FileInfo(snapshot).Length), snapshot);
+        });
+
     private static T Guard<T>(string path, Func<T> read)
     {
         try
@@ -75,7 +112,14 @@ internal static class BackupArchive
             return read();
         }
         catch (Exception e)
-            when (e is InvalidDataException or EndOfStreamException or FormatException or JsonException or SnapshotCorruptException)
+            when (e
+                    is InvalidDataException
+                        or EndOfStreamException
+                        or FormatException
+                        or JsonException
+                        or SnapshotCorruptException
+                        or CatalogFormatException
+            )
         {
             throw new BackupDamagedException($"The backup {path} cannot be used: {e.Message} Use another one.", e);
         }

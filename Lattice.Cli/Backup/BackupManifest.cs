@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Lattice.Cli.Backup;
 
 /// <summary>
@@ -11,7 +13,7 @@ internal sealed record BackupManifest
 
     public required int Format { get; init; }
 
-    /// <summary>Id of the source node.</summary>
+    /// <summary>Id of the source node; 0 in a backup of the cluster.</summary>
     public required int Node { get; init; }
 
     public required string Cluster { get; init; }
@@ -29,6 +31,25 @@ internal sealed record BackupManifest
     public required string Snapshot { get; init; }
 
     public required IReadOnlyList<BackupManifestGroup> Groups { get; init; }
+
+    /// <summary>Groups of the cluster that a partial backup lacks; null if it has all.</summary>
+    public IReadOnlyList<uint>? MissingGroups { get; init; }
+
+    /// <summary>Whether <c>backup --cluster</c> wrote it.</summary>
+    [JsonIgnore]
+    public bool IsOfCluster => Node == 0;
+
+    /// <summary>The source, for messages.</summary>
+    [JsonIgnore]
+    public string Source => IsOfCluster ? "all groups" : $"node {Node}";
+
+    /// <summary>Explains a partial backup; null if it has all groups.</summary>
+    [JsonIgnore]
+    public string? PartialNotice =>
+        MissingGroups is [_, ..]
+            ? $"This backup is partial: node {Node} did not store group {string.Join(", ", MissingGroups)}. It can restore that node, "
+                + "but not the cluster. 'lattice backup --cluster FILE' backs up all groups."
+            : null;
 }
 
 /// <summary>A Raft group in a backup.</summary>
@@ -36,4 +57,5 @@ internal sealed record BackupManifest
 /// <param name="AppliedIndex">Last applied entry in the backup.</param>
 /// <param name="Term">Term of that entry.</param>
 /// <param name="Confirmed">Whether other replicas had confirmed the state.</param>
-internal sealed record BackupManifestGroup(uint Group, ulong AppliedIndex, ulong Term, bool Confirmed);
+/// <param name="Node">In a backup of the cluster, the node whose replica was read.</param>
+internal sealed record BackupManifestGroup(uint Group, ulong AppliedIndex, ulong Term, bool Confirmed, int? Node = null);

@@ -10,13 +10,12 @@ namespace Lattice.Cli.Backup;
 /// <summary>The records in a backup, read on demand.</summary>
 internal sealed class BackupRecords : IDisposable
 {
-    // Holds the cluster's metadata.
     private readonly string _path;
     private readonly SnapshotFileReader _snapshot;
 
-    /// <summary>Opens a backup after verifying the archive's checksums.</summary>
+    /// <summary>Opens a backup after verifying the archive's checksums. Warns if it is partial.</summary>
     /// <exception cref="CommandFailedException">The backup does not exist, or cannot be used.</exception>
-    public BackupRecords(string path)
+    public BackupRecords(string path, TextWriter warnings)
     {
         _path = path;
         if (!File.Exists(path))
@@ -31,6 +30,11 @@ internal sealed class BackupRecords : IDisposable
         catch (BackupDamagedException e)
         {
             throw new CommandFailedException(ExitCodes.Negative, e.Message, e);
+        }
+
+        if (Manifest.PartialNotice is { } notice)
+        {
+            warnings.WriteLine($"lattice: {notice}");
         }
     }
 

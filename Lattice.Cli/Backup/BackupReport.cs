@@ -22,7 +22,10 @@ internal sealed record BackupReport(string File, long Bytes, long SnapshotBytes,
 internal sealed record RestoreReport(int Node, string File, BackupManifest Backup, string DataDirectory, string? Aside)
 {
     /// <summary>
-    /// Voters when the backup was taken. If all nodes are restored, they elect a leader only when all of these have started.
+    /// Voters of the restored state. If all nodes are restored, they elect a leader only when all of these have started.
     /// </summary>
     public IReadOnlyList<int> Members { get; init; } = [];
+
+    /// <summary>The groups that the node got.</summary>
+    public IReadOnlyList<uint> Groups { get; init; } = [];
 }

@@ -8,6 +8,11 @@ using Lattice.Silo.Hosting;
 
 namespace Lattice.Cli.Backup;
 
+/// <summary>Options of a restore.</summary>
+/// <param name="Force">Whether to accept a backup of another node, or of another cluster with the same name.</param>
+/// <param name="NewMembers">Whether the peers in the node's settings replace the members in the backup.</param>
+internal readonly record struct RestoreOptions(bool Force, bool NewMembers);
+
 /// <summary>
 /// Replaces a node's data by a backup. The new data directory is prepared and verified beside the old one, and then swapped with
 /// it. It has no identity file: the node starts as a new incarnation, without a vote until it has caught up with the others.
@@ -19,10 +24,10 @@ internal static class NodeRestore
     /// <summary>Restores a node.</summary>
     /// <param name="settings">Settings of the node.</param>
     /// <param name="archive">Path of the backup.</param>
-    /// <param name="force">Whether to accept a backup of another node, or of another cluster with the same name.</param>
+    /// <param name="options">Options of the command.</param>
     /// <param name="now">Current time.</param>
     /// <exception cref="CommandFailedException">The restore was refused. Nothing was changed.</exception>
-    public static RestoreReport Run(NodeSettings settings, string archive, bool force, DateTimeOffset now)
+    public static RestoreReport Run(NodeSettings settings, string archive, RestoreOptions options, DateTimeOffset now)
     {
         string data = Path.TrimEndingDirectorySeparator(Path.GetFullPath(settings.Storage.DataDirectory));
 
@@ -35,7 +40,7 @@ internal static class NodeRestore
             throw new CommandFailedException(
                 ExitCodes.Negative,
                 $"The backup {archive} does not exist. The weekly maintenance keeps the latest one of each node in /var/backups/latest. "
-                    + "A backup of another node has the same data (--force). Nothing was changed."
+                    + "A backup of the cluster or of another node (--force) works too. Nothing was changed."
             );
         }
 
@@ -52,14 +57,20 @@ internal static class NodeRestore
         if (Directory.Exists(data))
         {
             using DataDirectoryLock held = Lock(settings.Node, data);
-            return Replace(settings, data, archive, force, now);
+            return Replace(settings, data, archive, options, now);
         }
 
-        return CreateAndReplace(settings, data, archive, force, now);
+        return CreateAndReplace(settings, data, archive, options, now);
     }
 
     /// <summary>Creates the data directory first, for its lock: it blocks a second restore and the start of the node.</summary>
-    private static RestoreReport CreateAndReplace(NodeSettings settings, string data, string archive, bool force, DateTimeOffset now)
+    private static RestoreReport CreateAndReplace(
+        NodeSettings settings,
+        string data,
+        string archive,
+        RestoreOptions options,
+        DateTimeOffset now
+    )
     {
         try
         {
@@ -78,7 +89,7 @@ internal static class NodeRestore
         using DataDirectoryLock held = Lock(settings.Node, data);
         try
         {
-            RestoreReport report = Replace(settings, data, archive, force, now);
+            RestoreReport report = Replace(settings, data, archive, options, now);
             RemoveUnused(report.Aside!);
             return report with { Aside = null };
         }
@@ -117,7 +128,7 @@ internal static class NodeRestore
         }
     }
 
-    private static RestoreReport Replace(NodeSettings settings, string data, string archive, bool force, DateTimeOffset now)
+    private static RestoreReport Replace(NodeSettings settings, string data, string archive, RestoreOptions options, DateTimeOffset now)
     {
         string stamp = now.UtcDateTime.ToString("yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture);
         string prepared = data + ".restoring";
@@ -126,11 +137,10 @@ internal static class NodeRestore
         {
             ClearStaging(prepared, aside);
             string snapshots = Path.Combine(prepared, "snapshots");
-            CheckSpace(data, archive);
             Directory.CreateDirectory(snapshots);
-            (BackupArchive.Content content, string snapshot) = BackupArchive.Extract(archive, snapshots, Disk.FreeBytes(snapshots));
-            Check(settings, data, content.Manifest, archive, force);
-            IReadOnlyList<int> members = MembersIn(snapshot);
+            (BackupArchive.Content content, string snapshot) = Extract(settings, data, archive, snapshots, options);
+            Check(settings, data, content.Manifest, archive, options);
+            (int[] members, uint[] groups) = Describe(snapshot);
             Disk.Link(snapshot, Path.Combine(snapshots, SnapshotFile.LatestName));
             Disk.SyncDirectory(snapshots);
             Disk.SyncDirectory(prepared);
@@ -138,7 +148,7 @@ internal static class NodeRestore
             string? former = DirectorySwap.Replace(prepared, data, UnusedName(aside));
             SyncRestored(settings.Node, data);
             RecordClearedDivergence(settings, former, now);
-            return new RestoreReport(settings.Node, archive, content.Manifest, data, former) { Members = members };
+            return new RestoreReport(settings.Node, archive, content.Manifest, data, former) { Members = members, Groups = groups };
         }
         catch (BackupDamagedException e)
         {
@@ -161,6 +171,33 @@ internal static class NodeRestore
         }
     }
 
+    private static (BackupArchive.Content Content, string Snapshot) Extract(
+        NodeSettings settings,
+        string data,
+        string archive,
+        string snapshots,
+        RestoreOptions options
+    )
+    {
+        if (options.NewMembers)
+        {
+            return BackupArchive.ExtractShare(
+                archive,
+                snapshots,
+                settings.Node,
+                [settings.Node, .. settings.Cluster.Peers.Select(p => p.Id)]
+            );
+        }
+
+        if (BackupArchive.PeekManifest(archive) is { IsOfCluster: true })
+        {
+            return BackupArchive.ExtractShare(archive, snapshots, settings.Node, newMembers: null);
+        }
+
+        CheckSpace(data, archive);
+        return BackupArchive.Extract(archive, snapshots, Disk.FreeBytes(snapshots));
+    }
+
     private static void SyncRestored(int node, string data)
     {
         try
@@ -178,11 +215,14 @@ internal static class NodeRestore
         }
     }
 
-    /// <summary>Returns the voters as of the backup.</summary>
-    private static int[] MembersIn(string snapshot)
+    /// <summary>Returns the voters and the groups in a snapshot.</summary>
+    private static (int[] Members, uint[] Groups) Describe(string snapshot)
     {
         using SnapshotFileReader reader = SnapshotFile.Open(Disk, snapshot);
-        return [.. reader.Sections.SelectMany(s => reader.ReadMetadata(s).Configuration.Voters).Distinct().Order()];
+        return (
+            [.. reader.Sections.SelectMany(s => reader.ReadMetadata(s).Configuration.Voters).Distinct().Order()],
+            [.. reader.Sections.Select(s => s.Group).Order()]
+        );
     }
 
     /// <summary>If the node had diverged, leaves a note with which it reports the end of the incident after its start.</summary>
@@ -222,7 +262,7 @@ internal static class NodeRestore
         }
     }
 
-    private static void Check(NodeSettings settings, string data, BackupManifest manifest, string archive, bool force)
+    private static void Check(NodeSettings settings, string data, BackupManifest manifest, string archive, RestoreOptions options)
     {
         if (manifest.Cluster != settings.Cluster.Name)
         {
@@ -233,18 +273,27 @@ internal static class NodeRestore
             );
         }
 
-        if (manifest.Node != settings.Node && !force)
+        if (options.NewMembers && manifest.PartialNotice is { } notice)
+        {
+            throw new CommandFailedException(
+                ExitCodes.Negative,
+                $"{archive} cannot be restored with --new-members. {notice} Nothing was changed."
+            );
+        }
+
+        if (manifest.Node != settings.Node && !manifest.IsOfCluster && options is { Force: false, NewMembers: false })
         {
             throw new CommandFailedException(
                 ExitCodes.Negative,
                 $"The backup {archive} is of node {manifest.Node}, not of node {settings.Node}. "
-                    + "The backups of all nodes have the same data. If this node has none, "
+                    + (manifest.PartialNotice ?? "The backups of all nodes have the same data.")
+                    + " If this node has none, "
                     + "repeat the command with --force to use this one. Nothing was changed."
             );
         }
 
         string? own = ClusterOf(data);
-        if (own is not null && own != manifest.ClusterId && !force)
+        if (own is not null && own != manifest.ClusterId && !options.Force)
         {
             throw new CommandFailedException(
                 ExitCodes.Negative,

@@ -28,7 +28,7 @@ internal static class BackupListCommand
             async (parsed, cancellation) =>
             {
                 byte[] wanted = DataInvocation.Key(parsed.GetValue(prefix) ?? "", parsed.GetValue(base64));
-                using var backup = new BackupRecords(Path.GetFullPath(parsed.GetRequiredValue(file)));
+                using var backup = new BackupRecords(Path.GetFullPath(parsed.GetRequiredValue(file)), shell.Error);
                 var lines = new LineBuffer(shell);
                 await using (lines.ConfigureAwait(false))
                 {

@@ -18,6 +18,10 @@ internal static class RestoreCommand
         {
             Description = "Also accept the backup of another node, or of an earlier cluster with this name",
         };
+        var newMembers = new Option<bool>("--new-members")
+        {
+            Description = "Make the peers in the configuration file the members. Only for a restore of the whole cluster, on every node",
+        };
         var config = new Option<string?>("--config") { Description = "Configuration file of the node", HelpName = "FILE" };
         Option<bool> json = CommonOptions.Json();
         var command = new Command(
@@ -28,6 +32,7 @@ internal static class RestoreCommand
             node,
             file,
             force,
+            newMembers,
             config,
             json,
             RestorePrefixCommand.Create(shell),
@@ -37,30 +42,46 @@ internal static class RestoreCommand
                 shell,
                 parsed.GetValue(node),
                 parsed.GetRequiredValue(file),
-                (parsed.GetValue(config), parsed.GetValue(force), parsed.GetValue(json))
+                (parsed.GetValue(config), new RestoreOptions(parsed.GetValue(force), parsed.GetValue(newMembers)), parsed.GetValue(json))
             )
         );
         return command;
     }
 
-    private static int Run(Shell shell, int node, string archive, (string? Config, bool Force, bool Json) options)
+    private static int Run(Shell shell, int node, string archive, (string? Config, RestoreOptions Restore, bool Json) options)
     {
         NodeSettings settings = LocalNode.Load(shell, node, options.Config);
-        RestoreReport report = NodeRestore.Run(settings, Path.GetFullPath(archive), options.Force, TimeProvider.System.GetUtcNow());
+        RestoreReport report = NodeRestore.Run(settings, Path.GetFullPath(archive), options.Restore, TimeProvider.System.GetUtcNow());
+        if (report.Backup.PartialNotice is { } notice)
+        {
+            shell.Error.WriteLine($"lattice: {notice}");
+        }
+
         if (options.Json)
         {
             shell.Out.WriteLine(JsonSerializer.Serialize(report, CliJson.Lines.RestoreReport));
             return ExitCodes.Success;
         }
 
-        shell.Out.WriteLine(
-            string.Create(
-                CultureInfo.InvariantCulture,
-                $"Node {node} has the state of node {report.Backup.Node} as of {report.Backup.TakenAt:yyyy-MM-dd HH:mm:ss} "
-                    + $"UTC. Start it: it receives all later writes from the other nodes."
-            )
+        string source = report.Backup.IsOfCluster ? $"{report.Groups.Count} of {report.Backup.Groups.Count} groups" : report.Backup.Source;
+        string restored = string.Create(
+            CultureInfo.InvariantCulture,
+            $"Node {node} has the state of {source} as of {report.Backup.TakenAt:yyyy-MM-dd HH:mm:ss} UTC."
         );
-        PrintMembers(shell, settings, report.Members);
+        if (options.Restore.NewMembers)
+        {
+            shell.Out.WriteLine(restored);
+            shell.Out.WriteLine(
+                $"Members of the restored cluster: {Names(report.Members)}. Restore each from this backup with --new-members and the "
+                    + "same peers, then start all of them. No node with data of the former cluster may run."
+            );
+        }
+        else
+        {
+            shell.Out.WriteLine($"{restored} Start it: it receives all later writes from the other nodes.");
+            PrintMembers(shell, settings, report.Members);
+        }
+
         if (report.Aside is { } aside)
         {
             shell.Out.WriteLine($"Its former data is kept in {aside}. Delete it when you no longer need it.");
@@ -83,7 +104,8 @@ internal static class RestoreCommand
                 $"{settings.File} does not list {Names(gone)}. If the whole cluster is restored without "
                     + $"{(gone.Length == 1 ? "it" : "them")}, start the others, force an election with 'lattice admin "
                     + $"transfer-leadership {settings.Node}', and remove the missing nodes with "
-                    + $"{string.Join(" and ", gone.Select(n => $"'lattice admin remove-node {n}'"))}."
+                    + $"{string.Join(" and ", gone.Select(n => $"'lattice admin remove-node {n}'"))}. "
+                    + "Or restore all nodes again with --new-members."
             );
         }
     }

@@ -18,7 +18,7 @@ internal static class RestorePrefixCommand
     public static Command Create(Shell shell)
     {
         var prefix = new Argument<string>("PREFIX") { Description = "Prefix of the keys to restore" };
-        var file = new Argument<string>("FILE") { Description = "Backup of any node" };
+        var file = new Argument<string>("FILE") { Description = "Backup of the cluster or of a node" };
         var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation" };
         return DataCommand.Create(
             shell,
@@ -28,7 +28,7 @@ internal static class RestorePrefixCommand
             async (call, cancellation) =>
             {
                 byte[] wanted = call.Key(call.Parsed.GetRequiredValue(prefix));
-                using var backup = new BackupRecords(Path.GetFullPath(call.Parsed.GetRequiredValue(file)));
+                using var backup = new BackupRecords(Path.GetFullPath(call.Parsed.GetRequiredValue(file)), shell.Error);
                 string which = $"whose keys begin with '{ByteText.Escape(wanted)}'";
                 string warning = string.Create(
                     CultureInfo.InvariantCulture,

@@ -1,3 +1,4 @@
+using Lattice.Core.Catalog;
 using Lattice.Core.Consensus;
 using Lattice.Core.Disk;
 using Lattice.Core.Divergences;
@@ -8,7 +9,7 @@ using Lattice.Core.State;
 namespace Lattice.Core.Hosting;
 
 /// <summary>
-/// A snapshot of all groups of a node, each at an entry boundary. The source of snapshot files and backups. Holds snapshots of
+/// A snapshot of the groups that a node stores, each at an entry boundary. The source of snapshot files and backups. Holds snapshots of
 /// the engine until it is disposed.
 /// </summary>
 public sealed class NodeSnapshot : IDisposable
@@ -19,9 +20,16 @@ public sealed class NodeSnapshot : IDisposable
     private const int MaxAttempts = 100;
     private static readonly TimeSpan PauseWhileSlotsMove = TimeSpan.FromMilliseconds(50);
 
-    private readonly IReadOnlyList<GroupSnapshot> _groups;
+    // A new group is opened within milliseconds. A replica that waits for a snapshot may stay empty for minutes.
+    private const int AttemptsForNewReplicas = 5;
 
-    private NodeSnapshot(SnapshotFileInfo info, IReadOnlyList<GroupSnapshot> groups) => (Info, _groups) = (info, groups);
+    private readonly List<GroupSnapshot> _groups;
+
+    private NodeSnapshot(SnapshotFileInfo info, List<GroupSnapshot> groups, SlotCoverage coverage) =>
+        (Info, _groups, Coverage) = (info, groups, coverage);
+
+    /// <summary>The slots of the node's groups, and the groups that it lacks.</summary>
+    public SlotCoverage Coverage { get; }
 
     /// <summary>Header of the snapshot file. Its number is the sum of the groups' applied indexes, which normally only grows.</summary>
     public SnapshotFileInfo Info { get; }
@@ -37,38 +45,38 @@ public sealed class NodeSnapshot : IDisposable
     public IEnumerable<ReadOnlyMemory<byte>> Parts() => SnapshotFileWriter.Parts(Info, _groups);
 
     /// <summary>
-    /// Opens snapshots of all groups, each in its group's loop. Blocks; null: a loop did not respond in time, or the replicas of this node
+    /// Opens snapshots of all replicas that have a state, each in its loop. Blocks; null: a loop did not respond in time, or the replicas
     /// are too far behind a move of slots.
     /// </summary>
-    internal static NodeSnapshot? Take(NodeCore core, NodeCoreOptions options, TimeProvider time)
+    internal static NodeSnapshot? Take(NodeCore core, NodeCoreOptions options, TimeProvider time, ulong lowestNumber = 0)
     {
-        List<GroupSnapshot> views = OpenAll(core);
-        for (int attempt = 1; views.Count > 0 && !SlotCoverage.IsWhole(views); attempt++)
+        for (int attempt = 1; attempt <= MaxAttempts && OpenAll(core) is [_, ..] views; attempt++)
         {
-            views.ForEach(group => group.Dispose());
-            if (attempt == MaxAttempts)
+            SlotCoverage coverage = SlotCoverage.Of(views);
+            bool expectsMore = attempt < AttemptsForNewReplicas && coverage.Missing.Any(group => core.Catalog.IsOn(group, options.Node));
+            if (coverage.IsConsistent && !expectsMore)
             {
-                return null;
+                ulong number = Math.Max(lowestNumber, views.Aggregate(0UL, (sum, group) => sum + group.Metadata.Position.Index));
+                ulong nowMs = (ulong)time.GetUtcNow().ToUnixTimeMilliseconds();
+                var info = new SnapshotFileInfo(number, nowMs, options.Node, core.Identity.ClusterId, options.ClusterName);
+                return new NodeSnapshot(info, views, coverage);
             }
 
+            views.ForEach(group => group.Dispose());
             Thread.Sleep(PauseWhileSlotsMove);
-            views = OpenAll(core);
         }
 
-        if (views.Count == 0)
+        return null;
+    }
+
+    /// <summary>Removes all other groups from the snapshot.</summary>
+    public void Retain(IReadOnlyCollection<uint> groups)
+    {
+        foreach (GroupSnapshot other in _groups.FindAll(group => !groups.Contains(group.Group)))
         {
-            return null;
+            _groups.Remove(other);
+            other.Dispose();
         }
-
-        ulong number = views.Aggregate(0UL, (sum, group) => sum + group.Metadata.Position.Index);
-        var info = new SnapshotFileInfo(
-            number,
-            (ulong)time.GetUtcNow().ToUnixTimeMilliseconds(),
-            options.Node,
-            core.Identity.ClusterId,
-            options.ClusterName
-        );
-        return new NodeSnapshot(info, views);
     }
 
     /// <returns>Path of the snapshot file.</returns>
@@ -88,34 +96,39 @@ public sealed class NodeSnapshot : IDisposable
     {
         var taken = new List<GroupSnapshot>();
         bool abandoned = false;
-        int wanted = core.Replicas.Count;
-        foreach (Replica replica in core.Replicas)
+        Replica[] replicas = [.. core.Replicas];
+        int waiting = replicas.Length;
+        foreach (Replica replica in replicas)
         {
-            replica.Do(r =>
-            {
-                lock (taken)
-                {
-                    if (!abandoned)
-                    {
-                        taken.Add(r.State.OpenSnapshot());
-                        Monitor.Pulse(taken);
-                    }
-                }
-            });
+            replica.Do(loop => Answer(loop.State), ifRetired: () => Answer(null));
         }
 
         lock (taken)
         {
-            while (taken.Count < wanted && Monitor.Wait(taken, LongestWaitForReplica)) { }
+            while (waiting > 0 && Monitor.Wait(taken, LongestWaitForReplica)) { }
 
             abandoned = true;
-            if (taken.Count < wanted)
+            if (waiting > 0)
             {
                 taken.ForEach(group => group.Dispose());
                 return [];
             }
 
             return [.. taken.OrderBy(group => group.Group)];
+        }
+
+        void Answer(StateMachine? state)
+        {
+            lock (taken)
+            {
+                if (!abandoned && state is { Applied.Index: > 0 } or { Group: SystemCatalog.Group })
+                {
+                    taken.Add(state.OpenSnapshot());
+                }
+
+                waiting--;
+                Monitor.Pulse(taken);
+            }
         }
     }
 }

@@ -24,13 +24,16 @@ internal sealed class SnapshotFileStore
     private SnapshotFacts? _latest;
     private long _written;
 
+    // Applied index of each group in the newest file.
+    private Dictionary<uint, ulong> _lastApplied = [];
+
     public SnapshotFileStore(NodeCore core, NodeCoreOptions options, IDisk disk, TimeProvider time)
     {
         (_core, _options, _disk, _time) = (core, options, disk, time);
         _directory = Path.Combine(options.DataDirectory, "snapshots");
         disk.CreateDirectory(_directory);
         _lastNumber = Numbers().LastOrDefault();
-        _latest = _lastNumber == 0 ? null : Describe(Path.Combine(_directory, SnapshotFile.NameOf(_lastNumber)));
+        _latest = _lastNumber == 0 ? null : Load(Path.Combine(_directory, SnapshotFile.NameOf(_lastNumber)));
     }
 
     /// <summary>The newest snapshot file; null: there is none, or it is unreadable. Thread-safe.</summary>
@@ -84,15 +87,17 @@ internal sealed class SnapshotFileStore
     // On an almost full volume, the remaining space is reserved for operators' requests.
     private bool IsDue(long loggedBytes) =>
         !_core.DiskFull
-        && _core.Replicas.All(r => r.Status.Verification is VerificationState.Off or VerificationState.Agrees)
-        && AppliedByAll() >= _lastNumber + (ulong)_options.SnapshotInterval
+        && _core.Replicas.All(r => r.Status is { Applied.Index: 0 } or { Verification: VerificationState.Off or VerificationState.Agrees })
+        && AppliedSinceLast() >= (ulong)_options.SnapshotInterval
         && loggedBytes - _loggedAtLast >= _lastBytes
         && _disk.FreeBytes(_directory) > _lastBytes;
 
     private WrittenSnapshot? TryWrite(Action<long>? progress)
     {
         long began = _time.GetTimestamp();
-        using NodeSnapshot? snapshot = NodeSnapshot.Take(_core, _options, _time);
+
+        // The sum of the applied indexes falls when a group leaves the node, but the newest file needs the highest number.
+        using NodeSnapshot? snapshot = NodeSnapshot.Take(_core, _options, _time, _core.Catalog.Replicas > 0 ? _lastNumber + 1 : 0);
         if (snapshot is null)
         {
             return null;
@@ -100,6 +105,7 @@ internal sealed class SnapshotFileStore
 
         string path = snapshot.Write(_disk, _directory, progress);
         _lastNumber = snapshot.Info.Number;
+        _lastApplied = snapshot.Groups.ToDictionary(group => group.Group, group => group.Metadata.Position.Index);
         using (IDiskFile file = _disk.Open(path, DiskFileMode.Read))
         {
             _lastBytes = file.Length;
@@ -130,12 +136,13 @@ internal sealed class SnapshotFileStore
         _disk.SyncDirectory(_directory);
     }
 
-    private SnapshotFacts? Describe(string path)
+    private SnapshotFacts? Load(string path)
     {
         try
         {
             using SnapshotFileReader reader = SnapshotFile.Open(_disk, path);
             using IDiskFile file = _disk.Open(path, DiskFileMode.Read);
+            _lastApplied = reader.Sections.ToDictionary(section => section.Group, section => section.Position.Index);
             return new SnapshotFacts(DateTimeOffset.FromUnixTimeMilliseconds((long)reader.Info.CreatedMs), file.Length, TimeSpan.Zero);
         }
         catch (SnapshotCorruptException)
@@ -145,7 +152,8 @@ internal sealed class SnapshotFileStore
         }
     }
 
-    private ulong AppliedByAll() => _core.Replicas.Aggregate(0UL, (sum, replica) => sum + replica.Status.Applied.Index);
+    private ulong AppliedSinceLast() =>
+        (ulong)_core.Replicas.Sum(r => Math.Max(0, (long)r.Status.Applied.Index - (long)_lastApplied.GetValueOrDefault(r.Group)));
 
     /// <summary>Numbers of the existing snapshot files, in ascending order.</summary>
     private IEnumerable<ulong> Numbers() =>

@@ -47,7 +47,9 @@ internal sealed class SnapshotSeed
     public void Install(IStateEngine engine)
     {
         using SnapshotFileReader reader = SnapshotFile.Open(_disk, _path);
-        foreach (SnapshotSection section in reader.Sections)
+
+        // A replica without entries has no state to install.
+        foreach (SnapshotSection section in reader.Sections.Where(section => section.Position.Index > 0))
         {
             var state = new StateMachine(engine, section.Group, new StateLimits(), new RecordCache(0));
             using SnapshotInstaller installer = state.BeginInstall(reader.ReadMetadata(section));

@@ -89,6 +89,8 @@ internal static class SnapshotFileFormat
             : throw new SnapshotCorruptException("Its header is truncated.");
     }
 
+    public static int DirectoryLength(int groups) => 4 + (groups * SectionSize) + ChecksumSize + TrailerSize;
+
     public static byte[] EncodeDirectory(IReadOnlyList<SnapshotSection> sections)
     {
         var writer = new WireWriter();

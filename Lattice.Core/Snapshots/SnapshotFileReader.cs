@@ -27,7 +27,9 @@ public sealed class SnapshotFileReader : IDisposable
 
     /// <summary>Reads position and members of a group's snapshot from its first block.</summary>
     /// <exception cref="SnapshotCorruptException">The block is damaged.</exception>
-    public SnapshotMetadata ReadMetadata(SnapshotSection section)
+    public SnapshotMetadata ReadMetadata(SnapshotSection section) => new(section.Position, ReadHeader(section).Configuration);
+
+    internal SnapshotHeader ReadHeader(SnapshotSection section)
     {
         using var parser = new SnapshotParser(section.Group, section.Position, NoRows.Instance);
         foreach (ReadOnlyMemory<byte> block in Blocks(section))
@@ -36,9 +38,7 @@ public sealed class SnapshotFileReader : IDisposable
             break;
         }
 
-        return parser.Header is { } header
-            ? new SnapshotMetadata(header.Meta.Applied, header.Configuration)
-            : throw new SnapshotCorruptException(_path, section.Offset, "It has no blocks for a group in its directory.");
+        return parser.Header ?? throw new SnapshotCorruptException(_path, section.Offset, "It has no blocks for a group in its directory.");
     }
 
     /// <summary>
@@ -119,9 +119,10 @@ public sealed class SnapshotFileReader : IDisposable
     }
 
     /// <summary>Reads a group to the end and verifies all of it.</summary>
-    internal void Verify(SnapshotSection section)
+    /// <returns>The value of the record with the key <paramref name="wanted"/>; null if there is none.</returns>
+    internal byte[]? Verify(SnapshotSection section, byte[]? wanted = null)
     {
-        var rows = new DigestedRows(section.Group);
+        var rows = new DigestedRows(section.Group, wanted);
         using var parser = new SnapshotParser(section.Group, section.Position, rows);
         long offset = section.Offset;
         foreach (ReadOnlyMemory<byte> block in Blocks(section))
@@ -143,6 +144,7 @@ public sealed class SnapshotFileReader : IDisposable
         try
         {
             rows.Digests.CheckAgainst(parser.Header!);
+            return rows.Found;
         }
         catch (SnapshotCorruptException e)
         {
@@ -188,11 +190,20 @@ public sealed class SnapshotFileReader : IDisposable
         }
     }
 
-    private sealed class DigestedRows(uint group) : ISnapshotRows
+    private sealed class DigestedRows(uint group, byte[]? wanted) : ISnapshotRows
     {
         public DigestTable Digests { get; } = new(group);
 
-        public void Row(RowKind kind, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => Digests.AddOfSnapshot(kind, key, value);
+        public byte[]? Found { get; private set; }
+
+        public void Row(RowKind kind, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+        {
+            Digests.AddOfSnapshot(kind, key, value);
+            if (wanted is not null && kind == RowKind.Record && key.SequenceEqual(wanted))
+            {
+                Found = value[StateRecord.HeaderSize..].ToArray();
+            }
+        }
     }
 
     private sealed class NoRows : ISnapshotRows

@@ -19,7 +19,7 @@ internal sealed record DrillArguments(int Node, string Kind, uint Group, string 
 
 internal sealed record VerifyArguments(int Node, bool Begin);
 
-internal sealed record BackupOpenArguments(int Node, Guid Id, string Who);
+internal sealed record BackupOpenArguments(int Node, Guid Id, string Who, uint[]? Groups = null);
 
 internal sealed record BackupReadArguments(int Node, Guid Id, long Number);
 

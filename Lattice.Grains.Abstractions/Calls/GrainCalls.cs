@@ -27,7 +27,9 @@ internal static class GrainCalls
         Node<VerifyArguments, VerifyProgress>(nameof(INodeGrain.Verify), (node, a) => node.Verify(a.Node, a.Begin));
 
     public static GrainCall<BackupOpenArguments, BackupTicket> BackupOpen { get; } =
-        Node<BackupOpenArguments, BackupTicket>(nameof(INodeGrain.BackupOpen), (node, a) => node.BackupOpen(a.Node, a.Id, a.Who));
+        Node<BackupOpenArguments, BackupTicket>(nameof(INodeGrain.BackupOpen), (node, a) =>
+            a.Groups is null ? node.BackupOpen(a.Node, a.Id, a.Who) : node.BackupOpenGroups(a.Node, a.Id, a.Who, a.Groups)
+        );
 
     public static GrainCall<BackupReadArguments, BackupPart> BackupRead { get; } =
         Node<BackupReadArguments, BackupPart>(nameof(INodeGrain.BackupRead), (node, a) => node.BackupRead(a.Node, a.Id, a.Number));

@@ -90,16 +90,44 @@ public sealed class SlotCoverageTests : IDisposable
         Assert.True(IsWhole());
     }
 
+    [Fact]
+    public void Slots_that_were_given_up_need_their_move_in_the_catalog()
+    {
+        Use(_source, new SlotTable { Owned = All.Except(Moving), Move = new SlotMove(SlotMoveRole.Source, 2, Moving) });
+        Use(_moving with { Moves = [] });
+
+        Assert.False(IsWhole());
+    }
+
+    [Fact]
+    public void The_catalog_must_not_lead_to_a_target_that_lacks_the_slots()
+    {
+        Use(_moving.Reassign(nowMs: 0));
+
+        Assert.False(IsWhole());
+    }
+
+    [Fact]
+    public void A_node_with_some_of_the_groups_is_consistent_but_not_whole()
+    {
+        SlotCoverage coverage = CoverageOf(_system, _target);
+
+        Assert.Equal((true, false), (coverage.IsConsistent, coverage.IsWhole));
+        Assert.Equal([1U], coverage.Missing);
+    }
+
     private void Use(SystemCatalog catalog) => _system.Put(SystemCatalog.Key, Encoding.UTF8.GetString(catalog.Encode()));
 
     private static void Use(StateFixture group, SlotTable table) =>
         group.WriteRaw(WriteBatch.EncodeInternal(new Command([], [Operation.Put(default, table.Encode())])));
 
-    private bool IsWhole()
+    private bool IsWhole() => CoverageOf(_system, _source, _target).IsWhole;
+
+    private static SlotCoverage CoverageOf(params StateFixture[] groups)
     {
-        List<GroupSnapshot> views = [.. new[] { _system, _source, _target }.Select(group => group.Machine.OpenSnapshot())];
-        bool isWhole = SlotCoverage.IsWhole(views);
+        List<GroupSnapshot> views = [.. groups.Select(group => group.Machine.OpenSnapshot())];
+        SlotCoverage coverage = SlotCoverage.Of(views);
         views.ForEach(view => view.Dispose());
-        return isWhole;
+        return coverage;
     }
 }

@@ -1,0 +1,151 @@
+using System.Diagnostics;
+using System.Globalization;
+using Lattice.Client;
+using Lattice.Core.Consensus;
+using Lattice.Core.Hosting;
+using Lattice.Core.Snapshots;
+using Lattice.Core.Upgrade;
+using Lattice.Grains;
+
+namespace Lattice.Cli.Backup;
+
+/// <summary>The snapshots that make up one backup: that of a node, or one of each group of the cluster.</summary>
+internal sealed class BackupSources(LatticeAdminClient client) : IAsyncDisposable
+{
+    private const int StatusTimeoutMs = 2000;
+
+    // The moment at which slots change their group takes milliseconds.
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+
+    private readonly List<BackupSource> _sources = [];
+
+    // 0: the backup is of the cluster.
+    private int _node;
+
+    private BackupTicket First => _sources[0].Ticket;
+
+    private ulong Number => _sources.SelectMany(s => s.Ticket.Groups).Aggregate(0UL, (sum, group) => sum + group.AppliedIndex);
+
+    private DateTimeOffset TakenAt => _sources.Min(source => source.Ticket.TakenAt);
+
+    /// <summary>Takes a snapshot of the groups of one node.</summary>
+    public Task OpenNodeAsync(int node, CancellationToken cancellation)
+    {
+        _node = node;
+        return OpenAsync(node, groups: null, cancellation);
+    }
+
+    /// <summary>Takes a snapshot of each group on one node. Repeats that until the snapshots have every slot exactly once.</summary>
+    public async Task OpenClusterAsync(TimeSpan timeout, CancellationToken cancellation)
+    {
+        long began = Stopwatch.GetTimestamp();
+        while (true)
+        {
+            ClusterStatus status = await client.StatusAsync(StatusTimeoutMs, cancellation).ConfigureAwait(false);
+            await Task.WhenAll(Choose(status).Select(share => OpenAsync(share.Key, [.. share], cancellation))).ConfigureAwait(false);
+            var coverage = new SlotCoverage(
+                _sources.SelectMany(s => s.Ticket.Groups.Select(group => group.Group).Zip(s.Ticket.Layouts)).ToDictionary()
+            );
+            if (coverage.IsWhole && coverage.Layouts.Count > 1)
+            {
+                return;
+            }
+
+            if (Stopwatch.GetElapsedTime(began) >= timeout)
+            {
+                throw new CommandFailedException(
+                    ExitCodes.Unavailable,
+                    coverage.Missing.Count > 0
+                        ? $"No backup was made: no running node has group {string.Join(", ", coverage.Missing)}. "
+                            + "Start the nodes that are down ('lattice status'), and repeat the command."
+                        : "No backup was made: the groups did not agree on their slots, because a move or the bootstrap is incomplete. "
+                            + "Check 'lattice status' and 'lattice admin operations', and repeat the command."
+                );
+            }
+
+            await DisposeAsync().ConfigureAwait(false);
+            await Task.Delay(Pause, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    public BackupManifest Describe() =>
+        new()
+        {
+            Format = BackupManifest.CurrentFormat,
+            Node = _node,
+            Cluster = First.Cluster,
+            ClusterId = First.ClusterId.ToString("x16", CultureInfo.InvariantCulture),
+            LatticeVersion = First.Version,
+            TakenAt = TakenAt,
+            Snapshot = SnapshotFile.NameOf(Number),
+            Groups = [.. _sources.SelectMany(GroupsOf).OrderBy(group => group.Group)],
+            MissingGroups = _node != 0 && First.MissingGroups.Count > 0 ? First.MissingGroups : null,
+        };
+
+    /// <summary>Reads the nodes one after another, and writes their groups as one snapshot file.</summary>
+    public async Task CopyAsync(Action<ReadOnlySpan<byte>> write, CancellationToken cancellation)
+    {
+        var info = new SnapshotFileInfo(Number, (ulong)TakenAt.ToUnixTimeMilliseconds(), _node, First.ClusterId, First.Cluster);
+        var file = new SnapshotFileBuilder(info, write);
+        foreach (BackupSource source in _sources)
+        {
+            await file.AddFileAsync(source.ReadAsync(cancellation), source.Ticket.Groups.Count).ConfigureAwait(false);
+        }
+
+        file.Finish();
+    }
+
+    /// <summary>The file is complete and checked.</summary>
+    public void Stored() => _sources.ForEach(source => source.IsStored = true);
+
+    /// <summary>Ends the backups on the nodes.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await Task.WhenAll(_sources.Select(source => source.DisposeAsync().AsTask())).ConfigureAwait(false);
+        _sources.Clear();
+    }
+
+    /// <summary>
+    /// Returns the groups by node, the system group first. A group is read from its leader, which has every acknowledged write, or else
+    /// from its most advanced replica.
+    /// </summary>
+    private static IEnumerable<IGrouping<int, uint>> Choose(ClusterStatus status)
+    {
+        if (status.Nodes.FirstOrDefault(node => node.Reachable && node.NewestLevel < FeatureLevels.SlotMoves) is { } old)
+        {
+            throw new CommandFailedException(
+                ExitCodes.Unavailable,
+                $"No backup was made: node {old.Node} runs version {old.Version}, which does not support --cluster. "
+                    + "In this cluster every node has all data, so use 'lattice backup N FILE'."
+            );
+        }
+
+        return status
+            .Nodes.SelectMany(node => node.Groups.Select(replica => (node.Node, Replica: replica)))
+            .Where(r => r.Replica is { Applied: > 0, Role: not nameof(RaftRole.Removed) })
+            .GroupBy(r => r.Replica.Group)
+            .OrderBy(group => group.Key)
+            .Select(group =>
+            {
+                // A leader of an earlier term has been replaced.
+                ulong term = group.Max(r => r.Replica.Term);
+                return group.MaxBy(r => (r.Replica.Role == nameof(RaftRole.Leader) && r.Replica.Term == term, r.Replica.Applied));
+            })
+            .GroupBy(r => r.Node, r => r.Replica.Group);
+    }
+
+    private IEnumerable<BackupManifestGroup> GroupsOf(BackupSource source) =>
+        source.Ticket.Groups.Select(g => new BackupManifestGroup(
+            g.Group,
+            g.AppliedIndex,
+            g.Term,
+            g.Confirmed,
+            _node == 0 ? source.Node : null
+        ));
+
+    private Task OpenAsync(int node, uint[]? groups, CancellationToken cancellation)
+    {
+        _sources.Add(new BackupSource(client, node));
+        return _sources[^1].OpenAsync(groups, cancellation);
+    }
+}
