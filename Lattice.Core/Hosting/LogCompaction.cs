@@ -17,10 +17,13 @@ internal sealed class LogCompaction(NodeCore core, BallastFile ballast, TimeProv
     // A group is idle if its last entry is not in the two newest segments.
     private const uint FilesOfTheBusy = 2;
 
+    // A group is quiet if the log of another one is this many times larger.
+    private const int QuietRatio = 16;
+
     private readonly Lock _gate = new();
 
-    /// <param name="keep">Minimum number of entries to retain per group. An idle group retains none, because it would retain the
-    /// segments of the busy groups.</param>
+    /// <param name="keep">Minimum number of entries to retain per group. An idle or quiet group retains none, because it would retain
+    /// the segments of the busy groups.</param>
     /// <exception cref="DiskFullException">The state could not be made durable, and no segment could be removed without
     /// it.</exception>
     public CompactedLog Run(ulong keep)
@@ -29,12 +32,13 @@ internal sealed class LogCompaction(NodeCore core, BallastFile ballast, TimeProv
         {
             long before = core.Log.FileBytes;
             int segments = core.Log.SegmentCount;
-            CompactedGroup[] groups = core.DiskFull ? MakeRoom(keep) : [];
+            HashSet<uint> quiet = QuietGroups();
+            CompactedGroup[] groups = core.DiskFull ? MakeRoom(keep, quiet) : [];
             bool isRelieved = core.Log.SegmentCount < segments;
             try
             {
                 core.Checkpoints.Flush();
-                groups = Sum(groups, Drop(keep));
+                groups = Sum(groups, Drop(keep, quiet));
                 core.Log.RemoveObsoleteSegments();
             }
             catch (DiskFullException) when (isRelieved)
@@ -51,12 +55,23 @@ internal sealed class LogCompaction(NodeCore core, BallastFile ballast, TimeProv
     /// On a full volume: first drops the entries that need no flush of the state. The log itself then needs very little space,
     /// which the ballast file provides.
     /// </summary>
-    private CompactedGroup[] MakeRoom(ulong keep)
+    private CompactedGroup[] MakeRoom(ulong keep, HashSet<uint> quiet)
     {
         ballast.Delete();
-        CompactedGroup[] groups = Drop(keep);
+        CompactedGroup[] groups = Drop(keep, quiet);
         core.Log.RemoveObsoleteSegments();
         return groups;
+    }
+
+    /// <summary>
+    /// Groups with few entries, which may be spread over all segments. The system group is usually one. It is never idle here, because it
+    /// has just recorded this operation.
+    /// </summary>
+    private HashSet<uint> QuietGroups()
+    {
+        ReplicaStatus[] groups = [.. core.Replicas.Select(replica => replica.Status)];
+        long largest = groups.Max(group => group.LogBytes);
+        return [.. groups.Where(group => group.LogBytes * QuietRatio < largest).Select(group => group.Group)];
     }
 
     private CompactedLog Result(long bytes, int segments, CompactedGroup[] groups) =>
@@ -65,7 +80,7 @@ internal sealed class LogCompaction(NodeCore core, BallastFile ballast, TimeProv
     /// <summary>
     /// Drops durable entries in the groups' loops, and waits until the log has written this. Only then may segments be removed.
     /// </summary>
-    private CompactedGroup[] Drop(ulong keep)
+    private CompactedGroup[] Drop(ulong keep, HashSet<uint> quiet)
     {
         Replica[] replicas = [.. core.Replicas.OrderBy(r => r.Group)];
         var groups = new CompactedGroup[replicas.Length];
@@ -74,11 +89,14 @@ internal sealed class LogCompaction(NodeCore core, BallastFile ballast, TimeProv
         {
             (int place, Replica replica) = (i, replicas[i]);
             groups[i] = new CompactedGroup(replica.Group, 0, 0);
-            replica.Do(r =>
-            {
-                groups[place] = Drop(r, replica.DurableIndex, keep);
-                Signal(done);
-            });
+            replica.Do(
+                r =>
+                {
+                    groups[place] = Drop(r, replica.DurableIndex, quiet.Contains(replica.Group) ? 0 : keep);
+                    Signal(done);
+                },
+                ifRetired: () => Signal(done)
+            );
         }
 
         done.Wait(LongestWait);

@@ -174,8 +174,8 @@ public sealed class AdminTests(ITestOutputHelper output)
         }
 
         ProcessResult asked = cluster.Run("admin", "transfer-leadership", "3", "--timeout", "30");
-        Assert.Equal(1, asked.ExitCode);
-        Assert.Contains("node 1 does not answer", asked.Errors, StringComparison.Ordinal);
+        Assert.True(asked.ExitCode == 1, $"{asked}\n{cluster.Logs()}");
+        Assert.Contains("node 1 does not respond", asked.Errors, StringComparison.Ordinal);
         Assert.Contains("Not confirmed", asked.Errors, StringComparison.Ordinal);
         output.WriteLine(asked.Errors);
         Assert.NotEqual(0, cluster.Run("put", "key", "none", "--timeout", "2").ExitCode);
@@ -243,12 +243,7 @@ public sealed class AdminTests(ITestOutputHelper output)
         Assert.True(twice.ExitCode == 1 && twice.Errors.Contains("was already removed", StringComparison.Ordinal), twice.ToString());
 
         Succeeds(cluster.Run("admin", "add-node", "3", cluster.AddressOf(3), "--timeout", "30"));
-        Eventually.Holds(
-            () => cluster.Run("status"),
-            r => r.Output.Contains("Healthy", StringComparison.Ordinal) && r.Output.Contains("Quorum: 3/3", StringComparison.Ordinal),
-            TimeSpan.FromSeconds(30),
-            cluster.Logs
-        );
+        WaitForVoters(cluster, 3, TimeSpan.FromSeconds(30));
         await load.StopAsync();
         await load.VerifyAsync(store);
         await cluster.AssertStatesAreEqualAsync();
@@ -264,11 +259,11 @@ public sealed class AdminTests(ITestOutputHelper output)
 
         ProcessResult refused = cluster.Run("admin", "remove-node", "3", "--timeout", "30");
         Assert.Equal(1, refused.ExitCode);
-        Assert.Contains("only node 1 is up and can vote: that is no majority", refused.Errors, StringComparison.Ordinal);
+        Assert.Contains("of which node 1 can vote: that is no majority", refused.Errors, StringComparison.Ordinal);
         Assert.Contains("--force", refused.Errors, StringComparison.Ordinal);
         ProcessResult wrong = cluster.RunWithInput("node-2\n"u8.ToArray(), "admin", "remove-node", "3", "--force", "--timeout", "30");
         Assert.Equal(1, wrong.ExitCode);
-        Assert.Contains("Type node-3", wrong.Errors, StringComparison.Ordinal);
+        Assert.Contains("Type 'node-3'", wrong.Errors, StringComparison.Ordinal);
 
         // Follows the advice of the message.
         cluster.Start(2);
@@ -302,8 +297,9 @@ public sealed class AdminTests(ITestOutputHelper output)
         }
 
         cluster.Start(added);
-        cluster.WaitUntilHealthy(TimeSpan.FromSeconds(60));
-        Assert.Contains("Quorum: 4/4", cluster.Run("status").Output, StringComparison.Ordinal);
+
+        // The three members are healthy before the new node has started.
+        WaitForVoters(cluster, 4, TimeSpan.FromSeconds(60));
         await load.StopAsync();
         await load.VerifyAsync(store);
         await cluster.AssertStatesAreEqualAsync();
@@ -356,14 +352,17 @@ public sealed class AdminTests(ITestOutputHelper output)
             TimeSpan.FromSeconds(60),
             cluster.Logs
         );
-        Eventually.Holds(
-            () => cluster.Run("status"),
-            r => r.Output.Contains("Healthy", StringComparison.Ordinal) && r.Output.Contains("Quorum: 4/4", StringComparison.Ordinal),
-            TimeSpan.FromSeconds(30),
-            cluster.Logs
-        );
+        WaitForVoters(cluster, 4, TimeSpan.FromSeconds(30));
         Assert.Contains("refused", cluster.Run("admin", "audit").Output, StringComparison.Ordinal);
     }
+
+    private static void WaitForVoters(TestCluster cluster, int voters, TimeSpan within) =>
+        Eventually.Holds(
+            () => cluster.Run("status").Output,
+            o => o.Contains("Healthy", StringComparison.Ordinal) && o.Contains($"Quorum: {voters}/{voters}", StringComparison.Ordinal),
+            within,
+            cluster.Logs
+        );
 
     /// <summary>The leader of each group, in order.</summary>
     private static List<int> Leaders(TestCluster cluster) =>
