@@ -30,7 +30,7 @@ internal static class GrowthRun
         await peer.StartAsync(cancellation).ConfigureAwait(false);
         IStoreClient store = await StoreClients.ConnectAsync(peer.Name, peer.Address, cancellation).ConfigureAwait(false);
         await using var closing = store.ConfigureAwait(false);
-        await FillAsync(store, at, cancellation).ConfigureAwait(false);
+        await FillAsync(store, at.Writes, cancellation).ConfigureAwait(false);
         await ClosedLoop
             .RunAsync(store, at.Writes with { ReadRatio = 0.5 }, new RoundTime(time.FirstWarmUp, TimeSpan.Zero), 0, cancellation)
             .ConfigureAwait(false);
@@ -62,14 +62,15 @@ internal static class GrowthRun
         );
     }
 
-    private static async Task FillAsync(IStoreClient store, GrowthCase at, CancellationToken cancellation)
+    /// <summary>Writes all keys of a workload.</summary>
+    public static async Task FillAsync(IStoreClient store, Work work, CancellationToken cancellation)
     {
-        byte[] value = new byte[at.ValueSize];
+        byte[] value = new byte[work.ValueSize];
         new Random(1).NextBytes(value);
-        int atOnce = Math.Clamp((64 << 20) / at.ValueSize, 1, FillersAtOnce);
+        int atOnce = Math.Clamp((64 << 20) / work.ValueSize, 1, FillersAtOnce);
         await Parallel
             .ForEachAsync(
-                Enumerable.Range(0, at.Records),
+                Enumerable.Range(0, work.Keys),
                 new ParallelOptions { MaxDegreeOfParallelism = atOnce, CancellationToken = cancellation },
                 async (i, token) => await store.WriteAsync(Work.KeyOf(i), value, token).ConfigureAwait(false)
             )

@@ -163,7 +163,8 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
             )
             .ConfigureAwait(false);
 
-    private async Task<JsonElement?> StatusAsync(CancellationToken cancellation)
+    /// <summary>The output of <c>lattice status --json</c>; null if there is none.</summary>
+    public async Task<JsonElement?> StatusAsync(CancellationToken cancellation)
     {
         using Process command = Command("status", "--json");
         Task<string> errors = command.StandardError.ReadToEndAsync(cancellation);
