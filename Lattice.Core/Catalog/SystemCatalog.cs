@@ -193,9 +193,16 @@ public sealed record SystemCatalog
         return this with
         {
             Moved = map.ToImmutable(),
-            Former = [.. Former.Where(former => former.AtMs + RecentMs > nowMs), new FormerSlots(move.From, nowMs, move.Slots)],
+            Former = [.. ForgetOldMoves(nowMs).Former, new FormerSlots(move.From, nowMs, move.Slots)],
         };
     }
+
+    /// <summary>Removes the former owners that no repeated write can need any more.</summary>
+    public SystemCatalog ForgetOldMoves(ulong nowMs) => this with { Former = Former.RemoveAll(former => former.AtMs + RecentMs <= nowMs) };
+
+    /// <summary>Whether a move returns slots to a group that had them in the last minutes.</summary>
+    public bool Returns(SlotMoveOrder move) =>
+        Former.Any(former => former.From == move.To && former.Slots.Any(a => move.Slots.Any(b => a.First < b.End && b.First < a.End)));
 
     /// <summary>Removes the first move, which is complete.</summary>
     public SystemCatalog CompleteMove() => this with { Moves = Moves.RemoveAt(0), LastMove = Moves[0].Id };

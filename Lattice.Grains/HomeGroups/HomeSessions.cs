@@ -78,6 +78,13 @@ public sealed class HomeSessions(SystemRecordStore records, ShardRouter router, 
             : new HomeSession(session);
     }
 
+    /// <summary>Whether writes of such clients may be forwarded to a group at present.</summary>
+    internal async Task<bool> IsInUseAsync(uint group, TimeSpan within) =>
+        await records.ReadAsync(KeyOf(group), within).ConfigureAwait(false) is not { } record
+        || Decode(record.Value).Exists(entry => time.GetUtcNow() - entry.At < Retention);
+
+    private static string KeyOf(uint group) => $"home-sessions/{group}";
+
     /// <summary>Uses the session with a read, unless it was used recently. Returns the reply for the client if that fails.</summary>
     private async Task<ShardReply?> TouchAsync(Guid session, uint group, ulong lowest, ReadOnlyMemory<byte> key, TimeSpan within)
     {
@@ -111,7 +118,7 @@ public sealed class HomeSessions(SystemRecordStore records, ShardRouter router, 
             return entry;
         }
 
-        string key = $"home-sessions/{group}";
+        string key = KeyOf(group);
         SystemValue? record = await records.ReadAsync(key, within).ConfigureAwait(false);
         entry = record is null ? null : Decode(record.Value).Find(known => known.Client == client);
         if (record is not null && entry is null)

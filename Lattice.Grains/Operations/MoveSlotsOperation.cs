@@ -4,6 +4,7 @@ using Lattice.Core.Balancing;
 using Lattice.Core.Catalog;
 using Lattice.Core.Consensus;
 using Lattice.Core.Hosting;
+using Lattice.Grains.HomeGroups;
 
 namespace Lattice.Grains.Operations;
 
@@ -15,9 +16,12 @@ internal sealed class MoveSlotsOperation(
     ClusterObserver observer,
     ReplicaHost host,
     CatalogStore store,
+    HomeSessions sessions,
     TimeProvider time
 ) : IOperation
 {
+    private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(3);
+
     // Hundreds of gigabytes take hours.
     private static readonly TimeSpan MoveTimeout = TimeSpan.FromDays(2);
 
@@ -40,8 +44,16 @@ internal sealed class MoveSlotsOperation(
 
         try
         {
-            _ = Change(host.Catalog, snapshot);
-            return OperationPlan.Go;
+            return
+                Change(Current(host.Catalog), snapshot) is { NextMove: { } move } next
+                && next.Returns(move)
+                && await IsForwardedToAsync(move)
+                ? Refused(
+                    $"Group {move.To} gave these slots up less than ten minutes ago, and clients of version 0.2 or earlier, or grains that "
+                        + "call shards directly, write to them. A repeated write could be executed twice. Repeat the command later. "
+                        + "Nothing was done."
+                )
+                : OperationPlan.Go;
         }
         catch (ShardPlanException e)
         {
@@ -54,6 +66,15 @@ internal sealed class MoveSlotsOperation(
         Task.FromResult("Slots that began to move continue to move to their new group. To return them, merge the groups after that.");
 
     private static OperationPlan Refused(string why) => new() { Refusal = why };
+
+    private SystemCatalog Current(SystemCatalog catalog) => catalog.ForgetOldMoves((ulong)time.GetUtcNow().ToUnixTimeMilliseconds());
+
+    /// <summary>
+    /// Forwarded writes go to the former owners first (<see cref="HomeWrite"/>). One that owns the slot again would execute a repeated
+    /// write, although a later owner already has.
+    /// </summary>
+    private async Task<bool> IsForwardedToAsync(SlotMoveOrder move) =>
+        await sessions.IsInUseAsync(move.From, ReadTimeout) || await sessions.IsInUseAsync(move.To, ReadTimeout);
 
     private SystemCatalog? Change(SystemCatalog catalog, ClusterSnapshot snapshot) =>
         catalog.LastMove == _id || catalog.Moves.Any(move => move.Id == _id) ? null
@@ -75,7 +96,7 @@ internal sealed class MoveSlotsOperation(
     private async Task PlanMoveAsync(StepProgress progress, CancellationToken cancellation)
     {
         ClusterSnapshot snapshot = await observer.GetSnapshotAsync();
-        await store.ChangeAsync(catalog => Change(catalog, snapshot));
+        await store.ChangeAsync(catalog => Change(Current(catalog), snapshot));
     }
 
     private async Task WaitAsync(StepProgress progress, CancellationToken cancellation)

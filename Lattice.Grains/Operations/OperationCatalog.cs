@@ -1,4 +1,5 @@
 using Lattice.Core.Hosting;
+using Lattice.Grains.HomeGroups;
 
 namespace Lattice.Grains.Operations;
 
@@ -8,6 +9,7 @@ public sealed class OperationCatalog(
     ClusterObserver observer,
     ReplicaHost host,
     SystemRecordStore store,
+    HomeSessions sessions,
     TimeProvider time
 )
 {
@@ -46,7 +48,14 @@ public sealed class OperationCatalog(
             OperationKind.FinalizeUpgrade => new FinalizeUpgradeOperation(observer),
             OperationKind.MoveMembership => new MoveMembershipOperation(toDatabase: false, observer),
             OperationKind.ReturnMembership => new MoveMembershipOperation(toDatabase: true, observer),
-            OperationKind.SplitGroup or OperationKind.MergeGroups => new MoveSlotsOperation(request, observer, host, Catalog, time),
+            OperationKind.SplitGroup or OperationKind.MergeGroups => new MoveSlotsOperation(
+                request,
+                observer,
+                host,
+                Catalog,
+                sessions,
+                time
+            ),
             OperationKind.MoveGroup => new MoveGroupOperation(request, observer, Catalog, Placement),
             OperationKind.Rebalance => new RebalanceOperation(request, observer, Catalog, Placement),
             OperationKind.PauseBalancing => new PauseBalancingOperation(pause: true, observer, Catalog),

@@ -33,7 +33,10 @@ internal static class BalanceCommand
                 string folder = Directory.CreateTempSubdirectory("lattice-bench-").FullName;
                 try
                 {
-                    var peer = new LatticePeer(folder, new LatticeSetup(Path.GetFullPath(parsed.GetValue(binary)!), 1, Verify: true, Nodes));
+                    var peer = new LatticePeer(
+                        folder,
+                        new LatticeSetup(Path.GetFullPath(parsed.GetValue(binary)!), 1, Verify: true, Nodes)
+                    );
                     await using var ending = peer.ConfigureAwait(false);
                     await peer.StartAsync(cancellation).ConfigureAwait(false);
                     var work = new Work("balance", 1, parsed.GetValue(clients), 256, 0, parsed.GetValue(records));
@@ -56,7 +59,9 @@ internal static class BalanceCommand
         await GrowthRun.FillAsync(store, work, cancellation).ConfigureAwait(false);
         await AdminAsync("pause-balancing").ConfigureAwait(false);
         await AdminAsync("rebalance --replicas 3 --yes").ConfigureAwait(false);
-        JsonElement group = (await peer.StatusAsync(cancellation).ConfigureAwait(false))!.Value.GetProperty("placement").GetProperty("groups")[0];
+        JsonElement group = (await peer.StatusAsync(cancellation).ConfigureAwait(false))!
+            .Value.GetProperty("placement")
+            .GetProperty("groups")[0];
         int[] nodes = [.. group.GetProperty("nodes").EnumerateArray().Select(node => node.GetInt32())];
         int from = nodes.First(node => node != group.GetProperty("leader").GetInt32());
         int to = Enumerable.Range(1, Nodes).Except(nodes).Single();
@@ -74,12 +79,17 @@ internal static class BalanceCommand
             var seconds = new List<Latencies>();
             do
             {
-                seconds.Add(await ClosedLoop.RunAsync(store, work, Second, Random.Shared.Next(1 << 30), cancellation).ConfigureAwait(false));
+                seconds.Add(
+                    await ClosedLoop.RunAsync(store, work, Second, Random.Shared.Next(1 << 30), cancellation).ConfigureAwait(false)
+                );
             } while (!during.IsCompleted);
 
             await during.ConfigureAwait(false);
             RoundResult all = Latencies.Join(work.Name, peer.Name, [.. seconds], seconds.Count * Second.Measured);
-            string row = string.Create(CultureInfo.InvariantCulture, $"| {name} | {seconds.Count} | {all.OperationsPerSecond:N0} | {all.Errors} |");
+            string row = string.Create(
+                CultureInfo.InvariantCulture,
+                $"| {name} | {seconds.Count} | {all.OperationsPerSecond:N0} | {all.Errors} |"
+            );
             await Console.Out.WriteLineAsync(row).ConfigureAwait(false);
         }
     }

@@ -47,6 +47,34 @@ public sealed class HomeGroupTests
         Assert.Equal(2, keys[10..20].Select(key => cluster[1].Host.Catalog.GroupOf(SlotHash.SlotOf(key))).Distinct().Count());
     }
 
+    [Fact]
+    public async Task Slots_do_not_return_to_their_former_group_while_a_forwarded_write_may_be_repeated()
+    {
+        await using var cluster = new TestCluster(nodes: 1) { Configure = settings => settings with { Shards = 1 } };
+        await cluster.StartAsync();
+        await cluster.WaitUntilLedAsync();
+        await using LatticeClient client = await cluster.ConnectAsync();
+        await SplitAsync(cluster, client);
+        var merge = new OperationRequest
+        {
+            Id = Guid.NewGuid(),
+            Kind = OperationKind.MergeGroups,
+            Group = 2,
+            Into = Home,
+            Who = "test",
+        };
+        await Eventually.Holds(
+            () => client.Administration.PlanOperationAsync(merge),
+            plan => plan.Refusal is null,
+            Timeout,
+            "it may merge"
+        );
+
+        await WriteAsync(cluster, 1, Create(WriteBatch.NewSession(1), 1, [.. Enumerable.Range(0, 20).Select(BitConverter.GetBytes)]));
+
+        Assert.Contains("executed twice", (await client.Administration.StartOperationAsync(merge)).Refusal, StringComparison.Ordinal);
+    }
+
     /// <summary>Commands that succeed only once.</summary>
     private static byte[] Create(Guid session, ulong sequence, byte[][] keys) =>
         WriteBatch.Encode(
