@@ -8,7 +8,8 @@ Usage: weekly-maintenance.sh [--keep-entries COUNT] [--backups DIR] [--keep-days
 
 For each given node, or all members: writes a snapshot, compacts the log, makes and checks a backup, links it as
 DIR/latest/nodeN.tar.gz and DIR/nodeN-latest.tar.gz, and copies it to the bucket. Then deletes backups older than DAYS, but
-never the last one of a node, and none if a step failed.
+never the last one of a node, and none if a step failed. With more nodes than replicas, no node has all data: there is one
+backup of the cluster instead, linked as DIR/latest/cluster.tar.gz and DIR/cluster-latest.tar.gz.
 
   --keep-entries COUNT   entries of each group that stay in the log (default 100000)
   --backups DIR          folder of the backups (default /var/backups)
@@ -69,14 +70,25 @@ done
 for node in "${nodes[@]}"; do
     run lattice admin compact-log "$node" "$keep_entries"
 done
-for node in "${nodes[@]}"; do
-    file=$backups/weekly/node$node-$day.tar.gz
-    run lattice backup "$node" "$file" && run lattice backup verify "$file" && {
-        run ln -sfn "../weekly/${file##*/}" "$backups/latest/node$node.tar.gz"
-        run ln -sfn "weekly/${file##*/}" "$backups/node$node-latest.tar.gz"
+
+# back_up NAME SOURCE
+back_up() {
+    local file=$backups/weekly/$1-$day.tar.gz
+    run lattice backup "$2" "$file" && run lattice backup verify "$file" && {
+        run ln -sfn "../weekly/${file##*/}" "$backups/latest/$1.tar.gz"
+        run ln -sfn "weekly/${file##*/}" "$backups/$1-latest.tar.gz"
         [[ -z $bucket ]] || run aws s3 cp "$file" "$bucket/"
     }
-done
+}
+
+status=$(lattice status)
+if [[ $status =~ with\ replicas\ =\ ([0-9]+) ]] && (($(grep -cE '^Node [0-9]+:' <<<"$status") > BASH_REMATCH[1])); then
+    back_up cluster --cluster
+else
+    for node in "${nodes[@]}"; do
+        back_up "node$node" "$node"
+    done
+fi
 
 if ((failed)); then
     echo "weekly-maintenance: not everything was done, so no old backup was removed" >&2
@@ -87,5 +99,5 @@ while IFS= read -r -d '' old; do
     name=${old##*/}
     newest=$(find "$backups" -type f -name "${name%%-*}-*.tar.gz" -newer "$old" -print -quit)
     [[ -n $newest ]] && run rm -- "$old"
-done < <(find "$backups" -type f -name 'node*-*.tar.gz' -mtime "+$keep_days" -print0)
+done < <(find "$backups" -type f \( -name 'node*-*.tar.gz' -o -name 'cluster-*.tar.gz' \) -mtime "+$keep_days" -print0)
 exit "$failed"
