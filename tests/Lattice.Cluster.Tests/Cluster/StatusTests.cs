@@ -48,10 +48,13 @@ public sealed class StatusTests
         {
             await Task.WhenAll(Enumerable.Range(0, 10).Select(i => client.PutAsync($"key{i}", "value")));
 
+            // Other nodes are not ready for a moment while the leaders are spread, or if they answer late.
             ClusterStatus status = await TestCluster.WaitForStatusAsync(
                 client,
-                s => ClusterView.Of(s).Health == ClusterHealth.Degraded,
-                "the cluster is degraded"
+                s =>
+                    ClusterView.Of(s) is { Health: ClusterHealth.Degraded } view
+                    && view.Nodes.All(n => n.Status.Reachable && (n.Status.Node == stuck || n.Condition == NodeCondition.Ready)),
+                "the cluster is degraded only by the stalled node"
             );
 
             NodeView node = ClusterView.Of(status).Nodes.Single(n => n.Condition != NodeCondition.Ready);
