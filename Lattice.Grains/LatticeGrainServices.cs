@@ -72,6 +72,7 @@ public static class LatticeGrainServices
         silo.Services.AddSingleton<NodeTaskRunner>();
         silo.Services.AddSingleton<OperatorDirectory>();
         silo.Services.AddSingleton<ClusterObserver>();
+        silo.Services.AddSingleton<MajorityRecovery>();
         silo.Services.AddSingleton<OperationCatalog>();
         silo.Services.AddSingleton<SystemRecordStore>();
         silo.Services.AddSingleton<TokenCollector>();

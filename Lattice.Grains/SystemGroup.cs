@@ -2,6 +2,7 @@ using Lattice.Core.Catalog;
 using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
 using Lattice.Grains.Frames;
+using Lattice.Grains.Operations;
 using Lattice.Grains.Requests;
 
 namespace Lattice.Grains;
@@ -60,19 +61,29 @@ public sealed class SystemGroup(
     /// <summary>Handles a request that a peer sent with <see cref="PeerRoutes.AskAsync"/>.</summary>
     internal async Task<byte[]> AnswerAsync(ReadOnlyMemory<byte> question)
     {
+        Outcome outcome = await AnswerAsync((SystemRequest)question.Span[0], question[1..]).ConfigureAwait(false);
+        return [(byte)outcome.Kind, .. outcome.Result.Span];
+    }
+
+    /// <summary>Sends a request to one node, which may be this one.</summary>
+    internal Task<Outcome> AskNodeAsync(int node, SystemRequest question, ReadOnlyMemory<byte> body) =>
+        node == self.Node ? AnswerAsync(question, body) : AskPeerAsync(node, question, body, CancellationToken.None);
+
+    private async Task<Outcome> AnswerAsync(SystemRequest question, ReadOnlyMemory<byte> batch)
+    {
         using var patience = new CancellationTokenSource(MemberTimeout, time);
-        ReadOnlyMemory<byte> batch = question[1..];
         int leader = host.LeaderOf(SystemCatalog.Group);
-        Outcome outcome = (SystemRequest)question.Span[0] switch
+        return question switch
         {
             SystemRequest.Read => await host.QueryAsync(SystemCatalog.Group, batch, linearizable: true).ConfigureAwait(false),
             SystemRequest.Write when leader != self.Node => leader == 0
                 ? Outcome.Failed(OutcomeKind.NotLeader)
                 : await AskPeerAsync(leader, SystemRequest.WriteHere, batch, patience.Token).ConfigureAwait(false),
             SystemRequest.Write or SystemRequest.WriteHere => await host.WriteAsync(SystemCatalog.Group, batch).ConfigureAwait(false),
+            SystemRequest.Describe => MajorityRecovery.Describe(host),
+            SystemRequest.ForceElection when batch.Length == sizeof(uint) => MajorityRecovery.ForceElection(host, batch.Span),
             _ => Outcome.Failed(OutcomeKind.Malformed),
         };
-        return [(byte)outcome.Kind, .. outcome.Result.Span];
     }
 
     /// <summary>Returns whether a request had no effect and can succeed on another node or in a later attempt.</summary>
@@ -181,4 +192,10 @@ internal enum SystemRequest : byte
 
     /// <summary>A write batch for the presumed leader, which does not forward it.</summary>
     WriteHere,
+
+    /// <summary>Asks for the receiver's replicas, as JSON of <see cref="GroupMembership"/>.</summary>
+    Describe,
+
+    /// <summary>Forces an election in the group whose id follows.</summary>
+    ForceElection,
 }

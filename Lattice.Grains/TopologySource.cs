@@ -12,7 +12,7 @@ public sealed class TopologySource(NodeInfo info, ReplicaHost host, GatewayDirec
 
     /// <summary>Optional features of the protocol that clients can use.</summary>
     internal NodeFeatures Features =>
-        host.Status().Level >= FeatureLevels.SlotMoves ? NodeFeatures.Calls | NodeFeatures.SlotChecks : NodeFeatures.Calls;
+        host.Level >= FeatureLevels.SlotMoves ? NodeFeatures.Calls | NodeFeatures.SlotChecks : NodeFeatures.Calls;
 
     /// <param name="isCurrent">
     /// Whether to return the current shard map. Callers that do not follow slots to other groups get that of the bootstrap

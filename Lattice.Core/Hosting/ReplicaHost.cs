@@ -117,6 +117,9 @@ public sealed class ReplicaHost : IAsyncDisposable
     /// <summary>Groups and slots, as applied here.</summary>
     public SystemCatalog Catalog => _core.Catalog;
 
+    /// <summary>The feature level at which this node works.</summary>
+    public int Level => _core.Level;
+
     /// <summary>The node that shall lead, as applied here.</summary>
     public LeaderPreference Preference => _core.Records.Preference;
 

@@ -56,7 +56,7 @@ public sealed class HomeGroupRouter(ShardRouter router, ReplicaHost host, HomeSe
     private bool HaveMoved(ReadOnlyMemory<byte> results) =>
         MayHaveWrongGroup(results.Span)
         && WriteBatchParts.ReadResults(results).Exists(result => result.Refusal == RefusalReason.WrongGroup)
-        && host.Status().Level >= FeatureLevels.SlotMoves;
+        && host.Level >= FeatureLevels.SlotMoves;
 
     /// <summary>
     /// Searches for the bytes of such a rejection, so that other results need not be decoded: status, revision, reason. A value can contain

@@ -176,7 +176,7 @@ public sealed partial class OperatorService(
         return ValueTask.CompletedTask;
     }
 
-    private static GroupMembership Describe(ReplicaStatus replica, GroupUsage usage) =>
+    internal static GroupMembership Describe(ReplicaStatus replica, GroupUsage usage) =>
         new()
         {
             Group = replica.Group,

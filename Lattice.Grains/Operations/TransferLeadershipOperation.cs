@@ -15,13 +15,13 @@ internal sealed class TransferLeadershipOperation(
 ) : IOperation
 {
     // A new leader is normally elected within this time after a failure.
-    private static readonly TimeSpan ElectionTimeout = TimeSpan.FromSeconds(4);
-    private static readonly TimeSpan ForcedTimeout = TimeSpan.FromSeconds(30);
+    internal static readonly TimeSpan ElectionTimeout = TimeSpan.FromSeconds(4);
+    internal static readonly TimeSpan ForcedTimeout = TimeSpan.FromSeconds(30);
 
     // After a forced recovery, the leader first has to restore the votes of the other members.
     private static readonly TimeSpan AgreementTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan MovesTimeout = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(2);
+    internal static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(2);
 
     /// <inheritdoc/>
     public IReadOnlyList<string> LockedResources => [OperationCatalog.Cluster];
@@ -37,9 +37,12 @@ internal sealed class TransferLeadershipOperation(
         ];
 
     /// <inheritdoc/>
-    public async Task<OperationPlan> PlanAsync(bool isCorrection, CancellationToken cancellation)
+    public async Task<OperationPlan> PlanAsync(bool isCorrection, CancellationToken cancellation) =>
+        PlanFor(request, await observer.WaitForLeadersAsync(ElectionTimeout, cancellation));
+
+    /// <summary>Plans the transfer, after the groups had time to elect leaders.</summary>
+    public static OperationPlan PlanFor(OperationRequest request, ClusterSnapshot latest)
     {
-        ClusterSnapshot latest = await observer.WaitForLeadersAsync(ElectionTimeout, cancellation);
         if (!latest.Nodes.ContainsKey(request.Node))
         {
             return new OperationPlan
@@ -58,7 +61,9 @@ internal sealed class TransferLeadershipOperation(
         [
             .. latest.Groups.Where(g => g.IsOn(request.Node) && !g.Members.Voters.Contains(request.Node)).Select(g => g.Group),
         ];
-        return withoutVote.Length == 0
+
+        // After a forced election, a node that was empty gets its vote only when it has caught up.
+        return withoutVote.Length == 0 || request.IsConfirmed
             ? OperationPlan.Go
             : new OperationPlan
             {

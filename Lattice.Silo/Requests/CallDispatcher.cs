@@ -5,12 +5,13 @@ using Lattice.Core.Telemetry;
 using Lattice.Grains;
 using Lattice.Grains.Access;
 using Lattice.Grains.Calls;
+using Lattice.Grains.Operations;
 using Lattice.Silo.Security;
 
 namespace Lattice.Silo.Requests;
 
 /// <summary>Makes the grain calls that clients request over their connections.</summary>
-internal sealed class CallDispatcher(IGrainFactory grains)
+internal sealed class CallDispatcher(IGrainFactory grains, MajorityRecovery recovery)
 {
     private static readonly FrozenDictionary<string, (GrainCall Call, LatticeRole Role)> Known = GrainCalls.All.ToFrozenDictionary(
         call => call.Name,
@@ -46,7 +47,7 @@ internal sealed class CallDispatcher(IGrainFactory grains)
             return new ShardReply
             {
                 Status = ShardStatus.Ok,
-                Payload = await known.Call.InvokeEncodedAsync(grains, request.Arguments).ConfigureAwait(false),
+                Payload = await InvokeAsync(known.Call, request.Arguments).ConfigureAwait(false),
             };
         }
         catch (JsonException e)
@@ -59,6 +60,24 @@ internal sealed class CallDispatcher(IGrainFactory grains)
             activity?.SetStatus(ActivityStatusCode.Error, e.Message);
             return CallFailure.ReplyOf(e);
         }
+    }
+
+    private async Task<byte[]> InvokeAsync(GrainCall call, ReadOnlyMemory<byte> arguments)
+    {
+        bool isStart = call == GrainCalls.StartOperation;
+        if ((isStart || call == GrainCalls.PlanOperation) && CallCodec.Decode<OperationRequest>(arguments) is { } operation)
+        {
+            if (isStart)
+            {
+                await recovery.PrepareAsync(operation).ConfigureAwait(false);
+            }
+            else if (await recovery.PlanAsync(operation).ConfigureAwait(false) is { } plan)
+            {
+                return CallCodec.Encode(plan);
+            }
+        }
+
+        return await call.InvokeEncodedAsync(grains, arguments).ConfigureAwait(false);
     }
 
     private static ShardReply Rejected(string message) => new() { Status = ShardStatus.Malformed, Message = message };

@@ -167,6 +167,9 @@ public sealed class AdminTests(ITestOutputHelper output)
             TimeSpan.FromSeconds(30),
             cluster.Logs
         );
+
+        // The admin grain is activated on a node that is about to be lost, unless it already runs.
+        Succeeds(cluster.Run("admin", "operations"));
         foreach (int lost in (int[])[1, 2])
         {
             cluster[lost].Kill();

@@ -12,7 +12,7 @@ internal static class CompactLogCommand
     public static Command Create(Shell shell)
     {
         Argument<int> node = CommonOptions.Node<int>("Id of the node");
-        var keep = new Argument<long>("KEEP") { Description = "Minimum number of entries to keep in each group" };
+        var keep = new Argument<long>("KEEP") { Description = "Number of entries to keep in each busy group" };
         keep.Validators.Add(result =>
         {
             if (
