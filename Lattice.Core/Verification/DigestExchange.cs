@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Lattice.Core.Consensus;
 using Lattice.Core.Divergences;
 
@@ -156,12 +155,13 @@ internal sealed class DigestExchange(uint group, int node, ulong incarnation, in
             return;
         }
 
-        var received = new ReceivedDigest(
-            message.From,
-            message.FromIncarnation,
-            new LogPosition(message.Index, message.LogTerm),
-            BinaryPrimitives.ReadUInt128LittleEndian(message.Data.Span)
-        );
+        if (message.Reject)
+        {
+            // The sender's open difference may be with this state before a restart. It must not be served or copied unconfirmed.
+            _ticksWithoutComparison = 0;
+        }
+
+        ReceivedDigest received = DigestMessage.Read(message);
         if (message.Index > Digests.Last.Index)
         {
             _received.Add(received);
@@ -192,7 +192,7 @@ internal sealed class DigestExchange(uint group, int node, ulong incarnation, in
         if (_arbitration is { } arbitration)
         {
             arbitration.Ticks++;
-            _sender.SendToAll(members, arbitration.Entry.Index, answerWanted: true);
+            _sender.Dispute(members, arbitration.Entry.Index);
             Decide(arbitration, members);
         }
         else if (!_isConfirmed)

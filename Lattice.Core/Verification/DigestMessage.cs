@@ -14,6 +14,15 @@ internal static class DigestMessage
 
     public static bool IsRequest(Message message) => message.Context == ReplyRequested;
 
+    /// <summary>Reads a message that has a digest.</summary>
+    public static ReceivedDigest Read(Message message) =>
+        new(
+            message.From,
+            message.FromIncarnation,
+            new LogPosition(message.Index, message.LogTerm),
+            BinaryPrimitives.ReadUInt128LittleEndian(message.Data.Span)
+        );
+
     /// <summary>Creates the message with the digest after an entry. Its data is empty if the digest is unknown.</summary>
     public static Message Compose(DigestRing digests, int to, ulong index)
     {

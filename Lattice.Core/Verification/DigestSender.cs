@@ -35,6 +35,15 @@ internal sealed class DigestSender(int node, Action<Message> send)
         }
     }
 
+    /// <summary>Requests the digests after an entry at which replicas differ.</summary>
+    public void Dispute(Configuration members, ulong index)
+    {
+        foreach (int member in DigestArbitration.All(members).Where(member => member != node))
+        {
+            send(DigestMessage.Compose(Digests, member, index) with { Context = DigestMessage.ReplyRequested, Reject = true });
+        }
+    }
+
     /// <summary>Replies that the entry is not applied yet. The digest follows with <see cref="AnswerPending"/>.</summary>
     public void AnswerLater(int to, ulong index)
     {

@@ -248,10 +248,18 @@ internal sealed class SimulationRun
     /// at which they differ. If all others are intact, the replicas must decide themselves.
     /// </summary>
     private bool NeedsOperator(Machine machine, ReplicaStatus replica) =>
-        replica.Verification == VerificationState.NoMajority
+        IsUndecided(replica)
         && (
             !Losses.AllIntact(_cluster, replica.Group, replica, except: machine.Id)
             || replica.Configuration.Voters.Any(node => IsBehindTheLog(node, replica))
+        );
+
+    /// <summary>After a restart, a replica no longer knows the entry at which it differed, but the other one does.</summary>
+    private bool IsUndecided(ReplicaStatus replica) =>
+        replica.Verification == VerificationState.NoMajority
+        || (
+            replica is { Verification: VerificationState.Unproven, Serves: false }
+            && _cluster.Machines.Any(m => m.Process?.Core.Find(replica.Group)?.Status.Verification == VerificationState.NoMajority)
         );
 
     /// <summary>Such a replica needs a snapshot, and after installing one it has no state of its own to compare.</summary>

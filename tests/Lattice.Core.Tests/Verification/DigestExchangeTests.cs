@@ -239,6 +239,22 @@ public class DigestExchangeTests
     }
 
     [Fact]
+    public void A_restarted_leader_keeps_waiting_for_confirmation_while_a_member_has_an_open_difference()
+    {
+        ExchangeNetwork net = TwoThatDiffer();
+        net.Begin(2, applied: 99, letter: 'b');
+        for (int i = 0; i < 1_000; i++)
+        {
+            net.Tick(1);
+            net.Tick(2);
+            net.DeliverAll();
+        }
+
+        Assert.Equal(VerificationState.NoMajority, net[1].State);
+        Assert.False(net[2].HasNoComparablePeer(net.Members));
+    }
+
+    [Fact]
     public void An_undecidable_difference_is_dropped_when_the_other_side_lost_its_data()
     {
         ExchangeNetwork net = TwoThatDiffer();
