@@ -123,7 +123,16 @@ internal sealed partial class NodeProcess : IDisposable
     /// <summary>Sends SIGINT, as Ctrl-C does, and waits for the exit.</summary>
     public void Interrupt() => SignalAndWait(SigInt);
 
-    public void Pause() => Signal(SigStop);
+    public void Pause()
+    {
+        // The other threads continue until one of them has taken the signal.
+        Signal(SigStop);
+        Eventually.Holds(
+            () => IsRunning ? File.ReadAllText($"/proc/{_process.Id}/stat") : null,
+            stat => stat?.Contains(") T ", StringComparison.Ordinal) != false,
+            TimeSpan.FromSeconds(20)
+        );
+    }
 
     public void Resume() => Signal(SigCont);
 
