@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
@@ -86,8 +87,8 @@ public interface ILatticeClient
     ) => CompareAndSetAsync(Encoding.UTF8.GetBytes(key), expected, Encoding.UTF8.GetBytes(value), timeToLive, cancellation);
 
     /// <summary>
-    /// Runs a transaction: if all conditions hold, all operations are applied atomically, else none. All keys must be in the same
-    /// slot.
+    /// Runs a transaction: if all conditions hold, all operations are applied atomically, else none. Transactions are strictly
+    /// serializable. One with keys in several groups takes several round trips; keys with the same tag are always in one group.
     /// </summary>
     /// <returns>Whether the operations were applied or which condition failed, and the records that were read.</returns>
     /// <exception cref="LatticeException">
@@ -119,4 +120,47 @@ public interface ILatticeClient
         byte[] from = Encoding.UTF8.GetBytes(prefix);
         return ScanAsync(from, LatticeClient.EndOfPrefix(from), cancellation: cancellation);
     }
+
+    /// <summary>
+    /// Delivers the changes of a key range: each once, and those of a key in order. Once it has begun, a watch waits while the cluster is
+    /// unavailable. A slow reader delays no other client.
+    /// </summary>
+    /// <param name="range">The keys.</param>
+    /// <param name="after">Position of an earlier watch of these keys. Null: the watch begins when it is enumerated.</param>
+    /// <param name="options">Additional contents.</param>
+    /// <param name="cancellation">Ends the watch.</param>
+    /// <exception cref="LatticeWatchExpiredException">The cluster no longer has the next changes.</exception>
+    /// <exception cref="LatticeException">The watch could not begin, or the cluster rejects this client.</exception>
+    /// <exception cref="ArgumentException">The range is empty, or the token does not cover it.</exception>
+    IAsyncEnumerable<Change> WatchAsync(
+        KeyRange range,
+        WatchToken? after = null,
+        WatchOptions options = WatchOptions.None,
+        CancellationToken cancellation = default
+    ) => throw NotImplemented();
+
+    /// <summary>Returns the present position. A watch after it gets every write that begins after this call has returned.</summary>
+    /// <exception cref="LatticeException">The read failed.</exception>
+    Task<WatchToken> GetWatchTokenAsync(KeyRange range, CancellationToken cancellation = default) => throw NotImplemented();
+
+    /// <summary>Creates a lease, and returns its id for <see cref="Operation.PutWithLease"/>.</summary>
+    /// <param name="timeToLive">Time until the lease ends unless it is renewed, from 1 ms to 365 days.</param>
+    /// <param name="cancellation">Stops waiting.</param>
+    /// <exception cref="LatticeException">The write failed.</exception>
+    Task<ulong> GrantLeaseAsync(TimeSpan timeToLive, CancellationToken cancellation = default) => throw NotImplemented();
+
+    /// <summary>Restarts the time to live of a lease, with one small write for all its records. Returns false if it has ended.</summary>
+    /// <exception cref="LatticeException">The write failed.</exception>
+    Task<bool> RenewLeaseAsync(ulong lease, TimeSpan timeToLive, CancellationToken cancellation = default) => throw NotImplemented();
+
+    /// <summary>Ends a lease, and deletes its records: up to 1,000 in one transaction. Returns false if it had already ended.</summary>
+    /// <exception cref="LatticeException">The write failed.</exception>
+    Task<bool> RevokeLeaseAsync(ulong lease, CancellationToken cancellation = default) => throw NotImplemented();
+
+    /// <summary>Reads a lease. Returns null if it has ended.</summary>
+    /// <exception cref="LatticeException">The read failed.</exception>
+    Task<LeaseInfo?> GetLeaseAsync(ulong lease, CancellationToken cancellation = default) => throw NotImplemented();
+
+    private NotSupportedException NotImplemented([CallerMemberName] string method = "") =>
+        new($"{GetType().Name} does not implement {method}.");
 }

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using Lattice.Client.Gateways;
 using Lattice.Client.Groups;
+using Lattice.Client.Watches;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
 
@@ -20,9 +21,11 @@ public sealed partial class LatticeClient : ILatticeClient, IAsyncDisposable
     // Not needed for administration.
     private readonly Lazy<GroupRouter> _router;
     private readonly GatewayCalls _calls;
-    private readonly ConcurrentDictionary<uint, GroupWriter> _writers = new();
     private readonly ConcurrentDictionary<(uint Group, ReadConsistency Consistency), GroupReader> _readers = new();
     private readonly ShardMap _map;
+    private readonly ClusterWriter _writer;
+    private readonly ClusterLeases _leases;
+    private readonly WatchHub _watches;
 
     /// <summary>Creates a client that connects on first use.</summary>
     internal LatticeClient(LatticeClientOptions options, IGatewayPool? pool = null)
@@ -32,7 +35,10 @@ public sealed partial class LatticeClient : ILatticeClient, IAsyncDisposable
         _pool = pool ?? new GatewayPool(options);
         _router = new Lazy<GroupRouter>(() => new GroupRouter(_pool.Choose, options));
         _calls = new GatewayCalls(_pool, options);
-        _map = new ShardMap(_calls, options);
+        _map = new ShardMap(_pool, _calls, options);
+        _writer = new ClusterWriter(_map, _router, options);
+        _leases = new ClusterLeases(this, _map, group => Reader(group, ReadConsistency.Linearizable), options.Runtime);
+        _watches = new WatchHub(_map, _router, options);
         Administration = new LatticeAdminClient(_calls);
     }
 
@@ -67,27 +73,11 @@ public sealed partial class LatticeClient : ILatticeClient, IAsyncDisposable
     internal Task ConnectAsync(CancellationToken cancellation) => _calls.ConnectAsync(cancellation);
 
     /// <inheritdoc/>
-    public async Task<LatticeRecord?> GetAsync(
+    public Task<LatticeRecord?> GetAsync(
         ReadOnlyMemory<byte> key,
         ReadConsistency consistency = ReadConsistency.Linearizable,
         CancellationToken cancellation = default
-    )
-    {
-        for (long began = _options.Runtime.NowMs; ; )
-        {
-            ObjectDisposedException.ThrowIf(_pool.IsDisposed, this);
-            Topology known = await _map.GetAsync(cancellation).ConfigureAwait(false);
-            GroupReader reader = Reader(known.GroupOf(SlotHash.SlotOf(key.Span)), consistency);
-            try
-            {
-                return await TranslateErrors(reader.GetAsync(key, cancellation)).ConfigureAwait(false);
-            }
-            catch (LatticeRequestException e) when (e.Reason == RefusalReason.WrongGroup)
-            {
-                await _map.FollowMoveAsync(known, began, cancellation).ConfigureAwait(false);
-            }
-        }
-    }
+    ) => _map.ReadAsync(known => Reader(known.GroupOf(SlotHash.SlotOf(key.Span)), consistency).GetAsync(key, cancellation), cancellation);
 
     /// <inheritdoc/>
     public Task<LatticeRecord?> GetAsync(
@@ -141,31 +131,8 @@ public sealed partial class LatticeClient : ILatticeClient, IAsyncDisposable
     ) => CompareAndSetAsync(Bytes(key), expected, Bytes(value), timeToLive, cancellation);
 
     /// <inheritdoc/>
-    public async Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancellation = default)
-    {
-        for (long began = _options.Runtime.NowMs; ; )
-        {
-            ObjectDisposedException.ThrowIf(_pool.IsDisposed, this);
-            Topology known = await _map.GetAsync(cancellation).ConfigureAwait(false);
-            GroupWriter writer = _writers.GetOrAdd(
-                known.GroupOf(command.Slot),
-                static (id, self) => new GroupWriter(id, self._router.Value, self._options),
-                this
-            );
-            CommandResult result = await writer.WriteAsync(command, cancellation).ConfigureAwait(false);
-            if (result.Status != CommandStatus.Refused)
-            {
-                return result;
-            }
-
-            if (result.Reason != RefusalReason.WrongGroup)
-            {
-                throw new LatticeRequestException(result.Reason, result.Message);
-            }
-
-            await _map.FollowMoveAsync(known, began, cancellation).ConfigureAwait(false);
-        }
-    }
+    public Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancellation = default) =>
+        _writer.ExecuteAsync(command, cancellation);
 
     /// <inheritdoc/>
     public async IAsyncEnumerable<ScannedRecord> ScanAsync(
@@ -176,40 +143,30 @@ public sealed partial class LatticeClient : ILatticeClient, IAsyncDisposable
         [EnumeratorCancellation] CancellationToken cancellation = default
     )
     {
+        int? slot = new KeyRange(from, to).Slot;
         MergedScan? scan = null;
         ReadOnlyMemory<byte>? last = null;
-        long began = _options.Runtime.NowMs;
-        while (true)
+        Func<Topology, Task<ScannedRecord?>> next = async known =>
         {
-            Topology known = await _map.GetAsync(cancellation).ConfigureAwait(false);
-            scan ??= new MergedScan(
-                known,
-                group => Reader(group, consistency),
-                last is { } key ? (byte[])[.. key.Span, 0] : from,
-                to,
-                keysOnly
-            );
-            ScannedRecord? record;
-            try
-            {
-                record = await TranslateErrors(scan.NextAsync(cancellation)).ConfigureAwait(false);
-            }
-            catch (LatticeRequestException e) when (e.Reason == RefusalReason.WrongGroup)
-            {
-                // The scan continues after the last record, with the groups that have the slots now.
-                await _map.FollowMoveAsync(known, began, cancellation).ConfigureAwait(false);
-                scan = null;
-                continue;
-            }
-
-            if (record is null)
-            {
-                yield break;
-            }
-
+            // After a rejection, a new scan continues after the last record, with the groups that have the slots then.
+            MergedScan current = scan
+                ?? new MergedScan(
+                    known,
+                    group => Reader(group, consistency),
+                    last is { } key ? (byte[])[.. key.Span, 0] : from,
+                    to,
+                    keysOnly,
+                    slot
+                );
+            scan = null;
+            ScannedRecord? record = await current.NextAsync(cancellation).ConfigureAwait(false);
+            scan = current;
+            return record;
+        };
+        while (await _map.ReadAsync(next, cancellation).ConfigureAwait(false) is { } record)
+        {
             last = record.Key;
             yield return record;
-            began = _options.Runtime.NowMs;
         }
     }
 
@@ -221,7 +178,37 @@ public sealed partial class LatticeClient : ILatticeClient, IAsyncDisposable
     }
 
     /// <inheritdoc/>
-    public ValueTask DisposeAsync() => _pool.DisposeAsync();
+    public IAsyncEnumerable<Change> WatchAsync(
+        KeyRange range,
+        WatchToken? after = null,
+        WatchOptions options = WatchOptions.None,
+        CancellationToken cancellation = default
+    ) => _watches.WatchAsync(range, after, options, cancellation);
+
+    /// <inheritdoc/>
+    public Task<WatchToken> GetWatchTokenAsync(KeyRange range, CancellationToken cancellation = default) =>
+        _watches.GetTokenAsync(range, cancellation);
+
+    /// <inheritdoc/>
+    public Task<ulong> GrantLeaseAsync(TimeSpan timeToLive, CancellationToken cancellation = default) =>
+        _leases.GrantAsync(timeToLive, cancellation);
+
+    /// <inheritdoc/>
+    public Task<bool> RenewLeaseAsync(ulong lease, TimeSpan timeToLive, CancellationToken cancellation = default) =>
+        _leases.RenewAsync(lease, timeToLive, cancellation);
+
+    /// <inheritdoc/>
+    public Task<bool> RevokeLeaseAsync(ulong lease, CancellationToken cancellation = default) => _leases.RevokeAsync(lease, cancellation);
+
+    /// <inheritdoc/>
+    public Task<LeaseInfo?> GetLeaseAsync(ulong lease, CancellationToken cancellation = default) => _leases.GetAsync(lease, cancellation);
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync()
+    {
+        _watches.EndAll();
+        return _pool.DisposeAsync();
+    }
 
     /// <summary>The first key after all keys with the prefix; empty if there is none.</summary>
     internal static byte[] EndOfPrefix(ReadOnlySpan<byte> prefix)
@@ -242,22 +229,6 @@ public sealed partial class LatticeClient : ILatticeClient, IAsyncDisposable
     }
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
-
-    private static async Task<T> TranslateErrors<T>(Task<T> read)
-    {
-        try
-        {
-            return await read.ConfigureAwait(false);
-        }
-        catch (QueryRefusedException e)
-        {
-            throw new LatticeRequestException(e.Reason, e.Message);
-        }
-        catch (WireFormatException e)
-        {
-            throw new LatticeException(e.Message, e);
-        }
-    }
 
     private GroupReader Reader(uint group, ReadConsistency consistency) =>
         _readers.GetOrAdd(

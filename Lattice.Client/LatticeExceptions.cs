@@ -31,7 +31,22 @@ public sealed class LatticeAccessException(AccessRefusal? refusal, string messag
     public AccessRefusal? Refusal { get; } = refusal;
 }
 
-/// <summary>The request is invalid: for example too large, or with keys in several slots. Nothing was done.</summary>
+/// <summary>A put names a lease that has expired or was revoked. Nothing was done.</summary>
+public sealed class LatticeLeaseExpiredException(ulong lease)
+    : LatticeException($"The lease {lease:x16} has ended or never existed. Nothing was done. Grant a new one, and write its records again.")
+{
+    /// <summary>Id of the lease.</summary>
+    public ulong Lease { get; } = lease;
+}
+
+/// <summary>The cluster no longer has all changes after the position of a watch. Read the records again, then watch.</summary>
+public sealed class LatticeWatchExpiredException()
+    : LatticeException(
+        "The cluster does not have all changes after this position. They exceed keep_changes_minutes or keep_changes_mb, or the cluster "
+            + "was restored or replaced. Read the records again, then watch: SnapshotAndWatchAsync does both."
+    );
+
+/// <summary>The request is invalid: for example too large, or an increment of a value that is no number. Nothing was done.</summary>
 public sealed class LatticeRequestException(RefusalReason reason, string message) : LatticeException(message)
 {
     /// <summary>The limit or rule that the request violates.</summary>

@@ -112,10 +112,12 @@ public sealed class ShardRouter : IHostedService
             return ShardReplies.From(group, Outcome.Failed(OutcomeKind.NoSuchGroup));
         }
 
-        using Activity? activity = Begin("lattice.shard.read", group, caller);
+        // The wait of a watch is no latency.
+        bool isMeasured = !RequestCount.IsLongPoll(request.Payload.Span);
+        using Activity? activity = isMeasured ? Begin("lattice.shard.read", group, caller) : null;
         long began = _time.GetTimestamp();
         TimeSpan timeout = Timeout(request);
-        int requests = RequestCount.OfQueries(request.Payload.Span);
+        int requests = isMeasured ? RequestCount.OfQueries(request.Payload.Span) : 0;
         _metrics.ReadsBegin(requests);
         bool isLinearizable = request.Consistency == ReadConsistency.Linearizable;
         for (TimeSpan left = timeout; ; )
@@ -129,7 +131,11 @@ public sealed class ShardRouter : IHostedService
             if (reply is not null || left <= TimeSpan.Zero)
             {
                 reply ??= ShardReplies.Unavailable(group, _host.LeaderOf(group));
-                _metrics.ReadsEnd(group, requests, reply.Status, _time.GetElapsedTime(began));
+                if (isMeasured)
+                {
+                    _metrics.ReadsEnd(group, requests, reply.Status, _time.GetElapsedTime(began));
+                }
+
                 End(activity, requests, reply);
                 return reply;
             }

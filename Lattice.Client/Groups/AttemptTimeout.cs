@@ -37,7 +37,9 @@ internal sealed class AttemptTimeout(TimeSpan first, int bytes = 0, ClientRuntim
             catch (TimeoutException) when (!call.IsCompleted)
             {
                 left = Current - TimeSpan.FromMilliseconds(_runtime.NowMs - gateway.LastActivity);
-                if (left <= TimeSpan.Zero)
+
+                // Timers count whole milliseconds, so a shorter wait would end at once, again and again.
+                if (left.TotalMilliseconds < 1)
                 {
                     Current = Bounded(2 * Current);
                     throw;

@@ -16,6 +16,9 @@ internal class ClientRuntime
 
     public virtual double NextJitter() => Random.Shared.NextDouble();
 
+    /// <summary>A random number above 0.</summary>
+    public virtual ulong NextId() => (ulong)Random.Shared.NextInt64(1, long.MaxValue);
+
     public virtual Guid NewSession(ulong applied) => WriteBatch.NewSession(applied);
 
     /// <summary>Creates a source that is cancelled after the timeout, or by the caller.</summary>
@@ -35,10 +38,18 @@ internal class ClientRuntime
     /// <summary>Runs work after the work that was queued before.</summary>
     public virtual void Queue(IThreadPoolWorkItem work) => ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
 
+    /// <summary>Starts work that handles its own exceptions. It does not inherit the caller's locks, scheduler and trace.</summary>
+    public void Start(Func<Task> work) => Queue(new Work(work));
+
     /// <summary>Like <see cref="Task.Yield"/>.</summary>
     public YieldAwaiter Yield() => new(this);
 
     protected virtual void Continue(Action continuation) => Task.Yield().GetAwaiter().OnCompleted(continuation);
+
+    private sealed class Work(Func<Task> work) : IThreadPoolWorkItem
+    {
+        public void Execute() => _ = work();
+    }
 
     internal readonly struct YieldAwaiter(ClientRuntime runtime) : INotifyCompletion
     {

@@ -29,7 +29,7 @@ internal static class EncodingLimits
     /// </exception>
     public static void Check(Command command)
     {
-        if (command.Conditions.Count > byte.MaxValue || command.Operations.Count > byte.MaxValue)
+        if (command.Conditions.Count + (command.Step is null ? 0 : 1) > byte.MaxValue || command.Operations.Count > byte.MaxValue)
         {
             throw new LatticeRequestException(
                 RefusalReason.TransactionTooLarge,
@@ -55,7 +55,7 @@ internal static class EncodingLimits
         {
             Operation operation = command.Operations[i];
             Check(operation.Key);
-            Check(operation.Kind is >= OperationKind.Put and <= OperationKind.Get, nameof(Operation), nameof(Operation.Put));
+            Check(operation.Kind is >= OperationKind.Put and <= OperationKind.Expire, nameof(Operation), nameof(Operation.Put));
             bytes += operation.Value.Length;
         }
 

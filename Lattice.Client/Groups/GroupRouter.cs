@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Lattice.Client.Gateways;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Changes;
 using Polly;
 using Polly.Retry;
 
@@ -15,6 +16,9 @@ internal sealed class GroupRouter
 {
     // The shard's own timeout is shorter, so that a group without a leader is distinguished from a hung node.
     private const double ShardShareOfAttempt = 0.8;
+
+    /// <summary>How long a query waits for changes.</summary>
+    public static readonly TimeSpan LongPoll = TimeSpan.FromSeconds(2);
 
     // Shorter than the cluster keeps an idle session. After that, a retry could apply a write twice.
     private static readonly TimeSpan LongestWrite = TimeSpan.FromMinutes(4);
@@ -60,7 +64,8 @@ internal sealed class GroupRouter
     {
         within = consistency is null && within > LongestWrite ? LongestWrite : within;
         using CancellationTokenSource deadline = _options.Runtime.Deadline(within > TimeSpan.Zero ? within : TimeSpan.Zero, cancellation);
-        var attempt = new Attempt(new AttemptTimeout(_options.AttemptTimeout, payload.Length, _options.Runtime));
+        TimeSpan wait = consistency is not null && ChangeQuery.Waits(payload.Span) ? 1.5 * LongPoll : TimeSpan.Zero;
+        var attempt = new Attempt(new AttemptTimeout(_options.AttemptTimeout + wait, payload.Length, _options.Runtime));
         try
         {
             ShardReply reply = await _retries

@@ -18,8 +18,8 @@ internal sealed class GroupWriter
         public Command Command { get; } = command;
     }
 
-    /// <summary>A write that the group rejected because it does not own the slot.</summary>
-    private readonly record struct MovedWrite(Pending Request, ulong Sequence, CommandResult Rejection);
+    /// <summary>A write that the group rejected because of its current state.</summary>
+    private readonly record struct RejectedWrite(Pending Request, ulong Sequence, CommandResult Rejection);
 
     public GroupWriter(uint group, GroupRouter router, LatticeClientOptions options)
     {
@@ -90,9 +90,9 @@ internal sealed class GroupWriter
                     .ConfigureAwait(false);
                 if (!WriteBatch.IsSessionForgotten(results))
                 {
-                    if (Answer(batch, WriteBatch.DecodeResults(results), first) is { } moved)
+                    if (Answer(batch, WriteBatch.DecodeResults(results), first) is { } rejected)
                     {
-                        await WithdrawAsync(open, moved).ConfigureAwait(false);
+                        await WithdrawAsync(open, rejected).ConfigureAwait(false);
                     }
 
                     return;
@@ -108,15 +108,15 @@ internal sealed class GroupWriter
         }
     }
 
-    /// <summary>Answers the writes, except those whose slots have moved. Returns these; null if there are none.</summary>
-    private static List<MovedWrite>? Answer(List<Pending> batch, CommandResult[] results, ulong first)
+    /// <summary>Answers the writes, except those that a later attempt could execute. Returns these; null if there are none.</summary>
+    private static List<RejectedWrite>? Answer(List<Pending> batch, CommandResult[] results, ulong first)
     {
-        List<MovedWrite>? moved = null;
+        List<RejectedWrite>? rejected = null;
         for (int i = 0; i < batch.Count; i++)
         {
-            if (results[i].Reason == RefusalReason.WrongGroup)
+            if (results[i].Reason is RefusalReason.WrongGroup or RefusalReason.Busy or RefusalReason.NotACounter)
             {
-                (moved ??= []).Add(new MovedWrite(batch[i], first + (ulong)i, results[i]));
+                (rejected ??= []).Add(new RejectedWrite(batch[i], first + (ulong)i, results[i]));
             }
             else
             {
@@ -124,46 +124,46 @@ internal sealed class GroupWriter
             }
         }
 
-        return moved;
+        return rejected;
     }
 
     /// <summary>
-    /// Makes rejections final before the callers send their writes anew. The group does not remember rejections, and may get the slots
-    /// back. It would then execute a delayed attempt, of this client or of a node that forwarded the write.
+    /// Makes rejections final before the callers send their writes anew. The group does not remember rejections, and their reasons
+    /// may pass. It would then execute a delayed attempt, of this client or of a node that forwarded the write.
     /// </summary>
-    private async Task WithdrawAsync(GroupSession session, List<MovedWrite> moved)
+    private async Task WithdrawAsync(GroupSession session, List<RejectedWrite> rejected)
     {
-        byte[] payload = session.Withdraw(moved.Select(write => write.Sequence));
+        byte[] payload = session.Withdraw(rejected.Select(write => write.Sequence));
         CommandResult[] results;
         try
         {
-            TimeSpan left = moved.Max(write => write.Request.Left);
+            TimeSpan left = rejected.Max(write => write.Request.Left);
             results = WriteBatch.DecodeResults(
                 await _router.CallAsync(_group, payload, null, left, CancellationToken.None).ConfigureAwait(false)
             );
         }
         catch (LatticeException e)
         {
-            moved.ForEach(write => write.Request.Fail(NotWithdrawn(e)));
+            rejected.ForEach(write => write.Request.Fail(NotWithdrawn(e)));
             return;
         }
 
-        for (int i = 0; i < moved.Count; i++)
+        for (int i = 0; i < rejected.Count; i++)
         {
             if (results[i].Status == CommandStatus.Refused)
             {
-                moved[i].Request.Fail(NotWithdrawn(new LatticeRequestException(results[i].Reason, results[i].Message)));
+                rejected[i].Request.Fail(NotWithdrawn(new LatticeRequestException(results[i].Reason, results[i].Message)));
             }
             else
             {
-                // A result with records is that of a delayed attempt. A command without records has no effect.
-                moved[i].Request.Answer(results[i].Records.Count > 0 ? results[i] : moved[i].Rejection);
+                // A result with records is that of a delayed attempt. A command without records can be repeated.
+                rejected[i].Request.Answer(results[i].Records.Count > 0 ? results[i] : rejected[i].Rejection);
             }
         }
     }
 
     private LatticeTimeoutException NotWithdrawn(Exception reason) =>
-        GroupRouter.UnknownOutcome($"The record is moving, and group {_group} did not confirm that it has discarded the write.", reason);
+        GroupRouter.UnknownOutcome($"Group {_group} rejected the write, and did not confirm that it has discarded it.", reason);
 
     private Lazy<Task<GroupSession>> Renew(Lazy<Task<GroupSession>> former)
     {

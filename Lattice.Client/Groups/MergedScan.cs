@@ -2,7 +2,7 @@ using Lattice.Grains.Requests;
 
 namespace Lattice.Client.Groups;
 
-/// <summary>A scan over all groups. It reads each group page by page, and merges the records in the order of their keys.</summary>
+/// <summary>A scan over all groups, or that of one slot. It reads each page by page, and merges the records in key order.</summary>
 internal sealed class MergedScan
 {
     private readonly PriorityQueue<Source, ReadOnlyMemory<byte>> _heads = new(
@@ -11,15 +11,23 @@ internal sealed class MergedScan
     private readonly IReadOnlyList<Source> _sources;
     private bool _begun;
 
+    // Advanced only for the next record, so that a locked key does not hold back the records before it.
+    private Source? _last;
+
     public MergedScan(
         Topology topology,
         Func<uint, GroupReader> readerOf,
         ReadOnlyMemory<byte> from,
         ReadOnlyMemory<byte> to,
-        bool keysOnly
+        bool keysOnly,
+        int? slot = null
     ) =>
         _sources = [
-            .. topology.Groups.Select(group => new Source(readerOf(group), topology.SlotsOf(group), new ScanPage(from, to, 0, keysOnly))),
+            .. (slot is { } only ? [topology.GroupOf(only)] : topology.Groups).Select(group => new Source(
+                readerOf(group),
+                topology.SlotsOf(group),
+                new ScanPage(from, to, 0, keysOnly)
+            )),
         ];
 
     /// <summary>Returns the next record; null at the end.</summary>
@@ -34,16 +42,13 @@ internal sealed class MergedScan
                 Offer(source);
             }
         }
-
-        if (!_heads.TryDequeue(out Source? first, out _))
+        else if (_last is not null)
         {
-            return null;
+            await _last.MoveNextAsync(cancellation).ConfigureAwait(false);
+            Offer(_last);
         }
 
-        ScannedRecord record = first.Current!;
-        await first.MoveNextAsync(cancellation).ConfigureAwait(false);
-        Offer(first);
-        return record;
+        return _heads.TryDequeue(out _last, out _) ? _last.Current : null;
     }
 
     private void Offer(Source source)

@@ -1,11 +1,15 @@
 using Lattice.Client.Gateways;
 using Lattice.Grains;
+using Lattice.Grains.Requests;
 
 namespace Lattice.Client.Groups;
 
 /// <summary>The shard map, fetched with the first request and again after slots have moved to another group.</summary>
-internal sealed class ShardMap(GatewayCalls calls, LatticeClientOptions options)
+internal sealed class ShardMap(IGatewayPool pool, GatewayCalls calls, LatticeClientOptions options)
 {
+    // Longer pauses would let newer requests overtake a waiting one again and again.
+    private const int LongestLockPauseMs = 20;
+
     // Pause before the map is requested again while the cluster is not bootstrapped.
     private static readonly TimeSpan BootstrapPollInterval = TimeSpan.FromMilliseconds(50);
 
@@ -20,21 +24,68 @@ internal sealed class ShardMap(GatewayCalls calls, LatticeClientOptions options)
 
     /// <summary>Returns the map.</summary>
     /// <exception cref="LatticeException">No gateway answered in time, or the cluster is not bootstrapped.</exception>
-    public ValueTask<Topology> GetAsync(CancellationToken cancellation) =>
-        _known is { } known ? ValueTask.FromResult(known) : new ValueTask<Topology>(FetchAsync(cancellation));
+    public ValueTask<Topology> GetAsync(CancellationToken cancellation)
+    {
+        ObjectDisposedException.ThrowIf(pool.IsDisposed, typeof(LatticeClient));
+        return _known is { } known ? ValueTask.FromResult(known) : new ValueTask<Topology>(FetchAsync(cancellation));
+    }
 
-    /// <summary>Called when a group does not own the slots of a request, which it did not execute. Fetches the map again.</summary>
+    /// <summary>Whether a request that was rejected for this reason can be sent again after <see cref="PauseAsync"/>.</summary>
+    public static bool IsTransient(RefusalReason reason) => reason is RefusalReason.WrongGroup or RefusalReason.Busy;
+
+    /// <summary>Called when a group has rejected a request. Fetches the map again if slots have moved, or waits for a locked key.</summary>
+    /// <param name="reason">Reason of the rejection.</param>
     /// <param name="outdated">The map by which the request was sent.</param>
     /// <param name="began">When the request began, in milliseconds of <see cref="ClientRuntime.NowMs"/>.</param>
     /// <param name="cancellation">Cancels the request.</param>
     /// <exception cref="LatticeUnavailableException">The request has timed out.</exception>
-    public Task FollowMoveAsync(Topology outdated, long began, CancellationToken cancellation) =>
-        options.Runtime.NowMs - began < options.RequestTimeout.TotalMilliseconds
-            ? ShareAsync(outdated, FetchCurrentAsync, cancellation)
-            : throw new LatticeUnavailableException(
-                $"The records are moving to another group, and no group served them for {options.RequestTimeout.TotalSeconds:0.#} s. "
-                    + "Nothing was done. Check 'lattice status'."
+    public Task PauseAsync(RefusalReason reason, Topology outdated, long began, CancellationToken cancellation)
+    {
+        long waitedMs = options.Runtime.NowMs - began;
+        if (waitedMs >= options.RequestTimeout.TotalMilliseconds)
+        {
+            string cause =
+                reason == RefusalReason.Busy
+                    ? "Transactions over several groups kept a key locked"
+                    : "The records are moving to another group, and no group served them";
+            throw new LatticeUnavailableException(
+                $"{cause} for {options.RequestTimeout.TotalSeconds:0.#} s. Nothing was done. Check 'lattice status'."
             );
+        }
+
+        if (reason != RefusalReason.Busy)
+        {
+            return ShareAsync(outdated, FetchCurrentAsync, cancellation);
+        }
+
+        var pause = TimeSpan.FromMilliseconds(1 + (options.Runtime.NextJitter() * Math.Min(waitedMs, LongestLockPauseMs)));
+        return Task.Delay(pause, options.Runtime.Time, options.Runtime.ForDelay(cancellation));
+    }
+
+    /// <summary>Repeats a read while its slots move or its keys are locked.</summary>
+    public async Task<T> ReadAsync<T>(Func<Topology, Task<T>> read, CancellationToken cancellation)
+    {
+        for (long began = options.Runtime.NowMs; ; )
+        {
+            Topology known = await GetAsync(cancellation).ConfigureAwait(false);
+            try
+            {
+                return await read(known).ConfigureAwait(false);
+            }
+            catch (QueryRefusedException e) when (IsTransient(e.Reason))
+            {
+                await PauseAsync(e.Reason, known, began, cancellation).ConfigureAwait(false);
+            }
+            catch (QueryRefusedException e)
+            {
+                throw new LatticeRequestException(e.Reason, e.Message);
+            }
+            catch (WireFormatException e)
+            {
+                throw new LatticeException(e.Message, e);
+            }
+        }
+    }
 
     private async Task<Topology> FetchAsync(CancellationToken cancellation)
     {

@@ -7,22 +7,26 @@ namespace Lattice.Client.Groups;
 internal sealed class Topology
 {
     private readonly SlotRun[] _runs;
-    private readonly Dictionary<uint, ulong>? _slots;
+    private readonly Dictionary<uint, Lazy<SlotSet>> _slots;
+    private readonly bool _hasSlotChecks;
 
     public Topology(ClusterTopology topology)
     {
         _runs = [.. topology.Slots.OrderBy(run => run.First)];
         Groups = [.. _runs.Select(run => run.Group).Distinct()];
-        _slots = topology.HasSlotChecks
-            ? Groups.ToDictionary(group => group, group => SlotHash.OfSlots(slot => GroupOf(slot) == group))
-            : null;
+        _slots = Groups.ToDictionary(group => group, group => new Lazy<SlotSet>(() => SlotSet.Of(slot => GroupOf(slot) == group)));
+        (ClusterId, _hasSlotChecks) = (topology.ClusterId, topology.HasSlotChecks);
     }
+
+    public ulong ClusterId { get; }
 
     /// <summary>All groups that have slots.</summary>
     public IReadOnlyList<uint> Groups { get; }
 
     /// <summary>Hash of the group's slots; null if the nodes do not check it.</summary>
-    public ulong? SlotsOf(uint group) => _slots?[group];
+    public ulong? SlotsOf(uint group) => _hasSlotChecks ? SetOf(group).Hash : null;
+
+    public SlotSet SetOf(uint group) => _slots[group].Value;
 
     public uint GroupOf(int slot)
     {

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using Lattice.Core.Commands;
 using Lattice.Core.Consensus;
+using Lattice.Grains.Requests;
 
 namespace Lattice.Core.Catalog;
 

@@ -1,4 +1,5 @@
 using System.Text;
+using Lattice.Core.Storage;
 using Lattice.Grains.Requests;
 
 namespace Lattice.Core.Commands;
@@ -12,7 +13,10 @@ internal sealed class CommandRules(StateLimits limits, SlotOwnership slots)
     private const int LongestShownKey = 64;
 
     /// <summary>Returns the reason to refuse a command, or <see cref="RefusalReason.None"/>.</summary>
-    public (RefusalReason Code, string Message) Check(ParsedCommand command, ReadOnlySpan<byte> batch)
+    /// <param name="command">The command.</param>
+    /// <param name="batch">Its batch.</param>
+    /// <param name="hasSystemKeys">Whether the feature level reserves the <see cref="SystemKeys"/>.</param>
+    public (RefusalReason Code, string Message) Check(ParsedCommand command, ReadOnlySpan<byte> batch, bool hasSystemKeys)
     {
         int most = limits.MaxTransactionOperations;
         if (command.OperationCount > most || command.ConditionCount > most)
@@ -27,7 +31,7 @@ internal sealed class CommandRules(StateLimits limits, SlotOwnership slots)
         int slot = -1;
         foreach (ref readonly ParsedCondition condition in command.Conditions)
         {
-            if (CheckKey(batch[condition.Key], ref slot) is { Code: not RefusalReason.None } refusal)
+            if (CheckKey(batch[condition.Key], command.Phase, hasSystemKeys, ref slot) is { Code: not RefusalReason.None } refusal)
             {
                 return refusal;
             }
@@ -36,18 +40,26 @@ internal sealed class CommandRules(StateLimits limits, SlotOwnership slots)
         foreach (ref readonly ParsedOperation operation in command.Operations)
         {
             ReadOnlySpan<byte> key = batch[operation.Key];
-            if (CheckKey(key, ref slot) is { Code: not RefusalReason.None } refusal)
+            if (CheckKey(key, command.Phase, hasSystemKeys, ref slot) is { Code: not RefusalReason.None } refusal)
             {
                 return refusal;
             }
 
             int length = batch[operation.Value].Length;
-            if (length > limits.MaxValueBytes)
+            if (length > limits.MaxValueBytes && !(hasSystemKeys && SystemKeys.IsSystem(key)))
             {
                 return (
                     RefusalReason.ValueTooLarge,
                     $"The value of the key {Show(key)} has {length} bytes; the limit is {limits.MaxValueBytes} (max_value_bytes)."
                 );
+            }
+        }
+
+        foreach ((Range key, _) in command.StepKeys)
+        {
+            if (CheckKey(batch[key], command.Phase, hasSystemKeys, ref slot) is { Code: not RefusalReason.None } refusal)
+            {
+                return refusal;
             }
         }
 
@@ -76,7 +88,9 @@ internal sealed class CommandRules(StateLimits limits, SlotOwnership slots)
     public (RefusalReason Code, string Message) CheckKey(ReadOnlySpan<byte> key)
     {
         int slot = -1;
-        return CheckKey(key, ref slot);
+        return SystemKeys.KindOf(key) == SystemKind.Lease
+            ? CheckSlot(key, ref slot)
+            : CheckKey(key, TransactionPhase.None, false, ref slot);
     }
 
     /// <summary>
@@ -86,7 +100,7 @@ internal sealed class CommandRules(StateLimits limits, SlotOwnership slots)
     public (RefusalReason Code, string Message) CheckRange(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
     {
         int length = Math.Max(from.Length, to.Length);
-        return length > limits.MaxKeyBytes + 1
+        return length > limits.MaxKeyBytes + 1 && !SystemKeys.IsSystem(from) && !from.SequenceEqual(SystemKeys.End)
             ? (
                 RefusalReason.KeyTooLarge,
                 $"An end of the range has {length} bytes; the limit of a key is {limits.MaxKeyBytes} (max_key_bytes)."
@@ -94,21 +108,42 @@ internal sealed class CommandRules(StateLimits limits, SlotOwnership slots)
             : default;
     }
 
-    private (RefusalReason Code, string Message) CheckKey(ReadOnlySpan<byte> key, ref int slot)
+    private (RefusalReason Code, string Message) CheckKey(ReadOnlySpan<byte> key, TransactionPhase phase, bool hasSystemKeys, ref int slot)
     {
         if (key.IsEmpty)
         {
             return (RefusalReason.Malformed, "A key is empty; keys have at least one byte.");
         }
 
-        if (key.Length > limits.MaxKeyBytes)
+        ReadOnlySpan<byte> own = key;
+        int longest = limits.MaxKeyBytes;
+        if (phase != TransactionPhase.None)
+        {
+            (slot, longest) = (-1, Math.Min(longest, SystemKeys.LongestKey));
+            own = SystemKeys.KindOf(key) switch
+            {
+                SystemKind.Attachment => SystemKeys.AttachedKey(key),
+                SystemKind.Lease => default,
+                SystemKind.Transaction when phase == TransactionPhase.Execute => default,
+                _ => key,
+            };
+        }
+
+        if (hasSystemKeys && SystemKeys.IsSystem(own))
         {
             return (
-                RefusalReason.KeyTooLarge,
-                $"The key {Show(key)} has {key.Length} bytes; the limit is {limits.MaxKeyBytes} (max_key_bytes)."
+                RefusalReason.Malformed,
+                $"The key {Show(own)} begins with {Show(SystemKeys.Prefix)}, which is reserved. Use another key."
             );
         }
 
+        return own.Length > longest
+            ? (RefusalReason.KeyTooLarge, $"The key {Show(own)} has {own.Length} bytes; the limit is {longest} (max_key_bytes).")
+            : CheckSlot(key, ref slot);
+    }
+
+    private (RefusalReason Code, string Message) CheckSlot(ReadOnlySpan<byte> key, ref int slot)
+    {
         int own = SlotHash.SlotOf(key);
         if (own == slot)
         {
@@ -136,6 +171,18 @@ internal sealed class CommandRules(StateLimits limits, SlotOwnership slots)
     private static (RefusalReason Code, string Message) CheckWrittenOnce(ParsedCommand command, ReadOnlySpan<byte> batch)
     {
         Span<ParsedOperation> operations = command.Operations;
+        if (command.StepKeys.Count > 0 && command.Phase is TransactionPhase.Execute or TransactionPhase.Prepare)
+        {
+            var deleted = new HashSet<byte[]>(ByteKeyComparer.Instance);
+            foreach ((Range key, _) in command.StepKeys)
+            {
+                if (!deleted.Add(batch[key].ToArray()))
+                {
+                    return (RefusalReason.WrittenTwice, $"The command deletes the key {Show(batch[key])} twice.");
+                }
+            }
+        }
+
         for (int i = 1; i < operations.Length; i++)
         {
             if (operations[i].Kind == OperationKind.Get)
@@ -156,7 +203,7 @@ internal sealed class CommandRules(StateLimits limits, SlotOwnership slots)
         return default;
     }
 
-    private static string Show(ReadOnlySpan<byte> key)
+    public static string Show(ReadOnlySpan<byte> key)
     {
         ReadOnlySpan<byte> shown = key[..Math.Min(key.Length, LongestShownKey)];
         string dots = shown.Length < key.Length ? "…" : "";

@@ -8,10 +8,6 @@ namespace Lattice.Core.Commands;
 /// computes it from the hashes in its rows, and sends it with each page. The target computes it from the records that it writes and
 /// replaces, and rejects the page if the digests differ.
 /// </summary>
-/// <remarks>
-/// Each group removes expired records by its own clock, so the source cannot know whether the target still has one. The hash of a record
-/// with an expiry therefore stays in the sum. Deletions have a hash too, so that a lost deletion of such a record is detected.
-/// </remarks>
 internal static class CopyDigest
 {
     public const string Mismatch = "The records that the target received do not have the digest of the source's records.";
@@ -39,7 +35,7 @@ internal static class CopyDigest
         foreach (ref readonly ParsedOperation operation in command.Operations)
         {
             ReadOnlySpan<byte> key = batch[operation.Key];
-            if (key.IsEmpty || operation.Kind == OperationKind.Get)
+            if (SystemKeys.IsOfGroup(key) || operation.Kind == OperationKind.Get)
             {
                 continue;
             }
@@ -48,7 +44,7 @@ internal static class CopyDigest
                 operation.Kind == Operation.Import
                     ? new StateRecord(move.Other, key, operation.Revision, operation.ExpiryMs, batch[operation.Value]).Hash
                     : Of(move.Other, operation.Kind, key);
-            if (operation.Stored is { Exists: true, ExpiryMs: 0 })
+            if (operation.Stored.Exists)
             {
                 digest -= RowHash.Of(move.Other, RowKind.Record, key, whole(key, operation.Stored).Row.Span[StateRecord.HashSize..]);
             }

@@ -33,12 +33,23 @@ internal struct ParsedOperation
 
     /// <summary>The record in the state, even if it has expired. Set during execution.</summary>
     public StateRecord Stored;
+
+    /// <summary>New value of a counter. Set during execution.</summary>
+    public long Sum;
 }
 
 /// <summary>One command of a write batch. Reused for all commands of a group, so that parsing allocates nothing.</summary>
 internal sealed class ParsedCommand
 {
     public ulong Sequence { get; set; }
+
+    /// <summary>Role in a transaction over slots (<see cref="TransactionStep"/>).</summary>
+    public TransactionPhase Phase { get; set; }
+
+    public UInt128 Transaction { get; set; }
+
+    /// <inheritdoc cref="TransactionStep.Keys"/>
+    public List<(Range Key, ulong Revision)> StepKeys { get; } = [];
 
     public int ConditionCount { get; private set; }
 
@@ -58,7 +69,17 @@ internal sealed class ParsedCommand
         Operations.Clear();
         ConditionCount = 0;
         OperationCount = 0;
+        (Phase, Transaction) = (TransactionPhase.None, 0);
+        StepKeys.Clear();
     }
+
+    /// <summary>All keys, including duplicates: those of the conditions, the operations and the step.</summary>
+    public IEnumerable<Range> Keys() =>
+        _conditions
+            .Take(ConditionCount)
+            .Select(c => c.Key)
+            .Concat(_operations.Take(OperationCount).Select(o => o.Key))
+            .Concat(StepKeys.Select(k => k.Key));
 
     public ref ParsedCondition AddCondition()
     {

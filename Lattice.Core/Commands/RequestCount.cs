@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Changes;
 
 namespace Lattice.Core.Commands;
 
@@ -13,6 +14,9 @@ public static class RequestCount
 
     /// <summary>Whether the write batch is one that only nodes may send.</summary>
     public static bool IsInternal(ReadOnlySpan<byte> batch) => !batch.IsEmpty && batch[0] == WriteBatch.InternalVersion;
+
+    /// <summary>Whether the query batch may wait seconds for changes.</summary>
+    public static bool IsLongPoll(ReadOnlySpan<byte> batch) => ChangeQuery.Waits(batch);
 
     /// <summary>Number of commands in a write batch, limited to 1 up to the number of its bytes.</summary>
     public static int OfWrites(ReadOnlySpan<byte> batch) => Read(batch, WritesAt);

@@ -11,8 +11,8 @@ internal sealed class ResultSizeEstimate(StateLimits limits)
     // The longest refusals have about 400 bytes.
     private const int BytesPerCommand = 512;
 
-    // A record without its value: revision, expiry, length, and the result of its condition.
-    private const int BytesPerRecord = 24;
+    // A record without its value: revision, expiry, length, and the result of its condition or the value of a counter.
+    private const int BytesPerRecord = 44;
 
     private readonly ParsedCommand _command = new();
 

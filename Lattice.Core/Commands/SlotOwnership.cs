@@ -1,3 +1,5 @@
+using Lattice.Grains.Requests;
+
 namespace Lattice.Core.Commands;
 
 /// <summary>Tells which slots a group owns.</summary>

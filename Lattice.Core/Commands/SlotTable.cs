@@ -55,6 +55,9 @@ internal sealed record SlotTable
     /// </summary>
     public ulong Revision { get; init; }
 
+    /// <summary>Revision of the target when it took the last slots over from this group. Watches continue there after it.</summary>
+    public ulong TargetRevision { get; init; }
+
     /// <summary>Whether there can be records of slots that the group does not own.</summary>
     public bool HasForeignRecords => HasLeftovers || Move is not null;
 
@@ -68,6 +71,7 @@ internal sealed record SlotTable
         writer.U64(Version);
         writer.U64(ClockMs);
         writer.U64(Revision);
+        writer.U64(TargetRevision);
         writer.U8(HasLeftovers ? (byte)1 : (byte)0);
         Owned.WriteTo(writer);
         writer.U8((byte)(Move?.Role ?? SlotMoveRole.None));
@@ -109,6 +113,7 @@ internal sealed record SlotTable
             Version = reader.U64(),
             ClockMs = reader.U64(),
             Revision = reader.U64(),
+            TargetRevision = reader.U64(),
             HasLeftovers = reader.U8() != 0,
         };
         if (!SlotSet.TryRead(ref reader, out SlotSet owned))

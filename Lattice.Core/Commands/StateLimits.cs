@@ -55,6 +55,15 @@ public sealed record StateLimits
     /// <summary>Maximum number of idle sessions that one log entry removes.</summary>
     public int MaxSessionExpiriesPerEntry { get; init; } = 64;
 
+    /// <summary>Number of locked keys in a group from which further transactions over groups wait.</summary>
+    internal const int MaxLockedKeys = 65_536;
+
+    /// <summary>Bytes of values that an entry rewrites with another expiry, from which further such commands wait.</summary>
+    internal const int MaxRewrittenBytes = 8 << 20;
+
+    /// <summary>Bytes of replaced values in the changes of an entry, from which further ones are omitted.</summary>
+    internal const int MaxPreviousBytes = 16 << 20;
+
     /// <summary>Cost of scanning a record, in addition to its size, in bytes.</summary>
     internal const int CostOfScannedRecord = 128;
 

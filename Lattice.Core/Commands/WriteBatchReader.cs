@@ -10,6 +10,9 @@ internal ref struct WriteBatchReader
     // Size of the shortest command: a sequence and two counts.
     private const int ShortestCommand = 8 + 1 + 1;
 
+    // A commit advances the group's revision, whose highest bit marks large records in the state.
+    private const ulong MaxRevision = 1UL << 62;
+
     private WireReader _reader;
 
     private WriteBatchReader(WireReader reader) => _reader = reader;
@@ -30,6 +33,9 @@ internal ref struct WriteBatchReader
     /// Whether a node sent the batch, so that it may move slots (<see cref="WriteBatch.InternalVersion"/>). It has no session.
     /// </summary>
     public bool IsInternal { get; private set; }
+
+    /// <summary>Whether the batch needs <see cref="Upgrade.FeatureLevels.SystemRecords"/>. For earlier versions it is malformed.</summary>
+    public bool IsExtended { get; private set; }
 
     /// <summary>Number of commands according to the header; 0 if the batch is too short to have one.</summary>
     public static uint CountOf(ReadOnlySpan<byte> batch) =>
@@ -72,6 +78,7 @@ internal ref struct WriteBatchReader
         }
 
         opened = first;
+        opened.IsExtended = check.IsExtended;
         count = first.Count;
         return true;
     }
@@ -83,7 +90,8 @@ internal ref struct WriteBatchReader
         command.Sequence = _reader.U64();
         for (int i = _reader.U8(); i > 0; i--)
         {
-            if (!TryReadCondition(ref command.AddCondition()))
+            byte kind = _reader.U8();
+            if (!(kind == TransactionStep.Marker ? TryReadStep(command) : TryReadCondition(kind, ref command.AddCondition())))
             {
                 return false;
             }
@@ -97,7 +105,13 @@ internal ref struct WriteBatchReader
             }
         }
 
-        return !_reader.Failed;
+        return !_reader.Failed
+            && command.Phase switch
+            {
+                TransactionPhase.Inspect => command.OperationCount + command.StepKeys.Count == 0,
+                TransactionPhase.Commit or TransactionPhase.Abort => command.OperationCount + command.ConditionCount == 0,
+                _ => command.OperationCount == 0 || command.StepKeys.Count == 0,
+            };
     }
 
     /// <summary>Opens a batch without verifying its commands.</summary>
@@ -126,9 +140,30 @@ internal ref struct WriteBatchReader
         return true;
     }
 
-    private bool TryReadCondition(ref ParsedCondition condition)
+    private bool TryReadStep(ParsedCommand command)
     {
-        condition.Kind = (ConditionKind)_reader.U8();
+        bool isFirst = command is { Phase: TransactionPhase.None, ConditionCount: 0 };
+        IsExtended = true;
+        command.Phase = (TransactionPhase)_reader.U8();
+        command.Transaction = new UInt128(_reader.U64(), _reader.U64());
+        int count = _reader.U16();
+        for (int i = 0; i < count && !_reader.Failed; i++)
+        {
+            command.StepKeys.Add((_reader.Bytes16(), _reader.U64()));
+        }
+
+        return isFirst
+            && !IsInternal
+            && !_reader.Failed
+            && count <= TransactionStep.MaxKeys
+            && command.Phase is >= TransactionPhase.Execute and <= TransactionPhase.Abort
+            && (command.Phase == TransactionPhase.Execute) == (command.Transaction == 0)
+            && command.StepKeys.TrueForAll(key => key.Revision < MaxRevision);
+    }
+
+    private bool TryReadCondition(byte kind, ref ParsedCondition condition)
+    {
+        condition.Kind = (ConditionKind)kind;
         condition.Key = _reader.Bytes16();
         switch (condition.Kind)
         {
@@ -158,6 +193,12 @@ internal ref struct WriteBatchReader
                 operation.Value = _reader.Bytes32();
                 operation.TimeToLiveMs = _reader.U64();
                 break;
+            case OperationKind.Increment or OperationKind.Expire when !IsInternal:
+                IsExtended = true;
+                operation.Value = _reader.Bytes32();
+                operation.TimeToLiveMs = _reader.U64();
+                int length = operation.Value.End.Value - operation.Value.Start.Value;
+                return !_reader.Failed && length == (operation.Kind == OperationKind.Increment ? sizeof(long) : 0);
             case Operation.Import when IsInternal:
                 operation.Value = _reader.Bytes32();
                 operation.Revision = _reader.U64();

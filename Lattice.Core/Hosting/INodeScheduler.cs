@@ -19,4 +19,7 @@ internal interface INodeScheduler : IReplicaEvents
 
     /// <summary>A move of slots failed unexpectedly. It begins again.</summary>
     void MoveFailed(Exception reason);
+
+    /// <summary>The cleanup of transactions or leases failed unexpectedly, and is repeated.</summary>
+    void CleanupFailed(Exception reason);
 }

@@ -28,7 +28,10 @@ internal sealed class LocalGroup(Replica replica, SlotTable initial, Func<Task> 
 
     /// <summary>Runs an action in the group's loop.</summary>
     /// <exception cref="LeadershipLostException">The node no longer leads the group.</exception>
-    public Task<T> RunAsync<T>(Func<ReplicaLoop, T> action)
+    public Task<T> RunAsync<T>(Func<ReplicaLoop, T> action) => RunAsync(replica, action);
+
+    /// <inheritdoc cref="RunAsync{T}(Func{ReplicaLoop, T})"/>
+    public static Task<T> RunAsync<T>(Replica replica, Func<ReplicaLoop, T> action)
     {
         var done = new TaskCompletionSource<T>();
         replica.Do(

@@ -28,7 +28,10 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
     private readonly FeatureLevelController _levels;
     private readonly ClusterWallClock _wallClock;
     private readonly ReplicaFactory _factory;
+    private readonly IGroupWriter _writer;
+    private readonly TickSignal _tickSignal = new();
     private readonly SlotMoves _moves;
+    private readonly TransactionCleanup _cleanup;
     private readonly ReplicaTicks _ticks;
     private readonly NodeHeartbeats _heartbeats;
     private readonly FlushWaiters _flushWaiters;
@@ -51,7 +54,13 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
         _wallClock = new ClusterWallClock(options.Node, devices.Time);
         _factory = new ReplicaFactory(options, devices, startup, _identity, _records, wal, _engine, Trace, _levels, _wallClock);
         _replicas = new ReplicaSet(this, _factory, _identity, wal, _engine);
-        _moves = new SlotMoves(devices.Writer, _scheduler);
+        _writer = devices.Writer ?? new LeaderWriter();
+        _moves = new SlotMoves(devices.Writer, _scheduler, _tickSignal);
+        _cleanup = new TransactionCleanup(
+            () => new NodeTransactionGroups(_records, _writer, _tickSignal, devices.Random),
+            _scheduler,
+            _tickSignal
+        );
         _ticks = new ReplicaTicks(options.Replica);
         _heartbeats = new NodeHeartbeats(this, options, _transport, devices.Time);
         _flushWaiters = new FlushWaiters(wal);
@@ -180,9 +189,11 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
         Space.Look();
         Replica[] replicas = _replicas.All;
         int ticks = _ticks.Tick(replicas);
+        _tickSignal.Tick();
         _moves.Tick(Catalog, replicas);
+        _cleanup.Tick(replicas);
         Find(0)?.Do(Catalog.IsFounded ? KeepLevel : _bootstrap.Tick);
-        ticks = Catalog.IsFounded && !_moves.IsActive ? ticks : 1;
+        ticks = Catalog.IsFounded && !_moves.IsActive && !_cleanup.IsActive ? ticks : 1;
         _heartbeats.Tick(replicas, isBatch: ticks > 1);
         return ticks;
     }
@@ -214,6 +225,9 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
 
     /// <inheritdoc/>
     public bool MayJoin(int node) => _options.Peers.Contains(node) || _records.Registry.Addresses.ContainsKey(node);
+
+    /// <inheritdoc/>
+    public void WriteToLeader(uint group, ReadOnlyMemory<byte> batch, Action<Outcome> completed) => _writer.Write(group, batch, completed);
 
     /// <inheritdoc/>
     public void Schedule(Replica replica) => _scheduler.Schedule(replica);

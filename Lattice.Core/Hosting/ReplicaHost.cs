@@ -370,6 +370,8 @@ public sealed class ReplicaHost : IAsyncDisposable
 
         public void MoveFailed(Exception reason) => host._log.MoveFailed(reason);
 
+        public void CleanupFailed(Exception reason) => host._log.CleanupFailed(reason);
+
         public void SystemChanged() => host.SystemChanged?.Invoke();
 
         public void SnapshotWaits(uint group) => host._log.SnapshotWaits(group);

@@ -10,7 +10,7 @@ namespace Lattice.Core.Hosting;
 /// <summary>Devices and services of a <see cref="ReplicaHost"/>.</summary>
 /// <param name="Disk">For log and snapshots.</param>
 /// <param name="Engine">The state engine, opened after identity and log were verified. Not disposed by the host.</param>
-/// <param name="Random">Source of election timeouts and incarnations.</param>
+/// <param name="Random">Source of election timeouts, incarnations and ids of transactions. Must be thread-safe.</param>
 /// <param name="Lamport">The node's Lamport clock, also used by the transport.</param>
 public sealed record ReplicaHostDevices(
     IDisk Disk,

@@ -54,6 +54,9 @@ internal sealed partial class ReplicaHostLog(ILogger logger, TimeProvider time)
     [LoggerMessage(Level = LogLevel.Error, Message = "A move of slots failed and begins again")]
     public partial void MoveFailed(Exception reason);
 
+    [LoggerMessage(Level = LogLevel.Error, Message = "The cleanup of transactions or leases failed and begins again")]
+    public partial void CleanupFailed(Exception reason);
+
     [LoggerMessage(Level = LogLevel.Warning, Message = "{Reason} Frames dropped since the start: {Dropped}")]
     private partial void LogBadFrame(string reason, long dropped);
 

@@ -3,6 +3,7 @@ using Lattice.Core.Catalog;
 using Lattice.Core.Commands;
 using Lattice.Core.Snapshots;
 using Lattice.Core.State;
+using Lattice.Grains.Requests;
 
 namespace Lattice.Core.Hosting;
 

@@ -82,8 +82,7 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
 
         if (to.Owned.Contains(_slots))
         {
-            await CompleteAsync(own, isDone: true).ConfigureAwait(false);
-            return true;
+            return await CompleteAsync(own, isDone: true).ConfigureAwait(false);
         }
 
         if (to.Move is { Role: SlotMoveRole.Target })
@@ -102,8 +101,7 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
         if (!own.Owned.Contains(_slots))
         {
             // Another move was faster: there is nothing to do.
-            await CompleteAsync(own, isDone: false).ConfigureAwait(false);
-            return true;
+            return await CompleteAsync(own, isDone: false).ConfigureAwait(false);
         }
 
         if (_failure is not null)
@@ -163,15 +161,14 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
             return false;
         }
 
-        await CompleteAsync(given, isDone: true).ConfigureAwait(false);
-        return true;
+        return await CompleteAsync(given, isDone: true).ConfigureAwait(false);
     }
 
     /// <summary>Makes the target own the slots, if it has the records of the source. Returns false if the move was interrupted.</summary>
     private async Task<bool> SwitchAsync(SlotTable receiving, MoveJournal journal)
     {
-        (bool matches, ulong clockMs, ulong revision) = await ReadAsync(state =>
-                (journal.MatchesStoredDigests(state.Records), state.ClockMs, state.Revision)
+        (bool matches, ulong clockMs, ulong revision, TopicTable topics) = await ReadAsync(state =>
+                (journal.MatchesStoredDigests(state.Records), state.ClockMs, state.Revision, state.SystemRecords.History.Topics)
             )
             .ConfigureAwait(false);
         if (journal.IsIncomplete)
@@ -184,6 +181,7 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
             throw new SlotMoveException("The records that were copied do not have the digest of the source's records.");
         }
 
+        await target.AddTopicsAsync(topics).ConfigureAwait(false);
         SlotTable owning = receiving with { Owned = receiving.Owned.Union(_slots), Move = null, ClockMs = clockMs, Revision = revision };
         return await target.ReplaceAsync(receiving, owning, []).ConfigureAwait(false) is not null;
     }
@@ -242,7 +240,8 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
     }
 
     /// <summary>Publishes the new owner first, so that clients find the slots. Then the source can delete the records.</summary>
-    private async Task CompleteAsync(SlotTable own, bool isDone)
+    /// <returns>False if the table of the source has changed. It may be that of a later move by now.</returns>
+    private async Task<bool> CompleteAsync(SlotTable own, bool isDone)
     {
         if (isDone)
         {
@@ -250,12 +249,18 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
             await catalog.ChangeAsync(now => now.NextMove?.Id == order.Id ? now.Reassign(nowMs) : null).ConfigureAwait(false);
         }
 
-        while (own.Move is { Role: SlotMoveRole.Source })
+        if (own.Move is { Role: SlotMoveRole.Source })
         {
-            own = await source.Table.ReplaceAsync(own, own with { Move = null, HasLeftovers = true }, []).ConfigureAwait(false)
-                ?? await source.Table.ReadAsync().ConfigureAwait(false);
+            // The target's table does not change between the switch and this step.
+            ulong switchedAt = await target.ReadRevisionAsync().ConfigureAwait(false);
+            SlotTable completed = own with { Move = null, HasLeftovers = true, TargetRevision = switchedAt };
+            if (await source.Table.ReplaceAsync(own, completed, []).ConfigureAwait(false) is null)
+            {
+                return false;
+            }
         }
 
         await catalog.ChangeAsync(now => now.NextMove?.Id == order.Id ? now.CompleteMove() : null).ConfigureAwait(false);
+        return true;
     }
 }

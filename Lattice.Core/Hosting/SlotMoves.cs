@@ -3,6 +3,7 @@ using Lattice.Core.Commands;
 using Lattice.Core.Consensus;
 using Lattice.Core.Replication;
 using Lattice.Core.State;
+using Lattice.Grains.Requests;
 
 namespace Lattice.Core.Hosting;
 
@@ -12,12 +13,12 @@ namespace Lattice.Core.Hosting;
 /// </summary>
 /// <param name="writer">Sends writes to other groups; null if this node cannot.</param>
 /// <param name="scheduler">Is told of failures.</param>
-internal sealed class SlotMoves(IGroupWriter? writer, INodeScheduler scheduler)
+/// <param name="ticks">Ticks of the node.</param>
+internal sealed class SlotMoves(IGroupWriter? writer, INodeScheduler scheduler, TickSignal ticks)
 {
     private const int TicksAfterFailure = 100;
 
     private readonly Dictionary<uint, Task> _running = [];
-    private TaskCompletionSource _tick = new();
 
     /// <summary>Whether a task of this node is running, which needs ticks.</summary>
     public bool IsActive => _running.Count > 0;
@@ -25,9 +26,6 @@ internal sealed class SlotMoves(IGroupWriter? writer, INodeScheduler scheduler)
     /// <summary>Called with every tick of the node.</summary>
     public void Tick(SystemCatalog catalog, Replica[] replicas)
     {
-        TaskCompletionSource tick = _tick;
-        _tick = new TaskCompletionSource();
-        tick.SetResult();
         if (writer is null)
         {
             return;
@@ -40,7 +38,7 @@ internal sealed class SlotMoves(IGroupWriter? writer, INodeScheduler scheduler)
             if (task.Exception?.InnerException is { } failure and not LeadershipLostException)
             {
                 scheduler.MoveFailed(failure);
-                _running[group] = PauseAsync();
+                _running[group] = ticks.WaitAsync(TicksAfterFailure);
             }
         }
 
@@ -62,23 +60,18 @@ internal sealed class SlotMoves(IGroupWriter? writer, INodeScheduler scheduler)
     {
         if (catalog.NextMove is { } order && order.From == replica.Group)
         {
-            var target = new SlotTableClient(InitialTable(catalog, order.To), batch => WriteAsync(order.To, batch), NextTick);
-            var changes = new CatalogClient(batch => WriteAsync(SystemCatalog.Group, batch), NextTick);
+            var target = new SlotTableClient(
+                InitialTable(catalog, order.To),
+                batch => writer!.WriteAsync(order.To, batch),
+                ticks.NextAsync
+            );
+            var changes = new CatalogClient(batch => writer!.WriteAsync(SystemCatalog.Group, batch), ticks.NextAsync);
             var mover = new SlotMover(Local(catalog, replica), target, changes, order);
             _running[replica.Group] = mover.RunAsync();
         }
         else if (table is { HasLeftovers: true })
         {
             _running[replica.Group] = DeleteLeftoversAsync(Local(catalog, replica));
-        }
-    }
-
-    /// <summary>Keeps a task that failed from starting again at once.</summary>
-    private async Task PauseAsync()
-    {
-        for (int i = 0; i < TicksAfterFailure; i++)
-        {
-            await NextTick().ConfigureAwait(false);
         }
     }
 
@@ -103,26 +96,8 @@ internal sealed class SlotMoves(IGroupWriter? writer, INodeScheduler scheduler)
         await group.Table.ReplaceAsync(table, table with { HasLeftovers = false }, []).ConfigureAwait(false);
     }
 
-    private LocalGroup Local(SystemCatalog catalog, Replica replica) => new(replica, InitialTable(catalog, replica.Group), NextTick);
+    private LocalGroup Local(SystemCatalog catalog, Replica replica) => new(replica, InitialTable(catalog, replica.Group), ticks.NextAsync);
 
     private static SlotTable InitialTable(SystemCatalog catalog, uint group) =>
         new() { Owned = SlotSet.Of(slot => catalog.FirstGroupOf(slot) == group) };
-
-    // Each caller gets a task of its own. Of several that await one task, all but the first would continue on the thread pool.
-    private Task NextTick() =>
-        Volatile
-            .Read(ref _tick)
-            .Task.ContinueWith(
-                static _ => { },
-                CancellationToken.None,
-                TaskContinuationOptions.ExecuteSynchronously,
-                TaskScheduler.Default
-            );
-
-    private Task<Outcome> WriteAsync(uint group, ReadOnlyMemory<byte> batch)
-    {
-        var done = new TaskCompletionSource<Outcome>();
-        writer!.Write(group, batch, done.SetResult);
-        return done.Task;
-    }
 }

@@ -25,6 +25,22 @@ internal sealed class SlotTableClient(SlotTable initial, Func<ReadOnlyMemory<byt
     /// <exception cref="LeadershipLostException">The group that gives up slots has another leader.</exception>
     public async Task<SlotTable> ReadAsync() => Found(await ExecuteAsync(new Command([Condition.IsAbsent(Key)], [])).ConfigureAwait(false));
 
+    /// <summary>Reads the revision at which the current table was written.</summary>
+    public async Task<ulong> ReadRevisionAsync() => (await GetAsync(Key).ConfigureAwait(false))?.Revision ?? 0;
+
+    /// <summary>Makes the group record the topics of another one.</summary>
+    public async Task AddTopicsAsync(TopicTable others)
+    {
+        for (bool isDone = others.IsEmpty; !isDone; )
+        {
+            TopicTable own = await GetAsync(SystemKeys.Topics).ConfigureAwait(false) is { } record
+                ? TopicTable.Decode(record.Value.Span, record.Revision)
+                : TopicTable.Empty;
+            TopicTable all = others.Topics.Aggregate(own, (table, topic) => table.With(topic.Prefix, topic.UntilMs));
+            isDone = (await ExecuteAsync(all.Store()).ConfigureAwait(false)).Status == CommandStatus.Done;
+        }
+    }
+
     /// <summary>Executes the operations if the group has a certain table, and leaves the table as it is.</summary>
     /// <returns>False if the group has another table.</returns>
     public async Task<bool> ExecuteAsync(SlotTable expected, IReadOnlyList<Operation> operations) =>
@@ -43,6 +59,9 @@ internal sealed class SlotTableClient(SlotTable initial, Func<ReadOnlyMemory<byt
     }
 
     private static Condition Is(SlotTable table) => table.Version == 0 ? Condition.IsAbsent(Key) : Condition.HasValue(Key, table.Encode());
+
+    private async Task<LatticeRecord?> GetAsync(ReadOnlyMemory<byte> key) =>
+        (await ExecuteAsync(new Command([], [Operation.Get(key)])).ConfigureAwait(false)).Records[0];
 
     private SlotTable Found(CommandResult result) =>
         result.Status == CommandStatus.ConditionFailed && result.Records[0] is { } record

@@ -2,6 +2,7 @@ using Lattice.Core.Consensus;
 using Lattice.Core.State;
 using Lattice.Core.Telemetry;
 using Lattice.Core.Tracing;
+using Lattice.Core.Upgrade;
 using Lattice.Core.Verification;
 using Lattice.Core.Wire;
 
@@ -23,6 +24,8 @@ internal sealed class ClientRequests
     private readonly ReplicaInbox _inbox;
     private readonly WriteQueue _writes;
     private readonly QueryQueue _queries;
+    private readonly HistoryRetention _retention;
+    private readonly WatchQueue _watches;
     private readonly ReplicaDiskSpace _diskSpace;
     private readonly ReplicaTrace _trace;
     private readonly ReplicaCounters _counters;
@@ -47,7 +50,9 @@ internal sealed class ClientRequests
         _trace = trace;
         _counters = counters;
         _writes = new WriteQueue(settings, _state.Limits, inbox, time, components.Timings);
-        _queries = new QueryQueue(settings, inbox, time);
+        _retention = new HistoryRetention(_state, settings, context, () => context.CalendarMs(_raft.Configuration.Voters) + ClockAheadMs);
+        _watches = new WatchQueue(_state, _retention, context, time);
+        _queries = new QueryQueue(settings, inbox, time, _watches);
         _sessionIdle = new SessionIdleTracker(_state.Limits.SessionTimeout, time);
         _clock = new GroupClock(time);
     }
@@ -71,7 +76,8 @@ internal sealed class ClientRequests
     public bool HasReadyQueries => _queries.HasReady;
 
     /// <summary>Whether no request is pending, and the group's clock follows the wall clock.</summary>
-    public bool IsIdle => !IsStopped && _inbox is { PendingWrites: 0, PendingQueries: 0 } && ClockAheadMs <= ClockToleranceMs;
+    public bool IsIdle =>
+        !IsStopped && _watches.IsEmpty && _inbox is { PendingWrites: 0, PendingQueries: 0 } && ClockAheadMs <= ClockToleranceMs;
 
     /// <summary>Starts a turn of the group. Its time for queries is limited to some milliseconds.</summary>
     public void BeginTurn() => _queries.BeginTurn();
@@ -172,6 +178,26 @@ internal sealed class ClientRequests
     }
 
     public void Tick() => _queries.Tick(_raft.Leader);
+
+    /// <summary>Ends waits for changes. A leader also deletes old changes.</summary>
+    public void TickWatches(EntryApplier applier)
+    {
+        if (!applier.MayServe)
+        {
+            _watches.RefuseAll(OutcomeKind.NotLeader);
+        }
+        else if (!_watches.IsEmpty)
+        {
+            _watches.Tick(_raft.Leader);
+        }
+
+        if (applier.MayServe && _raft.Role == RaftRole.Leader && !IsStopped && _context.Level >= FeatureLevels.SystemRecords)
+        {
+            _retention.TickAsLeader();
+        }
+
+        _counters.Watched(_watches.Watchers, _state.SystemRecords.History.Bytes);
+    }
 
     public void UpdateClocks()
     {

@@ -34,6 +34,9 @@ internal interface IReplicaContext
     /// <summary>Whether a node that is not a member may join: this node's configuration file names it, or an operator added it.</summary>
     bool MayJoin(int node);
 
+    /// <summary>Sends a write batch of this node to the leader of a group. Any thread may call <paramref name="completed"/>.</summary>
+    void WriteToLeader(uint group, ReadOnlyMemory<byte> batch, Action<Outcome> completed);
+
     /// <summary>Has <see cref="Replica.Run"/> called soon.</summary>
     void Schedule(Replica replica);
 

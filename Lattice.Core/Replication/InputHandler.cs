@@ -33,6 +33,7 @@ internal sealed class InputHandler(
         {
             reporter.Tick();
             requests.UpdateClocks();
+            requests.TickWatches(applier);
         }
 
         trace.Observe(raft);

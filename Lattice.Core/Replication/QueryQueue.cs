@@ -1,5 +1,6 @@
 using Lattice.Core.Consensus;
 using Lattice.Core.State;
+using Lattice.Protocol.Changes;
 
 namespace Lattice.Core.Replication;
 
@@ -7,7 +8,7 @@ namespace Lattice.Core.Replication;
 /// Linearizable reads of a group on one replica. Reads that arrive during a read index request share the next request. Once the
 /// read index is applied, this replica executes all reads of the request, as many at a time as a <see cref="TimeSlice"/> allows.
 /// </summary>
-internal sealed class QueryQueue(ReplicaSettings settings, ReplicaInbox inbox, TimeProvider time)
+internal sealed class QueryQueue(ReplicaSettings settings, ReplicaInbox inbox, TimeProvider time, WatchQueue? watches = null)
 {
     private readonly Dictionary<ulong, Round> _rounds = [];
     private readonly List<(ulong Index, Round Round)> _confirmed = [];
@@ -85,6 +86,7 @@ internal sealed class QueryQueue(ReplicaSettings settings, ReplicaInbox inbox, T
             }
         }
 
+        watches?.Answer(leader);
         if (_isNewTurn && _ready.Count > 0)
         {
             _isNewTurn = false;
@@ -93,7 +95,15 @@ internal sealed class QueryQueue(ReplicaSettings settings, ReplicaInbox inbox, T
 
         while (_ready.TryPeek(out Query next) && !_slice.IsSpent)
         {
-            if ((_suspended is null ? state.Query(next.Batch, _slice, out _suspended) : state.Resume(_suspended, _slice)) is { } answer)
+            if (watches is not null && ChangeQuery.Is(next.Batch.Span))
+            {
+                watches.Add(next.Batch, next.Completed, leader);
+                _ready.Dequeue();
+                inbox.QueryDone();
+            }
+            else if (
+                (_suspended is null ? state.Query(next.Batch, _slice, out _suspended) : state.Resume(_suspended, _slice)) is { } answer
+            )
             {
                 EndPause();
                 _ready.Dequeue();
@@ -149,6 +159,7 @@ internal sealed class QueryQueue(ReplicaSettings settings, ReplicaInbox inbox, T
             Refuse(round.Queries, kind, 0);
         }
 
+        watches?.RefuseAll(kind);
         Refuse(_waiting, kind, 0);
         Refuse([.. _ready], kind, 0);
         EndPause();

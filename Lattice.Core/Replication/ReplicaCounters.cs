@@ -11,6 +11,8 @@ internal sealed class ReplicaCounters
     private long _applied;
     private long _refused;
     private long _busy;
+    private long _watchers;
+    private long _historyBytes;
     private IReadOnlyList<PeerProgress> _followers = [];
 
     /// <summary>Elections that this replica started.</summary>
@@ -32,6 +34,18 @@ internal sealed class ReplicaCounters
 
     /// <summary>Time that the loop has run.</summary>
     public TimeSpan Busy => new(Volatile.Read(ref _busy));
+
+    /// <summary>Watches that wait for changes on this replica.</summary>
+    public long Watchers => Volatile.Read(ref _watchers);
+
+    /// <summary>Size of the changes that the group keeps for watches.</summary>
+    public long HistoryBytes => Volatile.Read(ref _historyBytes);
+
+    public void Watched(long watchers, long historyBytes)
+    {
+        Volatile.Write(ref _watchers, watchers);
+        Volatile.Write(ref _historyBytes, historyBytes);
+    }
 
     public void Ran(TimeSpan duration) => Volatile.Write(ref _busy, _busy + duration.Ticks);
 

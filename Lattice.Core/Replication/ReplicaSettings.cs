@@ -44,6 +44,12 @@ public sealed record ReplicaSettings
     /// <summary>Rate at which a group that has all its replicas is copied to another node (<c>move_mb_per_second</c>).</summary>
     public long MoveBytesPerSecond { get; init; } = 8 << 20;
 
+    /// <summary>Time for which a group keeps changes for watches (<c>keep_changes_minutes</c>).</summary>
+    public TimeSpan KeepChanges { get; init; } = TimeSpan.FromMinutes(10);
+
+    /// <summary>Size of the changes of a group above which the oldest are deleted earlier (<c>keep_changes_mb</c>).</summary>
+    public long KeepChangesBytes { get; init; } = 64 << 20;
+
     /// <summary>Ticks without progress after which a snapshot stream is aborted and restarted.</summary>
     public int SnapshotTimeoutTicks { get; init; } = 200;
 

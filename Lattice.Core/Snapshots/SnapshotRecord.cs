@@ -11,8 +11,8 @@ namespace Lattice.Core.Snapshots;
 public readonly record struct SnapshotRecord(ReadOnlyMemory<byte> Key, StateRecord Record);
 
 /// <summary>
-/// Selects the records of a snapshot with a key prefix. Skips what clients cannot see: the slot table, and records that have moved to
-/// another group.
+/// Selects the records of a snapshot with a key prefix. Skips what clients cannot see: the slot table, system records, and records
+/// that have moved to another group.
 /// </summary>
 internal sealed class SnapshotRecordFilter(ReadOnlyMemory<byte> prefix) : ISnapshotRows
 {
@@ -34,7 +34,7 @@ internal sealed class SnapshotRecordFilter(ReadOnlyMemory<byte> prefix) : ISnaps
         }
         else if (kind == RowKind.Record && key.StartsWith(prefix.Span))
         {
-            if (_slots is { HasForeignRecords: true } && !_slots.Held.Contains(SlotHash.SlotOf(key)))
+            if (SystemKeys.IsSystem(key) || (_slots is { HasForeignRecords: true } && !_slots.Held.Contains(SlotHash.SlotOf(key))))
             {
                 return;
             }

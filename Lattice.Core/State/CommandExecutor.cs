@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Lattice.Core.Commands;
 using Lattice.Core.Storage;
 using Lattice.Core.Upgrade;
@@ -8,23 +9,17 @@ using Lattice.Protocol;
 namespace Lattice.Core.State;
 
 /// <summary>
-/// Executes write batches: stages the changes in <see cref="UncommittedRecords"/> and <see cref="SessionTable"/>, and encodes the
-/// results for the clients. Deterministic: the outcome depends on the state and the entry alone.
+/// Executes commands: stages the changes in <see cref="UncommittedRecords"/>, and encodes the results for the clients. Deterministic: the
+/// outcome depends on the state and the entry alone.
 /// </summary>
-internal sealed class CommandExecutor(
-    StateLimits limits,
-    SlotOwnership slots,
-    UncommittedRecords records,
-    ExpiryIndex expiries,
-    SessionTable sessions
-)
+internal sealed class CommandExecutor(StateLimits limits, SlotOwnership slots, UncommittedRecords records, ExpiryIndex expiries)
 {
     private readonly CommandRules _rules = new(limits, slots);
-    private readonly ParsedCommand _command = new();
-    private readonly WireWriter _results = new(1024);
+    private readonly RecordWriter _writer = new(records, expiries);
+    private readonly ChangeRecorder _changes = new(records, slots);
 
-    // Feature level of the current entry. The outcome depends on it, never on the version of the binary.
-    private int _level;
+    // Locks and topics count at every level: a new leader may not know yet that the level was raised.
+    private bool _hasSystemRecords;
 
     // Whether a node sent the current batch.
     private bool _isInternal;
@@ -32,8 +27,11 @@ internal sealed class CommandExecutor(
     // Bytes of records in the result of the current batch.
     private long _answered;
 
-    // Bytes of remembered results in it.
-    private long _repeated;
+    // Bytes of values that the current entry has rewritten with another expiry.
+    private long _rewritten;
+
+    /// <summary>The result of the current batch.</summary>
+    public WireWriter Results { get; } = new(1024);
 
     public ulong Revision { get; set; }
 
@@ -50,168 +48,110 @@ internal sealed class CommandExecutor(
     /// above all of them. The microseconds since 1970 are higher, since a group makes fewer than a million writes per second. If
     /// a wrong clock made them lower, the revision advances by a random distance instead.
     /// </summary>
-    public void SkipUsedRevisions(ulong timeUs) => Revision = timeUs > Revision ? timeUs : Revision + (((timeUs & 0xFFFF) + 1) << 32);
-
-    /// <summary>
-    /// Begins an entry: advances the clock, and removes expired records and the sessions that the leader found idle for too long.
-    /// </summary>
-    public void Begin(EntryPayload entry)
+    public void Recover(ulong timeUs)
     {
-        _level = entry.Level;
+        Revision = timeUs > Revision ? timeUs : Revision + (((timeUs & 0xFFFF) + 1) << 32);
+        _changes.RemoveTopics();
+    }
+
+    /// <summary>Advances the clock, and removes expired records.</summary>
+    public void BeginEntry(EntryPayload entry)
+    {
+        (_hasSystemRecords, _rewritten) = (entry.Level >= FeatureLevels.SystemRecords, 0);
         ClockMs = Math.Max(ClockMs, entry.TimeMs);
-        expiries.Expire(ClockMs, limits.MaxExpiriesPerEntry, records);
-        sessions.RemoveIdle(entry.SilentSince, ClockMs);
+        _changes.BeginEntry();
+
+        // During a move, two groups have a record. Only its owner may remove it, or watchers would see its expiry twice or never.
+        if (slots.Table?.Move is null)
+        {
+            expiries.Expire(ClockMs, limits.MaxExpiriesPerEntry, records);
+            _changes.Collect(Revision, ClockMs);
+        }
     }
 
-    /// <summary>Executes a write batch; returns its result.</summary>
-    /// <param name="batch">The batch as the client sent it.</param>
-    /// <param name="index">Index of the entry.</param>
-    /// <param name="ordinal">Number of the batch in the entry.</param>
-    public byte[] Execute(ReadOnlySpan<byte> batch, ulong index, int ordinal)
+    public void EndEntry() => Revision = _changes.EndEntry(Revision, ClockMs);
+
+    public void BeginBatch(bool isInternal)
     {
-        _results.Clear();
-        (_answered, _repeated) = (0, 0);
-        bool wellFormed = WriteBatchReader.TryOpen(batch, _command, out WriteBatchReader reader, out int count);
-        if (reader.IsInternal && _level < FeatureLevels.SlotMoves)
-        {
-            // Earlier versions do not know the format of the batch.
-            (wellFormed, count) = (false, 1);
-        }
-
-        _isInternal = wellFormed && reader.IsInternal;
-        _results.U8(WriteBatch.Version);
-        _results.U32((uint)count);
-        if (!wellFormed)
-        {
-            RefuseAll(
-                count,
-                RefusalReason.Malformed,
-                "The write batch is malformed, so none of its commands was executed. Check whether the client is newer than the cluster."
-            );
-        }
-        else if (reader.Client == UInt128.Zero)
-        {
-            for (int i = 0; i < count; i++)
-            {
-                reader.TryRead(_command);
-                Execute(batch);
-            }
-        }
-        else
-        {
-            ExecuteInSession(batch, ref reader, index, ordinal);
-        }
-
-        _command.Clear();
-        return _results.ToArray();
+        Results.Clear();
+        (_isInternal, _answered) = (isInternal, 0);
     }
 
-    private void ExecuteInSession(ReadOnlySpan<byte> batch, ref WriteBatchReader reader, ulong index, int ordinal)
+    /// <summary>Executes a command; returns false if it was refused.</summary>
+    public bool Execute(ParsedCommand command, ReadOnlySpan<byte> batch)
     {
-        if (sessions.MayBeRemoved(reader.Client, reader.Began))
-        {
-            RefuseAll(
-                reader.Count,
-                RefusalReason.SessionForgotten,
-                $"This session may have expired: it began at entry {reader.Began}, and idle sessions last seen up "
-                    + $"to entry {sessions.LastRemovedActivity} were removed. The command was not executed now, but may have been "
-                    + "before. Begin a new session, and repeat only commands that were never sent."
-            );
-            return;
-        }
-
-        if (_level >= FeatureLevels.UniqueRevisions && reader.Began >= index)
-        {
-            RefuseAll(
-                reader.Count,
-                RefusalReason.SessionForgotten,
-                $"This session began at entry {reader.Began}, which the group has not reached: the cluster was "
-                    + "restored from a backup since, or recovered without a majority. The later writes of the session "
-                    + "are lost. Begin a new session."
-            );
-            return;
-        }
-
-        Session session = sessions.BeginBatch(reader.Client, reader.Lowest, index, ordinal, ClockMs);
-        for (int i = 0; i < reader.Count; i++)
-        {
-            reader.TryRead(_command);
-            ulong sequence = _command.Sequence;
-            if (sequence == 0)
-            {
-                Execute(batch);
-            }
-            else if (sequence < session.Lowest)
-            {
-                Refuse(
-                    RefusalReason.Forgotten,
-                    $"The session no longer waits for sequences below {session.Lowest}, so it is unknown whether "
-                        + $"sequence {sequence} was executed."
-                );
-            }
-            else if (session.TryFind(sequence, out RememberedResult remembered))
-            {
-                WriteRemembered(sequence, remembered);
-            }
-            else if (!sessions.HasRoom(session))
-            {
-                Refuse(
-                    RefusalReason.TooManyOutstanding,
-                    $"The session has {session.Outstanding} unacknowledged results of {session.Bytes} bytes; the "
-                        + $"limits are {limits.MaxOutstandingPerSession} results and "
-                        + $"{limits.MaxSessionResultBytes} bytes. Raise the lowest sequence "
-                        + "that it waits for."
-                );
-            }
-            else
-            {
-                int start = _results.Length;
-
-                // A refused command changed nothing, so a retry may execute it, and may succeed.
-                if (Execute(batch))
-                {
-                    sessions.Remember(session, sequence, _results.Written[start..]);
-                }
-            }
-        }
-
-        sessions.EndBatch(session);
-    }
-
-    /// <summary>Answers a retried command with its remembered result.</summary>
-    private void WriteRemembered(ulong sequence, RememberedResult first)
-    {
-        if (_repeated + first.Length > limits.MaxRepeatedBytes)
-        {
-            Refuse(
-                RefusalReason.TransactionTooLarge,
-                $"The batch requests the result of sequence {sequence} again, after {_repeated} bytes of remembered "
-                    + "results. Request each result once."
-            );
-            return;
-        }
-
-        _repeated += first.Length;
-        _results.Raw(sessions.Recall(first));
-    }
-
-    /// <summary>Executes the parsed command; returns false if it was refused.</summary>
-    private bool Execute(ReadOnlySpan<byte> batch)
-    {
-        (RefusalReason code, string message) = _isInternal ? CommandRules.CheckInternal(_command, batch) : _rules.Check(_command, batch);
+        (RefusalReason code, string message) = _isInternal
+            ? CommandRules.CheckInternal(command, batch)
+            : _rules.Check(command, batch, _hasSystemRecords);
         if (code != RefusalReason.None)
         {
-            Refuse(code, message);
-            return false;
+            return Refuse(code, message);
         }
 
-        return CheckConditions(batch) ? ExecuteOperations(batch) : WriteFailedConditions(batch);
+        if (command.Phase is TransactionPhase.Commit or TransactionPhase.Abort)
+        {
+            Resolve(command, batch);
+            return true;
+        }
+
+        if (!_isInternal && _writer.FindConflict(command, batch) is { } conflict)
+        {
+            return Refuse(RefusalReason.Busy, conflict);
+        }
+
+        return CheckConditions(command, batch) && command.Phase != TransactionPhase.Inspect
+            ? ExecuteOperations(command, batch)
+            : ReportConditions(command, batch);
     }
 
-    private bool CheckConditions(ReadOnlySpan<byte> batch)
+    /// <summary>Writes a refusal, and returns false.</summary>
+    public bool Refuse(RefusalReason code, string message)
+    {
+        WriteResult.WriteRefusal(Results, Revision, code, message);
+        return false;
+    }
+
+    /// <summary>Whether the command reads the key. Only then do puts and deletes return the old value.</summary>
+    private static bool IsRead(ParsedCommand command, ReadOnlySpan<byte> batch, Range key)
+    {
+        foreach (ref readonly ParsedOperation operation in command.Operations)
+        {
+            if (operation.Kind == OperationKind.Get && batch[operation.Key].SequenceEqual(batch[key]))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private static bool TryAdd(StateRecord counter, ReadOnlySpan<byte> amount, out long sum)
+    {
+        long before = 0;
+        bool isNumber = !counter.Exists || CounterValue.TryParse(counter.ValueStart, out before);
+        long delta = BinaryPrimitives.ReadInt64LittleEndian(amount);
+        sum = unchecked(before + delta);
+        return isNumber && (sum < before) == (delta < 0);
+    }
+
+    private void Resolve(ParsedCommand command, ReadOnlySpan<byte> batch)
+    {
+        foreach ((Range key, ulong revision) in command.StepKeys)
+        {
+            if (_writer.Resolve(batch[key], command.Transaction, command.Phase == TransactionPhase.Commit ? revision : 0))
+            {
+                Revision = Math.Max(Revision, revision);
+                _changes.Collect(revision, ClockMs);
+            }
+        }
+
+        BeginResult(CommandStatus.Done, 0);
+    }
+
+    private bool CheckConditions(ParsedCommand command, ReadOnlySpan<byte> batch)
     {
         bool all = true;
-        foreach (ref ParsedCondition condition in _command.Conditions)
+        foreach (ref ParsedCondition condition in command.Conditions)
         {
             ReadOnlySpan<byte> key = batch[condition.Key];
             condition.Found = records.Read(key).VisibleAt(ClockMs);
@@ -230,10 +170,10 @@ internal sealed class CommandExecutor(
         return all;
     }
 
-    private bool WriteFailedConditions(ReadOnlySpan<byte> batch)
+    private bool ReportConditions(ParsedCommand command, ReadOnlySpan<byte> batch)
     {
         long size = 0;
-        foreach (ref readonly ParsedCondition condition in _command.Conditions)
+        foreach (ref readonly ParsedCondition condition in command.Conditions)
         {
             size += condition.Found.ValueLength;
         }
@@ -243,37 +183,56 @@ internal sealed class CommandExecutor(
             return false;
         }
 
-        _results.U8((byte)CommandStatus.ConditionFailed);
-        _results.U64(Revision);
-        _results.U8((byte)_command.ConditionCount);
-        foreach (ref readonly ParsedCondition condition in _command.Conditions)
+        if (command.Phase == TransactionPhase.Inspect)
         {
-            _results.U8(condition.Held ? (byte)1 : (byte)0);
-            WriteResult.WriteRecord(_results, records.Whole(batch[condition.Key], condition.Found), withValue: true);
+            _writer.Write(command, batch, ++Revision, ClockMs, isInternal: false);
+        }
+
+        BeginResult(CommandStatus.ConditionFailed, command.ConditionCount);
+        foreach (ref readonly ParsedCondition condition in command.Conditions)
+        {
+            Results.U8(condition.Held ? (byte)1 : (byte)0);
+            WriteResult.WriteRecord(Results, records.Whole(batch[condition.Key], condition.Found), withValue: true);
         }
 
         return true;
     }
 
-    private bool ExecuteOperations(ReadOnlySpan<byte> batch)
+    private bool ExecuteOperations(ParsedCommand command, ReadOnlySpan<byte> batch)
     {
         long size = 0;
-        bool writes = false;
+        long rewrites = 0;
+        bool writes = command.Phase == TransactionPhase.Prepare || command.StepKeys.Count > 0;
         bool reads = false;
-        foreach (ref ParsedOperation operation in _command.Operations)
+        foreach (ref ParsedOperation operation in command.Operations)
         {
             // Each operation sees the records as they were before the command, so all are read before any is changed.
             operation.Stored = records.Read(batch[operation.Key]);
-            bool found = operation.Stored.VisibleAt(ClockMs).Exists;
+            StateRecord found = operation.Stored.VisibleAt(ClockMs);
             reads |= operation.Kind == OperationKind.Get;
-            writes |= operation.Kind is OperationKind.Put or Operation.Import || (operation.Kind == OperationKind.Delete && found);
-            size += found ? operation.Stored.ValueLength : 0;
+            writes |=
+                operation.Kind is OperationKind.Put or OperationKind.Increment or Operation.Import
+                || (operation.Kind == OperationKind.Delete && found.Exists);
+            size += found.ValueLength;
+            rewrites += operation.Kind == OperationKind.Expire ? found.ValueLength : 0;
+            if (operation.Kind == OperationKind.Increment && !TryAdd(found, batch[operation.Value], out operation.Sum))
+            {
+                return Refuse(
+                    RefusalReason.NotACounter,
+                    $"The value of the key {CommandRules.Show(batch[operation.Key])} is not a 64-bit integer in decimal digits, or the "
+                        + "increment would overflow it. Nothing was done. Put a number, or use another key."
+                );
+            }
         }
 
-        if (_isInternal && !CopyDigest.Matches(slots.Table, _command, batch, records.Whole))
+        if (_isInternal && !CopyDigest.Matches(slots.Table, command, batch, records.Whole))
         {
-            Refuse(RefusalReason.Malformed, CopyDigest.Mismatch);
-            return false;
+            return Refuse(RefusalReason.Malformed, CopyDigest.Mismatch);
+        }
+
+        if (rewrites > 0 && _rewritten >= StateLimits.MaxRewrittenBytes)
+        {
+            return Refuse(RefusalReason.Busy, "The group changes the expiry of many large records. Repeat the command.");
         }
 
         if (reads && !FitsAnswer(size))
@@ -281,111 +240,57 @@ internal sealed class CommandExecutor(
             return false;
         }
 
-        if (writes)
-        {
-            Revision++;
-        }
-
-        _results.U8((byte)CommandStatus.Done);
-        _results.U64(Revision);
-        _results.U8((byte)_command.OperationCount);
-        foreach (ref readonly ParsedOperation operation in _command.Operations)
+        _rewritten += rewrites;
+        Revision += writes ? 1UL : 0UL;
+        BeginResult(CommandStatus.Done, command.OperationCount);
+        foreach (ref readonly ParsedOperation operation in command.Operations)
         {
             StateRecord found = operation.Stored.VisibleAt(ClockMs);
-            bool withValue = reads && IsRead(batch, operation.Key);
-            WriteResult.WriteRecord(_results, withValue ? records.Whole(batch[operation.Key], found) : found, withValue);
-            if (operation.Kind == OperationKind.Put)
-            {
-                Put(batch[operation.Key].ToArray(), operation.Stored, batch[operation.Value], operation.TimeToLiveMs);
-            }
-            else if (operation.Kind == Operation.Import)
-            {
-                Import(batch[operation.Key].ToArray(), operation.Stored, batch[operation.Value], operation.Revision, operation.ExpiryMs);
-            }
-            else if (operation.Kind == OperationKind.Delete && found.Exists)
-            {
-                records.Remove(batch[operation.Key].ToArray(), operation.Stored);
-            }
+            bool withValue = operation.Kind == OperationKind.Increment || (reads && IsRead(command, batch, operation.Key));
+            WriteResult.WriteRecord(Results, withValue ? records.Whole(batch[operation.Key], found) : found, withValue);
         }
 
-        if (_isInternal && SlotTable.WrittenBy(_command, batch) is { } table)
+        _writer.Write(command, batch, Revision, ClockMs, _isInternal);
+        _changes.Collect(Revision, ClockMs);
+        if (_isInternal)
         {
-            slots.Table = table;
-            ClockMs = Math.Max(ClockMs, table.ClockMs);
-            Revision = Math.Max(Revision, table.Revision);
+            ApplyTables(SlotTable.WrittenBy(command, batch));
         }
 
         return true;
     }
 
-    /// <summary>Writes a record of another group with its revision and expiry.</summary>
-    private void Import(byte[] key, StateRecord before, ReadOnlySpan<byte> value, ulong revision, ulong expiryMs)
+    private void ApplyTables(SlotTable? written)
     {
-        if (!StateRecord.IsExpired(expiryMs, ClockMs))
+        _changes.ReloadTopics();
+        if (written is not null)
         {
-            if (expiryMs != 0)
-            {
-                expiries.Added(expiryMs, key);
-            }
-
-            records.Put(key, before, revision, expiryMs, value);
-        }
-        else if (before.Exists)
-        {
-            // The expiry index has no rows before the group's clock.
-            records.Remove(key, before);
+            _changes.CollectMove(written);
+            slots.Table = written;
+            ClockMs = Math.Max(ClockMs, written.ClockMs);
+            Revision = Math.Max(Revision, written.Revision);
         }
     }
 
-    private void Put(byte[] key, StateRecord before, ReadOnlySpan<byte> value, ulong timeToLiveMs)
+    private void BeginResult(CommandStatus status, int count)
     {
-        ulong expiry = 0;
-        if (timeToLiveMs != 0)
-        {
-            expiry = timeToLiveMs > ulong.MaxValue - ClockMs ? ulong.MaxValue : ClockMs + timeToLiveMs;
-            expiries.Added(expiry, key);
-        }
-
-        records.Put(key, before, Revision, expiry, value);
-    }
-
-    /// <summary>Whether the command reads the key. Only then do puts and deletes return the old value.</summary>
-    private bool IsRead(ReadOnlySpan<byte> batch, Range key)
-    {
-        foreach (ref readonly ParsedOperation operation in _command.Operations)
-        {
-            if (operation.Kind == OperationKind.Get && batch[operation.Key].SequenceEqual(batch[key]))
-            {
-                return true;
-            }
-        }
-
-        return false;
+        Results.U8((byte)status);
+        Results.U64(Revision);
+        Results.U8((byte)count);
     }
 
     private bool FitsAnswer(long size)
     {
         if (_answered + size > limits.MaxResultBytes)
         {
-            Refuse(
+            return Refuse(
                 RefusalReason.TransactionTooLarge,
                 $"The command reads records of {size} bytes, after {_answered} bytes for earlier commands in the "
                     + $"batch; the limit is {limits.MaxResultBytes} bytes. Read less at a time."
             );
-            return false;
         }
 
         _answered += size;
         return true;
-    }
-
-    private void Refuse(RefusalReason code, string message) => WriteResult.WriteRefusal(_results, Revision, code, message);
-
-    private void RefuseAll(int count, RefusalReason code, string message)
-    {
-        for (int i = 0; i < count; i++)
-        {
-            Refuse(code, message);
-        }
     }
 }

@@ -10,8 +10,7 @@ internal sealed class ExpiryIndex(RecordStore store)
 {
     private readonly SortedSet<(ulong ExpiryMs, byte[] Key)> _added = new(ByExpiry.Instance);
 
-    // All index rows below this time are removed, and none is added there, since it is never ahead of the clock. Cursors begin here to
-    // skip tombstones.
+    // All index rows below this time are removed. Cursors begin here to skip tombstones.
     private ulong _floor;
 
     /// <summary>No record expires before this; null if none expires at all.</summary>
@@ -28,6 +27,7 @@ internal sealed class ExpiryIndex(RecordStore store)
     public void Added(ulong expiryMs, byte[] key)
     {
         _added.Add((expiryMs, key));
+        _floor = Math.Min(_floor, expiryMs);
         NextMs = NextMs is { } next ? Math.Min(next, expiryMs) : expiryMs;
     }
 

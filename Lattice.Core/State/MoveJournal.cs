@@ -20,10 +20,8 @@ internal sealed class MoveJournal(SlotSet slots)
     private UInt128 _copied;
     private UInt128 _staying;
 
-    private bool _isGivenUp;
-
     /// <summary>The version of a changed record that the target has. The hash is 0 if it has none.</summary>
-    private readonly record struct CopiedRecord(byte[] Key, UInt128 Hash, bool Expires);
+    private readonly record struct CopiedRecord(byte[] Key, UInt128 Hash);
 
     /// <summary>Number of records that changed since they were copied.</summary>
     public int Count => _order.Count;
@@ -77,7 +75,7 @@ internal sealed class MoveJournal(SlotSet slots)
         StateRecord now = records.Read(key);
         _copied += now.Hash - before.Hash;
         Digest += now.Exists ? now.Hash : CopyDigest.Of(records.Keys.Group, OperationKind.Delete, key);
-        Digest -= before.Expires ? 0 : before.Hash;
+        Digest -= before.Hash;
         return now.Exists ? Operation.ImportRecord(key, now.Value, now.Revision, now.ExpiryMs) : Operation.Delete(key);
     }
 
@@ -99,15 +97,10 @@ internal sealed class MoveJournal(SlotSet slots)
         return total == _copied + _staying;
     }
 
-    private bool Moves(ReadOnlySpan<byte> key) => !key.IsEmpty && slots.Contains(SlotHash.SlotOf(key));
+    private bool Moves(ReadOnlySpan<byte> key) => !SystemKeys.IsOfGroup(key) && slots.Contains(SlotHash.SlotOf(key));
 
     private void Add(Effect effect)
     {
-        if (effect.Key.IsEmpty)
-        {
-            _isGivenUp = SlotTable.TryDecode(effect.After.ValueSpan)?.Move is { Role: SlotMoveRole.Source };
-        }
-
         if (!Moves(effect.Key.Span))
         {
             _staying += effect.After.Hash - effect.Before.Hash;
@@ -115,15 +108,9 @@ internal sealed class MoveJournal(SlotSet slots)
         }
 
         byte[] key = effect.Key.ToArray();
-        bool expires = effect.Before.ExpiryMs != 0;
-        if (_isGivenUp && expires && !effect.After.Exists && !_keys.Contains(key))
+        if (_keys.Add(key))
         {
-            // The record has expired. The target gets this group's clock and removes it too. Copying expiries would prolong the pause.
-            _copied -= effect.Before.Hash;
-        }
-        else if (_keys.Add(key))
-        {
-            _order.Enqueue(new CopiedRecord(key, effect.Before.Hash, expires));
+            _order.Enqueue(new CopiedRecord(key, effect.Before.Hash));
             IsIncomplete = _order.Count > MaxKeys;
         }
     }

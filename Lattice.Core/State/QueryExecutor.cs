@@ -1,4 +1,3 @@
-using System.Text;
 using Lattice.Core.Commands;
 using Lattice.Core.Storage;
 using Lattice.Grains.Requests;
@@ -28,6 +27,7 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
 
     private readonly CommandRules _rules = new(limits, slots);
     private WireWriter _result = new(1024);
+    private LockedKeys _locked = new();
 
     // Whether the client knows the slots of the group.
     private bool _isChecked;
@@ -39,15 +39,23 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
     /// <summary>Answers a batch, or as much of it as the time slice allows.</summary>
     /// <param name="batch">The batch.</param>
     /// <param name="store">The records.</param>
+    /// <param name="locked">The keys that cannot be read now.</param>
     /// <param name="meta">Metadata of the state.</param>
     /// <param name="slice">Limits the time; null for no limit.</param>
     /// <param name="suspended">The query to resume if the answer is incomplete.</param>
     /// <returns>The answer; null if it is incomplete.</returns>
-    public byte[]? Execute(ReadOnlyMemory<byte> batch, RecordStore store, GroupMeta meta, TimeSlice? slice, out SuspendedQuery? suspended)
+    public byte[]? Execute(
+        ReadOnlyMemory<byte> batch,
+        RecordStore store,
+        LockedKeys locked,
+        GroupMeta meta,
+        TimeSlice? slice,
+        out SuspendedQuery? suspended
+    )
     {
         suspended = null;
         _result.Clear();
-        (_scanned, _isChecked) = (0, false);
+        (_scanned, _isChecked, _locked) = (0, false, locked);
         _result.U8(QueryBatch.Version);
         _result.U64(meta.Applied.Index);
         var reader = new WireReader(batch.Span);
@@ -69,6 +77,7 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
         suspended = new SuspendedQuery(batch, store.AsOf(snapshot), snapshot, meta)
         {
             Slots = slots.Table,
+            Locked = locked.Copy(),
             Result = _result,
             Count = count,
             Answered = answered,
@@ -84,7 +93,7 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
     {
         WireWriter own = _result;
         SlotTable? current = slots.Table;
-        (_result, _scanned, _isChecked, slots.Table) = (query.Result, query.Scanned, true, query.Slots);
+        (_result, _scanned, _isChecked, slots.Table, _locked) = (query.Result, query.Scanned, true, query.Slots, query.Locked);
         try
         {
             ReadOnlySpan<byte> batch = query.Batch.Span;
@@ -160,6 +169,11 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
 
         ReadOnlySpan<byte> key = batch[range];
         (RefusalReason Code, string Message) refusal = _rules.CheckKey(key);
+        if (refusal.Code == RefusalReason.None && _locked.Contains(key))
+        {
+            return (RefusalReason.Busy, LockedKeys.Message(key));
+        }
+
         if (refusal.Code == RefusalReason.None)
         {
             StateRecord record = store.Read(key, alwaysCache: false).VisibleAt(clockMs);
@@ -215,8 +229,16 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
         }
         else
         {
+            // The page ends before a locked key. Waiting for a whole page without one could take for ever.
+            byte[]? locked = _locked.FirstIn(from, to, slots);
+            if (locked is not null && from.SequenceEqual(locked))
+            {
+                return (RefusalReason.Busy, LockedKeys.Message(locked));
+            }
+
             _scanned += CostOfScan;
-            WritePage(store, from, to, new PageLimits(limit, bytes, keysOnly, clockMs));
+            ReadOnlySpan<byte> next = WritePage(store, from, locked is null ? to : locked, new PageLimits(limit, bytes, keysOnly, clockMs));
+            _result.Bytes16(next.IsEmpty ? locked : next);
         }
 
         return refusal;
@@ -226,20 +248,27 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
 
     private static uint Limited(uint asked, int most) => asked == 0 ? (uint)most : Math.Min(asked, (uint)most);
 
-    private void WritePage(RecordStore store, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, PageLimits page)
+    /// <summary>Writes the records of a page. Returns the first key of the next one; null if the range has no more.</summary>
+    private byte[]? WritePage(RecordStore store, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, PageLimits page)
     {
         int countAt = _result.Length;
         _result.U32(0);
         uint count = 0;
         long bytes = 0;
         long before = _scanned;
-        ReadOnlySpan<byte> next = default;
+        byte[]? next = null;
         if (to.IsEmpty || from.SequenceCompareTo(to) < 0)
         {
             using IStateCursor cursor = store.Cursor(from, to);
             while (cursor.Next())
             {
                 ReadOnlySpan<byte> key = cursor.Key[StateKeys.PrefixSize..];
+                if (SystemKeys.IsSystem(key) && !SystemKeys.IsSystem(from))
+                {
+                    next = SystemKeys.End;
+                    break;
+                }
+
                 if (_scanned - before > limits.MaxScannedBytes)
                 {
                     next = key.ToArray();
@@ -272,20 +301,13 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
         }
 
         _result.PatchU32(countAt, count);
-        _result.Bytes16(next);
+        return next;
     }
 
     /// <summary>Whether clients cannot see a stored record: the slot table, and records of slots that the group does not own.</summary>
     private bool IsHidden(ReadOnlySpan<byte> key) =>
         slots.Table is { } table && (key.IsEmpty || (table.HasForeignRecords && !table.Owned.Contains(SlotHash.SlotOf(key))));
 
-    private byte[] Refuse((RefusalReason Code, string Message) refusal)
-    {
-        // Keeps version and applied index; removes the answers before the refusal.
-        _result.CutTo(1 + 8);
-        _result.U32(QueryBatch.Refused);
-        _result.U16((ushort)refusal.Code);
-        _result.Bytes16(Encoding.UTF8.GetBytes(refusal.Message));
-        return _result.ToArray();
-    }
+    private byte[] Refuse((RefusalReason Code, string Message) refusal) =>
+        QueryBatch.EncodeRefusal(new WireReader(_result.Written[1..]).U64(), refusal.Code, refusal.Message);
 }

@@ -42,13 +42,13 @@ internal static class SlotReader
     public static SlotPage ReadLeftovers(StateMachine state, SlotTable table, byte[] from) => Read(state, from, (key, row) =>
         {
             int slot = SlotHash.SlotOf(key);
-            if (key.IsEmpty || table.Owned.Contains(slot) || table.Move?.Slots.Contains(slot) == true)
+            if (SystemKeys.IsOfGroup(key) || table.Owned.Contains(slot) || table.Move?.Slots.Contains(slot) == true)
             {
                 return null;
             }
 
             state.Records.Check(key, row);
-            return StateRecord.IsExpired(new RowView(row).ExpiryMs, state.ClockMs) ? null : Operation.Delete(key.ToArray());
+            return Operation.Delete(key.ToArray());
         });
 
     /// <summary>Takes changed records from the journal, and returns operations that copy them again.</summary>

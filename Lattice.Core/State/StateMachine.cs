@@ -99,6 +99,9 @@ public sealed class StateMachine
     /// <summary>The slots that the group owns, as of the last entry applied.</summary>
     internal SlotOwnership Slots => _slots;
 
+    /// <summary>Locked keys, leases and changes, as of the last entry applied.</summary>
+    internal SystemRecordIndex SystemRecords => _parts.SystemRecords;
+
     /// <summary>Records the changes of moving slots; null if this replica moves none.</summary>
     internal MoveJournal? Journal { get; set; }
 
@@ -173,6 +176,7 @@ public sealed class StateMachine
         }
 
         Journal?.Add(executed.Effects);
+        SystemRecords.Add(executed.Effects);
         _parts.Records.Committed();
         _parts.Expiries.Committed();
         _parts.Sessions.Committed();
@@ -189,7 +193,7 @@ public sealed class StateMachine
     {
         ThrowIfBroken();
         _pending = null;
-        _parts = Load(Keys.Epoch, _cache);
+        _parts = Load(Keys.Epoch, _cache, SystemRecords);
     }
 
     /// <summary>
@@ -197,19 +201,19 @@ public sealed class StateMachine
     /// transient fault from a reproducible one.
     /// </summary>
     internal ExecutedEntries ExecuteAgain(IReadOnlyList<Entry> entries) =>
-        Load(Keys.Epoch, new RecordCache(0)).Execute(_meta, entries, applyConfiguration: null);
+        Load(Keys.Epoch, new RecordCache(0), SystemRecords).Execute(_meta, entries, applyConfiguration: null);
 
     /// <summary>Answers a query batch from the applied state.</summary>
     /// <returns>A query result (<c>docs/internals/wire-format.md</c>); a refusal if the batch is malformed.</returns>
     public ReadOnlyMemory<byte> Query(ReadOnlyMemory<byte> queryBatch) =>
-        _queries.Execute(queryBatch, _parts.Store, _meta, slice: null, out _);
+        _queries.Execute(queryBatch, _parts.Store, SystemRecords.Locked, _meta, slice: null, out _);
 
     /// <summary>
     /// Like <see cref="Query(ReadOnlyMemory{byte})"/>, but stops when the time slice is used up. Returns null if the query has to
     /// be resumed.
     /// </summary>
     internal byte[]? Query(ReadOnlyMemory<byte> queryBatch, TimeSlice slice, out SuspendedQuery? suspended) =>
-        _queries.Execute(queryBatch, _parts.Store, _meta, slice, out suspended);
+        _queries.Execute(queryBatch, _parts.Store, SystemRecords.Locked, _meta, slice, out suspended);
 
     /// <summary>Continues a suspended query; returns null if it has to be resumed again.</summary>
     internal byte[]? Resume(SuspendedQuery query, TimeSlice slice) => _queries.Resume(query, slice);
@@ -315,7 +319,7 @@ public sealed class StateMachine
         }
     }
 
-    private StateParts Load(uint epoch, RecordCache cached)
+    private StateParts Load(uint epoch, RecordCache cached, SystemRecordIndex? index = null)
     {
         var keys = new StateKeys(Group, epoch);
         var store = new RecordStore(_engine, keys, cached, CacheReads);
@@ -340,15 +344,11 @@ public sealed class StateMachine
             _meta = new GroupMeta(default, 0, 0, digests.Total(default, 0, 0));
         }
 
-        return new StateParts(
-            Group,
-            store,
-            digests,
-            records,
-            expiries,
-            sessions,
-            new CommandExecutor(_limits, _slots.Copy(), records, expiries, sessions)
-        );
+        index ??= new SystemRecordIndex(store);
+        records.IntentCount = index.Locked.Count;
+        var commands = new CommandExecutor(_limits, _slots.Copy(), records, expiries);
+        var batches = new BatchExecutor(_limits, commands, sessions);
+        return new StateParts(Group, store, index, digests, records, expiries, sessions, commands, batches);
     }
 
     private Configuration ReadConfiguration(StateKeys keys)

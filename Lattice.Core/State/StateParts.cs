@@ -8,11 +8,13 @@ namespace Lattice.Core.State;
 internal sealed record StateParts(
     uint Group,
     RecordStore Store,
+    SystemRecordIndex SystemRecords,
     DigestTable Digests,
     UncommittedRecords Records,
     ExpiryIndex Expiries,
     SessionTable Sessions,
-    CommandExecutor Executor
+    CommandExecutor Executor,
+    BatchExecutor Batches
 )
 {
     // Executed entries that hold more memory than this are committed before others are executed.
@@ -55,7 +57,7 @@ internal sealed record StateParts(
                 Digests.SetConfiguration(configuration);
                 if (ConfigurationCodec.RecoveredAt(entry.Data.Span) is > 0 and ulong recoveredAtUs)
                 {
-                    Executor.SkipUsedRevisions(recoveredAtUs);
+                    Executor.Recover(recoveredAtUs);
                 }
             }
 
@@ -97,13 +99,6 @@ internal sealed record StateParts(
             return [];
         }
 
-        Executor.Begin(payload);
-        var results = new ReadOnlyMemory<byte>[payload.Batches.Count];
-        for (int i = 0; i < results.Length; i++)
-        {
-            results[i] = Executor.Execute(payload.Batches[i].Span, entry.Index, i);
-        }
-
-        return results;
+        return Batches.Execute(payload, entry.Index);
     }
 }

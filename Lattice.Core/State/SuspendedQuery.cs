@@ -20,6 +20,9 @@ internal sealed class SuspendedQuery(ReadOnlyMemory<byte> batch, RecordStore sto
     /// <summary>Slots of the group as of the snapshot.</summary>
     public required SlotTable? Slots { get; init; }
 
+    /// <summary>Locked keys as of the snapshot.</summary>
+    public required LockedKeys Locked { get; init; }
+
     /// <summary>The answers so far.</summary>
     public required WireWriter Result { get; init; }
 

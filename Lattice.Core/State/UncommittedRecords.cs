@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Lattice.Core.Storage;
+using Lattice.Grains.Requests;
 
 namespace Lattice.Core.State;
 
@@ -23,6 +24,9 @@ internal sealed class UncommittedRecords
     }
 
     private readonly record struct Change(StateRecord Committed, StateRecord Now);
+
+    /// <summary>Number of locked keys. While there is none, commands need not look for intents.</summary>
+    public int IntentCount { get; set; }
 
     /// <summary>All changes, in order.</summary>
     public IReadOnlyList<Effect> Effects => _effects;
@@ -93,5 +97,9 @@ internal sealed class UncommittedRecords
 
         _digests.Replace(DigestTable.BucketOf(key), before.Hash, record.Hash);
         _effects.Add(new Effect(key, before, record));
+        if (before.Exists != record.Exists && SystemKeys.KindOf(key) == SystemKind.Intent)
+        {
+            IntentCount += record.Exists ? 1 : -1;
+        }
     }
 }

@@ -61,6 +61,9 @@ public readonly struct StateRecord
 
     internal ReadOnlySpan<byte> ValueSpan => Value.Span;
 
+    /// <summary>The value, or at least 32 bytes of a large one.</summary>
+    internal ReadOnlySpan<byte> ValueStart => _row is null ? default : _row.AsSpan(HeaderSize);
+
     /// <summary>The record as clients see it at a time: an expired one does not exist, even if it is not removed yet.</summary>
     public StateRecord VisibleAt(ulong clockMs) => IsExpired(ExpiryMs, clockMs) ? default : this;
 

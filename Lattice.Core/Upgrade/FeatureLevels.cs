@@ -28,6 +28,9 @@ public static class FeatureLevels
     /// <summary>Idle groups hibernate, and nodes send one heartbeat for all of them.</summary>
     public const int Hibernation = 3;
 
+    /// <summary>Counters, changes of expiry, transactions over slots, leases and watches.</summary>
+    public const int SystemRecords = 3;
+
 #if LATTICE_NEXT
     // The next version, as built by the tests of upgrades (-p:LatticeNext=true). Every entry contains the level at which it was
     // written, so the current version rejects entries of the next one.

@@ -27,14 +27,9 @@ internal static class CommandKeys
 
             while (count-- > 0 && reader.TryRead(command))
             {
-                foreach (ref readonly ParsedCondition condition in command.Conditions)
+                foreach (Range key in command.Keys())
                 {
-                    keys.Add(batch[condition.Key].ToArray());
-                }
-
-                foreach (ref readonly ParsedOperation operation in command.Operations)
-                {
-                    keys.Add(batch[operation.Key].ToArray());
+                    keys.Add(batch[key].ToArray());
                 }
             }
         }

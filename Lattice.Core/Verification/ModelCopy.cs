@@ -14,7 +14,7 @@ internal static class ModelCopy
         foreach (ParsedOperation operation in command.Operations)
         {
             ReadOnlySpan<byte> key = batch.Span[operation.Key];
-            if (key.Length == 0 || operation.Kind == OperationKind.Get)
+            if (SystemKeys.IsOfGroup(key) || operation.Kind == OperationKind.Get)
             {
                 continue;
             }
@@ -24,9 +24,9 @@ internal static class ModelCopy
                     ? Content(operation.Revision, operation.ExpiryMs, batch[operation.Value])
                     : [(byte)operation.Kind];
             missing -= RowHash.Of(move.Other, RowKind.Record, key, written);
-            if (records.Whole(key, records.Find(key)) is { ExpiryMs: 0 } replaced)
+            if (records.Whole(key, records.Find(key)) is { } replaced)
             {
-                missing += RowHash.Of(move.Other, RowKind.Record, key, Content(replaced.Revision, 0, replaced.Value));
+                missing += RowHash.Of(move.Other, RowKind.Record, key, Content(replaced.Revision, replaced.ExpiryMs, replaced.Value));
             }
         }
 

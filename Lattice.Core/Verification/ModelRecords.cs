@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using Lattice.Core.Commands;
 using Lattice.Core.State;
 using Lattice.Core.Storage;
+using Lattice.Grains.Requests;
 
 namespace Lattice.Core.Verification;
 
@@ -26,7 +27,15 @@ internal sealed class ModelRecords
     {
         (_group, _limits, _store) = (group, limits, store);
         _knownBySpan = _known.GetAlternateLookup<ReadOnlySpan<byte>>();
+        using IStateCursor intents = store.Cursor(SystemKeys.Start(SystemKind.Intent), SystemKeys.Start(SystemKind.Intent + 1));
+        while (intents.Next())
+        {
+            Intents += SystemKeys.KindOf(intents.Key[StateKeys.PrefixSize..]) == SystemKind.Intent ? 1 : 0;
+        }
     }
+
+    /// <summary>Number of intents.</summary>
+    public int Intents { get; private set; }
 
     /// <summary>Effects since <see cref="Begin"/>, in order.</summary>
     public IReadOnlyList<ModelEffect> Effects => _effects;
@@ -137,6 +146,11 @@ internal sealed class ModelRecords
         ref ModelRecord? record = ref Find(key.Span);
         _effects.Add(new ModelEffect(key, record, after));
         DigestDifference += (after?.Hash ?? 0) - (record?.Hash ?? 0);
+        if (SystemKeys.KindOf(key.Span) == SystemKind.Intent)
+        {
+            Intents += (after is null ? 0 : 1) - (record is null ? 0 : 1);
+        }
+
         record = after;
     }
 

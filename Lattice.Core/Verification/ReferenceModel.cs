@@ -9,7 +9,7 @@ using Lattice.Grains.Requests;
 namespace Lattice.Core.Verification;
 
 /// <summary>
-/// Second, simple implementation of the semantics in <c>docs/internals/wire-format.md</c>. It shares only the decoding of commands with
+/// Second, simple implementation of the semantics in <c>docs/internals/wire-format.md</c>. It shares only encodings with
 /// <see cref="StateMachine"/>. It reads stored records, never the cache, and each record once. Records that it has read or
 /// changed shadow the stored ones until <see cref="Committed"/>.
 /// </summary>
@@ -27,6 +27,10 @@ internal sealed class ReferenceModel
     private readonly List<bool> _holding = [];
 
     private readonly ModelRecords _records;
+    private readonly ModelRules _rules;
+    private readonly ModelWrites _writes;
+    private readonly ModelChanges _changes;
+    private long _rewrittenBytes;
     private ulong _revision;
     private ulong _clockMs;
     private UInt128 _configurationHash;
@@ -48,6 +52,10 @@ internal sealed class ReferenceModel
         (_revision, _clockMs) = (state.Revision, state.ClockMs);
         _configurationHash = DigestTable.HashOf(_group, state.Configuration);
         _records = new ModelRecords(_group, _limits, state.Records);
+        _rules = new ModelRules(_limits, _slots, _command);
+        _writes = new ModelWrites(_records, _command);
+        _changes = new ModelChanges(_records, _slots);
+        _changes.ReadTopics();
         _sessions = new ModelSessions(_group, _limits);
         _sessions.Load(state.Records);
     }
@@ -72,17 +80,27 @@ internal sealed class ReferenceModel
                     recoveredAtUs,
                     _revision + (recoveredAtUs > _revision ? 0 : ((recoveredAtUs % 65_536) + 1) * 4_294_967_296)
                 );
+                _changes.RemoveTopics();
             }
         }
         else if (entry.Kind == EntryKind.Command && EntryPayload.TryDecode(entry.Data, out EntryPayload? payload))
         {
             _clockMs = Math.Max(_clockMs, payload.TimeMs);
-            _records.RemoveExpired(_clockMs);
+            (_rules.HasSystemRecords, _rewrittenBytes) = (payload.Level >= FeatureLevels.SystemRecords, 0);
+            _changes.Begin();
+            if (_slots.Table is not { Move: not null })
+            {
+                _records.RemoveExpired(_clockMs);
+                _changes.Note(_revision, _clockMs);
+            }
+
             _difference += _sessions.RemoveIdle(payload.SilentSince, _clockMs);
             for (int i = 0; i < payload.Batches.Count; i++)
             {
                 results.Add(ExecuteBatch(payload.Batches[i], entry.Index, i, payload.Level));
             }
+
+            _changes.End(ref _revision, _clockMs);
         }
 
         return new ModelEntry(_records.Effects, results, _revision, _clockMs, _difference + _records.DigestDifference, members);
@@ -101,7 +119,7 @@ internal sealed class ReferenceModel
         }
 
         var results = new List<ModelResult>(count);
-        if (!isSound)
+        if (!isSound || (reader.IsExtended && !_rules.HasSystemRecords))
         {
             for (int i = 0; i < count; i++)
             {
@@ -173,10 +191,20 @@ internal sealed class ReferenceModel
 
     private ModelResult ExecuteCommand(ReadOnlyMemory<byte> batch)
     {
-        RefusalReason refusal = WhyRefused(batch.Span);
+        RefusalReason refusal = _rules.WhyRefused(batch.Span, _isInternal);
         if (refusal != RefusalReason.None)
         {
             return ModelResult.Refused(_revision, refusal);
+        }
+
+        if (_command.Phase >= TransactionPhase.Commit)
+        {
+            return Resolve(batch);
+        }
+
+        if (!_isInternal && _writes.MustWait(batch.Span))
+        {
+            return ModelResult.Refused(_revision, RefusalReason.Busy);
         }
 
         _visible.Clear();
@@ -200,7 +228,19 @@ internal sealed class ReferenceModel
             size += record?.ValueLength ?? 0;
         }
 
-        return _holding.Contains(false) ? AnswerConditions(batch.Span, size) : Perform(batch);
+        return _holding.Contains(false) || _command.Phase == TransactionPhase.Inspect ? AnswerConditions(batch.Span, size) : Perform(batch);
+    }
+
+    private ModelResult Resolve(ReadOnlyMemory<byte> batch)
+    {
+        foreach ((Range key, ulong revision) in _command.StepKeys)
+        {
+            _revision = _writes.Resolve(batch[key], revision) && revision > _revision ? revision : _revision;
+            _changes.Note(revision, _clockMs);
+        }
+
+        _answer.Begin();
+        return ModelResult.Answered(CommandStatus.Done, _revision, 0, _answer);
     }
 
     private ModelResult AnswerConditions(ReadOnlySpan<byte> batch, long size)
@@ -208,6 +248,11 @@ internal sealed class ReferenceModel
         if (!Answers(size))
         {
             return ModelResult.Refused(_revision, RefusalReason.TransactionTooLarge);
+        }
+
+        if (_command.Phase == TransactionPhase.Inspect)
+        {
+            _writes.Lock(batch, ++_revision);
         }
 
         _answer.Begin();
@@ -224,14 +269,23 @@ internal sealed class ReferenceModel
         _visible.Clear();
         HashSet<byte[]>? read = null;
         long size = 0;
-        bool changes = false;
+        long rewritten = 0;
+        bool changes = _command.Transaction != 0 || _command.StepKeys.Count != 0;
         foreach (ParsedOperation operation in _command.Operations)
         {
             ModelRecord? found = IfVisible(_records.Find(batch.Span[operation.Key]));
             _visible.Add(found);
             size += found?.ValueLength ?? 0;
+            rewritten += operation.Kind == OperationKind.Expire ? found?.ValueLength ?? 0 : 0;
             changes |=
-                operation.Kind is OperationKind.Put or Operation.Import || (operation.Kind == OperationKind.Delete && found is not null);
+                operation.Kind == OperationKind.Delete
+                    ? found is not null
+                    : operation.Kind is not (OperationKind.Get or OperationKind.Expire);
+            if (operation.Kind == OperationKind.Increment && ModelWrites.Sum(found, batch.Span[operation.Value]) is null)
+            {
+                return ModelResult.Refused(_revision, RefusalReason.NotACounter);
+            }
+
             if (operation.Kind == OperationKind.Get)
             {
                 read ??= new(ByteKeyComparer.Instance);
@@ -244,133 +298,46 @@ internal sealed class ReferenceModel
             return ModelResult.Refused(_revision, RefusalReason.Malformed);
         }
 
+        if (rewritten != 0 && _rewrittenBytes >= StateLimits.MaxRewrittenBytes)
+        {
+            return ModelResult.Refused(_revision, RefusalReason.Busy);
+        }
+
         if (read is not null && !Answers(size))
         {
             return ModelResult.Refused(_revision, RefusalReason.TransactionTooLarge);
         }
 
+        _rewrittenBytes += rewritten;
         _revision += changes ? 1UL : 0UL;
         _answer.Begin();
         for (int i = 0; i < _visible.Count; i++)
         {
             ParsedOperation operation = _command.Operations[i];
             ReadOnlyMemory<byte> key = batch[operation.Key];
-            bool isRead = read?.Contains(key.ToArray()) == true;
+            bool isRead = operation.Kind == OperationKind.Increment || read?.Contains(key.ToArray()) == true;
             _answer.Record(isRead ? _records.Whole(key.Span, _visible[i]) : _visible[i], isRead);
-            if (operation.Kind == OperationKind.Put)
-            {
-                ulong expiry =
-                    operation.TimeToLiveMs == 0 ? 0 : (ulong)UInt128.Min((UInt128)_clockMs + operation.TimeToLiveMs, ulong.MaxValue);
-                _records.Put(key, _revision, expiry, batch[operation.Value]);
-            }
-            else if (operation.Kind == Operation.Import && (operation.ExpiryMs == 0 || operation.ExpiryMs > _clockMs))
-            {
-                _records.Put(key, operation.Revision, operation.ExpiryMs, batch[operation.Value]);
-            }
-            else if (operation.Kind == Operation.Import && _records.Find(key.Span) is not null)
-            {
-                _records.Remove(key);
-            }
-            else if (operation.Kind == OperationKind.Delete && _visible[i] is not null)
-            {
-                _records.Remove(key);
-            }
+            bool seesExpired = _isInternal && operation.Kind == OperationKind.Delete;
+            _writes.Perform(operation, batch, seesExpired ? _records.Find(key.Span) : _visible[i], _revision, _clockMs);
+        }
+
+        _writes.Release(batch, _revision);
+        _writes.Lock(batch.Span, _revision);
+        _changes.Note(_revision, _clockMs);
+        if (_isInternal)
+        {
+            _changes.ReadTopics();
         }
 
         var result = ModelResult.Answered(CommandStatus.Done, _revision, _visible.Count, _answer);
         if (_isInternal && SlotTable.WrittenBy(_command, batch.Span) is { } table)
         {
+            _changes.NoteTable(table);
             _slots.Table = table;
             (_clockMs, _revision) = (Math.Max(_clockMs, table.ClockMs), Math.Max(_revision, table.Revision));
         }
 
         return result;
-    }
-
-    private RefusalReason WhyRefused(ReadOnlySpan<byte> batch)
-    {
-        if (_isInternal)
-        {
-            return WhyRefusedInternally(batch);
-        }
-
-        if (Math.Max(_command.OperationCount, _command.ConditionCount) > _limits.MaxTransactionOperations)
-        {
-            return RefusalReason.TransactionTooLarge;
-        }
-
-        int? slot = null;
-        foreach (ParsedCondition condition in _command.Conditions)
-        {
-            if (WhyRefused(batch[condition.Key], ref slot) is not RefusalReason.None and RefusalReason refusal)
-            {
-                return refusal;
-            }
-        }
-
-        HashSet<byte[]>? written = _command.OperationCount > 1 ? new(ByteKeyComparer.Instance) : null;
-        bool isWrittenTwice = false;
-        foreach (ParsedOperation operation in _command.Operations)
-        {
-            if (WhyRefused(batch[operation.Key], ref slot) is not RefusalReason.None and RefusalReason refusal)
-            {
-                return refusal;
-            }
-
-            if (batch[operation.Value].Length > _limits.MaxValueBytes)
-            {
-                return RefusalReason.ValueTooLarge;
-            }
-
-            isWrittenTwice |= operation.Kind != OperationKind.Get && written?.Add(batch[operation.Key].ToArray()) == false;
-        }
-
-        return isWrittenTwice ? RefusalReason.WrittenTwice : RefusalReason.None;
-    }
-
-    private RefusalReason WhyRefused(ReadOnlySpan<byte> key, ref int? slot)
-    {
-        if (key.Length == 0)
-        {
-            return RefusalReason.Malformed;
-        }
-
-        if (key.Length > _limits.MaxKeyBytes)
-        {
-            return RefusalReason.KeyTooLarge;
-        }
-
-        int own = SlotHash.SlotOf(key);
-        if (slot is { } others && others != own)
-        {
-            return RefusalReason.DifferentSlots;
-        }
-
-        slot = own;
-        return _slots.Owns(own) ? RefusalReason.None : RefusalReason.WrongGroup;
-    }
-
-    private RefusalReason WhyRefusedInternally(ReadOnlySpan<byte> batch)
-    {
-        var written = new HashSet<byte[]>(ByteKeyComparer.Instance);
-        bool isWrittenTwice = false;
-        foreach (ParsedOperation operation in _command.Operations)
-        {
-            ReadOnlySpan<byte> key = batch[operation.Key];
-            if (operation.Kind == OperationKind.Get)
-            {
-                continue;
-            }
-
-            if (key.Length == 0 && !(operation.Kind == OperationKind.Put && SlotTable.TryDecode(batch[operation.Value]) is not null))
-            {
-                return RefusalReason.Malformed;
-            }
-
-            isWrittenTwice |= !written.Add(key.ToArray());
-        }
-
-        return isWrittenTwice ? RefusalReason.WrittenTwice : RefusalReason.None;
     }
 
     private bool Answers(long size)

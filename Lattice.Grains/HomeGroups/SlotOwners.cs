@@ -34,5 +34,5 @@ internal sealed class SlotOwners
     public ulong HashOf(uint group) =>
         group > _catalog.Groups.Length
             ? 0
-            : _hashes.GetOrAdd(group, static (id, catalog) => SlotHash.OfSlots(slot => catalog.GroupOf(slot) == id), _catalog);
+            : _hashes.GetOrAdd(group, static (id, catalog) => SlotSet.Of(slot => catalog.GroupOf(slot) == id).Hash, _catalog);
 }

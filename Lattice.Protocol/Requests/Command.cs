@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+
 namespace Lattice.Grains.Requests;
 
 /// <summary>Kind of a condition. The numbers are part of the wire format.</summary>
@@ -26,7 +28,7 @@ public readonly record struct Condition
     public ConditionKind Kind { get; }
 
     /// <summary>Key of the record.</summary>
-    public ReadOnlyMemory<byte> Key { get; }
+    public ReadOnlyMemory<byte> Key { get; internal init; }
 
     /// <summary>Expected revision of <see cref="ConditionKind.RevisionEquals"/>.</summary>
     public ulong Revision { get; }
@@ -59,6 +61,12 @@ public enum OperationKind : byte
 
     /// <summary>Reads a record.</summary>
     Get = 3,
+
+    /// <summary>Adds to a counter.</summary>
+    Increment = 5,
+
+    /// <summary>Sets or removes the expiry of a record.</summary>
+    Expire = 6,
 }
 
 /// <summary>An immutable operation of a command.</summary>
@@ -79,13 +87,19 @@ public readonly record struct Operation
     public OperationKind Kind { get; }
 
     /// <summary>Key of the record.</summary>
-    public ReadOnlyMemory<byte> Key { get; }
+    public ReadOnlyMemory<byte> Key { get; internal init; }
 
     /// <summary>Value of a put.</summary>
     public ReadOnlyMemory<byte> Value { get; }
 
-    /// <summary>Time to live of a put in milliseconds; 0 if the record never expires.</summary>
+    /// <summary>Time to live in milliseconds; 0 if the record never expires.</summary>
     public ulong TimeToLiveMs { get; }
+
+    /// <summary>Amount of an increment.</summary>
+    public long Delta => Kind == OperationKind.Increment ? BinaryPrimitives.ReadInt64LittleEndian(Value.Span) : 0;
+
+    /// <summary>Lease of a put; 0 if it has none.</summary>
+    public ulong Lease { get; private init; }
 
     /// <summary>Revision of an imported record.</summary>
     internal ulong Revision { get; private init; }
@@ -101,24 +115,37 @@ public readonly record struct Operation
     /// <see cref="TimeSpan.MaxValue"/> does.
     /// </param>
     /// <exception cref="ArgumentOutOfRangeException">The time to live is shorter than a millisecond.</exception>
-    public static Operation Put(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, TimeSpan? timeToLive = null)
-    {
-        if (timeToLive is { TotalMilliseconds: < 1 })
-        {
-            throw new ArgumentOutOfRangeException(
-                nameof(timeToLive),
-                timeToLive,
-                "A time to live has to be at least one millisecond; leave it out for a record that never expires."
-            );
-        }
+    public static Operation Put(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, TimeSpan? timeToLive = null) =>
+        new(OperationKind.Put, key, value, Milliseconds(timeToLive));
 
-        return new Operation(
-            OperationKind.Put,
-            key,
-            value,
-            timeToLive is { } time && time <= LongestTimeToLive ? (ulong)time.TotalMilliseconds : 0
-        );
+    /// <summary>Writes a record that is deleted when a lease ends, unless it is written again without the lease.</summary>
+    /// <remarks>Needs the client library. Counts as two operations.</remarks>
+    public static Operation PutWithLease(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, ulong lease)
+    {
+        ArgumentOutOfRangeException.ThrowIfZero(lease);
+        return new Operation(OperationKind.Put, key, value, 0) { Lease = lease };
     }
+
+    /// <summary>
+    /// Adds to a counter: a 64-bit integer in decimal digits. A missing record counts as 0. The result has the record before the addition.
+    /// </summary>
+    /// <param name="key">Key of the record.</param>
+    /// <param name="delta">The amount; may be negative.</param>
+    /// <param name="timeToLive">Time to live of a new counter. An existing one keeps its expiry.</param>
+    /// <exception cref="ArgumentOutOfRangeException">The time to live is shorter than a millisecond.</exception>
+    public static Operation Increment(ReadOnlyMemory<byte> key, long delta = 1, TimeSpan? timeToLive = null)
+    {
+        byte[] amount = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(amount, delta);
+        return new Operation(OperationKind.Increment, key, amount, Milliseconds(timeToLive));
+    }
+
+    /// <summary>Restarts the time to live of a record, if it exists. It keeps its value and revision, so watchers see no change.</summary>
+    /// <param name="key">Key of the record.</param>
+    /// <param name="timeToLive">Time to live from now; null: the record never expires.</param>
+    /// <exception cref="ArgumentOutOfRangeException">The time to live is shorter than a millisecond.</exception>
+    public static Operation Expire(ReadOnlyMemory<byte> key, TimeSpan? timeToLive) =>
+        new(OperationKind.Expire, key, default, Milliseconds(timeToLive));
 
     /// <summary>Writes a record of another group.</summary>
     internal static Operation ImportRecord(ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, ulong revision, ulong expiryMs) =>
@@ -129,11 +156,21 @@ public readonly record struct Operation
 
     /// <summary>Reads a record within the command.</summary>
     public static Operation Get(ReadOnlyMemory<byte> key) => new(OperationKind.Get, key, default, 0);
+
+    private static ulong Milliseconds(TimeSpan? timeToLive) =>
+        timeToLive is { TotalMilliseconds: < 1 }
+            ? throw new ArgumentOutOfRangeException(
+                nameof(timeToLive),
+                timeToLive,
+                "A time to live has to be at least one millisecond; leave it out for a record that never expires."
+            )
+        : timeToLive is { } time && time <= LongestTimeToLive ? (ulong)time.TotalMilliseconds
+        : 0;
 }
 
 /// <summary>
-/// An atomic command: executes all operations if all conditions hold. All keys must belong to one slot, and a key can be written
-/// only once.
+/// An atomic command: executes all operations if all conditions hold. A key can be written only once. The client library accepts any
+/// keys. In a <see cref="WriteBatch"/>, they must belong to one slot.
 /// </summary>
 /// <param name="Conditions">Preconditions.</param>
 /// <param name="Operations">Operations to execute.</param>
@@ -145,4 +182,11 @@ public sealed record Command(IReadOnlyList<Condition> Conditions, IReadOnlyList<
         Conditions.Count > 0 ? SlotHash.SlotOf(Conditions[0].Key.Span)
         : Operations.Count > 0 ? SlotHash.SlotOf(Operations[0].Key.Span)
         : throw new InvalidOperationException("A command needs at least one condition or operation.");
+
+    /// <summary>Set if the command may use several slots and system keys.</summary>
+    internal TransactionStep? Step { get; init; }
+
+    /// <summary>All keys, including duplicates.</summary>
+    internal IEnumerable<ReadOnlyMemory<byte>> Keys =>
+        Conditions.Select(c => c.Key).Concat(Operations.Select(o => o.Key)).Concat(Step?.Keys.Select(k => k.Key) ?? []);
 }

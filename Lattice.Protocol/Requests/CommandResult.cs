@@ -48,6 +48,12 @@ public enum RefusalReason : ushort
 
     /// <summary>The group does not own the slot.</summary>
     WrongGroup = 10,
+
+    /// <summary>The request can be repeated shortly: usually, a transaction over several groups has locked a key.</summary>
+    Busy = 11,
+
+    /// <summary>The record of an increment is no 64-bit integer, or the sum would be none.</summary>
+    NotACounter = 12,
 }
 
 /// <summary>Result of a command.</summary>

@@ -28,8 +28,11 @@ public sealed record LatticeRecord(ReadOnlyMemory<byte> Value, ulong Revision, D
 
         ulong revision = reader.U64();
         ulong expiry = reader.U64();
-        return new LatticeRecord(reader.Bytes32(), revision, expiry == 0 ? null : MomentOf(expiry));
+        return Of(reader.Bytes32(), revision, expiry);
     }
+
+    internal static LatticeRecord Of(ReadOnlyMemory<byte> value, ulong revision, ulong expiryMs) =>
+        new(value, revision, expiryMs == 0 ? null : MomentOf(expiryMs));
 
     /// <summary>Accepts any stored expiry so that one record cannot make others unreadable.</summary>
     private static DateTimeOffset MomentOf(ulong unixMs) =>

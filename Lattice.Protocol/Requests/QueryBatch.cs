@@ -35,6 +35,9 @@ internal enum QueryKind : byte
     /// Has no answer.
     /// </summary>
     CheckSlots = 3,
+
+    /// <summary>Reads changes, or waits for them. It is the only query of its batch.</summary>
+    Changes = 4,
 }
 
 /// <summary>Encodes query batches and decodes their results (<c>docs/internals/wire-format.md</c>).</summary>
@@ -129,6 +132,18 @@ public static class QueryBatch
         var reader = new FieldReader(bytes);
         reader.Version(Version);
         return reader.U64();
+    }
+
+    /// <summary>Encodes the result of a rejected batch.</summary>
+    internal static byte[] EncodeRefusal(ulong applied, RefusalReason reason, string message)
+    {
+        var writer = new WireWriter();
+        writer.U8(Version);
+        writer.U64(applied);
+        writer.U32(Refused);
+        writer.U16((ushort)reason);
+        writer.Bytes16(System.Text.Encoding.UTF8.GetBytes(message));
+        return writer.ToArray();
     }
 
     /// <summary>Opens a result. The reader is at the first answer.</summary>

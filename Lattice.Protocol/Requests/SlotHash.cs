@@ -26,16 +26,4 @@ public static class SlotHash
     /// <summary>Hash of a set of slots for <see cref="QueryKind.CheckSlots"/>.</summary>
     /// <param name="bitmap">One bit for each slot. Slot 0 is the lowest bit of the first byte.</param>
     internal static ulong OfSlots(ReadOnlySpan<byte> bitmap) => XxHash3.HashToUInt64(bitmap);
-
-    /// <inheritdoc cref="OfSlots(ReadOnlySpan{byte})"/>
-    internal static ulong OfSlots(Func<int, bool> contains)
-    {
-        byte[] bitmap = new byte[Slots / 8];
-        for (int slot = 0; slot < Slots; slot++)
-        {
-            bitmap[slot / 8] |= contains(slot) ? (byte)(1 << (slot % 8)) : (byte)0;
-        }
-
-        return OfSlots(bitmap);
-    }
 }

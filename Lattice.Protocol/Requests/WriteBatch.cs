@@ -35,7 +35,7 @@ public static class WriteBatch
     /// <summary>Returns the encoded size of a command in bytes.</summary>
     public static int SizeOf(Command command)
     {
-        int size = 8 + 1 + 1;
+        int size = 8 + 1 + 1 + (command.Step is { } step ? 1 + step.Size : 0);
         for (int i = 0; i < command.Conditions.Count; i++)
         {
             Condition condition = command.Conditions[i];
@@ -58,7 +58,7 @@ public static class WriteBatch
                 + operation.Key.Length
                 + operation.Kind switch
                 {
-                    OperationKind.Put => 12 + operation.Value.Length,
+                    OperationKind.Put or OperationKind.Increment or OperationKind.Expire => 12 + operation.Value.Length,
                     Operation.Import => 20 + operation.Value.Length,
                     _ => 0,
                 };
@@ -79,8 +79,9 @@ public static class WriteBatch
     public static byte[] Encode(Guid client, ulong lowest, IReadOnlyList<(ulong Sequence, Command Command)> commands) =>
         Encode(Version, client, lowest, commands);
 
-    /// <summary>Encodes a command that only nodes may send. It has no session.</summary>
-    internal static byte[] EncodeInternal(Command command) => Encode(InternalVersion, Guid.Empty, 0, [(0UL, command)]);
+    /// <summary>Encodes commands that only nodes may send. They have no session.</summary>
+    internal static byte[] EncodeInternal(params IEnumerable<Command> commands) =>
+        Encode(InternalVersion, Guid.Empty, 0, [.. commands.Select(c => (0UL, c))]);
 
     private static byte[] Encode(byte version, Guid client, ulong lowest, IReadOnlyList<(ulong Sequence, Command Command)> commands)
     {
@@ -141,7 +142,13 @@ public static class WriteBatch
     private static void Write(ref FieldWriter writer, ulong sequence, Command command)
     {
         writer.U64(sequence);
-        writer.U8(checked((byte)command.Conditions.Count));
+        writer.U8(checked((byte)(command.Conditions.Count + (command.Step is null ? 0 : 1))));
+        if (command.Step is { } step)
+        {
+            writer.U8(TransactionStep.Marker);
+            step.WriteTo(ref writer);
+        }
+
         for (int i = 0; i < command.Conditions.Count; i++)
         {
             Condition condition = command.Conditions[i];
@@ -161,9 +168,14 @@ public static class WriteBatch
         for (int i = 0; i < command.Operations.Count; i++)
         {
             Operation operation = command.Operations[i];
+            if (operation.Lease != 0)
+            {
+                throw new ArgumentException("A write batch cannot contain a put with a lease. Use LatticeClient.", nameof(command));
+            }
+
             writer.U8((byte)operation.Kind);
             writer.Bytes16(operation.Key.Span);
-            if (operation.Kind == OperationKind.Put)
+            if (operation.Kind is OperationKind.Put or OperationKind.Increment or OperationKind.Expire)
             {
                 writer.Bytes32(operation.Value.Span);
                 writer.U64(operation.TimeToLiveMs);

@@ -137,7 +137,7 @@ internal sealed class WriteBatchParts
             var kind = (OperationKind)reader.U8();
             ReadOnlyMemory<byte> key = reader.Bytes16();
             first = first.IsEmpty ? key : first;
-            if (kind == OperationKind.Put)
+            if (kind is OperationKind.Put or OperationKind.Increment or OperationKind.Expire)
             {
                 _ = reader.Bytes32();
                 _ = reader.U64();

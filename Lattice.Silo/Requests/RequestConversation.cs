@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Text;
+using Lattice.Core.Commands;
 using Lattice.Grains;
 using Lattice.Grains.Access;
 using Lattice.Grains.Calls;
@@ -38,6 +39,9 @@ internal sealed class RequestConversation(
     // megabytes.
     private const int MaxUnderWay = 64;
 
+    // Queries that wait for changes have a limit of their own, so that they hold up no other request.
+    private const int MaxLongPolls = 4096;
+
     private static readonly TimeSpan GreetingTimeout = TimeSpan.FromSeconds(5);
 
     // Even on a slow connection, a client reads a chunk in well under a second.
@@ -53,6 +57,7 @@ internal sealed class RequestConversation(
     private TaskCompletionSource? _room;
     private Task _lastRepetition = Task.CompletedTask;
     private int _underWay;
+    private int _longPolls;
     private string? _token;
     private bool _followsSlots;
 
@@ -134,9 +139,16 @@ internal sealed class RequestConversation(
                 }
 
                 await _outbox.WaitForCapacityAsync().ConfigureAwait(false);
+                if (IsRead(request) && RequestCount.IsLongPoll(request.Payload.Span))
+                {
+                    Interlocked.Increment(ref _longPolls);
+                    _ = AnswerAsync(request, isLongPoll: true);
+                    continue;
+                }
+
                 await RoomAsync().ConfigureAwait(false);
                 Interlocked.Increment(ref _underWay);
-                _ = AnswerAsync(request);
+                _ = AnswerAsync(request, isLongPoll: false);
             }
 
             _input.AdvanceTo(buffer.Start, buffer.End);
@@ -147,13 +159,23 @@ internal sealed class RequestConversation(
         }
     }
 
-    private async Task AnswerAsync(RequestFrame request)
+    private static bool IsRead(RequestFrame request) => request.Kind is RequestKind.LinearizableQuery or RequestKind.LocalQuery;
+
+    private static ReplyFrame Overloaded(RequestFrame request) =>
+        new(request.Id, new ShardReply { Status = ShardStatus.Overloaded, Message = "The connection has too many pending replies." });
+
+    private async Task AnswerAsync(RequestFrame request, bool isLongPoll)
     {
         try
         {
-            ReplyFrame reply = await ServeAsync(request).ConfigureAwait(false);
-            bool isRead = request.Kind is RequestKind.LinearizableQuery or RequestKind.LocalQuery;
-            _outbox.Send(isRead && _outbox.IsFull ? await ReadAgainAsync(request).ConfigureAwait(false) : reply);
+            ReplyFrame reply =
+                isLongPoll && _longPolls > MaxLongPolls ? Overloaded(request) : await ServeAsync(request).ConfigureAwait(false);
+            if (IsRead(request) && _outbox.IsFull)
+            {
+                reply = isLongPoll ? Overloaded(request) : await ReadAgainAsync(request).ConfigureAwait(false);
+            }
+
+            _outbox.Send(reply);
         }
         catch (Exception e)
         {
@@ -172,7 +194,11 @@ internal sealed class RequestConversation(
         }
         finally
         {
-            if (Interlocked.Decrement(ref _underWay) == MaxUnderWay - 1)
+            if (isLongPoll)
+            {
+                Interlocked.Decrement(ref _longPolls);
+            }
+            else if (Interlocked.Decrement(ref _underWay) == MaxUnderWay - 1)
             {
                 Volatile.Read(ref _room)?.TrySetResult();
             }

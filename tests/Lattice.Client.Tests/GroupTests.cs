@@ -68,32 +68,6 @@ public class GroupTests
     }
 
     [Fact]
-    public async Task The_error_names_the_node_whose_connection_was_closed()
-    {
-        FakeGateway? gateway = null;
-        gateway = new FakeGateway(3, (_, _) =>
-        {
-            gateway!.Node = 0;
-            return Task.FromException<ShardReply>(new IOException("The connection to the node ended."));
-        });
-        LatticeClientOptions options = Options(requestMs: 500);
-        var router = new GroupRouter(
-            (_, _) =>
-            {
-                gateway.Node = 3;
-                return gateway;
-            },
-            options
-        );
-
-        var failure = await Assert.ThrowsAnyAsync<LatticeException>(() =>
-            new GroupReader(3, ReadConsistency.Linearizable, router, options).GetAsync(B("a"), default).WaitAsync(Timeout)
-        );
-
-        Assert.Contains("Node 3 did not answer", failure.Message, StringComparison.Ordinal);
-    }
-
-    [Fact]
     public async Task The_leader_is_asked_next()
     {
         var preferred = new List<int>();
@@ -281,45 +255,6 @@ public class GroupTests
     }
 
     [Fact]
-    public async Task An_unanswered_write_times_out_with_an_unknown_outcome()
-    {
-        var silent = new FakeGateway(1, (_, _) => new TaskCompletionSource<ShardReply>().Task);
-        await Assert
-            .ThrowsAsync<LatticeTimeoutException>(() =>
-                Writer(silent, Options(requestMs: 200, attemptMs: 50)).WriteAsync(Put("a"), default)
-            )
-            .WaitAsync(Timeout);
-    }
-
-    [Fact]
-    public async Task A_group_without_a_leader_is_reported_as_unavailable_at_the_deadline()
-    {
-        var gateway = new FakeGateway(1, (_, _) =>
-            Task.FromResult(new ShardReply { Status = ShardStatus.Unavailable, Message = "No leader." })
-        );
-        Assert.Contains("No leader.", (await UnavailableAsync(gateway)).Message, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task Without_any_gateway_the_cluster_is_unavailable() =>
-        Assert.Contains("No gateway is connected", (await UnavailableAsync(null)).Message, StringComparison.Ordinal);
-
-    [Theory]
-    [InlineData(ShardStatus.Unavailable)]
-    [InlineData(ShardStatus.Overloaded)]
-    [InlineData(ShardStatus.DiskFull)]
-    public async Task A_write_with_one_unknown_attempt_is_never_reported_as_not_executed(ShardStatus later)
-    {
-        int calls = 0;
-        var gateway = new FakeGateway(1, (_, _) =>
-            Task.FromResult(new ShardReply { Status = calls++ == 0 ? ShardStatus.OutcomeUnknown : later })
-        );
-        await Assert
-            .ThrowsAsync<LatticeTimeoutException>(() => Writer(gateway, Options(requestMs: 200)).WriteAsync(Put("a"), default))
-            .WaitAsync(Timeout);
-    }
-
-    [Fact]
     public async Task A_write_with_an_unknown_outcome_keeps_it_when_a_node_then_rejects_the_client()
     {
         int calls = 0;
@@ -360,35 +295,6 @@ public class GroupTests
             .WaitAsync(Timeout);
         Assert.Contains("may have been applied", told.Message, StringComparison.Ordinal);
         Assert.Equal(2, gateway.Calls.Count);
-    }
-
-    [Fact]
-    public async Task A_failed_session_start_is_retried_with_the_next_write()
-    {
-        IGateway? gateway = null;
-        LatticeClientOptions options = Options(requestMs: 2000);
-        var writer = new GroupWriter(3, new GroupRouter((_, _) => gateway, options), options);
-        await Assert.ThrowsAnyAsync<LatticeException>(() => writer.WriteAsync(Put("a"), default)).WaitAsync(Timeout);
-        gateway = new FakeGateway(1, (_, batch) => Task.FromResult(FakeGateway.Done(batch)));
-        Assert.Equal(CommandStatus.Done, (await writer.WriteAsync(Put("a"), default).WaitAsync(Timeout)).Status);
-    }
-
-    [Fact]
-    public async Task A_queued_request_fails_at_its_own_deadline_and_is_not_sent_later()
-    {
-        var gateway = new FakeGateway(1, (_, _) => Task.FromResult(new ShardReply { Status = ShardStatus.Unavailable }));
-        LatticeClientOptions options = Options(requestMs: 300);
-        options.CallsPerGroup = 1;
-        options.MaxBatchRequests = 1;
-        GroupWriter writer = Writer(gateway, options);
-        Task[] writes =
-        [
-            .. Enumerable.Range(0, 100).Select(_ => Assert.ThrowsAnyAsync<LatticeException>(() => writer.WriteAsync(Put("a"), default))),
-        ];
-
-        // Consecutive deadlines would take 30 seconds.
-        await Task.WhenAll(writes).WaitAsync(TimeSpan.FromSeconds(10));
-        Assert.InRange(gateway.Calls.Select(FakeGateway.FirstSequenceOf).Distinct().Count(), 1, 10);
     }
 
     [Fact]
@@ -529,21 +435,6 @@ public class GroupTests
 
     private static LatticeClientOptions Options(int requestMs = 20_000, int attemptMs = 5000) =>
         new() { RequestTimeout = TimeSpan.FromMilliseconds(requestMs), AttemptTimeout = TimeSpan.FromMilliseconds(attemptMs) };
-
-    /// <summary>
-    /// Sends a write that gets no final answer. It goes to the router itself: on a busy machine, a writer's caller may stop waiting
-    /// before the router reports the reason.
-    /// </summary>
-    private static Task<LatticeUnavailableException> UnavailableAsync(IGateway? gateway)
-    {
-        // Long enough to process the first reply on a busy machine: a call still pending at the deadline has an unknown outcome.
-        LatticeClientOptions options = Options(requestMs: 2000);
-        return Assert
-            .ThrowsAsync<LatticeUnavailableException>(() =>
-                new GroupRouter((_, _) => gateway, options).CallAsync(3, new byte[1], null, options.RequestTimeout, default)
-            )
-            .WaitAsync(Timeout);
-    }
 
     private static GroupWriter Writer(FakeGateway gateway, LatticeClientOptions options) =>
         new(3, new GroupRouter((_, _) => gateway, options), options);

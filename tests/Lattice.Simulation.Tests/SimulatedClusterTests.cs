@@ -26,7 +26,7 @@ public sealed class SimulatedClusterTests(ITestOutputHelper output)
     {
         ConcurrentBag<RunReport> reports = [];
         RunAll(1 + (ulong)(block * SeedsPerBlock), SeedsPerBlock, breakRule: null, reports.Add);
-        Assert.Empty(reports.Where(r => r.Failure is not null).OrderBy(r => r.Seed).Select(r => $"seed {r.Seed}: {r.Failure}"));
+        Assert.All(reports, report => Assert.True(report.Failure is null, $"seed {report.Seed}: {report.Failure}"));
 
         Coverage coverage = new();
         foreach (RunReport report in reports)
@@ -46,7 +46,7 @@ public sealed class SimulatedClusterTests(ITestOutputHelper output)
         output.WriteLine($"seeds {first} to {first + SeedsPerBlock - 1}");
         ConcurrentBag<RunReport> reports = [];
         RunAll(first, SeedsPerBlock, breakRule: null, reports.Add);
-        Assert.Empty(reports.Where(r => r.Failure is not null).OrderBy(r => r.Seed).Select(r => $"seed {r.Seed}: {r.Failure}"));
+        Assert.All(reports, report => Assert.True(report.Failure is null, $"seed {report.Seed}: {report.Failure}"));
     }
 
     [Theory]
@@ -61,6 +61,9 @@ public sealed class SimulatedClusterTests(ITestOutputHelper output)
     [InlineData("serve-after-move")]
     [InlineData("forget-session-in-move")]
     [InlineData("finalize-early")]
+    [InlineData("read-without-lock")]
+    [InlineData("abort-after-commit")]
+    [InlineData("watch-late-after-move")]
     public void A_deliberate_defect_is_detected_within_200_seeds(string rule)
     {
         for (ulong seed = 1; seed <= 200; seed++)
@@ -152,6 +155,12 @@ public sealed class SimulatedClusterTests(ITestOutputHelper output)
                 "library: moves followed",
                 "library: attempts timed out",
                 "upgrade: nodes rolled back",
+                "transactions: over groups, Done",
+                "transactions: over groups, ConditionFailed",
+                "transactions: histories checked",
+                "watches: moves followed",
+                "watches: Expired",
+                "watches: expired",
             ],
             name => Assert.True(coverage[name] > 0, name)
         );

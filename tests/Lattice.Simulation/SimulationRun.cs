@@ -2,6 +2,7 @@ using Lattice.Core.Commands;
 using Lattice.Core.Replication;
 using Lattice.Core.Tracing;
 using Lattice.Core.Verification;
+using Lattice.Simulation.Application;
 using Lattice.Simulation.Breaks;
 using Lattice.Simulation.Clients;
 using Lattice.Simulation.Cluster;
@@ -41,6 +42,7 @@ internal sealed class SimulationRun
     private readonly FaultFilter _filter;
     private readonly ConvergenceCheck _check;
     private readonly UpgradeOperator? _upgrade;
+    private readonly Applications? _applications;
     private readonly bool _hasLastingFailure;
     private readonly List<IClient> _clients = [];
     private readonly SeededRandom _random;
@@ -61,8 +63,10 @@ internal sealed class SimulationRun
             MaxSessions = _random.Pick([6, 1_000]),
         };
         bool sessionsExpire = _random.Chance(0.25) && _filter.Allows(FaultFilter.ExpiringSessions);
+        ReplicaSettings shortHistory = profile.Replica with { KeepChanges = TimeSpan.FromSeconds(4), KeepChangesBytes = 50_000 };
         profile = profile with
         {
+            Replica = options.Seed % 10 == 1 ? shortHistory : profile.Replica,
             Limits = sessionsExpire ? shortSessions : profile.Limits,
             FinalizeAfter = TimeSpan.FromSeconds(_random.Pick([0, 1])),
         };
@@ -93,6 +97,7 @@ internal sealed class SimulationRun
         UpgradeOperator upgrade = new(_cluster, _random.Fork());
         _upgrade = _random.Chance(0.2) && _filter.Allows(FaultFilter.Upgrade) ? upgrade : null;
         _hasLastingFailure = _random.Chance(0.5);
+        _applications = options.Seed % 2 == 1 ? new Applications(_cluster, new SeededRandom(~options.Seed)) : null;
     }
 
     /// <summary>Executes the run; never throws because of a failure of the system under test.</summary>
@@ -102,7 +107,7 @@ internal sealed class SimulationRun
         string? failure = null;
         try
         {
-            run.Run();
+            run._clock.Confine(run.Run);
             run._pastCorruptions.ForEach(kind => CorruptionSummary.Harmless(run._coverage, kind));
         }
         catch (SimulationFailure e)
@@ -148,6 +153,7 @@ internal sealed class SimulationRun
             client.Start();
         }
 
+        _applications?.Start();
         _nemesis.Start(_random.Pick([0L, 3L, 10L]) * VirtualClock.Second);
         _clock.RunUntil(MaxFaultTime, () => _workload.OperationsLeft == 0);
         _workload.TakeOperations(int.MaxValue);
@@ -160,6 +166,7 @@ internal sealed class SimulationRun
             ServeWithBrokenMinority();
         }
 
+        _applications?.Stop();
         AwaitClients(Healed);
         if (_upgrade is not null)
         {
@@ -170,6 +177,7 @@ internal sealed class SimulationRun
         _clock.RunUntil(_clock.Now + MaxTimeToLive + (2 * (long)_cluster.Profile.ClockSkew.TotalMicroseconds) + VirtualClock.Second);
         _check.FinishMoves(Healed);
         ReadEverything();
+        _applications?.Check(_check);
         _check.Converge();
         CausalOrder.Check(MergeTraces(), _coverage);
         _workload.History.Check();

@@ -15,7 +15,7 @@ public sealed class HomeGroupTests
         byte[] first = WriteBatchParts.EncodeRefusal(RefusalReason.Malformed, new string('x', (int)RefusalReason.WrongGroup));
         byte[] results = WriteBatchParts.EncodeResults([first, WriteBatchParts.EncodeRefusal(last, "")]);
 
-        Assert.Equal(isFound, HomeGroupRouter.MayHaveWrongGroup(results));
+        Assert.Equal(isFound, HomeGroupRouter.MayHave(results, RefusalReason.WrongGroup));
     }
 
     [Fact]

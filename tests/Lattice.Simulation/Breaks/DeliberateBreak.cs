@@ -25,6 +25,9 @@ internal class DeliberateBreak
         ["serve-after-move"] = ("a group still answers reads of slots that another group serves", () => new ServeAfterMove()),
         ["forget-session-in-move"] = ("a group forgets the results of slots that it gives up", () => new ForgetSessionInMove()),
         ["finalize-early"] = ("nodes of the former version announce the newest feature level", () => new FinalizeEarly()),
+        ["read-without-lock"] = ("transactions over groups do not lock the keys that they only read", () => new ReadWithoutLock()),
+        ["abort-after-commit"] = ("nodes abort committed transactions whose client is gone", () => new AbortAfterCommit()),
+        ["watch-late-after-move"] = ("watches skip the first changes after their slots have moved", () => new WatchLateAfterMove()),
         ["follower-reads"] = ("any replica answers linearizable reads from its local state", () => new FollowerReads()),
     };
 

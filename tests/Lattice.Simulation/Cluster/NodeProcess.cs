@@ -242,6 +242,9 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
     void INodeScheduler.MoveFailed(Exception reason) =>
         throw new SimulationFailure($"Node {_machine.Id} cannot move slots: {reason.Message}", reason);
 
+    void INodeScheduler.CleanupFailed(Exception reason) =>
+        throw new SimulationFailure($"Node {_machine.Id} cannot clean up: {reason.Message}", reason);
+
     void IGroupWriter.Write(uint group, ReadOnlyMemory<byte> batch, Action<Outcome> completed) =>
         _cluster.Requests.WriteToLeader(this, group, batch, mayDuplicate: true, completed);
 

@@ -12,6 +12,8 @@ internal sealed class SimulatedClientRuntime(VirtualClock clock, SeededRandom ra
 
     public override double NextJitter() => random.NextDouble();
 
+    public override ulong NextId() => random.NextUInt64() | 1;
+
     public override Guid NewSession(ulong applied)
     {
         byte[] id = base.NewSession(applied).ToByteArray();

@@ -12,6 +12,15 @@ internal sealed class VirtualClock : TimeProvider
 
     private static readonly DateTimeOffset Epoch = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
+    // Flows into every continuation, so a change of threads is noticed even if the continuation schedules no event.
+    private static readonly AsyncLocal<VirtualClock?> Owner = new(change =>
+    {
+        if (change.CurrentValue is { } clock && clock._thread != Environment.CurrentManagedThreadId)
+        {
+            clock._foreignCall = Environment.StackTrace;
+        }
+    });
+
     private readonly PriorityQueue<ScheduledEvent, (long Time, long Sequence)> _queue = new();
     private long _sequence;
     private int _thread;
@@ -27,9 +36,8 @@ internal sealed class VirtualClock : TimeProvider
     public ScheduledEvent At(long time, Action action)
     {
         ScheduledEvent scheduled = new(action);
-        if (_thread != 0 && _thread != Environment.CurrentManagedThreadId)
+        if (_foreignCall is not null)
         {
-            _foreignCall = Environment.StackTrace;
             return scheduled;
         }
 
@@ -65,34 +73,47 @@ internal sealed class VirtualClock : TimeProvider
     /// </summary>
     public bool RunUntil(long time, Func<bool>? condition = null)
     {
-        // With the context of a test runner, tasks of the product would continue on other threads.
-        SynchronizationContext? context = SynchronizationContext.Current;
+        bool holds = false;
+        Confine(() => holds = Run(time, condition));
+        return holds;
+    }
+
+    /// <summary>Runs code whose tasks have to continue on this thread.</summary>
+    public void Confine(Action action)
+    {
+        // With the context of a test runner, they would continue on the thread pool.
+        (SynchronizationContext? context, VirtualClock? owner) = (SynchronizationContext.Current, Owner.Value);
         SynchronizationContext.SetSynchronizationContext(null);
-        _thread = Environment.CurrentManagedThreadId;
+        (_thread, Owner.Value) = (Environment.CurrentManagedThreadId, this);
         try
         {
-            while (condition?.Invoke() != true)
-            {
-                if (!_queue.TryPeek(out _, out (long Time, long Sequence) due) || due.Time > time)
-                {
-                    Now = Math.Max(Now, time);
-                    return condition is null;
-                }
-
-                Step();
-                if (_foreignCall is { } stack)
-                {
-                    throw new SimulationFailure($"Code ran on another thread, so the run is not repeatable.{Environment.NewLine}{stack}");
-                }
-            }
-
-            return true;
+            action();
         }
         finally
         {
-            _thread = 0;
+            Owner.Value = owner;
             SynchronizationContext.SetSynchronizationContext(context);
         }
+    }
+
+    private bool Run(long time, Func<bool>? condition)
+    {
+        while (condition?.Invoke() != true)
+        {
+            if (!_queue.TryPeek(out _, out (long Time, long Sequence) due) || due.Time > time)
+            {
+                Now = Math.Max(Now, time);
+                return condition is null;
+            }
+
+            Step();
+            if (_foreignCall is { } stack)
+            {
+                throw new SimulationFailure($"Code ran on another thread, so the run is not repeatable.{Environment.NewLine}{stack}");
+            }
+        }
+
+        return true;
     }
 
     public override long TimestampFrequency => Second;

@@ -1,8 +1,7 @@
 using System.Runtime.InteropServices;
-using Lattice.Grains.Requests;
 using Lattice.Protocol;
 
-namespace Lattice.Core.Commands;
+namespace Lattice.Grains.Requests;
 
 /// <summary>A set of slots. Immutable.</summary>
 internal sealed class SlotSet : IEquatable<SlotSet>
@@ -23,6 +22,8 @@ internal sealed class SlotSet : IEquatable<SlotSet>
     public ulong Hash { get; }
 
     public bool IsEmpty => !_words.AsSpan().ContainsAnyExcept(0UL);
+
+    public int Count => _words.Sum(word => (int)ulong.PopCount(word));
 
     public static SlotSet Of(Func<int, bool> contains)
     {
@@ -47,6 +48,8 @@ internal sealed class SlotSet : IEquatable<SlotSet>
     public SlotSet Union(SlotSet others) => new([.. _words.Zip(others._words, static (a, b) => a | b)]);
 
     public SlotSet Except(SlotSet others) => new([.. _words.Zip(others._words, static (a, b) => a & ~b)]);
+
+    public SlotSet Intersect(SlotSet others) => new([.. _words.Zip(others._words, static (a, b) => a & b)]);
 
     /// <summary>The slots as ranges, ordered; the ends are exclusive.</summary>
     public IEnumerable<(int First, int End)> Ranges()

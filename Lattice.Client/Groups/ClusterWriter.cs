@@ -1,0 +1,126 @@
+using System.Collections.Concurrent;
+using Lattice.Grains.Requests;
+using Lattice.Protocol.Transactions;
+
+namespace Lattice.Client.Groups;
+
+/// <summary>Sends a command to the group of its slot, or coordinates it as a transaction over slots.</summary>
+internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, LatticeClientOptions options)
+{
+    // A cluster of an earlier feature level rejects a whole batch with a newer command, so these have batches of their own.
+    private readonly ConcurrentDictionary<(uint Group, bool IsExtended), GroupWriter> _writers = new();
+
+    public async Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancellation)
+    {
+        int slot = command.Step is null ? command.Slot : -1;
+        bool isPlain = IsPlain(command, slot);
+        for (long began = options.Runtime.NowMs; ; )
+        {
+            Topology known = await map.GetAsync(cancellation).ConfigureAwait(false);
+            CommandResult result = isPlain
+                ? await Writer(known.GroupOf(slot), isExtended: false).WriteAsync(command, cancellation).ConfigureAwait(false)
+                : await CoordinateAsync(command, new Groups(this, map, options, known, cancellation), cancellation).ConfigureAwait(false);
+            if (result.Status != CommandStatus.Refused)
+            {
+                return result;
+            }
+
+            if (!ShardMap.IsTransient(result.Reason))
+            {
+                throw new LatticeRequestException(result.Reason, result.Message);
+            }
+
+            await map.PauseAsync(result.Reason, known, began, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Whether every feature level can execute the command: puts, deletes and gets in one slot.</summary>
+    private static bool IsPlain(Command command, int slot)
+    {
+        bool hasOneKey = command.Conditions.Count + command.Operations.Count == 1;
+        bool isPlain = command.Step is null;
+        for (int i = 0; i < command.Conditions.Count; i++)
+        {
+            isPlain &= i == 0 || SlotHash.SlotOf(command.Conditions[i].Key.Span) == slot;
+        }
+
+        for (int i = 0; i < command.Operations.Count; i++)
+        {
+            Operation operation = command.Operations[i];
+            isPlain &= operation is { Kind: <= OperationKind.Get, Lease: 0 } && (hasOneKey || SlotHash.SlotOf(operation.Key.Span) == slot);
+        }
+
+        return isPlain;
+    }
+
+    private static async Task<CommandResult> CoordinateAsync(Command command, Groups groups, CancellationToken cancellation)
+    {
+        Command whole = LeaseCommands.Attach(command) with { Step = command.Step ?? TransactionStep.Execute };
+        EncodingLimits.Check(whole);
+
+        // The coordinator continues without its caller, so that no key stays locked.
+        cancellation.ThrowIfCancellationRequested();
+        Task<CommandResult> running = new TransactionCoordinator(groups).ExecuteAsync(whole);
+        CommandResult result;
+        try
+        {
+            result = await running.WaitAsync(cancellation).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            DetachedTask.Observe(running);
+            throw;
+        }
+
+        return whole.Operations.Count == command.Operations.Count ? result : WithoutLeases(result, command, whole);
+    }
+
+    private static CommandResult WithoutLeases(CommandResult result, Command command, Command whole)
+    {
+        for (int i = command.Conditions.Count; i < result.Held.Count; i++)
+        {
+            if (!result.Held[i])
+            {
+                throw new LatticeLeaseExpiredException(SystemKeys.LeaseOf(whole.Conditions[i].Key.Span));
+            }
+        }
+
+        int count = result.Status == CommandStatus.Done ? command.Operations.Count : command.Conditions.Count;
+        return result with { Records = [.. result.Records.Take(count)], Held = [.. result.Held.Take(count)] };
+    }
+
+    private GroupWriter Writer(uint group, bool isExtended) =>
+        _writers.GetOrAdd(
+            (group, isExtended),
+            static (id, state) => new GroupWriter(id.Group, state.router.Value, state.options),
+            (router, options)
+        );
+
+    private sealed class Groups(
+        ClusterWriter writer,
+        ShardMap map,
+        LatticeClientOptions options,
+        Topology known,
+        CancellationToken cancellation
+    ) : ITransactionGroups
+    {
+        private readonly long _began = options.Runtime.NowMs;
+        private Topology _known = known;
+
+        public Func<int, uint> Map => _known.GroupOf;
+
+        public ulong NextRandom() => options.Runtime.NextId();
+
+        public Task<CommandResult> SendAsync(uint group, Command command) =>
+            writer.Writer(group, isExtended: true).WriteAsync(command, CancellationToken.None);
+
+        public async Task PauseAsync(RefusalReason reason)
+        {
+            await map.PauseAsync(reason, _known, _began, cancellation).ConfigureAwait(false);
+            _known = await map.GetAsync(cancellation).ConfigureAwait(false);
+        }
+
+        public bool IsFailure(Exception exception) =>
+            exception is LatticeException or OperationCanceledException or ObjectDisposedException;
+    }
+}

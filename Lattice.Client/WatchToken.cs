@@ -1,0 +1,90 @@
+using System.Buffers.Binary;
+using System.Buffers.Text;
+using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
+using System.IO.Hashing;
+using Lattice.Client.Watches;
+using Lattice.Grains.Requests;
+using Lattice.Protocol;
+using Lattice.Protocol.Changes;
+
+namespace Lattice.Client;
+
+/// <summary>The position of a watch. Immutable. Store it with <see cref="ToString"/> to resume in another process.</summary>
+public sealed class WatchToken
+{
+    private const byte Version = 1;
+
+    internal WatchToken(ulong cluster, ImmutableList<WatchCursor?> cursors) => (Cluster, Cursors) = (cluster, cursors);
+
+    internal ulong Cluster { get; }
+
+    /// <summary>Each watched slot is in one cursor. Null stands for a cursor whose slots have all moved.</summary>
+    internal ImmutableList<WatchCursor?> Cursors { get; }
+
+    /// <summary>Reads the text of <see cref="ToString"/>.</summary>
+    /// <exception cref="FormatException">The text is not a token.</exception>
+    public static WatchToken Parse(string text) =>
+        TryParse(text, out WatchToken? token) ? token : throw new FormatException("The text is not a watch token, or it is incomplete.");
+
+    /// <summary>Reads the text of <see cref="ToString"/>. Returns false if it is not a token.</summary>
+    public static bool TryParse(string? text, [NotNullWhen(true)] out WatchToken? token)
+    {
+        token = null;
+        ReadOnlySpan<byte> bytes = Base64Url.IsValid(text) ? Base64Url.DecodeFromChars(text) : [];
+        if (
+            bytes is not [Version, _, _, _, _, ..]
+            || BinaryPrimitives.ReadUInt32LittleEndian(bytes[^4..]) != Crc32.HashToUInt32(bytes[..^4])
+        )
+        {
+            return false;
+        }
+
+        bytes = bytes[1..^4];
+        var reader = new WireReader(bytes);
+        ulong cluster = reader.U64();
+        ImmutableList<WatchCursor?> cursors = [];
+        while (!reader.AtEnd)
+        {
+            if (!SlotSet.TryRead(ref reader, out SlotSet slots))
+            {
+                return false;
+            }
+
+            cursors = cursors.Add(
+                new WatchCursor(reader.U32(), bytes[reader.Bytes16()].ToArray(), slots, new ChangePosition(reader.U64(), reader.U32()))
+            );
+        }
+
+        token = new WatchToken(cluster, cursors);
+        return true;
+    }
+
+    /// <summary>The token as text that is safe in URLs: about 50 characters for each group.</summary>
+    public override string ToString()
+    {
+        var writer = new WireWriter();
+        writer.U8(Version);
+        writer.U64(Cluster);
+        foreach (WatchCursor cursor in Cursors.OfType<WatchCursor>())
+        {
+            cursor.Slots.WriteTo(writer);
+            writer.U32(cursor.Group);
+            writer.Bytes16(cursor.Topic);
+            writer.U64(cursor.Position.Revision);
+            writer.U32(cursor.Position.Ordinal);
+        }
+
+        writer.U32(Crc32.HashToUInt32(writer.Written));
+        return Base64Url.EncodeToString(writer.Written);
+    }
+
+    /// <summary>Whether the token has a position for every key of a range.</summary>
+    internal bool Covers(KeyRange range)
+    {
+        WatchCursor[] usable = [.. Cursors.OfType<WatchCursor>().Where(cursor => range.CommonPrefix.StartsWith(cursor.Topic))];
+        return range.Slot is { } slot
+            ? Array.Exists(usable, cursor => cursor.Slots.Contains(slot))
+            : usable.Sum(cursor => cursor.Slots.Count) == SlotHash.Slots;
+    }
+}

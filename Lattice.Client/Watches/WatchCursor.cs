@@ -1,0 +1,11 @@
+using Lattice.Grains.Requests;
+using Lattice.Protocol.Changes;
+
+namespace Lattice.Client.Watches;
+
+/// <summary>Where the next changes of some slots are.</summary>
+/// <param name="Group">The group that owned the slots at the position.</param>
+/// <param name="Topic">The prefix under which the group records the changes.</param>
+/// <param name="Slots">The slots.</param>
+/// <param name="Position">Position of the next change.</param>
+internal sealed record WatchCursor(uint Group, byte[] Topic, SlotSet Slots, ChangePosition Position);

@@ -1,0 +1,179 @@
+using System.Runtime.CompilerServices;
+using Lattice.Client.Groups;
+using Lattice.Grains;
+using Lattice.Protocol.Changes;
+
+namespace Lattice.Client.Watches;
+
+/// <summary>The watches of a client, and the feeds that they share (<c>docs/internals/watches.md</c>).</summary>
+internal sealed class WatchHub(ShardMap map, Lazy<GroupRouter> router, LatticeClientOptions options)
+{
+    private readonly Dictionary<(uint Group, string Topic), ChangeFeed> _feeds = [];
+    private readonly HashSet<Watch> _watches = [];
+    private List<Watch> _toWake = [];
+    private bool _isClosed;
+
+    /// <summary>Guards all watches and feeds. Code that may wake a reader takes it with <see cref="Enter"/>.</summary>
+    public Lock Gate { get; } = new();
+
+    /// <summary>Makes the groups record the changes of a range, and returns their current positions.</summary>
+    public Task<WatchToken> GetTokenAsync(KeyRange range, CancellationToken cancellation) =>
+        map.ReadAsync(
+            async known =>
+            {
+                byte[] topic = TopicOf(range);
+                IEnumerable<uint> groups = range.Slot is { } slot ? [known.GroupOf(slot)] : known.Groups;
+                WatchCursor[] cursors = await Task.WhenAll(groups.Select(group => BeginAsync(known, group, topic, cancellation)))
+                    .ConfigureAwait(false);
+
+                // The caller's code must not run on the thread that reads answers.
+                await options.Runtime.Yield();
+                return new WatchToken(known.ClusterId, [.. cursors]);
+            },
+            cancellation
+        );
+
+    public async IAsyncEnumerable<Change> WatchAsync(
+        KeyRange range,
+        WatchToken? after,
+        WatchOptions wanted,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
+    {
+        Watch watch = await OpenAsync(range, after, wanted, cancellation).ConfigureAwait(false);
+        try
+        {
+            using CancellationTokenRegistration registration = cancellation.Register(() =>
+                End(watch, new OperationCanceledException(cancellation))
+            );
+            for (List<Change> changes = []; ; changes.Clear())
+            {
+                changes = await watch.ReadAsync(changes, cancellation).ConfigureAwait(false);
+                foreach (Change change in changes)
+                {
+                    cancellation.ThrowIfCancellationRequested();
+                    yield return change;
+                }
+            }
+        }
+        finally
+        {
+            End(watch, null);
+        }
+    }
+
+    /// <summary>Ends all watches, because the client is disposed.</summary>
+    public void EndAll()
+    {
+        using (Enter())
+        {
+            _isClosed = true;
+            foreach (Watch watch in _watches)
+            {
+                watch.End(new ObjectDisposedException(nameof(LatticeClient)));
+            }
+        }
+    }
+
+    public async Task<ChangePage> QueryAsync(uint group, ChangeQuery query, ReadConsistency consistency, CancellationToken cancellation)
+    {
+        TimeSpan within = options.RequestTimeout + TimeSpan.FromMilliseconds(2 * query.WaitMs);
+        return ChangePage.Decode(
+            await router.Value.CallAsync(group, query.Encode(), consistency, within, cancellation).ConfigureAwait(false)
+        );
+    }
+
+    /// <summary>Takes the lock. Readers are woken after it is released, so that they do not wait for it.</summary>
+    public Scope Enter()
+    {
+        Gate.Enter();
+        return new Scope(this);
+    }
+
+    public void WakeLater(Watch watch) => _toWake.Add(watch);
+
+    public void Join(Subscription subscription)
+    {
+        WatchCursor cursor = subscription.Cursor;
+        (uint, string) key = (cursor.Group, Convert.ToHexString(cursor.Topic));
+        if (!_feeds.TryGetValue(key, out ChangeFeed? feed))
+        {
+            _feeds.Add(key, feed = new ChangeFeed(this, cursor.Group, cursor.Topic, options.Runtime));
+        }
+
+        feed.Add(subscription);
+    }
+
+    public void Close(uint group, byte[] topic) => _feeds.Remove((group, Convert.ToHexString(topic)));
+
+    /// <summary>The first segment of the range's keys, or else their first byte. So many watches share few topics.</summary>
+    private static byte[] TopicOf(KeyRange range)
+    {
+        ReadOnlySpan<byte> prefix = range.CommonPrefix;
+        prefix = prefix[..Math.Min(prefix.Length, ChangeQuery.MaxTopicBytes)];
+        return prefix.IsEmpty ? [] : prefix[..(prefix[1..].IndexOfAny("/:"u8) + 2)].ToArray();
+    }
+
+    private async Task<WatchCursor> BeginAsync(Topology known, uint group, byte[] topic, CancellationToken cancellation)
+    {
+        var query = new ChangeQuery(topic, 0) { Slots = known.SetOf(group).Hash };
+        ChangePage page = await QueryAsync(group, query, ReadConsistency.Linearizable, cancellation).ConfigureAwait(false);
+        return new WatchCursor(group, page.Topic.ToArray(), known.SetOf(group), new ChangePosition(page.Next));
+    }
+
+    private async Task<Watch> OpenAsync(KeyRange range, WatchToken? after, WatchOptions wanted, CancellationToken cancellation)
+    {
+        EncodingLimits.Check(range.From);
+        EncodingLimits.Check(range.To);
+        if (!range.Contains(range.From.Span))
+        {
+            throw new ArgumentException("The range is empty: its end is not after its first key.", nameof(range));
+        }
+
+        if (after?.Covers(range) == false)
+        {
+            throw new ArgumentException("The token is from a watch of other keys. Use it with its own range.", nameof(after));
+        }
+
+        after ??= await GetTokenAsync(range, cancellation).ConfigureAwait(false);
+        if (after.Cluster != (await map.GetAsync(cancellation).ConfigureAwait(false)).ClusterId)
+        {
+            throw new LatticeWatchExpiredException();
+        }
+
+        var watch = new Watch(this, new KeyRange(range.From.ToArray(), range.To.ToArray()), wanted, after.Cluster);
+        lock (Gate)
+        {
+            ObjectDisposedException.ThrowIf(_isClosed, typeof(LatticeClient));
+            _watches.Add(watch);
+            foreach (WatchCursor cursor in after.Cursors.OfType<WatchCursor>())
+            {
+                watch.Subscribe(cursor);
+            }
+        }
+
+        return watch;
+    }
+
+    private void End(Watch watch, Exception? failure)
+    {
+        using (Enter())
+        {
+            _watches.Remove(watch);
+            watch.End(failure);
+        }
+    }
+
+    private void Exit()
+    {
+        List<Watch> woken = _toWake;
+        _toWake = [];
+        Gate.Exit();
+        woken.ForEach(options.Runtime.Queue);
+    }
+
+    internal readonly struct Scope(WatchHub hub) : IDisposable
+    {
+        public void Dispose() => hub.Exit();
+    }
+}

@@ -1,0 +1,182 @@
+using Lattice.Core.State;
+using Lattice.Core.Upgrade;
+using Lattice.Grains.Requests;
+using Lattice.Protocol.Changes;
+
+namespace Lattice.Core.Replication;
+
+/// <summary>
+/// Answers queries for changes, and keeps those that wait for one. A replica holds nothing else for a watcher, so a slow one costs it
+/// nothing. Used by the replica's loop.
+/// </summary>
+internal sealed class WatchQueue(StateMachine state, HistoryRetention retention, IReplicaContext context, TimeProvider time)
+{
+    private const int MaxWaiting = 16_384;
+
+    // A new watch waits this long for the group to record its topic.
+    private const int TopicWaitMs = 500;
+
+    // Between two queries of a feed, its watchers still count.
+    private static readonly TimeSpan FeedTimeout = TimeSpan.FromSeconds(3);
+
+    private readonly List<Waiter> _waiting = [];
+    private readonly Dictionary<ulong, (Waiter? Waiter, uint Watchers, long SeenAt)> _feeds = [];
+    private ulong _version;
+
+    private sealed class Waiter(ChangeQuery query, Action<Outcome> completed, long arrivedAt)
+    {
+        public ChangeQuery Query => query;
+
+        public long ArrivedAt => arrivedAt;
+
+        /// <summary>No requested change is below this revision.</summary>
+        public ulong From { get; set; } = query.From;
+
+        /// <summary>Null once the query is answered.</summary>
+        public Action<Outcome>? Completed { get; set; } = completed;
+    }
+
+    public bool IsEmpty => _waiting.Count + _feeds.Count == 0;
+
+    /// <summary>Number of watches that wait for changes here, as of the last tick.</summary>
+    public long Watchers { get; private set; }
+
+    /// <summary>Adds a query that may read the applied state.</summary>
+    public void Add(ReadOnlyMemory<byte> batch, Action<Outcome> completed, int leader)
+    {
+        // A running watch shows that the level was raised, even if this node does not know it yet.
+        ChangeQuery? query = ChangeQuery.TryDecode(batch);
+        if (query is { From: 0 } && context.Level < FeatureLevels.SystemRecords)
+        {
+            const string Message =
+                "The cluster's feature level has no watches. Upgrade all nodes, then run 'lattice admin finalize-upgrade'.";
+            completed(Refusal(RefusalReason.Malformed, Message, leader));
+        }
+        else if (query is null)
+        {
+            completed(Refusal(RefusalReason.Malformed, "The query for changes is malformed.", leader));
+        }
+        else if (_waiting.Count >= MaxWaiting)
+        {
+            completed(Outcome.Failed(OutcomeKind.Overloaded, leader));
+        }
+        else
+        {
+            Add(new Waiter(query, completed, time.GetTimestamp()), leader);
+        }
+    }
+
+    /// <summary>Answers the queries for which changes were applied.</summary>
+    public void Answer(int leader)
+    {
+        ulong version = state.SystemRecords.History.Version;
+        if (version != _version)
+        {
+            _version = version;
+            AnswerWaiting(leader);
+        }
+    }
+
+    /// <summary>Answers the queries that have waited long enough.</summary>
+    public void Tick(int leader)
+    {
+        long now = time.GetTimestamp();
+        _waiting.RemoveAll(waiter =>
+        {
+            bool isNew = waiter.Query.From == 0;
+            bool isDue = time.GetElapsedTime(waiter.ArrivedAt, now).TotalMilliseconds >= (isNew ? TopicWaitMs : waiter.Query.WaitMs);
+            return waiter.Completed is null || ((isNew || isDue) && TryAnswer(waiter, isDue, leader));
+        });
+        Watchers = 0;
+        foreach ((ulong feed, (_, uint watchers, long seenAt)) in _feeds)
+        {
+            Watchers += time.GetElapsedTime(seenAt, now) > FeedTimeout && _feeds.Remove(feed) ? 0 : watchers;
+        }
+    }
+
+    public void RefuseAll(OutcomeKind kind)
+    {
+        _waiting.ForEach(waiter => waiter.Completed?.Invoke(Outcome.Failed(kind)));
+        _waiting.Clear();
+        _feeds.Clear();
+        Watchers = 0;
+    }
+
+    private void AnswerWaiting(int leader) => _waiting.RemoveAll(waiter => TryAnswer(waiter, isDue: false, leader));
+
+    private void Add(Waiter waiter, int leader)
+    {
+        ChangeQuery query = waiter.Query;
+        if (state.SystemRecords.History.Topics.Find(query.Topic.Span) is not null)
+        {
+            retention.Keep(query.Topic.Span);
+        }
+
+        bool isAnswered = TryAnswer(waiter, isDue: query is { From: > 0, WaitMs: 0 }, leader);
+        if (!isAnswered)
+        {
+            _waiting.Add(waiter);
+        }
+
+        if (query.WaitMs > 0)
+        {
+            if (_feeds.Remove(query.Feed, out var former) && former.Waiter is { } replaced)
+            {
+                TryAnswer(replaced, isDue: true, leader);
+            }
+
+            if (_feeds.Count < MaxWaiting)
+            {
+                _feeds.Add(query.Feed, (isAnswered ? null : waiter, query.Watchers, waiter.ArrivedAt));
+            }
+        }
+    }
+
+    private bool TryAnswer(Waiter waiter, bool isDue, int leader)
+    {
+        if (
+            waiter.Completed is { } completed
+            && (waiter.From == 0 ? Begin(waiter.Query, isDue, leader) : Read(waiter, isDue, leader)) is { } outcome
+        )
+        {
+            waiter.Completed = null;
+            completed(outcome);
+        }
+
+        return waiter.Completed is null;
+    }
+
+    private Outcome? Begin(ChangeQuery query, bool isDue, int leader)
+    {
+        if (query.Slots != state.Slots.Owned.Hash)
+        {
+            return Refusal(RefusalReason.WrongGroup, "The slots of this group have changed. Fetch the cluster layout again.", leader);
+        }
+
+        ChangeHistory history = state.SystemRecords.History;
+        ReadOnlySpan<byte> prefix = history.Topics.Choose(query.Topic.Span);
+        retention.Keep(prefix);
+        return history.Topics.Find(prefix) is { } topic
+                ? Done(new ChangePage(topic.Prefix, 0, state.Revision + 1, IsLast: true, []), leader)
+            : isDue ? Outcome.Failed(context.DiskFull ? OutcomeKind.DiskFull : OutcomeKind.NotLeader, leader)
+            : null;
+    }
+
+    private Outcome? Read(Waiter waiter, bool isDue, int leader)
+    {
+        ChangePage page = state.SystemRecords.History.Read(waiter.Query, waiter.From, state.Revision);
+        if (page.Oldest > waiter.From)
+        {
+            return Done(page, leader);
+        }
+
+        // Records that were examined during the wait may be deleted by now. The query has missed none.
+        waiter.From = Math.Max(waiter.From, page.Next);
+        return isDue || !page.IsLast || page.Changes.Count > 0 ? Done(page with { Oldest = 0 }, leader) : null;
+    }
+
+    private Outcome Done(ChangePage page, int leader) => new(OutcomeKind.Done, page.Encode(state.Applied.Index), leader);
+
+    private Outcome Refusal(RefusalReason reason, string message, int leader) =>
+        new(OutcomeKind.Done, QueryBatch.EncodeRefusal(state.Applied.Index, reason, message), leader);
+}

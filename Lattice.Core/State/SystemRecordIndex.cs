@@ -1,0 +1,135 @@
+using Lattice.Core.Commands;
+using Lattice.Core.Storage;
+using Lattice.Grains.Requests;
+
+namespace Lattice.Core.State;
+
+/// <summary>Indexes of the committed system records, in memory. Used by the group's loop.</summary>
+internal sealed class SystemRecordIndex
+{
+    private readonly RecordStore _store;
+    private readonly Dictionary<ulong, (bool IsAlive, int Attachments)> _leases = [];
+    private readonly SortedSet<ulong> _endedLeases = [];
+    private readonly SortedSet<UInt128> _committed = [];
+    private volatile bool _hasTransactions;
+    private volatile bool _hasEndedLeases;
+
+    public SystemRecordIndex(RecordStore store)
+    {
+        _store = store;
+        History = new ChangeHistory(store);
+        using IStateCursor cursor = store.Cursor(SystemKeys.Prefix, SystemKeys.End);
+        while (cursor.Next())
+        {
+            ReadOnlySpan<byte> key = cursor.Key[StateKeys.PrefixSize..];
+            store.Check(key, cursor.Value);
+            Add(key, default, new StateRecord(cursor.Value.ToArray()));
+        }
+    }
+
+    public LockedKeys Locked { get; } = new();
+
+    public ChangeHistory History { get; }
+
+    /// <summary>Whether there are intents, or records of committed transactions. Any thread.</summary>
+    public bool HasTransactions => _hasTransactions;
+
+    /// <summary>Whether there are attachments without a lease. Any thread.</summary>
+    public bool HasEndedLeases => _hasEndedLeases;
+
+    public void Add(IReadOnlyList<Effect> effects)
+    {
+        for (int i = 0; i < effects.Count; i++)
+        {
+            Effect effect = effects[i];
+            if (SystemKeys.IsSystem(effect.Key.Span))
+            {
+                Add(effect.Key.Span, effect.Before, effect.After);
+            }
+        }
+    }
+
+    /// <summary>The unfinished transactions in the group's slots, with their locked keys.</summary>
+    public SortedDictionary<UInt128, List<ReadOnlyMemory<byte>>> Transactions(SlotOwnership slots)
+    {
+        var found = new SortedDictionary<UInt128, List<ReadOnlyMemory<byte>>>();
+        foreach (UInt128 id in _committed.Where(id => slots.Owns(SlotHash.SlotOf(SystemKeys.Transaction(id)))))
+        {
+            found[id] = [];
+        }
+
+        foreach ((byte[] key, UInt128 id) in Locked.Transactions.Where(locked => slots.Owns(SlotHash.SlotOf(locked.Key))))
+        {
+            found.TryAdd(id, []);
+            found[id].Add(key);
+        }
+
+        return found;
+    }
+
+    public ulong[] EndedLeases(SlotOwnership slots) => [.. _endedLeases.Where(id => slots.Owns(SlotHash.SlotOf(SystemKeys.Lease(id))))];
+
+    /// <summary>The attachments of a lease that has ended. In slots that the group does not own, a lease may only seem so.</summary>
+    public IEnumerable<KeyRevision> AttachmentsOfEnded(ulong lease, SlotOwnership slots)
+    {
+        byte[] prefix = SystemKeys.Attachment(lease, default);
+        if (!_endedLeases.Contains(lease) || !slots.Owns(SlotHash.SlotOf(prefix)))
+        {
+            yield break;
+        }
+
+        using IStateCursor cursor = _store.Cursor(prefix, SystemKeys.After(prefix));
+        while (cursor.Next())
+        {
+            byte[] key = cursor.Key[StateKeys.PrefixSize..].ToArray();
+            _store.Check(key, cursor.Value);
+            yield return new KeyRevision(key, new RowView(cursor.Value).Revision);
+        }
+    }
+
+    private void Add(ReadOnlySpan<byte> key, StateRecord before, StateRecord after)
+    {
+        switch (SystemKeys.KindOf(key))
+        {
+            case SystemKind.Intent when after.Exists:
+                Locked.Transactions[SystemKeys.LockedKey(key).ToArray()] = Intent.TransactionOf(after.ValueStart);
+                break;
+            case SystemKind.Intent:
+                Locked.Transactions.Remove(SystemKeys.LockedKey(key).ToArray());
+                break;
+            case SystemKind.Transaction when after is { Exists: true, ExpiryMs: 0 }:
+                _committed.Add(SystemKeys.TransactionOf(key));
+                break;
+            case SystemKind.Transaction:
+                _committed.Remove(SystemKeys.TransactionOf(key));
+                break;
+            case SystemKind.Lease:
+                UpdateLease(SystemKeys.LeaseOf(key), after.Exists, 0);
+                break;
+            case SystemKind.Attachment when before.Exists != after.Exists:
+                UpdateLease(SystemKeys.LeaseOf(key), null, after.Exists ? 1 : -1);
+                break;
+            case var kind:
+                History.Add(kind, before, after);
+                break;
+        }
+
+        (_hasTransactions, _hasEndedLeases) = (Locked.Count + _committed.Count > 0, _endedLeases.Count > 0);
+    }
+
+    private void UpdateLease(ulong id, bool? isAlive, int attached)
+    {
+        _leases.Remove(id, out (bool IsAlive, int Attachments) lease);
+        _endedLeases.Remove(id);
+        lease = (isAlive ?? lease.IsAlive, lease.Attachments + attached);
+        if (lease != default)
+        {
+            _leases.Add(id, lease);
+        }
+
+        if (lease is { IsAlive: false, Attachments: > 0 })
+        {
+            _endedLeases.Add(id);
+        }
+    }
+}

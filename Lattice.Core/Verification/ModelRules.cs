@@ -1,0 +1,114 @@
+using Lattice.Core.Commands;
+using Lattice.Core.Storage;
+using Lattice.Grains.Requests;
+
+namespace Lattice.Core.Verification;
+
+/// <summary>The reference model's implementation of <see cref="CommandRules"/>.</summary>
+internal sealed class ModelRules(StateLimits limits, SlotOwnership slots, ParsedCommand command)
+{
+    /// <summary>Whether the feature level of the current entry has system records.</summary>
+    public bool HasSystemRecords { get; set; }
+
+    public RefusalReason WhyRefused(ReadOnlySpan<byte> batch, bool isInternal)
+    {
+        if (isInternal)
+        {
+            return WhyRefusedInternally(batch);
+        }
+
+        if (Math.Max(command.OperationCount, command.ConditionCount) > limits.MaxTransactionOperations)
+        {
+            return RefusalReason.TransactionTooLarge;
+        }
+
+        int? slot = null;
+        foreach (ParsedCondition condition in command.Conditions)
+        {
+            if (WhyRefused(batch[condition.Key], ref slot) is not RefusalReason.None and RefusalReason refusal)
+            {
+                return refusal;
+            }
+        }
+
+        HashSet<byte[]>? written = command.OperationCount + command.StepKeys.Count > 1 ? new(ByteKeyComparer.Instance) : null;
+        bool isWrittenTwice = false;
+        foreach (ParsedOperation operation in command.Operations)
+        {
+            if (WhyRefused(batch[operation.Key], ref slot) is not RefusalReason.None and RefusalReason refusal)
+            {
+                return refusal;
+            }
+
+            if (batch[operation.Value].Length > limits.MaxValueBytes && !IsReserved(batch[operation.Key]))
+            {
+                return RefusalReason.ValueTooLarge;
+            }
+
+            isWrittenTwice |= operation.Kind != OperationKind.Get && written?.Add(batch[operation.Key].ToArray()) == false;
+        }
+
+        foreach ((Range key, _) in command.StepKeys)
+        {
+            if (WhyRefused(batch[key], ref slot) is not RefusalReason.None and RefusalReason refusal)
+            {
+                return refusal;
+            }
+
+            isWrittenTwice |= command.Phase < TransactionPhase.Commit && written?.Add(batch[key].ToArray()) == false;
+        }
+
+        return isWrittenTwice ? RefusalReason.WrittenTwice : RefusalReason.None;
+    }
+
+    private RefusalReason WhyRefused(ReadOnlySpan<byte> key, ref int? slot)
+    {
+        bool isStep = command.Phase != TransactionPhase.None;
+        SystemKind kind = isStep ? SystemKeys.KindOf(key) : SystemKind.None;
+        bool isExempt = kind == SystemKind.Lease || (kind == SystemKind.Transaction && command.Transaction == 0);
+        ReadOnlySpan<byte> plain = kind == SystemKind.Attachment ? SystemKeys.AttachedKey(key) : key;
+        if (key.Length == 0 || (!isExempt && IsReserved(plain)))
+        {
+            return RefusalReason.Malformed;
+        }
+
+        if (!isExempt && (plain.Length > limits.MaxKeyBytes || (isStep && plain.Length > SystemKeys.LongestKey)))
+        {
+            return RefusalReason.KeyTooLarge;
+        }
+
+        int own = SlotHash.SlotOf(key);
+        if (!isStep && slot is { } others && others != own)
+        {
+            return RefusalReason.DifferentSlots;
+        }
+
+        slot = own;
+        return slots.Owns(own) ? RefusalReason.None : RefusalReason.WrongGroup;
+    }
+
+    private bool IsReserved(ReadOnlySpan<byte> key) => HasSystemRecords && SystemKeys.IsSystem(key);
+
+    private RefusalReason WhyRefusedInternally(ReadOnlySpan<byte> batch)
+    {
+        var written = new HashSet<byte[]>(ByteKeyComparer.Instance);
+        bool isWrittenTwice = false;
+        foreach (ParsedOperation operation in command.Operations)
+        {
+            ReadOnlySpan<byte> key = batch[operation.Key];
+            if (operation.Kind == OperationKind.Get)
+            {
+                continue;
+            }
+
+            if (key.Length == 0 && !(operation.Kind == OperationKind.Put && SlotTable.TryDecode(batch[operation.Value]) is not null))
+            {
+                return RefusalReason.Malformed;
+            }
+
+            isWrittenTwice |= !written.Add(key.ToArray());
+        }
+
+        return isWrittenTwice ? RefusalReason.WrittenTwice : RefusalReason.None;
+    }
+}

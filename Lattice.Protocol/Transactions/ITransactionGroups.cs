@@ -1,0 +1,21 @@
+using Lattice.Grains.Requests;
+
+namespace Lattice.Protocol.Transactions;
+
+/// <summary>The groups of a cluster, as the coordinator of one transaction uses them. Clients and nodes implement it.</summary>
+internal interface ITransactionGroups
+{
+    /// <summary>The current shard map, from slots to groups. The returned function never changes its answers.</summary>
+    Func<int, uint> Map { get; }
+
+    ulong NextRandom();
+
+    /// <summary>Sends a command to a group. Throws if there is no result.</summary>
+    Task<CommandResult> SendAsync(uint group, Command command);
+
+    /// <summary>Waits before the next attempt, and updates the shard map if slots have moved. Throws if no time is left.</summary>
+    Task PauseAsync(RefusalReason reason);
+
+    /// <summary>Whether the exception is one of <see cref="SendAsync"/> or <see cref="PauseAsync"/>.</summary>
+    bool IsFailure(Exception exception);
+}

@@ -1,0 +1,121 @@
+using Lattice.Client.Gateways;
+using Lattice.Client.Groups;
+using Lattice.Grains;
+using Lattice.Grains.Requests;
+using Lattice.Simulation.Library;
+using Lattice.Simulation.Runtime;
+
+namespace Lattice.Client.Tests;
+
+/// <summary>Requests that reach their deadline. They run in virtual time, so a busy machine cannot reorder their timers.</summary>
+public class DeadlineTests
+{
+    private static readonly Command Put = new([], [Operation.Put("a"u8.ToArray(), "value"u8.ToArray())]);
+
+    private readonly VirtualClock _clock = new();
+    private readonly LatticeClientOptions _options;
+
+    public DeadlineTests() =>
+        _options = new LatticeClientOptions
+        {
+            RequestTimeout = TimeSpan.FromMilliseconds(500),
+            AttemptTimeout = TimeSpan.FromMilliseconds(50),
+            Runtime = new SimulatedClientRuntime(_clock, new SeededRandom(1)),
+        };
+
+    [Fact]
+    public void The_error_names_the_node_whose_connection_was_closed()
+    {
+        FakeGateway? gateway = null;
+        gateway = new FakeGateway(3, (_, _) =>
+        {
+            gateway!.Node = 0;
+            return Task.FromException<ShardReply>(new IOException("The connection to the node ended."));
+        });
+        GroupRouter router = Router(() =>
+        {
+            gateway.Node = 3;
+            return gateway;
+        });
+
+        Exception? failure = Run(() =>
+            new GroupReader(3, ReadConsistency.Linearizable, router, _options).GetAsync("a"u8.ToArray(), default)
+        );
+
+        Assert.Contains("Node 3 did not answer", Assert.IsType<LatticeTimeoutException>(failure).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_unanswered_write_times_out_with_an_unknown_outcome() =>
+        Assert.IsType<LatticeTimeoutException>(Write(new FakeGateway(1, (_, _) => new TaskCompletionSource<ShardReply>().Task)));
+
+    [Fact]
+    public void A_group_without_a_leader_is_reported_as_unavailable_at_the_deadline()
+    {
+        Exception? failure = Write(Answering(() => new ShardReply { Status = ShardStatus.Unavailable, Message = "No leader." }));
+        Assert.Contains("No leader.", Assert.IsType<LatticeUnavailableException>(failure).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Without_any_gateway_the_cluster_is_unavailable() =>
+        Assert.Contains(
+            "No gateway is connected",
+            Assert.IsType<LatticeUnavailableException>(Write(null)).Message,
+            StringComparison.Ordinal
+        );
+
+    [Theory]
+    [InlineData(ShardStatus.Unavailable)]
+    [InlineData(ShardStatus.Overloaded)]
+    [InlineData(ShardStatus.DiskFull)]
+    public void A_write_with_one_unknown_attempt_is_never_reported_as_not_executed(ShardStatus later)
+    {
+        int calls = 0;
+        Assert.IsType<LatticeTimeoutException>(
+            Write(Answering(() => new ShardReply { Status = calls++ == 0 ? ShardStatus.OutcomeUnknown : later }))
+        );
+    }
+
+    [Fact]
+    public void A_failed_session_start_is_retried_with_the_next_write()
+    {
+        IGateway? gateway = null;
+        var writer = new GroupWriter(3, Router(() => gateway), _options);
+        Assert.IsType<LatticeUnavailableException>(Run(() => writer.WriteAsync(Put, default)));
+        gateway = new FakeGateway(1, (_, batch) => Task.FromResult(FakeGateway.Done(batch)));
+        Assert.Null(Run(async () => Assert.Equal(CommandStatus.Done, (await writer.WriteAsync(Put, default)).Status)));
+    }
+
+    [Fact]
+    public void A_queued_request_fails_at_its_own_deadline_and_is_not_sent_later()
+    {
+        FakeGateway gateway = Answering(() => new ShardReply { Status = ShardStatus.Unavailable });
+        (_options.CallsPerGroup, _options.MaxBatchRequests) = (1, 1);
+        var writer = new GroupWriter(3, Router(() => gateway), _options);
+
+        Assert.Null(
+            Run(() =>
+                Task.WhenAll(
+                    Enumerable.Range(0, 100).Select(_ => Assert.ThrowsAnyAsync<LatticeException>(() => writer.WriteAsync(Put, default)))
+                )
+            )
+        );
+
+        Assert.Single(gateway.Calls.Select(FakeGateway.FirstSequenceOf).Distinct());
+    }
+
+    private static FakeGateway Answering(Func<ShardReply> reply) => new(1, (_, _) => Task.FromResult(reply()));
+
+    private GroupRouter Router(Func<IGateway?> choose) => new((_, _) => choose(), _options);
+
+    private Exception? Write(IGateway? gateway) => Run(() => new GroupWriter(3, Router(() => gateway), _options).WriteAsync(Put, default));
+
+    /// <summary>Runs a request, which has to end within twice its timeout. Returns its exception.</summary>
+    private Exception? Run(Func<Task> request)
+    {
+        Task? running = null;
+        _clock.After(0, () => running = request());
+        Assert.True(_clock.RunUntil(_clock.Now + VirtualClock.Second, () => running is { IsCompleted: true }));
+        return running!.Exception?.InnerException;
+    }
+}
