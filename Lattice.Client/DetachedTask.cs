@@ -24,7 +24,7 @@ internal static class DetachedTask
         _ = task?.ContinueWith(
             static t => _ = t.Exception,
             CancellationToken.None,
-            TaskContinuationOptions.OnlyOnFaulted,
+            TaskContinuationOptions.OnlyOnFaulted | TaskContinuationOptions.ExecuteSynchronously,
             TaskScheduler.Default
         );
 }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Lattice.Core.Hosting;
 using Lattice.Core.Verification;
+using Lattice.Grains.Requests;
 using Microsoft.Extensions.Logging;
 
 namespace Lattice.Grains;
@@ -15,6 +16,8 @@ public sealed partial class BackupService(
 ) : IAsyncDisposable
 {
     private static readonly IReadOnlyDictionary<string, string> NoFacts = new Dictionary<string, string>(StringComparer.Ordinal);
+
+    private static readonly TimeSpan LongestCatchUp = TimeSpan.FromSeconds(2);
 
     private readonly Lock _gate = new();
     private Opening? _opening;
@@ -64,6 +67,12 @@ public sealed partial class BackupService(
 
     private async Task<BackupTicket> BeginAsync(Guid id, string who, uint[]? groups, BackupStream? abandoned)
     {
+        // Linearizable reads bring the replicas up to date. A node that is cut off is backed up as it is.
+        Task reads = Task.WhenAll(
+            host.Catalog.Groups.Select(group => host.QueryAsync(group.Id, QueryBatch.EncodeGets([]), linearizable: true))
+        );
+        await reads.WaitAsync(LongestCatchUp, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
         // Waits for the groups' loops, so it must not block a thread of the silo's scheduler.
         NodeSnapshot? snapshot = await Task.Factory.StartNew(
             host.Administration.TakeSnapshot,

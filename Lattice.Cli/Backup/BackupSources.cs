@@ -28,15 +28,16 @@ internal sealed class BackupSources(LatticeAdminClient client) : IAsyncDisposabl
 
     private DateTimeOffset TakenAt => _sources.Min(source => source.Ticket.TakenAt);
 
-    /// <summary>Takes a snapshot of the groups of one node.</summary>
-    public Task OpenNodeAsync(int node, CancellationToken cancellation)
+    /// <summary>Takes the snapshots of one node, or else of the cluster. Returns their positions.</summary>
+    public async Task<IEnumerable<(uint Group, ulong Applied)>> OpenAsync(int? node, TimeSpan timeout, CancellationToken cancellation)
     {
-        _node = node;
-        return OpenAsync(node, groups: null, cancellation);
+        _node = node ?? 0;
+        await (node is null ? OpenClusterAsync(timeout, cancellation) : OpenAsync(_node, groups: null, cancellation)).ConfigureAwait(false);
+        return _sources.SelectMany(source => source.Ticket.Groups).Select(group => (group.Group, group.AppliedIndex));
     }
 
     /// <summary>Takes a snapshot of each group on one node. Repeats that until the snapshots have every slot exactly once.</summary>
-    public async Task OpenClusterAsync(TimeSpan timeout, CancellationToken cancellation)
+    private async Task OpenClusterAsync(TimeSpan timeout, CancellationToken cancellation)
     {
         long began = Stopwatch.GetTimestamp();
         while (true)

@@ -15,6 +15,10 @@ internal static class BackupCommand
     // Bytes between two flushes. A single flush at the end of a large backup would delay the log of a node on the same disk.
     private const long FlushedTogether = 16 << 20;
 
+    private const string PartialTransactions =
+        "lattice: This backup may contain running transactions over several groups in part: a group was unavailable, behind or moving. "
+        + "If applications use such transactions, repeat the backup when the cluster is healthy.";
+
     public static Command Create(Shell shell)
     {
         Argument<int> node = CommonOptions.Node<int>("Id of the node to back up");
@@ -89,10 +93,16 @@ internal static class BackupCommand
         await using (connection.ConfigureAwait(false))
         await using (sources.ConfigureAwait(false))
         {
-            Task opened = what.Node is { } node
-                ? sources.OpenNodeAsync(node, cancellation)
-                : sources.OpenClusterAsync(timeout, cancellation);
-            await opened.ConfigureAwait(false);
+            if (
+                !await connection
+                    .Client.CreateBarrier()
+                    .RunAsync(() => sources.OpenAsync(what.Node, timeout, cancellation), cancellation)
+                    .ConfigureAwait(false)
+            )
+            {
+                await shell.Error.WriteLineAsync(PartialTransactions).ConfigureAwait(false);
+            }
+
             try
             {
                 BackupReport report = await WriteAsync(shell, sources, what.File, began, cancellation).ConfigureAwait(false);

@@ -25,7 +25,7 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
                 return result;
             }
 
-            if (!ShardMap.IsTransient(result.Reason))
+            if (!result.Reason.IsTransient())
             {
                 throw new LatticeRequestException(result.Reason, result.Message);
             }
@@ -89,7 +89,7 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
         return result with { Records = [.. result.Records.Take(count)], Held = [.. result.Held.Take(count)] };
     }
 
-    private GroupWriter Writer(uint group, bool isExtended) =>
+    public GroupWriter Writer(uint group, bool isExtended) =>
         _writers.GetOrAdd(
             (group, isExtended),
             static (id, state) => new GroupWriter(id.Group, state.router.Value, state.options),

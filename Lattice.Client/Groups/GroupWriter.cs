@@ -114,7 +114,7 @@ internal sealed class GroupWriter
         List<RejectedWrite>? rejected = null;
         for (int i = 0; i < batch.Count; i++)
         {
-            if (results[i].Reason is RefusalReason.WrongGroup or RefusalReason.Busy or RefusalReason.NotACounter)
+            if (results[i].Reason.IsTransient() || results[i].Reason == RefusalReason.NotACounter)
             {
                 (rejected ??= []).Add(new RejectedWrite(batch[i], first + (ulong)i, results[i]));
             }

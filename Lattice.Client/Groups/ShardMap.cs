@@ -30,10 +30,7 @@ internal sealed class ShardMap(IGatewayPool pool, GatewayCalls calls, LatticeCli
         return _known is { } known ? ValueTask.FromResult(known) : new ValueTask<Topology>(FetchAsync(cancellation));
     }
 
-    /// <summary>Whether a request that was rejected for this reason can be sent again after <see cref="PauseAsync"/>.</summary>
-    public static bool IsTransient(RefusalReason reason) => reason is RefusalReason.WrongGroup or RefusalReason.Busy;
-
-    /// <summary>Called when a group has rejected a request. Fetches the map again if slots have moved, or waits for a locked key.</summary>
+    /// <summary>Called when a group has rejected a request. Fetches the map again if slots have moved, or else waits.</summary>
     /// <param name="reason">Reason of the rejection.</param>
     /// <param name="outdated">The map by which the request was sent.</param>
     /// <param name="began">When the request began, in milliseconds of <see cref="ClientRuntime.NowMs"/>.</param>
@@ -44,16 +41,19 @@ internal sealed class ShardMap(IGatewayPool pool, GatewayCalls calls, LatticeCli
         long waitedMs = options.Runtime.NowMs - began;
         if (waitedMs >= options.RequestTimeout.TotalMilliseconds)
         {
-            string cause =
-                reason == RefusalReason.Busy
-                    ? "Transactions over several groups kept a key locked"
-                    : "The records are moving to another group, and no group served them";
+            string time = $"for {options.RequestTimeout.TotalSeconds:0.#} s. Nothing was done.";
             throw new LatticeUnavailableException(
-                $"{cause} for {options.RequestTimeout.TotalSeconds:0.#} s. Nothing was done. Check 'lattice status'."
+                reason switch
+                {
+                    RefusalReason.Busy => $"Transactions over several groups kept a key locked {time} Check 'lattice status'.",
+                    RefusalReason.FeatureLevel => $"The cluster's feature level was too low for this request {time} "
+                        + "Start or upgrade all nodes, then run 'lattice admin finalize-upgrade'.",
+                    _ => $"The records are moving to another group, and no group served them {time} Check 'lattice status'.",
+                }
             );
         }
 
-        if (reason != RefusalReason.Busy)
+        if (reason == RefusalReason.WrongGroup)
         {
             return ShareAsync(outdated, FetchCurrentAsync, cancellation);
         }
@@ -72,7 +72,7 @@ internal sealed class ShardMap(IGatewayPool pool, GatewayCalls calls, LatticeCli
             {
                 return await read(known).ConfigureAwait(false);
             }
-            catch (QueryRefusedException e) when (IsTransient(e.Reason))
+            catch (QueryRefusedException e) when (e.Reason.IsTransient())
             {
                 await PauseAsync(e.Reason, known, began, cancellation).ConfigureAwait(false);
             }

@@ -115,6 +115,11 @@ internal sealed class CommandRules(StateLimits limits, SlotOwnership slots)
             return (RefusalReason.Malformed, "A key is empty; keys have at least one byte.");
         }
 
+        if (phase == TransactionPhase.Execute && key.SequenceEqual(SystemKeys.Barrier))
+        {
+            return default;
+        }
+
         ReadOnlySpan<byte> own = key;
         int longest = limits.MaxKeyBytes;
         if (phase != TransactionPhase.None)

@@ -50,7 +50,7 @@ internal sealed class WatchQueue(StateMachine state, HistoryRetention retention,
         {
             const string Message =
                 "The cluster's feature level has no watches. Upgrade all nodes, then run 'lattice admin finalize-upgrade'.";
-            completed(Refusal(RefusalReason.Malformed, Message, leader));
+            completed(Refusal(RefusalReason.FeatureLevel, Message, leader));
         }
         else if (query is null)
         {

@@ -63,7 +63,7 @@ internal sealed class BatchExecutor(StateLimits limits, CommandExecutor commands
         {
             RefuseAll(
                 count,
-                RefusalReason.Malformed,
+                RefusalReason.FeatureLevel,
                 "The cluster's feature level has no counters, leases or transactions over slots. Nothing was done. "
                     + "Upgrade all nodes, then run 'lattice admin finalize-upgrade'."
             );

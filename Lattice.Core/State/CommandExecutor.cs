@@ -94,7 +94,7 @@ internal sealed class CommandExecutor(StateLimits limits, SlotOwnership slots, U
             return true;
         }
 
-        if (!_isInternal && _writer.FindConflict(command, batch) is { } conflict)
+        if (!_isInternal && _writer.FindConflict(command, batch, ClockMs) is { } conflict)
         {
             return Refuse(RefusalReason.Busy, conflict);
         }

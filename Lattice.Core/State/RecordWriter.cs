@@ -8,8 +8,17 @@ namespace Lattice.Core.State;
 internal sealed class RecordWriter(UncommittedRecords records, ExpiryIndex expiries)
 {
     /// <summary>Returns why the command has to wait for other transactions; null if it need not.</summary>
-    public string? FindConflict(ParsedCommand command, ReadOnlySpan<byte> batch)
+    public string? FindConflict(ParsedCommand command, ReadOnlySpan<byte> batch, ulong clockMs)
     {
+        if (
+            command is { Phase: TransactionPhase.Execute, Operations: [var only] }
+            && SystemKeys.KindOf(batch[only.Key]) == SystemKind.Transaction
+            && records.Read(SystemKeys.Barrier).VisibleAt(clockMs).Exists
+        )
+        {
+            return "Transactions over several groups wait while a backup takes its snapshots. Repeat the command.";
+        }
+
         if (records.IntentCount == 0)
         {
             return null;

@@ -65,6 +65,11 @@ internal sealed class ModelRules(StateLimits limits, SlotOwnership slots, Parsed
     {
         bool isStep = command.Phase != TransactionPhase.None;
         SystemKind kind = isStep ? SystemKeys.KindOf(key) : SystemKind.None;
+        if (kind == SystemKind.Barrier && command.Transaction == 0)
+        {
+            return RefusalReason.None;
+        }
+
         bool isExempt = kind == SystemKind.Lease || (kind == SystemKind.Transaction && command.Transaction == 0);
         ReadOnlySpan<byte> plain = kind == SystemKind.Attachment ? SystemKeys.AttachedKey(key) : key;
         if (key.Length == 0 || (!isExempt && IsReserved(plain)))

@@ -15,8 +15,19 @@ internal sealed class ModelWrites(ModelRecords records, ParsedCommand command)
             ? (long)sum
             : null;
 
-    public bool MustWait(ReadOnlySpan<byte> batch)
+    public bool MustWait(ReadOnlySpan<byte> batch, ulong clockMs)
     {
+        bool isSingle = command.Phase == TransactionPhase.Execute && command.OperationCount == 1;
+        if (
+            isSingle
+            && SystemKeys.KindOf(batch[command.Operations[0].Key]) == SystemKind.Transaction
+            && records.Find(SystemKeys.Barrier) is { } barrier
+            && (barrier.ExpiryMs == 0 || barrier.ExpiryMs > clockMs)
+        )
+        {
+            return true;
+        }
+
         if (records.Intents == 0)
         {
             return false;

@@ -123,7 +123,7 @@ internal sealed class ReferenceModel
         {
             for (int i = 0; i < count; i++)
             {
-                results.Add(ModelResult.Refused(_revision, RefusalReason.Malformed));
+                results.Add(ModelResult.Refused(_revision, isSound ? RefusalReason.FeatureLevel : RefusalReason.Malformed));
             }
 
             return results;
@@ -202,7 +202,7 @@ internal sealed class ReferenceModel
             return Resolve(batch);
         }
 
-        if (!_isInternal && _writes.MustWait(batch.Span))
+        if (!_isInternal && _writes.MustWait(batch.Span, _clockMs))
         {
             return ModelResult.Refused(_revision, RefusalReason.Busy);
         }

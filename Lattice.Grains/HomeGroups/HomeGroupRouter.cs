@@ -29,7 +29,10 @@ public sealed class HomeGroupRouter(ShardRouter router, ReplicaHost host, HomeSe
         // Without a session, a batch can only be repeated if none of its commands was executed.
         bool hasSession = RetrySafety.IsSafe(request.Payload.Span);
         var deadline = new HomeDeadline(request, time);
-        while (Has(reply, RefusalReason.Busy) && (hasSession || WriteBatchParts.ReadResults(reply.Payload).TrueForAll(r => r.Refusal != 0)))
+        while (
+            Has(reply, RefusalReason.Busy)
+            && (hasSession || WriteBatchParts.ReadResults(reply.Payload).TrueForAll(r => r.Refusal != RefusalReason.None))
+        )
         {
             reply = await deadline.TryPauseAsync().ConfigureAwait(false)
                 ? await ForwardWriteAsync(home, request, caller).ConfigureAwait(false)

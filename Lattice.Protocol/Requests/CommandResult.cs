@@ -54,6 +54,9 @@ public enum RefusalReason : ushort
 
     /// <summary>The record of an increment is no 64-bit integer, or the sum would be none.</summary>
     NotACounter = 12,
+
+    /// <summary>The request needs a higher feature level than the node knows the cluster to have.</summary>
+    FeatureLevel = 13,
 }
 
 /// <summary>Result of a command.</summary>

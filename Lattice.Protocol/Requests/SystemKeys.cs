@@ -10,6 +10,7 @@ internal enum SystemKind : byte
     /// <summary>Not a system record.</summary>
     None = 0,
     Attachment = (byte)'a',
+    Barrier = (byte)'b',
     Changes = (byte)'c',
     Intent = (byte)'i',
     Lease = (byte)'l',
@@ -39,6 +40,9 @@ internal static class SystemKeys
     /// <summary>The first key after all system keys.</summary>
     public static byte[] End { get; } = After(Prefix);
 
+    /// <summary>While this record exists, the records of transactions cannot change.</summary>
+    public static byte[] Barrier { get; } = Start(SystemKind.Barrier);
+
     public static byte[] Topics { get; } = Start(SystemKind.Topics);
 
     public static byte[] Trimmed { get; } = Start(SystemKind.Trimmed);
@@ -61,7 +65,7 @@ internal static class SystemKeys
             SystemKind.Transaction => key.Length == TaggedLength + 16 && key.SequenceEqual(Transaction(TransactionOf(key))),
             SystemKind.Intent => key.Length > TaggedLength,
             SystemKind.Changes => key.Length == HeaderLength + sizeof(ulong),
-            SystemKind.Topics or SystemKind.Trimmed => key.Length == HeaderLength,
+            SystemKind.Barrier or SystemKind.Topics or SystemKind.Trimmed => key.Length == HeaderLength,
             _ => false,
         };
         return isWellFormed ? kind : SystemKind.None;
@@ -69,7 +73,7 @@ internal static class SystemKeys
 
     /// <summary>Whether a record belongs to its group instead of a slot, so that it never moves. The slot table is one.</summary>
     public static bool IsOfGroup(ReadOnlySpan<byte> key) =>
-        key.IsEmpty || KindOf(key) is SystemKind.Changes or SystemKind.Topics or SystemKind.Trimmed;
+        key.IsEmpty || KindOf(key) is SystemKind.Barrier or SystemKind.Changes or SystemKind.Topics or SystemKind.Trimmed;
 
     public static byte[] Start(SystemKind kind) => [.. Prefix, (byte)kind];
 

@@ -28,7 +28,7 @@ internal sealed class TransactionCoordinator(ITransactionGroups groups)
             CommandResult? result = Array.TrueForAll(slots, slot => groupOf(slot) == group)
                 ? await groups.SendAsync(group, command).ConfigureAwait(false)
                 : await TryCommitAsync(command, slots[0]).ConfigureAwait(false);
-            if (result is { Reason: not (RefusalReason.WrongGroup or RefusalReason.Busy) })
+            if (result?.Reason.IsTransient() == false)
             {
                 return result;
             }

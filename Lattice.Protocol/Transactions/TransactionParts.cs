@@ -29,7 +29,7 @@ internal static class TransactionParts
                 Step = step with { Keys = [.. step.Keys.Where(k => IsPart(k.Key))] },
             };
             CommandResult result = await groups.SendAsync(group, part).ConfigureAwait(false);
-            if (result.Reason is RefusalReason.WrongGroup or RefusalReason.Busy)
+            if (result.Reason.IsTransient())
             {
                 await groups.PauseAsync(result.Reason).ConfigureAwait(false);
                 continue;

@@ -163,7 +163,14 @@ public sealed record StorageSettings(
     int SnapshotInterval,
     int KeepSnapshots,
     long ReserveBytes
-);
+)
+{
+    /// <summary>Time for which a group keeps the changes of watched keys.</summary>
+    public TimeSpan KeepChanges { get; init; } = TimeSpan.FromMinutes(10);
+
+    /// <summary>Size of a group's changes above which the oldest are deleted earlier.</summary>
+    public long KeepChangesBytes { get; init; } = 64 << 20;
+}
 
 /// <summary><c>[verification]</c></summary>
 /// <param name="Enabled">Whether the reference model executes every write again, and replicas compare their digests.</param>

@@ -154,7 +154,11 @@ public static class SettingsFile
                 Int("storage", "snapshot_interval"),
                 Int("storage", "keep_snapshots"),
                 (long)Get("storage", "reserve_mb") << 20
-            ),
+            )
+            {
+                KeepChanges = TimeSpan.FromMinutes(Int("storage", "keep_changes_minutes")),
+                KeepChangesBytes = (long)Get("storage", "keep_changes_mb") << 20,
+            },
             Verification = new VerificationSettings(
                 (bool)Get("verification", "enabled"),
                 Text("verification", "boot_check") == "full",

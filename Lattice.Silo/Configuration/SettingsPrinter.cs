@@ -75,6 +75,8 @@ public static class SettingsPrinter
             ["storage.max_wal_size_mb"] = s.Storage.MaxSegmentBytes >> 20,
             ["storage.snapshot_interval"] = s.Storage.SnapshotInterval,
             ["storage.keep_snapshots"] = s.Storage.KeepSnapshots,
+            ["storage.keep_changes_minutes"] = (long)s.Storage.KeepChanges.TotalMinutes,
+            ["storage.keep_changes_mb"] = s.Storage.KeepChangesBytes >> 20,
             ["storage.reserve_mb"] = s.Storage.ReserveBytes >> 20,
             ["verification.enabled"] = s.Verification.Enabled,
             ["verification.boot_check"] = s.Verification.CheckStateAtBoot ? "full" : "background",

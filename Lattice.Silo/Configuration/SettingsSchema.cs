@@ -122,6 +122,8 @@ internal static class SettingsSchema
                 + "log. The log keeps the same number of entries for slow followers."
         ),
         Integer("storage", "keep_snapshots", 5, 1, 1000, "Number of snapshot files to keep."),
+        Integer("storage", "keep_changes_minutes", 10, 1, 10_080, "Minutes for which a group keeps the changes of watched keys."),
+        Integer("storage", "keep_changes_mb", 64, 1, 4096, "MiB of changes in a group above which the oldest are deleted earlier."),
         Integer(
             "storage",
             "reserve_mb",

@@ -34,6 +34,20 @@ public sealed class StorageOptions : OptionsSection
         set => Set(value);
     }
 
+    /// <summary><c>keep_changes_minutes</c>: Minutes for which a group keeps the changes of watched keys.</summary>
+    public int? KeepChangesMinutes
+    {
+        get => Get<int?>();
+        set => Set(value);
+    }
+
+    /// <summary><c>keep_changes_mb</c>: MiB of changes in a group above which the oldest are deleted earlier.</summary>
+    public int? KeepChangesMb
+    {
+        get => Get<int?>();
+        set => Set(value);
+    }
+
     /// <summary><c>reserve_mb</c>: Minimum free space on the volume of the data directory, in MiB.</summary>
     public int? ReserveMb
     {

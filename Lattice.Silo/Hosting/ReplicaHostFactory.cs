@@ -123,6 +123,8 @@ internal static class ReplicaHostFactory
                     TickInterval = settings.Consensus.Heartbeat,
                     ElectionTicks = (int)Math.Ceiling(settings.Consensus.ElectionTimeout / settings.Consensus.Heartbeat),
                     MoveBytesPerSecond = settings.Cluster.MoveBytesPerSecond,
+                    KeepChanges = settings.Storage.KeepChanges,
+                    KeepChangesBytes = settings.Storage.KeepChangesBytes,
                     LeaseReads = settings.Consensus.LeaseReads,
                     Verify = settings.Verification.Enabled,
                 },

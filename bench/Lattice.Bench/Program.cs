@@ -5,6 +5,7 @@ return await new RootCommand("Measures Lattice, alone and in comparison with its
 {
     CompareCommand.Create(),
     BackupCommand.Create(),
+    WatchCommand.Create(),
     BalanceCommand.Create(),
     ScaleCommand.Create(),
     MemoryCommand.Create(),

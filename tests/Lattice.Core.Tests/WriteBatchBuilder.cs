@@ -21,10 +21,11 @@ internal sealed class WriteBatchBuilder(UInt128 client = default, ulong lowest =
 
     /// <summary>Begins a command.</summary>
     /// <param name="number">Its sequence in the session; 0 if its result should not be remembered.</param>
-    public WriteBatchBuilder Command(ulong number = 0)
+    /// <param name="step">Its role in a transaction over slots.</param>
+    public WriteBatchBuilder Command(ulong number = 0, TransactionStep? step = null)
     {
         (_conditions, _operations) = ([], []);
-        _commands.Add((number, new Command(_conditions, _operations)));
+        _commands.Add((number, new Command(_conditions, _operations) { Step = step }));
         return this;
     }
 

@@ -75,6 +75,24 @@ public sealed class HomeGroupTests
         Assert.Contains("executed twice", (await client.Administration.StartOperationAsync(merge)).Refusal, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Requests_wait_for_a_key_that_an_abandoned_transaction_has_locked()
+    {
+        await using var cluster = new TestCluster(nodes: 1) { Configure = settings => settings with { Shards = 1 } };
+        await cluster.StartAsync();
+        await Eventually.Holds(() => cluster[1].Host.Level == FeatureLevels.Newest, Timeout, "the cluster has transactions");
+        byte[] key = "key"u8.ToArray();
+        var prepare = new Command([], [Operation.Delete(key)]) { Step = new TransactionStep(TransactionPhase.Prepare, 1, []) };
+
+        Assert.Equal(CommandStatus.Done, (await WriteAsync(cluster, 1, WriteBatch.Encode([prepare])))[0].Status);
+        Assert.Equal(CommandStatus.Done, (await WriteAsync(cluster, 1, Create(WriteBatch.NewSession(1), 1, [key])))[0].Status);
+        Assert.Equal(CommandStatus.Done, (await WriteAsync(cluster, 1, WriteBatch.Encode([prepare])))[0].Status);
+        ShardReply read = await RouterOf(cluster, 1)
+            .QueryAsync(Home, new ShardRequest { Payload = QueryBatch.EncodeGets([key]), TimeoutMs = 20_000 });
+
+        Assert.Equal("key", QueryBatch.DecodeGets(read.Payload)[0]?.Text);
+    }
+
     /// <summary>Commands that succeed only once.</summary>
     private static byte[] Create(Guid session, ulong sequence, byte[][] keys) =>
         WriteBatch.Encode(

@@ -11,7 +11,13 @@ internal sealed record GeneratedCondition(ConditionKind Kind, int Key, int Value
 
 internal sealed record GeneratedOperation(OperationKind Kind, int Key, int Value, ulong TimeToLiveMs);
 
-internal sealed record GeneratedCommand(SequenceChoice Sequence, GeneratedCondition[] Conditions, GeneratedOperation[] Operations);
+internal sealed record GeneratedCommand(
+    SequenceChoice Sequence,
+    GeneratedCondition[] Conditions,
+    GeneratedOperation[] Operations,
+    TransactionPhase Phase,
+    int Transaction
+);
 
 /// <summary>A client's write batch, in its current or a new session; client 0 has no session. Or a batch of a node.</summary>
 internal sealed record GeneratedBatch(
@@ -57,7 +63,8 @@ internal sealed record GeneratedHistory(StateLimits Limits, int CacheSize, Gener
                     {
                         text.AppendLine(
                             CultureInfo.InvariantCulture,
-                            $"      {command.Sequence}: {string.Join(", ", command.Conditions.AsEnumerable())}; "
+                            $"      {command.Sequence} {command.Phase} {command.Transaction}: "
+                                + $"{string.Join(", ", command.Conditions.AsEnumerable())}; "
                                 + $"{string.Join(", ", command.Operations.AsEnumerable())}"
                         );
                     }
@@ -130,8 +137,8 @@ internal static class HistoryGenerator
     /// <summary>Number of keys with the same hash tag, which allows transactions over them. The last one has the maximum length.</summary>
     public const int OrdinaryKeys = 5;
 
-    /// <summary>Adds a key of another slot, one of another group, an empty one and one that is too long.</summary>
-    public const int AllKeys = OrdinaryKeys + 4;
+    /// <summary>Adds a key of another slot, one of another group, an empty one, one that is too long, and system keys.</summary>
+    public const int AllKeys = OrdinaryKeys + 9;
 
     /// <summary>
     /// Number of values. The last but one has the maximum length under the smallest limits. The last one exceeds it and makes a
@@ -141,7 +148,7 @@ internal static class HistoryGenerator
 
     public const int Clients = 4;
 
-    private static readonly Gen<int> AnyKey = Gen.Frequency((30, Gen.Int[0, OrdinaryKeys - 1]), (1, Gen.Int[OrdinaryKeys, AllKeys - 1]));
+    private static readonly Gen<int> AnyKey = Gen.Frequency((30, Gen.Int[0, OrdinaryKeys - 1]), (3, Gen.Int[OrdinaryKeys, AllKeys - 1]));
 
     private static readonly Gen<int> AnyValue = Gen.Frequency((20, Gen.Int[0, Values - 2]), (1, Gen.Const(Values - 1)));
 
@@ -164,7 +171,9 @@ internal static class HistoryGenerator
         from kind in Gen.Frequency(
             (4, Gen.Const(OperationKind.Put)),
             (2, Gen.Const(OperationKind.Delete)),
-            (2, Gen.Const(OperationKind.Get))
+            (2, Gen.Const(OperationKind.Get)),
+            (1, Gen.Const(OperationKind.Increment)),
+            (1, Gen.Const(OperationKind.Expire))
         )
         from key in AnyKey
         from value in AnyValue
@@ -183,7 +192,9 @@ internal static class HistoryGenerator
         )
         from conditions in Gen.Frequency((3, Gen.Const(0)), (3, Gen.Const(1)), (2, Gen.Int[2, 4])).SelectMany(n => AnyCondition.Array[n])
         from operations in Gen.Frequency((1, Gen.Const(0)), (6, Gen.Const(1)), (5, Gen.Int[2, 4])).SelectMany(n => AnyOperation.Array[n])
-        select new GeneratedCommand(sequence, conditions, operations);
+        from phase in Gen.Frequency((1, Gen.Const(0)), (1, Gen.Int[1, 5]))
+        from transaction in Gen.Int[1, 2]
+        select new GeneratedCommand(sequence, conditions, operations, (TransactionPhase)phase, transaction);
 
     private static readonly Gen<GeneratedBatch> AnyBatch =
         from client in Gen.Int[0, Clients]
@@ -248,6 +259,6 @@ internal static class HistoryGenerator
     public static readonly Gen<GeneratedHistory> AnyHistory =
         from limits in Gen.Int[0, 2]
         from cache in Gen.Int[0, 1]
-        from steps in AnyStep.Array[1, 10]
+        from steps in AnyStep.Array[1, 12]
         select new GeneratedHistory(Limits[limits], cache == 0 ? 0 : 3, steps);
 }

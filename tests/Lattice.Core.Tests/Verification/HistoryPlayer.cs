@@ -22,7 +22,15 @@ internal sealed class HistoryPlayer : IDisposable
 {
     public const uint Group = 7;
 
-    private static readonly byte[][] Keys = [.. Names().Select(Encoding.ASCII.GetBytes)];
+    private static readonly byte[][] Keys =
+    [
+        .. Names().Select(Encoding.ASCII.GetBytes),
+        SystemKeys.Lease(1),
+        SystemKeys.Attachment(1, "{u}"u8),
+        SystemKeys.Transaction(1),
+        SystemKeys.Barrier,
+        SystemKeys.Intent("{t}1"u8),
+    ];
     private static readonly byte[][] Values =
     [
         [],
@@ -245,6 +253,7 @@ internal sealed class HistoryPlayer : IDisposable
                 : effect.Before.VisibleAt(executed.ClockMs).Exists ? "deleted"
                 : "expired";
             Seen.Add(effect.Before.Exists ? $"effect: {what}, was there" : $"effect: {what}");
+            Seen.Add($"{SystemKeys.KindOf(effect.Key.Span)}: {what}");
             if (!effect.Before.IsWhole)
             {
                 Seen.Add("effect: large value not read");
@@ -262,7 +271,7 @@ internal sealed class HistoryPlayer : IDisposable
     private byte[] Payload(GeneratedEntry entry, ulong index) =>
         EntryPayload.Encode(
             _timeMs,
-            [.. entry.Batches.Select(b => (ReadOnlyMemory<byte>)Encode(b))],
+            [.. entry.Batches.Select(b => (ReadOnlyMemory<byte>)Encode(b, index))],
             LevelOf(index),
             SilentSince(entry, index)
         );
@@ -275,7 +284,7 @@ internal sealed class HistoryPlayer : IDisposable
 
     private static ulong SilentSince(GeneratedEntry entry, ulong index) => entry.Silence == 0 ? 0 : Before(index, (ulong)entry.Silence);
 
-    private byte[] Encode(GeneratedBatch generated)
+    private byte[] Encode(GeneratedBatch generated, ulong index)
     {
         Client client = _clients[generated.Client];
 
@@ -295,14 +304,41 @@ internal sealed class HistoryPlayer : IDisposable
             generated.Client == 0 || generated.IsInternal ? UInt128.Zero : WriteBatchBuilder.Session(client.Began, (ulong)generated.Client),
             client.Lowest
         );
+
+        // Clients begin to send newer commands one entry before the level allows them.
+        bool isExtended = !generated.IsInternal && LevelOf(index + 1) >= FeatureLevels.SystemRecords;
         foreach (GeneratedCommand command in generated.Commands)
         {
-            Add(batch.Command(Sequence(client, command.Sequence)), command, generated.IsInternal);
+            TransactionStep? step = isExtended ? StepOf(command) : null;
+            bool hasOperations = step is null or { Phase: <= TransactionPhase.Prepare, Keys: [] };
+            GeneratedCommand valid = command with
+            {
+                Conditions = step?.Phase >= TransactionPhase.Commit ? [] : command.Conditions,
+                Operations = [.. command.Operations.Where(o => hasOperations && (isExtended || o.Kind <= OperationKind.Get))],
+            };
+            Add(batch.Command(Sequence(client, command.Sequence), step), valid, generated.IsInternal);
+        }
+
+        if (generated.IsInternal)
+        {
+            batch.Command().Do(TopicTable.Empty.With("{t}1"u8[..generated.Client], 0).Store().Operations[0]);
         }
 
         byte[] bytes = batch.Build();
         bytes[0] = generated.IsInternal ? WriteBatch.InternalVersion : bytes[0];
         return Damaged(bytes, generated.Damage);
+    }
+
+    private TransactionStep? StepOf(GeneratedCommand command)
+    {
+        IEnumerable<KeyRevision> keys =
+            command.Phase >= TransactionPhase.Commit
+                ? Keys[..HistoryGenerator.OrdinaryKeys].Select(key => new KeyRevision(key, Machine.Revision + 2))
+            : command is { Phase: <= TransactionPhase.Prepare, Operations: [{ Kind: OperationKind.Delete }, ..] }
+                ? command.Operations.Select(o => new KeyRevision(Keys[o.Key], RevisionOf(Keys[o.Key])))
+            : [];
+        UInt128 id = command.Phase == TransactionPhase.Execute ? 0 : (UInt128)command.Transaction;
+        return command.Phase == TransactionPhase.None ? null : new TransactionStep(command.Phase, id, [.. keys]);
     }
 
     private static ulong Sequence(Client client, SequenceChoice choice) =>
@@ -341,6 +377,10 @@ internal sealed class HistoryPlayer : IDisposable
                 OperationKind.Put when isInternal => batch.Do(Internal(key, operation)),
                 OperationKind.Put => batch.Put(key, Values[operation.Value], operation.TimeToLiveMs),
                 OperationKind.Delete => batch.Delete(key),
+                OperationKind.Increment => batch.Do(
+                    new Operation(operation.Kind, key, BitConverter.GetBytes((operation.Value - 2L) << 62), operation.TimeToLiveMs)
+                ),
+                OperationKind.Expire => batch.Do(new Operation(operation.Kind, key, default, operation.TimeToLiveMs)),
                 _ => batch.Get(key),
             };
         }

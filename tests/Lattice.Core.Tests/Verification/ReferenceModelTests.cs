@@ -5,7 +5,7 @@ using Xunit;
 
 namespace Lattice.Core.Tests.Verification;
 
-/// <summary>State machine and reference model share no code except for the decoded commands, and must agree on every result.</summary>
+/// <summary>State machine and reference model share no code except for encodings, and must agree on every result.</summary>
 public class ReferenceModelTests
 {
     private const int Histories = 4_000;
@@ -45,6 +45,9 @@ public class ReferenceModelTests
             "a commit had to wait",
             "a slot table",
             "an imported record",
+            "Intent: put",
+            "Intent: deleted",
+            "Changes: put",
         ];
         Assert.All(expected, what =>
             Assert.True(seen.GetValueOrDefault(what) >= Histories / 100, $"{what}: {seen.GetValueOrDefault(what)} times")

@@ -21,6 +21,8 @@ internal sealed class TestStore(LatticeClient client) : ITestStore, IAsyncDispos
         return new TestStore(await LatticeClient.ConnectAsync(options));
     }
 
+    public LatticeClient Client => client;
+
     public Task PutAsync(string key, string value) => client.PutAsync(key, value);
 
     public async Task<string?> GetAsync(string key) => (await client.GetAsync(key))?.Text;

@@ -195,15 +195,13 @@ internal sealed class Applications(SimulatedCluster cluster, SeededRandom random
         }
     }
 
-    // A leader may not know yet that the feature level was raised.
     private static bool IsExpected(LatticeException e) =>
         e
             is LatticeTimeoutException
                 or LatticeUnavailableException
                 or LatticeOverloadedException
                 or LatticeDiskFullException
-                or LatticeLeaseExpiredException
-        || e.Message.Contains("finalize-upgrade", StringComparison.Ordinal);
+                or LatticeLeaseExpiredException;
 
     private async Task<T> RetryAsync<T>(Func<Task<T>> call)
     {

@@ -1,0 +1,8 @@
+namespace Lattice.Grains.Requests;
+
+internal static class RefusalReasons
+{
+    /// <summary>Whether the request may succeed shortly. A new cluster raises its feature level in its first seconds.</summary>
+    public static bool IsTransient(this RefusalReason reason) =>
+        reason is RefusalReason.WrongGroup or RefusalReason.Busy or RefusalReason.FeatureLevel;
+}

@@ -1,0 +1,136 @@
+using Lattice.Client;
+using Lattice.Core.Consensus;
+using Lattice.Grains.Requests;
+using Lattice.Simulation.Library;
+using Lattice.Simulation.Runtime;
+using Xunit;
+
+namespace Lattice.Simulation.Tests;
+
+/// <summary>Transactions and leases over two groups. The seeds of the simulator check their serializability.</summary>
+public sealed class TransactionTests
+{
+    private static readonly Command IncrementAll = new([], [.. ClientScenario.Keys(8).Select(key => Operation.Increment(key))]);
+
+    private readonly ClientScenario _s = new();
+
+    // The calls: begin, prepare twice, commit, resolve twice, delete the record.
+    [Theory]
+    [InlineData(1, "1")]
+    [InlineData(2, "1")]
+    [InlineData(3, "1")]
+    [InlineData(4, "2")]
+    [InlineData(5, "2")]
+    [InlineData(6, "2")]
+    public void The_nodes_finish_the_transaction_of_a_client_that_dies(int calls, string expected)
+    {
+        _s.Run(async () =>
+        {
+            await _s.DelayAsync(20_000);
+            await using var pool = new SimulatedGatewayPool(_s.Cluster, new SeededRandom(2));
+            LatticeClient dying = pool.CreateClient(null);
+            await dying.ExecuteAsync(IncrementAll);
+            pool.CutAfter(calls);
+            _ = dying.ExecuteAsync(IncrementAll);
+            await _s.DelayAsync(300);
+
+            Assert.Equal(Enumerable.Repeat(expected, 8), await _s.Client.ScanAsync().Select(found => found.Record.Text).ToArrayAsync());
+        });
+        _s.Until(() => !_s.Cluster.Machines.SelectMany(m => m.Process!.Core.Replicas).Any(r => r.Loop.State.SystemRecords.HasTransactions));
+    }
+
+    [Fact]
+    public void A_transaction_over_slots_of_one_group_takes_one_log_entry()
+    {
+        _s.Run(() => _s.Client.ExecuteAsync(IncrementAll));
+        _s.Run(() => _s.DelayAsync(20_000));
+        Operation[] own = [.. IncrementAll.Operations.Where(o => _s.StateOf(1).Slots.Owns(SlotHash.SlotOf(o.Key.Span)))];
+        ulong before = _s.StateOf(1).Applied.Index;
+
+        _s.Run(() => _s.Client.ExecuteAsync(new Command([], own)));
+
+        Assert.InRange(own.Length, 2, 7);
+        Assert.Equal(before + 1, _s.StateOf(1).Applied.Index);
+    }
+
+    [Fact]
+    public void Concurrent_transactions_on_the_same_keys_all_commit() =>
+        _s.Run(async () =>
+        {
+            CommandResult[] results = await Task.WhenAll(Enumerable.Range(0, 30).Select(_ => _s.Client.ExecuteAsync(IncrementAll)));
+
+            Assert.Equal(30, results.Select(result => Assert.Single(result.Records.Select(r => r?.Text).Distinct())).Distinct().Count());
+        });
+
+    [Theory]
+    [InlineData("text")]
+    [InlineData("")]
+    [InlineData("9223372036854775807")]
+    public void An_impossible_increment_changes_no_key(string value) =>
+        _s.Run(async () =>
+        {
+            foreach (ReadOnlyMemory<byte> key in ClientScenario.Keys(8))
+            {
+                await _s.Client.PutAsync(key, LibraryTypes.Bytes(value));
+                var rejection = await Assert.ThrowsAsync<LatticeRequestException>(() => _s.Client.ExecuteAsync(IncrementAll));
+                Assert.Equal(RefusalReason.NotACounter, rejection.Reason);
+                Assert.Equal(value, Assert.Single(await _s.Client.ScanAsync().ToArrayAsync()).Record.Text);
+                await _s.Client.DeleteAsync(key);
+            }
+        });
+
+    [Fact]
+    public void A_lease_takes_a_thousand_keys_with_it_as_one_change_except_those_written_without_it() =>
+        _s.Run(async () =>
+        {
+            ReadOnlyMemory<byte>[] keys = ClientScenario.Keys(1000);
+            ulong lease = await _s.Client.GrantLeaseAsync(TimeSpan.FromSeconds(10));
+            await Task.WhenAll(keys.Select(key => _s.Client.ExecuteAsync(new Command([], [Operation.PutWithLease(key, key, lease)]))));
+            await _s.Client.PutAsync(keys[0], default);
+
+            Change[] changes = await _s.Client.WatchAsync(KeyRange.All).Take(999).ToArrayAsync();
+
+            Assert.Equal(ChangeKind.Delete, Assert.Single(changes.DistinctBy(change => (change.Kind, change.Revision))).Kind);
+            Assert.Single(await _s.Client.ScanAsync().ToArrayAsync());
+            Assert.False(await _s.Client.RenewLeaseAsync(lease, TimeSpan.FromSeconds(10)));
+            await Assert.ThrowsAsync<LatticeLeaseExpiredException>(() =>
+                _s.Client.ExecuteAsync(new Command([], [Operation.PutWithLease(keys[0], default, lease)]))
+            );
+        });
+
+    [Fact]
+    public void No_transaction_over_groups_commits_while_a_backup_takes_its_snapshots() =>
+        _s.Run(async () =>
+        {
+            await _s.Client.ExecuteAsync(IncrementAll);
+            Task? waiting = null;
+
+            Assert.True(
+                await BackUpAsync(async () =>
+                {
+                    waiting = _s.Client.ExecuteAsync(IncrementAll);
+                    await _s.DelayAsync(2_000);
+                    await _s.Client.PutAsync("other", "1");
+                    Assert.False(waiting.IsCompleted);
+                })
+            );
+
+            await waiting!;
+            Assert.False(await BackUpAsync(() => _s.DelayAsync(10_000)));
+        });
+
+    private Task<bool> BackUpAsync(Func<Task> meanwhile) =>
+        _s
+            .Client.CreateBarrier()
+            .RunAsync(
+                async () =>
+                {
+                    await meanwhile();
+                    return _s
+                        .Cluster.Machines.SelectMany(m => m.Process!.Core.Replicas)
+                        .Where(r => r.Status.Role == RaftRole.Leader)
+                        .Select(r => (r.Group, r.Status.Applied.Index));
+                },
+                CancellationToken.None
+            );
+}

@@ -1,0 +1,165 @@
+using Lattice.Client;
+using Lattice.Grains.Requests;
+using Lattice.Simulation.Cluster;
+using Xunit;
+
+namespace Lattice.Simulation.Tests;
+
+/// <summary>Limits and lifetime of watches. The seeds of the simulator compare their contents with the history.</summary>
+public sealed class WatchTests
+{
+    private static readonly KeyRange Watched = KeyRange.Prefix("k/");
+
+    [Fact]
+    public void A_reader_that_pauses_delays_no_other_and_then_gets_every_change()
+    {
+        var s = new ClientScenario();
+        s.Run(async () =>
+        {
+            WatchToken start = await s.Client.GetWatchTokenAsync(Watched);
+            await using IAsyncEnumerator<Change> slow = s
+                .Client.WatchAsync(Watched, start, WatchOptions.ReportProgress)
+                .GetAsyncEnumerator();
+            await using IAsyncEnumerator<Change> fast = s.Client.WatchAsync(Watched, start).GetAsyncEnumerator();
+            await slow.MoveNextAsync();
+            var written = new List<ulong>();
+            for (int i = 0; i < 40; i++)
+            {
+                written.Add(await s.Client.PutAsync("k/1", new string('x', 100_000)));
+                await fast.MoveNextAsync();
+                Assert.Equal(written[^1], fast.Current.Revision);
+            }
+
+            var read = new List<ulong>();
+            while (read.Count < written.Count && await slow.MoveNextAsync())
+            {
+                read.AddRange(slow.Current.Kind == ChangeKind.Put ? [slow.Current.Revision] : []);
+            }
+
+            Assert.Equal(written, read);
+        });
+    }
+
+    [Fact]
+    public void Many_watches_of_one_client_each_get_the_changes_of_their_range()
+    {
+        var s = new ClientScenario();
+        ReadOnlyMemory<byte>[] keys = ClientScenario.Keys(400);
+        s.Run(async () =>
+        {
+            WatchToken start = await s.Client.GetWatchTokenAsync(Watched);
+            KeyRange[] ranges =
+            [
+                Watched,
+                .. Enumerable.Range(0, 390).Select(i => i % 3 == 0 ? new KeyRange(keys[i], keys[i + 1 + (i % 7)]) : KeyRange.Key(keys[i])),
+            ];
+            Task all = Task.WhenAll(
+                ranges.Select(async range =>
+                {
+                    string[] expected =
+                    [
+                        .. keys.Where(key => range.Contains(key.Span)).Select(key => System.Text.Encoding.UTF8.GetString(key.Span)),
+                    ];
+                    Change[] changes = await s.Client.WatchAsync(range, start).Take(expected.Length).ToArrayAsync();
+                    Assert.Equal(expected, changes.Select(change => change.KeyText).Order(StringComparer.Ordinal));
+                })
+            );
+            await Task.WhenAll(keys.Select(key => s.Client.PutAsync(key, key)));
+            await all;
+        });
+    }
+
+    [Fact]
+    public void A_group_records_only_watched_prefixes_and_nothing_after_the_last_watch()
+    {
+        var s = new ClientScenario(settings => settings with { KeepChanges = TimeSpan.FromSeconds(5) });
+        WatchToken? start = null;
+        s.Run(async () => start = await s.Client.GetWatchTokenAsync(Watched));
+        s.Run(() => s.Client.PutAsync("other", "1"));
+        Assert.Equal(0, HistoryBytes());
+        s.Run(() => s.Client.PutAsync("k/1", "1"));
+        Assert.NotEqual(0, HistoryBytes());
+
+        s.Until(() => s.Cluster.Machines.SelectMany(m => m.Process!.Core.Replicas).All(r => r.Group == 0 || r.Watch is not null));
+        s.Run(() => s.Client.PutAsync("k/1", "2"));
+
+        Assert.Equal(0, HistoryBytes());
+        s.Run(() => s.Client.GetWatchTokenAsync(Watched));
+        Assert.Throws<LatticeWatchExpiredException>(() => s.Run(async () => await s.Client.WatchAsync(Watched, start).FirstAsync()));
+
+        long HistoryBytes() => s.StateOf(1).SystemRecords.History.Bytes + s.StateOf(2).SystemRecords.History.Bytes;
+    }
+
+    [Fact]
+    public void A_quiet_watch_outlives_the_history_of_its_neighbours()
+    {
+        var s = new ClientScenario(settings => settings with { KeepChanges = TimeSpan.FromSeconds(5), KeepChangesBytes = 5_000 });
+        s.Run(async () =>
+        {
+            WatchToken start = await s.Client.GetWatchTokenAsync(Watched);
+            ValueTask<Change> first = s.Client.WatchAsync(KeyRange.Key("k/{a}quiet"), start).FirstAsync();
+            for (int i = 0; i < 200; i++)
+            {
+                await s.Client.PutAsync("k/{a}busy", new string('x', 500));
+                await s.DelayAsync(100);
+            }
+
+            Assert.Equal(await s.Client.PutAsync("k/{a}quiet", "1"), (await first).Revision);
+            await Assert.ThrowsAsync<LatticeWatchExpiredException>(async () => await s.Client.WatchAsync(Watched, start).FirstAsync());
+        });
+    }
+
+    [Fact]
+    public void A_watch_ends_when_the_cluster_is_restored_to_an_earlier_state()
+    {
+        var s = new ClientScenario();
+        WatchToken? start = null;
+        s.Run(async () => start = await s.Client.GetWatchTokenAsync(Watched));
+        s.Run(() => s.DelayAsync(1_000));
+        NodeBackup backup = NodeBackup.Take(s.Cluster[1].Process!);
+        Task? watch = null;
+        s.Run(async () =>
+        {
+            watch = s.Client.WatchAsync(Watched, start).CountAsync().AsTask();
+            await s.Client.PutAsync("k/1", "lost");
+        });
+
+        s.RestoreAll(backup);
+
+        Assert.Throws<LatticeWatchExpiredException>(() => s.Run(() => watch!));
+    }
+
+    [Fact]
+    public void A_token_is_rejected_for_other_keys_or_if_it_is_incomplete()
+    {
+        var s = new ClientScenario();
+        s.Run(async () =>
+        {
+            WatchToken token = await s.Client.GetWatchTokenAsync(KeyRange.Key("k/1"));
+            Assert.All(Enumerable.Range(0, token.ToString().Length), length =>
+                Assert.False(WatchToken.TryParse(token.ToString()[..length], out _))
+            );
+            await Assert.ThrowsAsync<ArgumentException>(async () => await s.Client.WatchAsync(Watched, token).FirstAsync());
+            await Assert.ThrowsAsync<ArgumentException>(async () =>
+                await s.Client.WatchAsync(KeyRange.Key("other{k/1}"), token).FirstAsync()
+            );
+        });
+    }
+
+    [Fact]
+    public void Scans_skip_system_records_and_clients_cannot_write_them()
+    {
+        var s = new ClientScenario();
+        s.Run(async () =>
+        {
+            byte[] last = [0xFF, 0xFF, 0xFF];
+            await s.Client.GetWatchTokenAsync(KeyRange.All);
+            await s.Client.ExecuteAsync(
+                new Command([], [Operation.PutWithLease(last, default, await s.Client.GrantLeaseAsync(TimeSpan.FromHours(1)))])
+            );
+
+            Assert.Equal(last, Assert.Single(await s.Client.ScanAsync().ToArrayAsync()).Key.ToArray());
+            await Assert.ThrowsAsync<LatticeRequestException>(() => s.Client.DeleteAsync(SystemKeys.Topics));
+        });
+    }
+}
