@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Lattice.Grains.Requests;
 using Lattice.Protocol;
 using Lattice.Protocol.Changes;
 
@@ -30,13 +31,22 @@ internal static class ChangeRecords
 
     public static List<StoredChange> Decode(ReadOnlyMemory<byte> value)
     {
-        var reader = new FieldReader(value[sizeof(ulong)..]);
+        var reader = new FieldReader(value);
         var changes = new List<StoredChange>();
-        while (reader.Remaining > 0)
+        try
         {
-            changes.Add(StoredChange.Read(ref reader));
-        }
+            _ = reader.U64();
+            while (reader.Remaining > 0)
+            {
+                changes.Add(StoredChange.Read(ref reader));
+            }
 
-        return changes;
+            return changes;
+        }
+        catch (WireFormatException)
+        {
+            // The record matches its hash, so a client wrote it before the prefix was reserved.
+            return [];
+        }
     }
 }

@@ -50,6 +50,7 @@ internal sealed class ExpiryIndex(RecordStore store)
         bool moreStored = cursor.Next();
         bool moreFresh = fresh.MoveNext();
         int removed = 0;
+        NextMs = null;
         while (moreStored || moreFresh)
         {
             (ulong expiry, byte[] key) = moreStored ? Read(cursor) : fresh.Current;
@@ -76,17 +77,22 @@ internal sealed class ExpiryIndex(RecordStore store)
 
             if (expiry > clockMs || removed == most)
             {
-                NextMs = expiry;
-                _floor = Math.Min(expiry, clockMs);
-                return;
+                NextMs ??= expiry;
+                break;
+            }
+
+            if (records.ReadIntent(key).Exists)
+            {
+                // The transaction has seen the record, and may extend its time to live.
+                NextMs ??= expiry;
+                continue;
             }
 
             records.Remove(key, record);
             removed++;
         }
 
-        NextMs = null;
-        _floor = clockMs;
+        _floor = Math.Min(NextMs ?? clockMs, clockMs);
     }
 
     private static (ulong ExpiryMs, byte[] Key) Read(IStateCursor cursor)

@@ -32,11 +32,7 @@ internal sealed class RecordWriter(UncommittedRecords records, ExpiryIndex expir
         foreach (Range range in command.Keys())
         {
             ReadOnlySpan<byte> key = batch[range];
-            if (
-                SystemKeys.CanBeLocked(key)
-                && records.Read(SystemKeys.Intent(key)) is { Exists: true } intent
-                && Intent.TransactionOf(intent.ValueStart) != command.Transaction
-            )
+            if (records.ReadIntent(key) is { Exists: true } intent && Intent.TransactionOf(intent.ValueStart) != command.Transaction)
             {
                 return LockedKeys.Message(key);
             }
@@ -124,7 +120,7 @@ internal sealed class RecordWriter(UncommittedRecords records, ExpiryIndex expir
         {
             // A locked lease could not be renewed. A record that is attached after its lease has ended is deleted anyway.
             ReadOnlySpan<byte> key = batch[range];
-            if (SystemKeys.KindOf(key) != SystemKind.Lease && !records.Read(SystemKeys.Intent(key)).Exists)
+            if (SystemKeys.KindOf(key) != SystemKind.Lease && !records.ReadIntent(key).Exists)
             {
                 Stage(key, default, new Intent(command.Transaction, IntentKind.Lock), default, revision);
             }

@@ -109,6 +109,9 @@ internal sealed class SystemRecordIndex
             case SystemKind.Attachment when before.Exists != after.Exists:
                 UpdateLease(SystemKeys.LeaseOf(key), null, after.Exists ? 1 : -1);
                 break;
+            case SystemKind.Changes when !key.SequenceEqual(SystemKeys.Changes(after.Exists ? after.Revision : before.Revision)):
+                // A client wrote it before the prefix was reserved.
+                break;
             case var kind:
                 History.Add(kind, before, after);
                 break;

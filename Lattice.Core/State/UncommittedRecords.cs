@@ -34,6 +34,10 @@ internal sealed class UncommittedRecords
     /// <summary>Returns the record of a key, even if it has expired. Of a large value, it may have only the beginning.</summary>
     public StateRecord Read(ReadOnlySpan<byte> key) => _lookup.TryGetValue(key, out Change change) ? change.Now : _store.ReadToWrite(key);
 
+    /// <summary>Returns the intent that locks a key, if there is one.</summary>
+    public StateRecord ReadIntent(ReadOnlySpan<byte> key) =>
+        IntentCount > 0 && SystemKeys.CanBeLocked(key) ? Read(SystemKeys.Intent(key)) : default;
+
     /// <summary>Returns a record from <see cref="Read"/> with its whole value.</summary>
     public StateRecord Whole(ReadOnlySpan<byte> key, StateRecord record) =>
         record.IsWhole ? record : new StateRecord(_store.ReadStored(key));

@@ -73,11 +73,13 @@ internal sealed class ModelRecords
         return ref record;
     }
 
+    public ModelRecord? IntentOf(ReadOnlySpan<byte> key) => SystemKeys.CanBeLocked(key) ? Find(SystemKeys.Intent(key)) : null;
+
     /// <summary>Completes the value of a large record.</summary>
     public ModelRecord? Whole(ReadOnlySpan<byte> key, ModelRecord? record) =>
         record is null || record.Value.Length == record.ValueLength ? record : record with { Value = _store.ReadStored(key).AsMemory(32) };
 
-    /// <summary>Removes expired records, the earliest first and then by key, up to the limit of one entry.</summary>
+    /// <summary>Removes expired records that are not locked, the earliest first and then by key, up to the limit of one entry.</summary>
     public void RemoveExpired(ulong clockMs)
     {
         if (clockMs < _earliestExpiryMs)
@@ -98,7 +100,7 @@ internal sealed class ModelRecords
             while (cursor.Next())
             {
                 ulong expiry = StateKeys.ReadExpiry(cursor.Key, out ReadOnlySpan<byte> key);
-                if (expiry > clockMs || candidates.Count > _limits.MaxExpiriesPerEntry)
+                if (expiry > clockMs || candidates.Count > _limits.MaxExpiriesPerEntry + Intents)
                 {
                     next = expiry;
                     break;
@@ -132,6 +134,12 @@ internal sealed class ModelRecords
             {
                 next = Math.Min(next, expiry);
                 break;
+            }
+
+            if (Intents != 0 && IntentOf(key) is not null)
+            {
+                next = Math.Min(next, expiry);
+                continue;
             }
 
             Change(key, null);

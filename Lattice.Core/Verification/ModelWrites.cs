@@ -128,7 +128,7 @@ internal sealed class ModelWrites(ModelRecords records, ParsedCommand command)
     }
 
     private UInt128? OwnerOf(ReadOnlySpan<byte> key) =>
-        SystemKeys.CanBeLocked(key) && records.Find(SystemKeys.Intent(key)) is { } intent ? Intent.TransactionOf(intent.Value.Span) : null;
+        records.IntentOf(key) is { } intent ? Intent.TransactionOf(intent.Value.Span) : null;
 
     private void Put(ReadOnlyMemory<byte> key, ulong revision, ulong keptRevision, ulong expiryMs, ReadOnlyMemory<byte> value)
     {

@@ -40,6 +40,27 @@ public sealed class TransactionTests
     }
 
     [Fact]
+    public void A_record_does_not_expire_while_a_transaction_extends_its_time_to_live() =>
+        _s.Run(async () =>
+        {
+            ReadOnlyMemory<byte>[] keys = ClientScenario.Keys(8);
+            await _s.DelayAsync(20_000);
+            await using var pool = new SimulatedGatewayPool(_s.Cluster, new SeededRandom(2));
+            LatticeClient dying = pool.CreateClient(null);
+            await dying.ExecuteAsync(new Command([], [.. keys.Select(key => Operation.Put(key, key, TimeSpan.FromMilliseconds(400)))]));
+            WatchToken start = await _s.Client.GetWatchTokenAsync(KeyRange.All);
+            pool.CutAfter(4);
+
+            await dying.ExecuteAsync(new Command([], [.. keys.Select(key => Operation.Expire(key, null))]));
+
+            Assert.Equal(8, await _s.Client.ScanAsync().CountAsync());
+            Assert.Equal(
+                ChangeKind.Progress,
+                (await _s.Client.WatchAsync(KeyRange.All, start, WatchOptions.ReportProgress).FirstAsync()).Kind
+            );
+        });
+
+    [Fact]
     public void A_transaction_over_slots_of_one_group_takes_one_log_entry()
     {
         _s.Run(() => _s.Client.ExecuteAsync(IncrementAll));

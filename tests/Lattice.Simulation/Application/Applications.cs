@@ -186,7 +186,7 @@ internal sealed class Applications(SimulatedCluster cluster, SeededRandom random
 
                 await DelayAsync(random.Pick([1, 100, 3_000]));
             }
-            catch (LatticeWatchExpiredException) when (cluster.Profile.Replica.KeepChangesBytes < 1 << 20)
+            catch (LatticeWatchExpiredException) when (cluster.Profile.Replica.KeepChangesBytes < 1 << 20 || cluster.Monitor.HasRecovered)
             {
                 cluster.Coverage.Count("watches: expired");
                 log.Reset();

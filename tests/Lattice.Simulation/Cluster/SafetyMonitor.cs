@@ -18,6 +18,9 @@ internal sealed class SafetyMonitor(Trace trace, Coverage coverage)
     private readonly Dictionary<(uint Group, ulong Index), (ulong Hash, GroupObservation Picture, int Node)> _states = [];
     private readonly Dictionary<(int Node, uint Group), Seen> _seen = [];
 
+    /// <summary>Whether a data group has lost its majority and was recovered, which makes its revision jump.</summary>
+    public bool HasRecovered { get; private set; }
+
     /// <summary>Called after each run of a replica.</summary>
     public void Ran(NodeProcess process, Replica replica)
     {
@@ -80,6 +83,7 @@ internal sealed class SafetyMonitor(Trace trace, Coverage coverage)
     private void Applied(NodeProcess process, Replica replica, LogPosition position)
     {
         int node = process.Machine.Id;
+        HasRecovered |= replica.Group != 0 && replica.Loop.State.Revision > uint.MaxValue;
         (uint Group, ulong Index) at = (replica.Group, position.Index);
         if (!_applied.TryAdd(at, (position.Term, node)) && _applied[at].Term != position.Term)
         {
