@@ -7,8 +7,8 @@ namespace Lattice.Core.Commands;
 /// <summary>A key prefix whose changes a group records.</summary>
 /// <param name="Prefix">The prefix.</param>
 /// <param name="Since">The changes after this revision are recorded.</param>
-/// <param name="UntilMs">When the leader removes the topic, unless a watch extends it.</param>
-internal sealed record Topic(byte[] Prefix, ulong Since, ulong UntilMs);
+/// <param name="Renewed">Revision at which a watch last requested it.</param>
+internal sealed record Topic(byte[] Prefix, ulong Since, ulong Renewed);
 
 /// <summary>The topics of a group. Writes to other keys cost no history. Immutable; stored as one system record.</summary>
 /// <param name="Topics">The topics.</param>
@@ -28,11 +28,13 @@ internal sealed record TopicTable(ImmutableArray<Topic> Topics, ulong Revision)
         var topics = new List<Topic>();
         while (reader is { Remaining: > 0, Failed: false })
         {
-            // A new topic is stored without a revision, since its writer cannot know it.
-            topics.Add(new Topic(value[reader.Bytes16()].ToArray(), reader.U64() is > 0 and var since ? since : revision, reader.U64()));
+            topics.Add(new Topic(value[reader.Bytes16()].ToArray(), OrOwn(reader.U64()), OrOwn(reader.U64())));
         }
 
         return new TopicTable(reader.Failed ? [] : [.. topics], revision);
+
+        // The writer cannot know the revision of the record, so 0 stands for it.
+        ulong OrOwn(ulong stored) => stored == 0 ? revision : stored;
     }
 
     public bool Covers(ReadOnlySpan<byte> key)
@@ -65,13 +67,13 @@ internal sealed record TopicTable(ImmutableArray<Topic> Topics, ulong Revision)
     public ReadOnlySpan<byte> Choose(ReadOnlySpan<byte> wanted) =>
         wanted.Length > 1 && Topics.Length >= MaxLongTopics && Find(wanted) is null ? wanted[..1] : wanted;
 
-    /// <summary>Adds a topic, or extends its time.</summary>
-    public TopicTable With(ReadOnlySpan<byte> prefix, ulong untilMs) =>
+    /// <summary>Adds a topic, or renews it.</summary>
+    public TopicTable With(ReadOnlySpan<byte> prefix) =>
         this with
         {
             Topics = Find(prefix) is { } known
-                ? Topics.Replace(known, known with { UntilMs = Math.Max(known.UntilMs, untilMs) })
-                : Topics.Add(new Topic(prefix.ToArray(), 0, untilMs)),
+                ? Topics.Replace(known, known with { Renewed = 0 })
+                : Topics.Add(new Topic(prefix.ToArray(), 0, 0)),
         };
 
     /// <summary>A command that stores the table, unless it has changed since it was read.</summary>
@@ -82,7 +84,7 @@ internal sealed record TopicTable(ImmutableArray<Topic> Topics, ulong Revision)
         {
             writer.Bytes16(topic.Prefix);
             writer.U64(topic.Since);
-            writer.U64(topic.UntilMs);
+            writer.U64(topic.Renewed);
         }
 
         byte[] key = SystemKeys.Topics;

@@ -36,7 +36,7 @@ internal sealed class SlotTableClient(SlotTable initial, Func<ReadOnlyMemory<byt
             TopicTable own = await GetAsync(SystemKeys.Topics).ConfigureAwait(false) is { } record
                 ? TopicTable.Decode(record.Value.Span, record.Revision)
                 : TopicTable.Empty;
-            TopicTable all = others.Topics.Aggregate(own, (table, topic) => table.With(topic.Prefix, topic.UntilMs));
+            TopicTable all = others.Topics.Aggregate(own, (table, topic) => table.With(topic.Prefix));
             isDone = (await ExecuteAsync(all.Store()).ConfigureAwait(false)).Status == CommandStatus.Done;
         }
     }

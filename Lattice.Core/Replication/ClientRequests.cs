@@ -50,7 +50,7 @@ internal sealed class ClientRequests
         _trace = trace;
         _counters = counters;
         _writes = new WriteQueue(settings, _state.Limits, inbox, time, components.Timings);
-        _retention = new HistoryRetention(_state, settings, context, () => context.CalendarMs(_raft.Configuration.Voters) + ClockAheadMs);
+        _retention = new HistoryRetention(_state, settings, context, time);
         _watches = new WatchQueue(_state, _retention, context, time);
         _queries = new QueryQueue(settings, inbox, time, _watches);
         _sessionIdle = new SessionIdleTracker(_state.Limits.SessionTimeout, time);
@@ -191,11 +191,7 @@ internal sealed class ClientRequests
             _watches.Tick(_raft.Leader);
         }
 
-        if (applier.MayServe && _raft.Role == RaftRole.Leader && !IsStopped && _context.Level >= FeatureLevels.SystemRecords)
-        {
-            _retention.TickAsLeader();
-        }
-
+        _retention.Tick(applier.MayServe && _raft.Role == RaftRole.Leader && !IsStopped && _context.Level >= FeatureLevels.SystemRecords);
         _counters.Watched(_watches.Watchers, _state.SystemRecords.History.Bytes);
     }
 

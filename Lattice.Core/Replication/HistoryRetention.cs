@@ -6,66 +6,81 @@ namespace Lattice.Core.Replication;
 
 /// <summary>
 /// Adds the topics of watches to a group, and removes unused topics and old changes. Every write is conditional, and is derived from the
-/// state again if it was lost. Used by the replica's loop.
+/// state again if it was lost. Ages are measured with the replica's monotonic clock, so a wrong wall clock ends no watch. Used by the
+/// replica's loop.
 /// </summary>
-/// <param name="state">State of the group.</param>
-/// <param name="settings">Limits of the history.</param>
-/// <param name="context">Sends the writes.</param>
-/// <param name="nowMs">The group's clock.</param>
-internal sealed class HistoryRetention(StateMachine state, ReplicaSettings settings, IReplicaContext context, Func<ulong> nowMs)
+internal sealed class HistoryRetention(StateMachine state, ReplicaSettings settings, IReplicaContext context, TimeProvider time)
 {
-    // Old changes are deleted in batches.
-    private const ulong TrimIntervalMs = 1_000;
+    private const int SamplesPerRetention = 16;
 
-    private const ulong RetryAfterMs = 200;
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(200);
 
-    private (ulong Revision, ulong AtMs) _lastRequest;
+    // The revision of the state at earlier times, oldest first.
+    private readonly List<(long At, ulong Revision)> _samples = [];
+    private (ulong? Revision, long At) _lastRequest;
     private volatile bool _isTrimming;
-
-    private ulong KeepMs => (ulong)settings.KeepChanges.TotalMilliseconds;
 
     /// <summary>Requests that the group records a topic for at least the retention time from now.</summary>
     public void Keep(ReadOnlySpan<byte> topic)
     {
+        Sample();
         TopicTable topics = state.SystemRecords.History.Topics;
-        ulong now = nowMs();
-        if (topics.Find(topic) is not { } known || known.UntilMs < now + KeepMs)
+        ulong recent = _samples[Math.Min(CountOlder(0.5), _samples.Count - 1)].Revision;
+        if (topics.Find(topic) is not { } known || known.Renewed <= recent)
         {
-            Store(topics.With(topic, now + KeepMs + (KeepMs / 2)), now);
+            Store(topics.With(topic));
         }
     }
 
-    public void TickAsLeader()
+    /// <param name="mayTrim">Whether this replica leads, and can write.</param>
+    public void Tick(bool mayTrim)
     {
-        ChangeHistory history = state.SystemRecords.History;
-        if (!history.IsEmpty)
+        Sample();
+        if (mayTrim && state.SystemRecords.History is { IsEmpty: false } history)
         {
-            Trim(history, nowMs());
+            Trim(history);
         }
     }
 
-    private void Trim(ChangeHistory history, ulong now)
+    private void Sample()
+    {
+        if (_samples is not [.., var last] || time.GetElapsedTime(last.At) >= settings.KeepChanges / SamplesPerRetention)
+        {
+            _samples.Add((time.GetTimestamp(), state.Revision));
+            _samples.RemoveRange(0, Math.Max(0, _samples.Count - (2 * SamplesPerRetention)));
+        }
+    }
+
+    /// <summary>Number of samples that are older than a multiple of the retention time.</summary>
+    private int CountOlder(double retentions)
+    {
+        long now = time.GetTimestamp();
+        return _samples.FindLastIndex(sample => time.GetElapsedTime(sample.At, now) >= retentions * settings.KeepChanges) + 1;
+    }
+
+    private ulong RevisionBefore(double retentions) => CountOlder(retentions) is > 0 and int count ? _samples[count - 1].Revision : 0;
+
+    private void Trim(ChangeHistory history)
     {
         TopicTable topics = history.Topics;
-        if (topics.Topics.Any(topic => topic.UntilMs < now))
+        ulong unused = RevisionBefore(1.5);
+        if (topics.Topics.Any(topic => topic.Renewed <= unused))
         {
-            Store(topics with { Topics = topics.Topics.RemoveAll(topic => topic.UntilMs < now) }, now);
+            Store(topics with { Topics = topics.Topics.RemoveAll(topic => topic.Renewed <= unused) });
         }
 
-        if (!_isTrimming && (history.Bytes > settings.KeepChangesBytes || history.OldestMs + KeepMs + TrimIntervalMs < now))
+        if (!_isTrimming && history.Trim(RevisionBefore(1), settings.KeepChangesBytes) is { Count: > 0 } deletions)
         {
             _isTrimming = true;
-            byte[] batch = WriteBatch.EncodeInternal(history.Trim(now - Math.Min(now, KeepMs), settings.KeepChangesBytes));
-            context.WriteToLeader(state.Group, batch, _ => _isTrimming = false);
+            context.WriteToLeader(state.Group, WriteBatch.EncodeInternal(deletions), _ => _isTrimming = false);
         }
     }
 
-    private void Store(TopicTable topics, ulong now)
+    private void Store(TopicTable topics)
     {
-        // The difference wraps around if the clock was set back.
-        if (topics.Revision != _lastRequest.Revision || unchecked(now - _lastRequest.AtMs) >= RetryAfterMs)
+        if (topics.Revision != _lastRequest.Revision || time.GetElapsedTime(_lastRequest.At) >= RetryAfter)
         {
-            _lastRequest = (topics.Revision, now);
+            _lastRequest = (topics.Revision, time.GetTimestamp());
             context.WriteToLeader(state.Group, WriteBatch.EncodeInternal(topics.Store()), static _ => { });
         }
     }

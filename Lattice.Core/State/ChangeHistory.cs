@@ -30,7 +30,7 @@ internal sealed class ChangeHistory(RecordStore store)
     // Waiting queries all read the same record.
     private (ulong Revision, List<StoredChange> Changes) _lastRead;
 
-    private readonly record struct Header(ulong Revision, ulong ClockMs, int Bytes);
+    private readonly record struct Header(ulong Revision, int Bytes);
 
     public TopicTable Topics { get; private set; } = TopicTable.Empty;
 
@@ -41,9 +41,6 @@ internal sealed class ChangeHistory(RecordStore store)
     public ulong Version { get; private set; }
 
     public bool IsEmpty => Bytes == 0 && Topics.IsEmpty;
-
-    /// <summary>Time of the oldest change record; null if there is none.</summary>
-    public ulong? OldestMs => _first < _records.Count ? _records[_first].ClockMs : null;
 
     /// <summary>Follows a committed change of a system record.</summary>
     public void Add(SystemKind kind, StateRecord before, StateRecord after)
@@ -58,7 +55,7 @@ internal sealed class ChangeHistory(RecordStore store)
                 _trimmed = BinaryPrimitives.TryReadUInt64LittleEndian(after.ValueSpan, out ulong trimmed) ? trimmed : 0;
                 break;
             case SystemKind.Changes when after.Exists:
-                _records.Add(new Header(after.Revision, ChangeRecords.ClockOf(after.ValueSpan), RecordOverhead + after.ValueLength));
+                _records.Add(new Header(after.Revision, RecordOverhead + after.ValueLength));
                 (Bytes, Version) = (Bytes + _records[^1].Bytes, after.Revision);
                 break;
             case SystemKind.Changes:
@@ -75,7 +72,7 @@ internal sealed class ChangeHistory(RecordStore store)
     {
         // A replica that is behind the watch may not know the topic yet.
         ulong oldest = Topics.Find(query.Topic.Span) is { } topic ? Math.Max(topic.Since, _trimmed) + 1 : revision + 2;
-        int next = _records.BinarySearch(_first, _records.Count - _first, new Header(Math.Max(from, oldest), 0, 0), ByRevision);
+        int next = _records.BinarySearch(_first, _records.Count - _first, new Header(Math.Max(from, oldest), 0), ByRevision);
         next = next < 0 ? ~next : next;
         var found = new List<(ChangePosition, StoredChange)>();
         for (long bytes = 0; next < _records.Count && bytes < PageBytes; bytes += _records[next++].Bytes)
@@ -100,12 +97,12 @@ internal sealed class ChangeHistory(RecordStore store)
         return new ChangePage(query.Topic, oldest, isLast ? revision + 1 : _records[next].Revision, isLast, found);
     }
 
-    /// <summary>Commands that delete the oldest records: those before a time, and those beyond a size.</summary>
-    public List<Command> Trim(ulong beforeMs, long maxBytes)
+    /// <summary>Commands that delete the oldest records: those up to a revision, and those beyond a size.</summary>
+    public List<Command> Trim(ulong upTo, long maxBytes)
     {
         var revisions = new List<ulong>();
         long left = Bytes;
-        for (int i = _first; i < _records.Count && i - _first < DeletesPerBatch && (left > maxBytes || _records[i].ClockMs < beforeMs); i++)
+        for (int i = _first; i < _records.Count && i - _first < DeletesPerBatch && (left > maxBytes || _records[i].Revision <= upTo); i++)
         {
             revisions.Add(_records[i].Revision);
             left -= _records[i].Bytes;

@@ -64,11 +64,11 @@ internal sealed class ChangeRecorder(UncommittedRecords records, SlotOwnership s
     }
 
     /// <summary>Stages the change records, each with a revision of its own. Returns the last revision.</summary>
-    public ulong EndEntry(ulong revision, ulong clockMs)
+    public ulong EndEntry(ulong revision)
     {
         if (_changes.Count > 0)
         {
-            foreach (byte[] value in ChangeRecords.Encode(_changes, clockMs))
+            foreach (byte[] value in ChangeRecords.Encode(_changes))
             {
                 byte[] key = SystemKeys.Changes(++revision);
                 records.Put(key, records.Read(key), revision, 0, value);

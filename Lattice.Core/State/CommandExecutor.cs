@@ -69,7 +69,7 @@ internal sealed class CommandExecutor(StateLimits limits, SlotOwnership slots, U
         }
     }
 
-    public void EndEntry() => Revision = _changes.EndEntry(Revision, ClockMs);
+    public void EndEntry() => Revision = _changes.EndEntry(Revision);
 
     public void BeginBatch(bool isInternal)
     {

@@ -64,9 +64,9 @@ internal sealed class ModelChanges(ModelRecords records, SlotOwnership slots)
         }
     }
 
-    public void End(ref ulong revision, ulong clockMs)
+    public void End(ref ulong revision)
     {
-        foreach (byte[] value in _changes.Count == 0 ? [] : ChangeRecords.Encode(_changes, clockMs))
+        foreach (byte[] value in _changes.Count == 0 ? [] : ChangeRecords.Encode(_changes))
         {
             revision++;
             records.Put(SystemKeys.Changes(revision), revision, 0, value);

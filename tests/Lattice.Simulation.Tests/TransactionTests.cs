@@ -120,6 +120,27 @@ public sealed class TransactionTests
         });
 
     [Fact]
+    public void A_lease_survives_a_wrong_clock_and_the_death_of_its_leader() =>
+        _s.Run(async () =>
+        {
+            await _s.DelayAsync(20_000);
+            var timeToLive = TimeSpan.FromSeconds(10);
+            ulong lease = await _s.Client.GrantLeaseAsync(timeToLive);
+            await _s.Client.ExecuteAsync(new Command([], [Operation.PutWithLease("key"u8.ToArray(), default, lease)]));
+            _s.Cluster.LeaderOf(_s.Cluster.Catalog.GroupOf(SlotHash.SlotOf(SystemKeys.Lease(lease)))!.Value, out int leader);
+
+            _s.Cluster[leader].Clock.Skew = TimeSpan.FromDays(1);
+            await _s.DelayAsync(6_000);
+            Assert.True(await _s.Client.RenewLeaseAsync(lease, timeToLive));
+            _s.Cluster.ProcessDied(_s.Cluster[leader], "killed");
+            await _s.DelayAsync(6_000);
+
+            Assert.NotNull(await _s.Client.GetAsync("key"));
+            await _s.DelayAsync(6_000);
+            Assert.Null(await _s.Client.GetAsync("key"));
+        });
+
+    [Fact]
     public void No_transaction_over_groups_commits_while_a_backup_takes_its_snapshots() =>
         _s.Run(async () =>
         {

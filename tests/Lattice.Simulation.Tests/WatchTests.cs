@@ -110,6 +110,21 @@ public sealed class WatchTests
     }
 
     [Fact]
+    public void A_jump_of_all_clocks_ends_no_token()
+    {
+        var s = new ClientScenario();
+        s.Run(async () =>
+        {
+            WatchToken start = await s.Client.GetWatchTokenAsync(Watched);
+            ulong revision = await s.Client.PutAsync("k/1", "1");
+            s.Cluster.Machines.ToList().ForEach(machine => machine.Clock.Skew = TimeSpan.FromDays(1));
+            await s.DelayAsync(10_000);
+
+            Assert.Equal(revision, (await s.Client.WatchAsync(Watched, start).FirstAsync()).Revision);
+        });
+    }
+
+    [Fact]
     public void A_watch_ends_when_the_cluster_is_restored_to_an_earlier_state()
     {
         var s = new ClientScenario();

@@ -321,7 +321,7 @@ internal sealed class HistoryPlayer : IDisposable
 
         if (generated.IsInternal)
         {
-            batch.Command().Do(TopicTable.Empty.With("{t}1"u8[..generated.Client], 0).Store().Operations[0]);
+            batch.Command().Do(TopicTable.Empty.With("{t}1"u8[..generated.Client]).Store().Operations[0]);
         }
 
         byte[] bytes = batch.Build();
