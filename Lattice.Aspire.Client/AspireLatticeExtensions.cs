@@ -98,7 +98,12 @@ public static class AspireLatticeExtensions
 
         if (!settings.DisableTracing)
         {
-            builder.Services.AddOpenTelemetry().WithTracing(tracing => tracing.AddSource(ClientActivity.SourceName));
+            builder.Services.AddOpenTelemetry().WithTracing(tracing => tracing.AddSource(ClientActivity.SourceName, ClientTelemetry.Name));
+        }
+
+        if (!settings.DisableMetrics)
+        {
+            builder.Services.AddOpenTelemetry().WithMetrics(metrics => metrics.AddMeter(ClientTelemetry.Name));
         }
 
         if (!settings.DisableHealthChecks)

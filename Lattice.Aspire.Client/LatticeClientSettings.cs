@@ -14,4 +14,7 @@ public sealed class LatticeClientSettings
 
     /// <summary>Whether to omit the client's activities from the application's traces. Default: false.</summary>
     public bool DisableTracing { get; set; }
+
+    /// <summary>Whether to omit the client's meter from the application's metrics. Default: false.</summary>
+    public bool DisableMetrics { get; set; }
 }

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Lattice.Aspire.Client;
 
 /// <summary>Reads a record. The cluster answers only if a majority of its nodes is available.</summary>
-internal sealed class LatticeHealthCheck(LatticeClient client) : IHealthCheck
+internal sealed class LatticeHealthCheck(ILatticeClient client) : IHealthCheck
 {
     // No record needs to exist.
     private const string Key = "health";

@@ -77,7 +77,12 @@ public sealed partial class LatticeClient : ILatticeClient, IAsyncDisposable
         ReadOnlyMemory<byte> key,
         ReadConsistency consistency = ReadConsistency.Linearizable,
         CancellationToken cancellation = default
-    ) => _map.ReadAsync(known => Reader(known.GroupOf(SlotHash.SlotOf(key.Span)), consistency).GetAsync(key, cancellation), cancellation);
+    ) =>
+        ClientTelemetry.IsEnabled
+            ? ClientTelemetry.MeasureAsync("get", _options.ClusterName, (Client: this, key, consistency, cancellation), static call =>
+                call.Client.ReadAsync(call.key, call.consistency, call.cancellation)
+            )
+            : ReadAsync(key, consistency, cancellation);
 
     /// <inheritdoc/>
     public Task<LatticeRecord?> GetAsync(
@@ -132,7 +137,14 @@ public sealed partial class LatticeClient : ILatticeClient, IAsyncDisposable
 
     /// <inheritdoc/>
     public Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancellation = default) =>
-        _writer.ExecuteAsync(command, cancellation);
+        ClientTelemetry.IsEnabled
+            ? ClientTelemetry.MeasureAsync(
+                ClientTelemetry.NameOf(command),
+                _options.ClusterName,
+                (Writer: _writer, command, cancellation),
+                static call => call.Writer.ExecuteAsync(call.command, call.cancellation)
+            )
+            : _writer.ExecuteAsync(command, cancellation);
 
     /// <inheritdoc/>
     public async IAsyncEnumerable<ScannedRecord> ScanAsync(
@@ -231,6 +243,9 @@ public sealed partial class LatticeClient : ILatticeClient, IAsyncDisposable
     }
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
+
+    private Task<LatticeRecord?> ReadAsync(ReadOnlyMemory<byte> key, ReadConsistency consistency, CancellationToken cancellation) =>
+        _map.ReadAsync(known => Reader(known.GroupOf(SlotHash.SlotOf(key.Span)), consistency).GetAsync(key, cancellation), cancellation);
 
     private GroupReader Reader(uint group, ReadConsistency consistency) =>
         _readers.GetOrAdd(

@@ -39,7 +39,14 @@ internal sealed class GroupReader
     /// <param name="page">The page.</param>
     /// <param name="slots">Hash of the slots that the group has to own; null: any.</param>
     /// <param name="cancellation">Cancels the request.</param>
-    public async Task<ScanResult> ScanAsync(ScanPage page, ulong? slots, CancellationToken cancellation)
+    public Task<ScanResult> ScanAsync(ScanPage page, ulong? slots, CancellationToken cancellation) =>
+        ClientTelemetry.IsEnabled
+            ? ClientTelemetry.MeasureAsync("scan", _options.ClusterName, (Reader: this, page, slots, cancellation), static call =>
+                call.Reader.ReadPageAsync(call.page, call.slots, call.cancellation)
+            )
+            : ReadPageAsync(page, slots, cancellation);
+
+    private async Task<ScanResult> ReadPageAsync(ScanPage page, ulong? slots, CancellationToken cancellation)
     {
         EncodingLimits.Check(page.From);
         EncodingLimits.Check(page.To);

@@ -106,8 +106,24 @@ internal sealed class WatchHub(ShardMap map, Lazy<GroupRouter> router, LatticeCl
 
     public void Close(uint group, byte[] topic) => _feeds.Remove((group, Convert.ToHexString(topic)));
 
+    /// <summary>Checks the arguments of a watch.</summary>
+    public static void Check(KeyRange range, WatchToken? after)
+    {
+        EncodingLimits.Check(range.From);
+        EncodingLimits.Check(range.To);
+        if (!range.Contains(range.From.Span))
+        {
+            throw new ArgumentException("The range is empty: its end is not after its first key.", nameof(range));
+        }
+
+        if (after?.Covers(range) == false)
+        {
+            throw new ArgumentException("The token is from a watch of other keys. Use it with its own range.", nameof(after));
+        }
+    }
+
     /// <summary>The first segment of the range's keys, or else their first byte. So many watches share few topics.</summary>
-    private static byte[] TopicOf(KeyRange range)
+    public static byte[] TopicOf(KeyRange range)
     {
         ReadOnlySpan<byte> prefix = range.CommonPrefix;
         prefix = prefix[..Math.Min(prefix.Length, ChangeQuery.MaxTopicBytes)];
@@ -123,18 +139,7 @@ internal sealed class WatchHub(ShardMap map, Lazy<GroupRouter> router, LatticeCl
 
     private async Task<Watch> OpenAsync(KeyRange range, WatchToken? after, WatchOptions wanted, CancellationToken cancellation)
     {
-        EncodingLimits.Check(range.From);
-        EncodingLimits.Check(range.To);
-        if (!range.Contains(range.From.Span))
-        {
-            throw new ArgumentException("The range is empty: its end is not after its first key.", nameof(range));
-        }
-
-        if (after?.Covers(range) == false)
-        {
-            throw new ArgumentException("The token is from a watch of other keys. Use it with its own range.", nameof(after));
-        }
-
+        Check(range, after);
         after ??= await GetTokenAsync(range, cancellation).ConfigureAwait(false);
         if (after.Cluster != (await map.GetAsync(cancellation).ConfigureAwait(false)).ClusterId)
         {

@@ -42,4 +42,8 @@ public sealed record LatticeRecord(ReadOnlyMemory<byte> Value, ulong Revision, D
 /// <summary>A record in the result of a scan.</summary>
 /// <param name="Key">Key of the record.</param>
 /// <param name="Record">The record.</param>
-public sealed record ScannedRecord(ReadOnlyMemory<byte> Key, LatticeRecord Record);
+public sealed record ScannedRecord(ReadOnlyMemory<byte> Key, LatticeRecord Record)
+{
+    /// <summary>The key as UTF-8 text.</summary>
+    public string KeyText => System.Text.Encoding.UTF8.GetString(Key.Span);
+}

@@ -1,0 +1,139 @@
+using Lattice.Grains.Requests;
+
+namespace Lattice.Client.Coordination;
+
+/// <summary>
+/// The queue of a lock or an election: one expiring record for each contender, in the order of their revisions. The records share a slot,
+/// so a later one has a greater revision. The records before a contender can therefore only disappear, and a scan that finds none is
+/// proof, even if it takes several pages.
+/// </summary>
+internal sealed class ContenderQueue
+{
+    // A caller that fails or cancels waits this long for the removal of its record. Then the removal continues without it.
+    private static readonly TimeSpan CleanupWait = TimeSpan.FromSeconds(1);
+
+    private readonly ILatticeClient _client;
+    private readonly string _prefix;
+
+    public ContenderQueue(ILatticeClient client, string folder, string name)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        if (name.Contains('}', StringComparison.Ordinal))
+        {
+            throw new ArgumentException("The name becomes the tag of keys, so it cannot contain '}'.", nameof(name));
+        }
+
+        (_client, _prefix) = (client, $"{folder}/{{{name}}}/");
+        Range = KeyRange.Prefix(_prefix);
+    }
+
+    public KeyRange Range { get; }
+
+    /// <summary>Joins the queue, and waits for the first place. Returns null if others are still ahead after the wait.</summary>
+    public async Task<LatticeLock?> AcquireAsync(LatticeLockOptions options, TimeSpan wait, CancellationToken cancellation)
+    {
+        KeepAlive.Check(options.TimeToLive);
+        using var timeout = new CancellationTokenSource(wait, IClientClock.Of(_client));
+        do
+        {
+            cancellation.ThrowIfCancellationRequested();
+            string key = _prefix + ContenderIds.Take();
+            Task<LatticeLock> joining = JoinAsync(key, options);
+            try
+            {
+                LatticeLock own = await joining.WaitAsync(cancellation).ConfigureAwait(false);
+                if (await WaitForTurnAsync(own, timeout.Token, cancellation).ConfigureAwait(false))
+                {
+                    return own;
+                }
+
+                // Unless the wait is over, the record has expired, and the contender joins again at the end.
+                await own.DisposeAsync().AsTask().WaitAsync(cancellation).ConfigureAwait(false);
+            }
+            catch
+            {
+                await Failures
+                    .BestEffortAsync(LeaveAsync(joining, key).WaitAsync(CleanupWait, CancellationToken.None))
+                    .ConfigureAwait(false);
+                throw;
+            }
+        } while (!timeout.IsCancellationRequested);
+
+        return null;
+    }
+
+    // The put is not cancelled, so that the removal cannot overtake it.
+    private async Task<LatticeLock> JoinAsync(string key, LatticeLockOptions options)
+    {
+        long sent = IClientClock.Of(_client).GetTimestamp();
+        ulong revision = await _client.PutAsync(key, options.Owner, options.TimeToLive, CancellationToken.None).ConfigureAwait(false);
+        return new LatticeLock(_client, key, revision, options.TimeToLive, sent);
+    }
+
+    private async Task LeaveAsync(Task<LatticeLock> joining, string key)
+    {
+        await Failures.BestEffortAsync(joining).ConfigureAwait(false);
+        if (joining.IsCompletedSuccessfully)
+        {
+            await (await joining.ConfigureAwait(false)).DisposeAsync().ConfigureAwait(false);
+        }
+        else
+        {
+            // The put may have been applied. If that happens even later, the record expires.
+            await Failures.BestEffortAsync(_client.DeleteAsync(key, CancellationToken.None)).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<bool> WaitForTurnAsync(LatticeLock own, CancellationToken timeout, CancellationToken cancellation)
+    {
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(own.Lost, timeout, cancellation);
+        while (true)
+        {
+            try
+            {
+                (bool isQueued, ScannedRecord? ahead) = await FindAsync(own, cancellation).ConfigureAwait(false);
+                if (!isQueued || ahead is null || waiting.IsCancellationRequested)
+                {
+                    cancellation.ThrowIfCancellationRequested();
+                    return isQueued && ahead is null && !own.Lost.IsCancellationRequested;
+                }
+
+                await WaitForChangeAsync(ahead, waiting.Token).ConfigureAwait(false);
+            }
+            catch (LatticeException e) when (Failures.IsTransient(e) && !waiting.IsCancellationRequested)
+            {
+                await Task.Delay(Failures.Pause, cancellation).ConfigureAwait(false);
+            }
+            catch (OperationCanceledException) when (waiting.IsCancellationRequested)
+            {
+                cancellation.ThrowIfCancellationRequested();
+                return false;
+            }
+        }
+    }
+
+    private async Task<(bool IsQueued, ScannedRecord? Ahead)> FindAsync(LatticeLock own, CancellationToken cancellation)
+    {
+        (bool isQueued, ScannedRecord? ahead) = (false, null);
+        IAsyncEnumerable<ScannedRecord> queue = _client.ScanAsync(Range.From, Range.To, keysOnly: true, cancellation: cancellation);
+        await foreach (ScannedRecord found in queue.ConfigureAwait(false))
+        {
+            ulong revision = found.Record.Revision;
+            isQueued |= revision == own.FencingToken && found.Key.Span.SequenceEqual(own.Guard.Key.Span);
+            ahead = revision < own.FencingToken && revision > (ahead?.Record.Revision ?? 0) ? found : ahead;
+        }
+
+        return (isQueued, ahead);
+    }
+
+    private async Task WaitForChangeAsync(ScannedRecord ahead, CancellationToken cancellation)
+    {
+        // The read finds a change before the token, and the watch one after it.
+        var key = KeyRange.Key(ahead.Key);
+        WatchToken token = await _client.GetWatchTokenAsync(key, cancellation).ConfigureAwait(false);
+        if ((await _client.GetAsync(ahead.Key, cancellation: cancellation).ConfigureAwait(false))?.Revision == ahead.Record.Revision)
+        {
+            await _client.WatchAsync(key, token, cancellation: cancellation).FirstAsync(cancellation).ConfigureAwait(false);
+        }
+    }
+}
