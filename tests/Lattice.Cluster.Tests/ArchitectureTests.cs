@@ -19,6 +19,7 @@ public sealed class ArchitectureTests
         ["Lattice.Cli"] = ["Lattice.Silo", "Lattice.Client"],
         ["Lattice.Aspire.Client"] = ["Lattice.Client"],
         ["Lattice.Aspire.Hosting"] = [],
+        ["Lattice.AspNetCore"] = ["Lattice.Client"],
         ["Lattice.AppHost"] = ["Lattice.Aspire.Hosting"],
     };
 
@@ -162,7 +163,7 @@ public sealed class ArchitectureTests
             .GetFiles(Path.Combine(Root(), project), "*.cs", SearchOption.AllDirectories)
             .Where(f => !f.Contains("/obj/", StringComparison.Ordinal) && !f.Contains("/bin/", StringComparison.Ordinal));
 
-    private static string Root()
+    internal static string Root()
     {
         string? folder = AppContext.BaseDirectory;
         while (folder is not null && !File.Exists(Path.Combine(folder, "Lattice.sln")))
