@@ -260,6 +260,14 @@ public sealed record NodeStatus
         get => field ?? "";
         init;
     }
+
+    /// <summary>Watches that the node serves. A watch counts once for each of its groups.</summary>
+    [Id(80)]
+    public long Watchers { get; init; }
+
+    /// <summary>Bytes of the changes that the node's replicas keep for watches.</summary>
+    [Id(81)]
+    public long HistoryBytes { get; init; }
 }
 
 /// <summary>Status of a replica of a group.</summary>

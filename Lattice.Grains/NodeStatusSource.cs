@@ -38,6 +38,8 @@ public sealed class NodeStatusSource(
             VolumeBytes = status.Volume.TotalBytes,
             ReserveBytes = status.Volume.ReserveBytes,
             HasNoRoom = status.DiskFull,
+            Watchers = status.Watchers,
+            HistoryBytes = status.HistoryBytes,
             ClockMs = time.GetUtcNow().ToUnixTimeMilliseconds(),
             Groups = [.. status.Replicas.Select(Group)],
             Peers = [.. members.Members().Where(id => id != node.Node).Select(Link)],

@@ -330,7 +330,7 @@ public static class LatticeServer
             HttpGuard.Use(app);
             MapHealth(app, host);
             MetricsEndpoint.Map(app);
-            OperatorPage.Map(app);
+            OperatorPage.Map(app, settings);
             OrleansDashboard.Map(app, settings);
             return app;
         }

@@ -128,6 +128,7 @@ internal sealed class DevCluster : IAsyncDisposable
             var values = new Dictionary<string, object>(StringComparer.Ordinal)
             {
                 ["metrics.address"] = plan.Metrics[peer.Id],
+                ["metrics.show_data"] = true,
                 ["cluster.name"] = "dev",
             };
             File.WriteAllText(

@@ -23,6 +23,12 @@ internal static class StatusDetails
         console.Write(Disks(nodes));
         console.WriteLine();
         console.Write(Verifiers(view));
+        if (nodes.Exists(node => node.Status.Watchers > 0 || node.Status.HistoryBytes > 0))
+        {
+            console.WriteLine();
+            console.Write(Watches(nodes));
+        }
+
         if (view.Placement is { } placement)
         {
             console.WriteLine();
@@ -97,6 +103,17 @@ internal static class StatusDetails
                     Text(link.FailedSends)
                 );
             }
+        }
+
+        return table;
+    }
+
+    private static Table Watches(List<NodeView> nodes)
+    {
+        Table table = New(padding: 2, "Node", "Watchers", "Kept changes");
+        foreach (NodeStatus status in nodes.Select(node => node.Status))
+        {
+            Row(table, Text(status.Node), $"{status.Watchers}", HumanText.Bytes(status.HistoryBytes));
         }
 
         return table;

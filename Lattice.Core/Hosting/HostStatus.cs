@@ -21,6 +21,12 @@ public sealed record HostStatus
     /// <summary>The replicas, ordered by group.</summary>
     public required IReadOnlyList<ReplicaStatus> Replicas { get; init; }
 
+    /// <summary>Watches that the node serves. A watch counts once for each of its groups.</summary>
+    public long Watchers { get; init; }
+
+    /// <summary>Bytes of the changes that the node's replicas keep for watches.</summary>
+    public long HistoryBytes { get; init; }
+
     /// <summary>Number of log segments.</summary>
     public int LogSegments { get; init; }
 

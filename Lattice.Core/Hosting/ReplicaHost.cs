@@ -236,6 +236,8 @@ public sealed class ReplicaHost : IAsyncDisposable
             Level = _core.Level,
             ClusterLevel = _core.Records.Level,
             Replicas = [.. _core.Replicas.Select(r => r.Status).OrderBy(s => s.Group)],
+            Watchers = _core.Replicas.Sum(r => r.Counters.Watchers),
+            HistoryBytes = _core.Replicas.Sum(r => r.Counters.HistoryBytes),
             LogSegments = _core.Log.SegmentCount,
             Recovery = _core.Log.Recovery,
             LoggedBytes = LoggedBytes,

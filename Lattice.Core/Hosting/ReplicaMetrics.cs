@@ -42,6 +42,8 @@ internal static class ReplicaMetrics
             Enumerable.Min
         );
         Gauge("lattice_proposals_pending", "{batch}", "Write batches accepted and not answered yet.", r => r.PendingWrites, Enumerable.Sum);
+        Gauge("lattice_watchers", "{watch}", "Watches that this node serves.", r => r.Counters.Watchers, Enumerable.Sum);
+        Gauge("lattice_watch_history_bytes", "By", "Size of the changes kept for watches.", r => r.Counters.HistoryBytes, Enumerable.Sum);
         Counter(
             "lattice_proposals_refused_total",
             "{batch}",

@@ -56,6 +56,9 @@ public sealed record NodeSettings
     /// <summary><c>[metrics] health_address</c>: host:port of a separate listener for health checks; empty: none.</summary>
     public string HealthAddress { get; init; } = "";
 
+    /// <summary><c>[metrics] show_data</c></summary>
+    internal bool ShowsData { get; init; }
+
     /// <summary><c>[telemetry] orleans_dashboard</c></summary>
     public required bool OrleansDashboard { get; init; }
 

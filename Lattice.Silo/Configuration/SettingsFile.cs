@@ -197,6 +197,7 @@ public static class SettingsFile
             ),
             MetricsAddress = Text("metrics", "address"),
             HealthAddress = Text("metrics", "health_address"),
+            ShowsData = (bool)Get("metrics", "show_data"),
             LogLevel = Text("telemetry", "log_level") switch
             {
                 "debug" => LogLevel.Debug,

@@ -110,6 +110,7 @@ public static class SettingsPrinter
             },
             ["metrics.address"] = s.MetricsAddress,
             ["metrics.health_address"] = s.HealthAddress,
+            ["metrics.show_data"] = s.ShowsData,
             ["telemetry.otlp_endpoint"] = s.Telemetry.Endpoint?.OriginalString ?? "",
             ["telemetry.otlp_protocol"] = s.Telemetry.Protocol,
             ["telemetry.trace_one_in"] = s.Telemetry.TraceOneIn,

@@ -304,6 +304,7 @@ internal static class SettingsSchema
             (node, _) => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{MetricsPortBase + node}"),
             "Address of the status page, metrics and health checks."
         ),
+        new("metrics", "show_data", SettingKind.Boolean, (_, _) => false, "Show keys and values on the status page."),
         new(
             "metrics",
             "health_address",

@@ -1,4 +1,8 @@
 using System.Globalization;
+using Lattice.Client;
+using Lattice.Grains.Access;
+using Lattice.Grains.Requests;
+using Lattice.Silo.Configuration;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
@@ -7,8 +11,8 @@ namespace Lattice.Silo.Page;
 
 /// <summary>
 /// Serves the status page: <c>/</c> at <c>[metrics] address</c>, its files below <c>/page/</c>, and its data at
-/// <c>/api/cluster</c>. The page is read-only. All files are embedded in the assembly, and the content security policy forbids
-/// other sources.
+/// <c>/api/cluster</c> and <c>/api/data</c>. The page is read-only. All files are embedded in the assembly, and the content security
+/// policy forbids other sources.
 /// </summary>
 internal static class OperatorPage
 {
@@ -16,9 +20,9 @@ internal static class OperatorPage
         "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; "
         + "form-action 'none'; frame-ancestors 'none'";
 
-    public static void AddTo(IServiceCollection services) => services.AddSingleton<ClusterPoller>();
+    public static void AddTo(IServiceCollection services) => services.AddSingleton<ClusterPoller>().AddSingleton<DataBrowser>();
 
-    public static void Map(WebApplication app)
+    public static void Map(WebApplication app, NodeSettings settings)
     {
         foreach (PageAsset asset in PageAsset.ReadAll())
         {
@@ -26,6 +30,7 @@ internal static class OperatorPage
         }
 
         app.MapGet("/api/cluster", context => SendClusterAsync(context, app.Services.GetRequiredService<ClusterPoller>()));
+        app.MapGet("/api/data", context => SendDataAsync(context, settings));
     }
 
     private static async Task SendAsync(HttpContext context, PageAsset asset)
@@ -69,6 +74,38 @@ internal static class OperatorPage
                 )
                 .ConfigureAwait(false);
         }
+    }
+
+    private static async Task SendDataAsync(HttpContext context, NodeSettings settings)
+    {
+        Protect(context.Response.Headers);
+        context.Response.Headers.CacheControl = "no-store";
+        if (DataAccess.Refusal(context, settings, context.Features.Get<TokenRecord>()?.Role) is { } refusal)
+        {
+            await TellAsync(context, StatusCodes.Status403Forbidden, refusal).ConfigureAwait(false);
+            return;
+        }
+
+        try
+        {
+            DataBrowser browser = context.RequestServices.GetRequiredService<DataBrowser>();
+            DataReport report = Bytes("key") is { Length: > 0 } key
+                ? await browser.GetAsync(key).ConfigureAwait(false)
+                : await browser.ListAsync(Bytes("prefix"), Bytes("from"), context.RequestAborted).ConfigureAwait(false);
+            await context
+                .Response.WriteAsJsonAsync(report, PageJson.Default.DataReport, cancellationToken: context.RequestAborted)
+                .ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is FormatException or QueryRefusedException { Reason: RefusalReason.KeyTooLarge })
+        {
+            await TellAsync(context, StatusCodes.Status400BadRequest, e.Message).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is LatticeUnavailableException or QueryRefusedException)
+        {
+            await TellAsync(context, StatusCodes.Status503ServiceUnavailable, e.Message).ConfigureAwait(false);
+        }
+
+        byte[] Bytes(string name) => Convert.FromHexString(context.Request.Query[name].ToString());
     }
 
     private static async Task TellAsync(HttpContext context, int status, string message)

@@ -8,4 +8,5 @@ namespace Lattice.Silo.Page;
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull
 )]
 [JsonSerializable(typeof(PageReport))]
+[JsonSerializable(typeof(DataReport))]
 internal sealed partial class PageJson : JsonSerializerContext;

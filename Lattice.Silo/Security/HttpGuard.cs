@@ -49,6 +49,7 @@ internal sealed class HttpGuard(TokenStore tokens, AccessLog log, TimeProvider t
             : bearer.RefusalAt(time.GetUtcNow());
         if (refusal is null)
         {
+            context.Features.Set(bearer);
             await next(context).ConfigureAwait(false);
             return;
         }

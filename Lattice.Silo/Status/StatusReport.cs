@@ -145,6 +145,10 @@ internal sealed record NodeReport
 
     public required bool HasNoRoom { get; init; }
 
+    public long Watchers { get; init; }
+
+    public long HistoryBytes { get; init; }
+
     public required double ClockAheadSeconds { get; init; }
 
     public required bool Verified { get; init; }
@@ -195,6 +199,8 @@ internal sealed record NodeReport
             VolumeBytes = node.Status.VolumeBytes,
             ReserveBytes = node.Status.ReserveBytes,
             HasNoRoom = node.Status.HasNoRoom,
+            Watchers = node.Status.Watchers,
+            HistoryBytes = node.Status.HistoryBytes,
             ClockAheadSeconds = Math.Round(node.ClockAhead.TotalSeconds),
             Verified = node.Status.Reachable && !node.IsUnverified,
             UnprovenGroups = node.UnprovenGroups,

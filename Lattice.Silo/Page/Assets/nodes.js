@@ -68,6 +68,8 @@ function facts(node, load, latest) {
     fact("Leads", led.length === 0 ? "none" : led.join(", ")),
     fact("Data", bytes(node.dataBytes)),
     load?.diskFull ? fact("Disk", el("span", { class: "bad-text" }, "full: writes rejected")) : fact("Free", bytes(node.freeBytes)),
+    fact("Watchers", count(node.watchers)),
+    fact("Kept changes", bytes(node.historyBytes)),
     node.syncOnWrite ? null : fact("Durability", el("span", { class: "bad-text" }, "synced in the background")));
 }
 

@@ -188,6 +188,7 @@ public sealed class TokenTests(SecuredCluster secured)
         using var http = new HttpClient(handler) { BaseAddress = new Uri($"https://{secured.Cluster.MetricsOf(1)}/") };
 
         Assert.Equal(HttpStatusCode.Unauthorized, (await http.GetAsync("")).StatusCode);
+        Assert.Equal(HttpStatusCode.Unauthorized, (await http.GetAsync("api/data")).StatusCode);
         http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", "lattice_wrong");
         Assert.Equal(HttpStatusCode.Unauthorized, (await http.GetAsync("")).StatusCode);
         http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", secured.OperatorToken);

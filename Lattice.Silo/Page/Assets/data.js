@@ -1,0 +1,95 @@
+// The data tab: a page of keys and one record, read every second while visible. The address has the state, so links and Back work.
+
+import { el, show } from "./dom.js";
+import { bytes, duration } from "./format.js";
+import { formatsOf, hexOf, keyText } from "./values.js";
+
+const PAUSE_MS = 1000;
+const TIMEOUT_MS = 10000;
+
+const part = id => document.getElementById(id);
+const state = () => Object.fromEntries(new URLSearchParams(location.hash.slice(1)));
+const address = changes => `#${new URLSearchParams(Object.entries({ ...state(), ...changes }).filter(([, value]) => value))}`;
+const link = (text, changes, isCurrent) => el("a", { href: address(changes), "aria-current": isCurrent && "true" }, text);
+const timeToLive = record => record.ttlSeconds === undefined ? "none" : duration(record.ttlSeconds);
+const fact = (name, value) => el("div", null, el("dt", null, name), el("dd", null, value));
+const note = text => el("p", { class: "quiet" }, text);
+
+let latest = 0;
+let next = 0;
+
+async function read(query) {
+  const answer = await fetch(`../api/data?${new URLSearchParams(query)}`, { signal: AbortSignal.timeout(TIMEOUT_MS) });
+  if (!answer.ok) {
+    throw new Error(await answer.text());
+  }
+
+  return answer.json();
+}
+
+async function refresh() {
+  clearTimeout(next);
+  if (document.hidden) {
+    return;
+  }
+
+  const request = ++latest;
+  const { prefix = "", from = "", key, format } = state();
+  const [list, one] = await Promise.allSettled([read({ prefix: hexOf(prefix), from }), key && read({ key })]);
+  if (request !== latest) {
+    return;
+  }
+
+  next = setTimeout(refresh, PAUSE_MS);
+  const failure = list.reason ?? one.reason;
+  show(part("notice"), failure && el("p", { class: "notice" }, failure.name === "Error" ? failure.message : "The node does not answer."));
+  show(part("keys"), list.value ? keys(list.value, from, key) : note("Not available."));
+  show(part("record"), one.value
+    ? [el("h3", null, keyText(key)), details(one.value.records[0], format)]
+    : note(failure ? "Not available." : "Select a key."));
+}
+
+function keys(page, from, selected) {
+  return [
+    (from || page.next) && el("p", null, from && link("First page", { from: "" }), page.next && link("Next page", { from: page.next })),
+    page.records.length === 0 ? note("No records.") : el("table", null,
+      el("thead", null, el("tr", null,
+        el("th", { scope: "col" }, "Key"),
+        ["Revision", "Time to live"].map(name => el("th", { scope: "col", class: "number" }, name)))),
+      el("tbody", null, page.records.map(record => el("tr", null,
+        el("td", null, link(keyText(record.key), { key: record.key }, record.key === selected)),
+        el("td", { class: "number" }, record.revision),
+        el("td", { class: "number" }, timeToLive(record)))))),
+  ];
+}
+
+function details(record, wanted) {
+  if (!record) {
+    return note("The record does not exist.");
+  }
+
+  const shown = record.value.length / 2;
+  const formats = formatsOf(record.value, shown < record.bytes);
+  const [format, content] = formats.find(([name]) => name === wanted) ?? formats[0];
+  return [
+    el("dl", { class: "facts" },
+      fact("Revision", record.revision), fact("Time to live", timeToLive(record)), fact("Size", bytes(record.bytes))),
+    el("nav", { class: "tabs", "aria-label": "Format" }, formats.map(([name]) => link(name, { format: name }, name === format))),
+    el("pre", { class: format.toLowerCase(), tabindex: 0 }, content),
+    shown < record.bytes && note(`The first ${bytes(shown)}. 'lattice get' prints the whole value.`),
+  ];
+}
+
+function navigate() {
+  part("prefix").value = state().prefix ?? "";
+  refresh();
+}
+
+part("prefix").addEventListener("input", event => {
+  history.replaceState(null, "", address({ prefix: event.target.value, from: "" }));
+  refresh();
+});
+addEventListener("hashchange", navigate);
+document.addEventListener("visibilitychange", refresh);
+
+navigate();

@@ -1,0 +1,86 @@
+using Lattice.Client;
+using Lattice.Core.Catalog;
+using Lattice.Core.Hosting;
+using Lattice.Grains;
+using Lattice.Grains.Requests;
+
+namespace Lattice.Silo.Page;
+
+/// <summary>Records for the data tab, documented in <c>docs/page.md</c>. Keys and values are hexadecimal.</summary>
+internal sealed record DataReport(IReadOnlyList<DataRecord> Records, string? Next);
+
+/// <summary>The revision is text, because it can exceed the integers of JavaScript.</summary>
+internal sealed record DataRecord(string Key, string Revision, double? TtlSeconds, int? Bytes = null, string? Value = null);
+
+/// <summary>Reads records for the data tab, on the same path as a client's linearizable reads.</summary>
+internal sealed class DataBrowser(ReplicaHost host, ShardRouter router, TimeProvider time)
+{
+    private const int PageRecords = 50;
+    private const int ShownBytes = 64 << 10;
+    private const int ConcurrentGroups = 16;
+    private const int TimeoutMs = 2000;
+
+    private static readonly Comparer<ReadOnlyMemory<byte>> KeyOrder = Comparer<ReadOnlyMemory<byte>>.Create(
+        (a, b) => a.Span.SequenceCompareTo(b.Span)
+    );
+
+    private SystemCatalog Catalog =>
+        host.Catalog is { IsFounded: true } catalog ? catalog : throw new LatticeUnavailableException("The cluster is starting.");
+
+    public async Task<DataReport> GetAsync(byte[] key)
+    {
+        uint group = Catalog.GroupOf(SlotHash.SlotOf(key))!.Value;
+        if (QueryBatch.DecodeGets(await QueryAsync(group, QueryBatch.EncodeGets([key])).ConfigureAwait(false))[0] is not { } record)
+        {
+            return new DataReport([], null);
+        }
+
+        string value = Hex(record.Value[..Math.Min(record.Value.Length, ShownBytes)]);
+        return new DataReport([Describe(key, record) with { Bytes = record.Value.Length, Value = value }], null);
+    }
+
+    public async Task<DataReport> ListAsync(byte[] prefix, byte[] from, CancellationToken cancellation)
+    {
+        var range = KeyRange.Prefix(prefix);
+        byte[] query = QueryBatch.EncodeScan(new ScanPage(range.Contains(from) ? from : prefix, range.To, PageRecords + 1, KeysOnly: true));
+        var records = new List<ScannedRecord>();
+        var unread = new List<ReadOnlyMemory<byte>>();
+        foreach (uint[] groups in Catalog.Map.Select(slots => slots.Group).Distinct().Chunk(ConcurrentGroups))
+        {
+            cancellation.ThrowIfCancellationRequested();
+            foreach (ReadOnlyMemory<byte> answer in await Task.WhenAll(groups.Select(g => QueryAsync(g, query))).ConfigureAwait(false))
+            {
+                ScanResult page = QueryBatch.DecodeScan(answer);
+                records = [.. records.Concat(page.Records).OrderBy(found => found.Key, KeyOrder).Take(PageRecords + 1)];
+                unread.Add(page.Next);
+            }
+        }
+
+        // The page ends at the first key that any group has not delivered.
+        unread.AddRange(records.Skip(PageRecords).Select(found => found.Key));
+        var shown = new KeyRange(default, unread.Where(key => !key.IsEmpty).Order(KeyOrder).FirstOrDefault());
+        return new DataReport(
+            [.. records.Where(found => shown.Contains(found.Key.Span)).Select(found => Describe(found.Key, found.Record))],
+            shown.To.IsEmpty ? null : Hex(shown.To)
+        );
+    }
+
+    private static string Hex(ReadOnlyMemory<byte> bytes) => Convert.ToHexStringLower(bytes.Span);
+
+    private DataRecord Describe(ReadOnlyMemory<byte> key, LatticeRecord record) =>
+        new(Hex(key), $"{record.Revision}", record.ExpiresAt is { } end ? Math.Max(0, (end - time.GetUtcNow()).TotalSeconds) : null);
+
+    private async Task<ReadOnlyMemory<byte>> QueryAsync(uint group, byte[] query)
+    {
+        var request = new ShardRequest
+        {
+            Payload = query,
+            Consistency = ReadConsistency.Linearizable,
+            TimeoutMs = TimeoutMs,
+        };
+        ShardReply reply = await router.QueryAsync(group, request).ConfigureAwait(false);
+        return reply.Status == ShardStatus.Ok
+            ? reply.Payload
+            : throw new LatticeUnavailableException($"Group {group} cannot be read. {reply.Message}");
+    }
+}
