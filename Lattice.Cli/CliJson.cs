@@ -21,6 +21,8 @@ namespace Lattice.Cli;
 [JsonSerializable(typeof(DevRuntime))]
 [JsonSerializable(typeof(StatusReport))]
 [JsonSerializable(typeof(RecordReport))]
+[JsonSerializable(typeof(ChangeReport))]
+[JsonSerializable(typeof(LeaseReport))]
 [JsonSerializable(typeof(BenchmarkReport))]
 [JsonSerializable(typeof(TraceReport))]
 [JsonSerializable(typeof(VerifyReport))]

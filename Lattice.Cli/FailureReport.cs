@@ -17,6 +17,11 @@ internal static class FailureReport
             LatticeAccessException e => (ExitCodes.NotPermitted, e.Message),
             TokenFileException e => (ExitCodes.Negative, e.Message),
             LatticeRequestException e => (ExitCodes.Negative, e.Message),
+            LatticeLeaseExpiredException e => (ExitCodes.Negative, e.Message),
+            LatticeWatchExpiredException => (
+                ExitCodes.Negative,
+                "The cluster no longer has all changes after this position. Begin again with 'lattice watch --snapshot'."
+            ),
             LatticeException e => (ExitCodes.Unavailable, e.Message),
             IOException or UnauthorizedAccessException => (ExitCodes.Negative, failure.Message),
             _ => (

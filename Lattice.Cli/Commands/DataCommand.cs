@@ -3,6 +3,15 @@ using Lattice.Cli.Cluster;
 
 namespace Lattice.Cli.Commands;
 
+/// <summary>The common options that a data command has.</summary>
+[Flags]
+internal enum DataOptions
+{
+    None = 0,
+    Json = 1,
+    KeyBase64 = 2,
+}
+
 /// <summary>Base of the data commands: common options, and a connected client for the duration of the command.</summary>
 internal sealed class DataCommand
 {
@@ -20,7 +29,8 @@ internal sealed class DataCommand
         string name,
         string description,
         IReadOnlyList<Symbol> symbols,
-        Func<DataInvocation, CancellationToken, Task<int>> run
+        Func<DataInvocation, CancellationToken, Task<int>> run,
+        DataOptions options = DataOptions.Json | DataOptions.KeyBase64
     )
     {
         var data = new DataCommand(shell);
@@ -37,8 +47,16 @@ internal sealed class DataCommand
             }
         }
 
-        command.Add(data._json);
-        command.Add(data._base64);
+        if (options.HasFlag(DataOptions.Json))
+        {
+            command.Add(data._json);
+        }
+
+        if (options.HasFlag(DataOptions.KeyBase64))
+        {
+            command.Add(data._base64);
+        }
+
         command.Add(data._timeout);
         command.Add(data._config);
         command.SetAction((parsed, cancellation) => data.RunAsync(parsed, run, cancellation));

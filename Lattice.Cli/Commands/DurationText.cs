@@ -1,3 +1,4 @@
+using System.CommandLine.Parsing;
 using System.Globalization;
 
 namespace Lattice.Cli.Commands;
@@ -7,6 +8,19 @@ internal static class DurationText
 {
     /// <summary>The valid units, for messages.</summary>
     public const string Units = "s, m, h or d (90s, 15m, 1h, 7d)";
+
+    /// <summary>Parses an argument, in seconds unless it has a unit. Reports an error if it is invalid or out of range.</summary>
+    public static TimeSpan Parse(ArgumentResult result, int leastSeconds, int mostDays)
+    {
+        string text = result.Tokens[0].Value;
+        if (Parse(text, bareUnit: 's') is { } time && time.TotalSeconds >= leastSeconds && time.TotalDays <= mostDays)
+        {
+            return time;
+        }
+
+        result.AddError($"'{text}' is no time from {leastSeconds}s to {mostDays}d. Use seconds, or a number with a unit: {Units}.");
+        return default;
+    }
 
     /// <summary>Parses a number with a unit.</summary>
     /// <param name="text">The text.</param>

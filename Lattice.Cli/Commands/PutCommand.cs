@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Operation = Lattice.Grains.Requests.Operation;
 
 namespace Lattice.Cli.Commands;
 
@@ -14,16 +15,32 @@ internal static class PutCommand
         var key = new Argument<string>("KEY") { Description = "The key" };
         var value = new Argument<string>("VALUE") { Description = "The value; - reads standard input" };
         Option<TimeSpan?> ttl = TimeToLive();
+        var lease = new Option<ulong?>("--lease")
+        {
+            Description = "Lease with which the record is deleted",
+            HelpName = "LEASE",
+            CustomParser = result => LeaseCommand.ParseId(result),
+        };
+        lease.Validators.Add(result =>
+        {
+            if (result.GetResult(ttl) is not null)
+            {
+                result.AddError("Use either --ttl or --lease.");
+            }
+        });
         return DataCommand.Create(
             shell,
             "put",
             "Sets the value of a key. Prints the new revision when a majority has stored it.",
-            [key, value, ttl],
+            [key, value, ttl, lease],
             async (call, cancellation) =>
             {
                 byte[] target = call.Key(call.Parsed.GetRequiredValue(key));
                 byte[] bytes = await call.ValueAsync(call.Parsed.GetRequiredValue(value), cancellation).ConfigureAwait(false);
-                ulong revision = await call.Client.PutAsync(target, bytes, call.Parsed.GetValue(ttl), cancellation).ConfigureAwait(false);
+                Operation put = call.Parsed.GetValue(lease) is { } id
+                    ? Operation.PutWithLease(target, bytes, id)
+                    : Operation.Put(target, bytes, call.Parsed.GetValue(ttl));
+                ulong revision = (await call.Client.ExecuteAsync(new([], [put]), cancellation).ConfigureAwait(false)).Revision;
                 await (
                     call.Json
                         ? call.PrintAsync(RecordReport.Of(target) with { Revision = revision })

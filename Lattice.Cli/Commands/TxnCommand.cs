@@ -6,6 +6,7 @@ using System.Text.Json;
 using Lattice.Cli.Import;
 using Lattice.Cli.Output;
 using Lattice.Cli.Transactions;
+using Lattice.Client;
 using Lattice.Grains.Requests;
 using Command = System.CommandLine.Command;
 
@@ -87,7 +88,12 @@ internal static class TxnCommand
             .ConfigureAwait(false);
         for (int i = 0; i < outcome.Operations.Count; i++)
         {
-            if (outcome.Operations[i].Kind == OperationKind.Get && outcome.Done!.Records[i] is { } record)
+            if (outcome.Operations[i] is { Kind: OperationKind.Increment } add)
+            {
+                long sum = RecordExtensions.Sum(outcome.Done!.Records[i], add.Delta);
+                await shell.Out.WriteLineAsync($"{ByteText.Escape(add.Key.Span)}\t{sum}").ConfigureAwait(false);
+            }
+            else if (outcome.Operations[i].Kind == OperationKind.Get && outcome.Done!.Records[i] is { } record)
             {
                 await shell
                     .Out.WriteLineAsync($"{ByteText.Escape(outcome.Operations[i].Key.Span)}\t{ByteText.Escape(record.Value.Span)}")

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Lattice.Cli.Commands;
 using Lattice.Cli.Import;
 using Lattice.Grains.Requests;
 
@@ -92,7 +93,7 @@ internal sealed record ComparisonInput
     }
 }
 
-/// <summary>An operation: put, delete or get.</summary>
+/// <summary>An operation: put, delete, get, increment or expire.</summary>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record OperationInput
 {
@@ -102,16 +103,28 @@ internal sealed record OperationInput
 
     public RecordInput? Get { get; init; }
 
+    public RecordInput? Increment { get; init; }
+
+    public RecordInput? Expire { get; init; }
+
     /// <summary>Converts the operation.</summary>
     /// <exception cref="FormatException">The operation is invalid.</exception>
     public Operation ToOperation() =>
-        (Put, Delete, Get) switch
+        (Put, Delete, Get, Increment, Expire) switch
         {
-            ({ } put, null, null) => Operation.Put(put.KeyBytes, InputBytes.Of(put.Value, put.ValueBase64, "value"), put.TimeToLive),
-            (null, { IsKeyOnly: true } delete, null) => Operation.Delete(delete.KeyBytes),
-            (null, null, { IsKeyOnly: true } get) => Operation.Get(get.KeyBytes),
+            ({ By: null, Lease: null } put, null, null, null, null) => Operation.Put(put.KeyBytes, put.ValueBytes, put.TimeToLive),
+            ({ By: null, Ttl: null, Lease: { } lease } put, null, null, null, null) => Operation.PutWithLease(
+                put.KeyBytes,
+                put.ValueBytes,
+                LeaseCommand.IdOf(lease)
+            ),
+            (null, { IsKeyOnly: true } delete, null, null, null) => Operation.Delete(delete.KeyBytes),
+            (null, null, { IsKeyOnly: true } get, null, null) => Operation.Get(get.KeyBytes),
+            (null, null, null, { IsForPut: false } add, null) => Operation.Increment(add.KeyBytes, add.By ?? 1, add.TimeToLive),
+            (null, null, null, null, { IsForPut: false, By: null } expire) => Operation.Expire(expire.KeyBytes, expire.TimeToLive),
             _ => throw new FormatException(
-                """An operation is one of {"put":{"key":"a","value":"1","ttl":"1h"}}, {"delete":{"key":"a"}} and {"get":{"key":"a"}}."""
+                """An operation is one of {"put":{"key":"a","value":"1","ttl":"1h"}}, {"delete":{"key":"a"}}, {"get":{"key":"a"}}, """
+                    + """{"increment":{"key":"a","by":1}} and {"expire":{"key":"a","ttl":"1h"}}. A put may have "lease" instead of "ttl"."""
             ),
         };
 }
@@ -131,11 +144,22 @@ internal sealed record RecordInput
     /// <summary>A number of seconds, or a string with a unit.</summary>
     public JsonElement? Ttl { get; init; }
 
+    public string? Lease { get; init; }
+
+    /// <summary>Amount of an increment.</summary>
+    public long? By { get; init; }
+
     [JsonIgnore]
     public byte[] KeyBytes => InputBytes.Of(Key, KeyBase64, "key");
 
     [JsonIgnore]
-    public bool IsKeyOnly => Value is null && ValueBase64 is null && Ttl is null;
+    public byte[] ValueBytes => InputBytes.Of(Value, ValueBase64, "value");
+
+    [JsonIgnore]
+    public bool IsForPut => Value is not null || ValueBase64 is not null || Lease is not null;
+
+    [JsonIgnore]
+    public bool IsKeyOnly => !IsForPut && Ttl is null && By is null;
 
     [JsonIgnore]
     public TimeSpan? TimeToLive => Ttl is { } ttl ? RecordFields.ParseTimeToLive(ttl.ToString()) : null;

@@ -1,4 +1,5 @@
 using Lattice.Cli.Commands;
+using Lattice.Client;
 using Lattice.Grains.Requests;
 
 namespace Lattice.Cli.Transactions;
@@ -35,6 +36,12 @@ internal sealed record TransactionReport(
         {
             OperationKind.Put => RecordReport.Of(operation.Key.Span) with { Revision = revision },
             OperationKind.Delete => RecordReport.Of(operation.Key.Span) with { Deleted = record is not null },
+            OperationKind.Increment => RecordReport.Of(operation.Key.Span) with
+            {
+                Revision = revision,
+                Value = $"{RecordExtensions.Sum(record, operation.Delta)}",
+            },
+            OperationKind.Expire => RecordReport.Of(operation.Key.Span) with { Found = record is not null },
             _ => Found(operation.Key, record),
         };
 

@@ -1,0 +1,41 @@
+using Lattice.Client;
+using Lattice.Grains.Requests;
+
+namespace Lattice.Cli.Commands;
+
+/// <summary>JSON output of <c>lattice watch</c>, documented in <c>docs/cli.md</c>.</summary>
+internal sealed record ChangeReport(
+    string Kind,
+    string? Key,
+    string? KeyBase64,
+    ulong? Revision,
+    string? Value,
+    string? ValueBase64,
+    DateTimeOffset? Expires,
+    RecordReport? Previous,
+    string? Token
+)
+{
+    public static string NameOf(ChangeKind kind) => kind.ToString().ToLowerInvariant();
+
+    public static ChangeReport Of(Change change)
+    {
+        RecordReport? key =
+            change.Kind == ChangeKind.Progress ? null : RecordReport.Of(change.Key.Span) with { Revision = change.Revision };
+        RecordReport? record = Of(change.Record);
+        return new ChangeReport(
+            NameOf(change.Kind),
+            key?.Key,
+            key?.KeyBase64,
+            key?.Revision,
+            record?.Value,
+            record?.ValueBase64,
+            record?.Expires,
+            Of(change.Previous),
+            change.Token?.ToString()
+        );
+    }
+
+    private static RecordReport? Of(LatticeRecord? record) =>
+        record is null ? null : new RecordReport { Revision = record.Revision, Expires = record.ExpiresAt }.WithValue(record.Value.Span);
+}

@@ -1,0 +1,136 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+using System.Globalization;
+using System.Text.Json;
+using Lattice.Client;
+using Lattice.Client.Coordination;
+
+namespace Lattice.Cli.Commands;
+
+/// <summary>JSON output of <c>lattice lease</c>, documented in <c>docs/cli.md</c>.</summary>
+internal sealed record LeaseReport(string Lease, double? TtlSeconds = null, DateTimeOffset? Expires = null);
+
+/// <summary><c>lattice lease</c>: grants, shows, renews and revokes leases.</summary>
+internal static class LeaseCommand
+{
+    private static readonly TimeSpan Day = TimeSpan.FromDays(1);
+
+    public static Command Create(Shell shell) =>
+        new("lease", "Grants, renews and revokes leases. The records of a lease are deleted when it ends.")
+        {
+            Grant(shell),
+            ForLease(shell, "show", "Prints the time to live of a lease, and its expiry.", ShowAsync),
+            ForLease(shell, "renew", "Restarts the time to live of a lease.", RenewAsync),
+            ForLease(shell, "keep-alive", "Renews a lease until Ctrl-C.", KeepAliveAsync),
+            ForLease(shell, "revoke", "Ends a lease, and deletes its records.", RevokeAsync),
+        };
+
+    /// <exception cref="FormatException">The text is no id.</exception>
+    public static ulong IdOf(string text) =>
+        ulong.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong id) && id != 0
+            ? id
+            : throw new FormatException($"'{text}' is no lease. Use the hexadecimal digits that 'lattice lease grant' printed.");
+
+    public static ulong ParseId(ArgumentResult result)
+    {
+        try
+        {
+            return IdOf(result.Tokens[0].Value);
+        }
+        catch (FormatException e)
+        {
+            result.AddError(e.Message);
+            return 0;
+        }
+    }
+
+    private static Command Grant(Shell shell)
+    {
+        var ttl = new Argument<TimeSpan>("TIME")
+        {
+            Description = "Time to live: 90s, 15m, 1h, 7d, or a number of seconds",
+            CustomParser = result => DurationText.Parse(result, leastSeconds: 1, mostDays: 365),
+        };
+        return DataCommand.Create(
+            shell,
+            "grant",
+            "Creates a lease, and prints its id for 'put --lease'.",
+            [ttl],
+            async (call, cancellation) =>
+            {
+                TimeSpan time = call.Parsed.GetRequiredValue(ttl);
+                ulong id = await call.Client.GrantLeaseAsync(time, cancellation).ConfigureAwait(false);
+                await PrintAsync(call, new LeaseReport($"{id:x16}", time.TotalSeconds), $"{id:x16}").ConfigureAwait(false);
+                return ExitCodes.Success;
+            },
+            DataOptions.Json
+        );
+    }
+
+    private static Command ForLease(
+        Shell shell,
+        string name,
+        string description,
+        Func<DataInvocation, LeaseInfo, CancellationToken, Task> run
+    )
+    {
+        var lease = new Argument<ulong>("LEASE") { Description = "Id of the lease", CustomParser = ParseId };
+        return DataCommand.Create(
+            shell,
+            name,
+            $"{description} Exit code 1 if it has ended.",
+            [lease],
+            async (call, cancellation) =>
+            {
+                ulong id = call.Parsed.GetRequiredValue(lease);
+                LeaseInfo found = await call.Client.GetLeaseAsync(id, cancellation).ConfigureAwait(false) ?? throw Ended(id);
+                await run(call, found, cancellation).ConfigureAwait(false);
+                return ExitCodes.Success;
+            },
+            DataOptions.Json
+        );
+    }
+
+    private static Task ShowAsync(DataInvocation call, LeaseInfo lease, CancellationToken cancellation) =>
+        PrintAsync(
+            call,
+            new LeaseReport($"{lease.Id:x16}", lease.TimeToLive.TotalSeconds, lease.ExpiresAt),
+            $"time to live {lease.TimeToLive.TotalSeconds} s, expires {lease.ExpiresAt:u}"
+        );
+
+    private static async Task RenewAsync(DataInvocation call, LeaseInfo lease, CancellationToken cancellation)
+    {
+        if (!await call.Client.RenewLeaseAsync(lease.Id, lease.TimeToLive, cancellation).ConfigureAwait(false))
+        {
+            throw Ended(lease.Id);
+        }
+
+        double seconds = lease.TimeToLive.TotalSeconds;
+        await PrintAsync(call, new LeaseReport($"{lease.Id:x16}", seconds), $"renewed for {seconds} s").ConfigureAwait(false);
+    }
+
+    private static async Task KeepAliveAsync(DataInvocation call, LeaseInfo lease, CancellationToken cancellation)
+    {
+        long sent = TimeProvider.System.GetTimestamp();
+        await RenewAsync(call, lease, cancellation).ConfigureAwait(false);
+        using var keepAlive = new KeepAlive(TimeProvider.System, lease.TimeToLive < Day ? lease.TimeToLive : Day, sent, lost =>
+            call.Client.RenewLeaseAsync(lease.Id, lease.TimeToLive, lost)
+        );
+        await Task.WhenAny(Task.Delay(Timeout.Infinite, keepAlive.Lost)).WaitAsync(cancellation).ConfigureAwait(false);
+        throw new CommandFailedException(
+            ExitCodes.Negative,
+            $"The lease {lease.Id:x16} was revoked, or could not be renewed in time. Grant a new one, and write its records again."
+        );
+    }
+
+    private static async Task RevokeAsync(DataInvocation call, LeaseInfo lease, CancellationToken cancellation)
+    {
+        await call.Client.RevokeLeaseAsync(lease.Id, cancellation).ConfigureAwait(false);
+        await PrintAsync(call, new LeaseReport($"{lease.Id:x16}"), "revoked").ConfigureAwait(false);
+    }
+
+    private static CommandFailedException Ended(ulong id) => new(ExitCodes.Negative, $"The lease {id:x16} has ended or never existed.");
+
+    private static Task PrintAsync(DataInvocation call, LeaseReport report, string text) =>
+        call.Shell.Out.WriteLineAsync(call.Json ? JsonSerializer.Serialize(report, CliJson.Lines.LeaseReport) : text);
+}

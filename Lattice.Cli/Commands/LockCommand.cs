@@ -1,0 +1,120 @@
+using System.CommandLine;
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Runtime.InteropServices;
+using Lattice.Client;
+
+namespace Lattice.Cli.Commands;
+
+/// <summary><c>lattice lock NAME -- COMMAND</c>: runs a program while it holds a lock.</summary>
+internal static partial class LockCommand
+{
+    private const int SigTerm = 15;
+
+    // As in shells.
+    private const int NotStarted = 127;
+
+    // Shorter than the time after which TerminationSignals ends this process.
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
+
+    public static Command Create(Shell shell)
+    {
+        var name = new Argument<string>("NAME") { Description = "Name of the lock" };
+        name.Validators.Add(result =>
+        {
+            if (result.Tokens is [{ Value: var text }] && (text.Length == 0 || text.Contains('}', StringComparison.Ordinal)))
+            {
+                result.AddError("The name of a lock cannot be empty or contain '}'.");
+            }
+        });
+        var program = new Argument<string[]>("COMMAND")
+        {
+            Description = "The program and its arguments, after --",
+            Arity = ArgumentArity.OneOrMore,
+        };
+        var ttl = new Option<TimeSpan?>("--ttl")
+        {
+            Description = "Time until the lock is free after a crash; default: 15s",
+            HelpName = "TIME",
+            CustomParser = result => DurationText.Parse(result, leastSeconds: 1, mostDays: 1),
+        };
+        var wait = new Option<TimeSpan?>("--wait")
+        {
+            Description = "Longest wait for the lock, then exit code 1; default: no limit",
+            HelpName = "TIME",
+            CustomParser = result => DurationText.Parse(result, leastSeconds: 0, mostDays: 30),
+        };
+        return DataCommand.Create(
+            shell,
+            "lock",
+            "Runs a command while holding a lock, and returns its exit code. Kills it if the lock is lost.",
+            [name, program, ttl, wait],
+            async (call, cancellation) =>
+            {
+                string wanted = call.Parsed.GetRequiredValue(name);
+                LatticeLockOptions? options = call.Parsed.GetValue(ttl) is { } time ? new() { TimeToLive = time } : null;
+                TimeSpan limit = call.Parsed.GetValue(wait) ?? Timeout.InfiniteTimeSpan;
+                LatticeLock held = await call.Client.TryLockAsync(wanted, limit, options, cancellation).ConfigureAwait(false)
+                    ?? throw new CommandFailedException(ExitCodes.Negative, $"The lock '{wanted}' is held. The command was not run.");
+                await using (held.ConfigureAwait(false))
+                {
+                    using Process child = Start(call.Parsed.GetRequiredValue(program), held);
+                    return await SuperviseAsync(child, held, cancellation).ConfigureAwait(false);
+                }
+            },
+            DataOptions.None
+        );
+    }
+
+    private static Process Start(string[] command, LatticeLock held)
+    {
+        // Unlike a shell, .NET prefers a program in the working directory to one on the PATH.
+        ProcessStartInfo start = OperatingSystem.IsWindows() ? new(command[0], command[1..]) : new(Find(command[0]), command[1..]);
+        start.Environment["LATTICE_LOCK_KEY"] = held.Key;
+        start.Environment["LATTICE_FENCING_TOKEN"] = $"{held.FencingToken}";
+        try
+        {
+            return Process.Start(start)!;
+        }
+        catch (Win32Exception e)
+        {
+            throw new CommandFailedException(NotStarted, e.Message, e);
+        }
+    }
+
+    private static string Find(string program)
+    {
+        string[] folders = program.Contains('/', StringComparison.Ordinal)
+            ? ["."]
+            : Environment.GetEnvironmentVariable("PATH")?.Split(':') ?? [];
+        return folders.Select(folder => Path.Combine(Environment.CurrentDirectory, folder, program)).FirstOrDefault(File.Exists)
+            ?? throw new CommandFailedException(NotStarted, $"The program '{program}' was not found. Check its name and the PATH.");
+    }
+
+    /// <summary>Returns only after the child has exited, so that the lock is never released under it.</summary>
+    private static async Task<int> SuperviseAsync(Process child, LatticeLock held, CancellationToken cancellation)
+    {
+        Task running = child.WaitForExitAsync(held.Lost);
+        await running.WaitAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!running.IsCompleted && !OperatingSystem.IsWindows() && SendSignal(child.Id, SigTerm) == 0)
+        {
+            await running.WaitAsync(Grace, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        if (!child.HasExited)
+        {
+            child.Kill(entireProcessTree: true);
+            await child.WaitForExitAsync(CancellationToken.None).ConfigureAwait(false);
+        }
+
+        return held.Lost.IsCancellationRequested
+            ? throw new CommandFailedException(
+                ExitCodes.Unavailable,
+                "The lock was lost: it could not be renewed, or its record was deleted. The command has ended and may be incomplete."
+            )
+            : child.ExitCode;
+    }
+
+    [LibraryImport("libc", EntryPoint = "kill")]
+    private static partial int SendSignal(int pid, int signal);
+}

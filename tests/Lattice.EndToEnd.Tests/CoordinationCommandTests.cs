@@ -1,0 +1,56 @@
+using System.Text;
+using System.Text.Json;
+using Lattice.EndToEnd.Tests.Harness;
+
+namespace Lattice.EndToEnd.Tests;
+
+/// <summary><c>watch</c>, <c>lease</c>, <c>lock</c>, and transactions over slots.</summary>
+[Collection(OneNode.Shared)]
+public sealed class CoordinationCommandTests(OneNode shared)
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(120);
+
+    private readonly TestCluster _cluster = shared.Cluster;
+
+    [Fact]
+    public void A_watch_resumes_after_its_snapshot_and_sees_a_transaction_and_the_end_of_a_lease()
+    {
+        string lease = Run("lease", "grant", "1h");
+        Run("put", "watched/a", "1", "--lease", lease);
+        JsonElement[] snapshot =
+        [
+            .. Run("watch", "watched/", "--snapshot", "--json", "--limit", "2").Split('\n').Select(line => JsonElement.Parse(line)),
+        ];
+        const string Add = """{"then":[{"increment":{"key":"watched/n","by":5}},{"expire":{"key":"watched/a","ttl":"2h"}}]}""";
+        Assert.EndsWith("watched/n\t5\n", _cluster.RunWithInput(Encoding.UTF8.GetBytes(Add), "txn").Output, StringComparison.Ordinal);
+        Assert.Equal("renewed for 3600 s", Run("lease", "renew", lease));
+        Run("lease", "revoke", lease);
+
+        string changes = Run("watch", "watched/", "--after", $"{snapshot[1].GetProperty("token")}", "--previous", "--limit", "2");
+
+        Assert.Equal("1", snapshot[0].GetProperty("value").GetString());
+        Assert.Equal(["delete\twatched/a\t\t1", "put\twatched/n\t5"], changes.Split('\n').Order());
+        Assert.Equal(1, _cluster.Run("put", "watched/a", "1", "--lease", lease).ExitCode);
+        Assert.Equal(64, _cluster.Run("watch", "--after", "nonsense").ExitCode);
+    }
+
+    [Fact]
+    public void A_lock_excludes_other_commands_until_its_command_has_ended()
+    {
+        using var holder = new NodeProcess(_cluster.Root, "lock", "job", "--ttl", "1h", "--", "sh", "-c", "echo held; exec sleep 300");
+        Eventually.Holds(() => holder.Output, text => text.Contains("held", StringComparison.Ordinal), Timeout);
+        Assert.Equal(1, _cluster.Run("lock", "job", "--wait", "0", "--", "true").ExitCode);
+
+        holder.Terminate();
+
+        Assert.Equal(143, holder.ExitCode);
+        Assert.Equal(7, _cluster.Run("lock", "job", "--ttl", "1h", "--wait", "0", "--", "sh", "-c", "exit 7").ExitCode);
+    }
+
+    private string Run(params string[] arguments)
+    {
+        ProcessResult result = _cluster.Run(arguments);
+        result.AssertSucceeded();
+        return result.Output.TrimEnd();
+    }
+}
