@@ -4,6 +4,7 @@ using Lattice.Bench;
 return await new RootCommand("Measures Lattice, alone and in comparison with its peers.")
 {
     CompareCommand.Create(),
+    RecipesCommand.Create(),
     BackupCommand.Create(),
     WatchCommand.Create(),
     BalanceCommand.Create(),

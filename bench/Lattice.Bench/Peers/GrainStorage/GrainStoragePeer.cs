@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using Lattice.Bench.Peers.Lattices;
 
@@ -91,14 +90,7 @@ internal sealed class GrainStoragePeer(string name, string folder, LatticeSetup 
 
     private string StartRedis()
     {
-        _processes.Start(
-            DatabaseNumber,
-            new ProcessStartInfo(
-                "redis-server",
-                ["--port", Port(2), "--bind", "127.0.0.1", "--dir", folder, "--save", "", "--appendonly", "yes", "--appendfsync", "always"]
-            ),
-            "Install the Debian package redis-server."
-        );
+        _processes.Start(DatabaseNumber, RedisPeer.Server(Port(2), folder), "Install the Debian package redis-server.");
         return $"127.0.0.1:{Port(2)}";
     }
 
