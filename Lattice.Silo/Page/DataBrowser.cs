@@ -42,15 +42,14 @@ internal sealed class DataBrowser(ReplicaHost host, ShardRouter router, TimeProv
     public async Task<DataReport> ListAsync(byte[] prefix, byte[] from, CancellationToken cancellation)
     {
         var range = KeyRange.Prefix(prefix);
-        byte[] query = QueryBatch.EncodeScan(new ScanPage(range.Contains(from) ? from : prefix, range.To, PageRecords + 1, KeysOnly: true));
+        var wanted = new ScanPage(range.Contains(from) ? from : prefix, range.To, PageRecords + 1, KeysOnly: true);
         var records = new List<ScannedRecord>();
         var unread = new List<ReadOnlyMemory<byte>>();
         foreach (uint[] groups in Catalog.Map.Select(slots => slots.Group).Distinct().Chunk(ConcurrentGroups))
         {
             cancellation.ThrowIfCancellationRequested();
-            foreach (ReadOnlyMemory<byte> answer in await Task.WhenAll(groups.Select(g => QueryAsync(g, query))).ConfigureAwait(false))
+            foreach (ScanResult page in await Task.WhenAll(groups.Select(g => ScanAsync(g, wanted))).ConfigureAwait(false))
             {
-                ScanResult page = QueryBatch.DecodeScan(answer);
                 records = [.. records.Concat(page.Records).OrderBy(found => found.Key, KeyOrder).Take(PageRecords + 1)];
                 unread.Add(page.Next);
             }
@@ -69,6 +68,22 @@ internal sealed class DataBrowser(ReplicaHost host, ShardRouter router, TimeProv
 
     private DataRecord Describe(ReadOnlyMemory<byte> key, LatticeRecord record) =>
         new(Hex(key), $"{record.Revision}", record.ExpiresAt is { } end ? Math.Max(0, (end - time.GetUtcNow()).TotalSeconds) : null);
+
+    // A group also ends a page at its reserved keys. A second one shows whether any record follows.
+    private async Task<ScanResult> ScanAsync(uint group, ScanPage page)
+    {
+        ScanResult first = await ReadAsync(page).ConfigureAwait(false);
+        if (first.Next.IsEmpty || first.Records.Count > PageRecords)
+        {
+            return first;
+        }
+
+        ScanResult second = await ReadAsync(page with { From = first.Next }).ConfigureAwait(false);
+        return second with { Records = [.. first.Records, .. second.Records] };
+
+        async Task<ScanResult> ReadAsync(ScanPage part) =>
+            QueryBatch.DecodeScan(await QueryAsync(group, QueryBatch.EncodeScan(part)).ConfigureAwait(false));
+    }
 
     private async Task<ReadOnlyMemory<byte>> QueryAsync(uint group, byte[] query)
     {
