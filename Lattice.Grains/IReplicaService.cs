@@ -62,6 +62,16 @@ public interface IReplicaService : IGrainService
     [ResponseTimeout("00:00:02")]
     ValueTask<string> GetGateway();
 
+    /// <summary>Returns the URL of this node's etcd endpoint; empty if it is off.</summary>
+    [Alias("etcd-url")]
+    [ResponseTimeout("00:00:02")]
+    ValueTask<string> GetEtcdUrl();
+
+    /// <summary>Passes a message to the sequencer of the etcd key space (<c>docs/internals/etcd.md</c>).</summary>
+    [Alias("etcd")]
+    [ResponseTimeout("00:00:30")]
+    ValueTask<ReadOnlyMemory<byte>> Etcd(ReadOnlyMemory<byte> message);
+
     /// <summary>
     /// Compares the state of a group with that of the caller, which has diverged (<c>BucketRequest</c>, <c>BucketResponse</c>).
     /// Empty if this node has no such group.

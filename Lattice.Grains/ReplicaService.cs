@@ -24,6 +24,7 @@ public sealed class ReplicaService(
     BackupService backups,
     SampleSource samples,
     HaltNotices halts,
+    IEtcdHost etcd,
     SiloFailureDetector detector,
     IHostApplicationLifetime lifetime
 ) : GrainService(id, silo, loggerFactory), IReplicaService
@@ -64,6 +65,12 @@ public sealed class ReplicaService(
 
     /// <inheritdoc/>
     public ValueTask<string> GetGateway() => ValueTask.FromResult(info.Gateway);
+
+    /// <inheritdoc/>
+    public ValueTask<string> GetEtcdUrl() => ValueTask.FromResult(etcd.Url);
+
+    /// <inheritdoc/>
+    public ValueTask<ReadOnlyMemory<byte>> Etcd(ReadOnlyMemory<byte> message) => new(etcd.AnswerAsync(message));
 
     /// <inheritdoc/>
     public async ValueTask<ReadOnlyMemory<byte>> Compare(ReadOnlyMemory<byte> question) =>

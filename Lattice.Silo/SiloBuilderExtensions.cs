@@ -6,6 +6,7 @@ using Lattice.Grains;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Connections;
 using Lattice.Silo.Embedding;
+using Lattice.Silo.Etcd;
 using Lattice.Silo.Hosting;
 using Lattice.Silo.Membership;
 using Lattice.Silo.Security;
@@ -123,6 +124,12 @@ public static class SiloBuilderExtensions
         silo.Services.AddSingleton<ReplicaHostLifetime>();
         silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(services => services.GetRequiredService<ReplicaHostLifetime>());
         silo.Services.AddSingleton<IHostedService>(services => services.GetRequiredService<ReplicaHostLifetime>());
+
+        // Added last, so that it stops while the replicas still run.
+        silo.Services.AddSingleton<EtcdHost>();
+        silo.Services.AddSingleton<IEtcdHost>(services => services.GetRequiredService<EtcdHost>());
+        silo.Services.AddSingleton<IEtcdCalls>(services => services.GetRequiredService<EtcdHost>());
+        silo.Services.AddHostedService(services => services.GetRequiredService<EtcdHost>());
         return silo;
     }
 

@@ -24,7 +24,14 @@ internal sealed class TlsHandshake(TlsFiles files)
     /// <param name="next">Handles the encrypted connection after a successful handshake.</param>
     /// <param name="peer">Peers that are accepted.</param>
     /// <param name="refuse">Called with the reason if the peer is rejected.</param>
-    public async Task AcceptAsync(ConnectionContext context, ConnectionDelegate next, TlsPeer peer, Action<string> refuse)
+    /// <param name="protocols">Application protocols to negotiate; null: none.</param>
+    public async Task AcceptAsync(
+        ConnectionContext context,
+        ConnectionDelegate next,
+        TlsPeer peer,
+        Action<string> refuse,
+        List<SslApplicationProtocol>? protocols = null
+    )
     {
         var inner = new TransportStream(context.Transport);
         string? problem = null;
@@ -35,6 +42,7 @@ internal sealed class TlsHandshake(TlsFiles files)
             var options = new SslServerAuthenticationOptions
             {
                 ServerCertificateContext = material.Own,
+                ApplicationProtocols = protocols,
                 ClientCertificateRequired = peer != TlsPeer.Any,
                 CertificateChainPolicy = material.Policy(),
                 EnabledSslProtocols = SslProtocols.None,

@@ -34,4 +34,7 @@ namespace Lattice.Grains.Calls;
 [JsonSerializable(typeof(OperationReport))]
 [JsonSerializable(typeof(OperationHistory))]
 [JsonSerializable(typeof(TokenReply))]
+[JsonSerializable(typeof(EtcdRead))]
+[JsonSerializable(typeof(EtcdWrite))]
+[JsonSerializable(typeof(EtcdResult))]
 internal sealed partial class CallJson : JsonSerializerContext;

@@ -65,6 +65,12 @@ internal static class GrainCalls
     public static GrainCall<RevokeTokenArguments, TokenReply> RevokeToken { get; } =
         Token<RevokeTokenArguments>(nameof(ITokenGrain.Revoke), (tokens, a) => tokens.Revoke(a.Name, a.Who));
 
+    public static GrainCall<EtcdRead, EtcdResult> ReadEtcd { get; } =
+        new(typeof(IEtcdGrain), nameof(IEtcdGrain.Read), (grains, a) => grains.GetGrain<IEtcdGrain>(0).Read(a));
+
+    public static GrainCall<EtcdWrite, EtcdResult> WriteEtcd { get; } =
+        new(typeof(IEtcdGrain), nameof(IEtcdGrain.Write), (grains, a) => grains.GetGrain<IEtcdGrain>(0).Write(a));
+
     /// <summary>All calls.</summary>
     public static IReadOnlyList<GrainCall> All =>
         [
@@ -85,6 +91,8 @@ internal static class GrainCalls
             Tokens,
             CreateToken,
             RevokeToken,
+            ReadEtcd,
+            WriteEtcd,
         ];
 
     private static GrainCall<TArguments, TResult> Node<TArguments, TResult>(

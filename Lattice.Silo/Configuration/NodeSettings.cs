@@ -47,6 +47,9 @@ public sealed record NodeSettings
     /// <summary><c>[security]</c></summary>
     public required SecuritySettings Security { get; init; }
 
+    /// <summary><c>[etcd]</c></summary>
+    internal EtcdSettings Etcd { get; init; } = EtcdSettings.Off;
+
     /// <summary><c>[telemetry]</c></summary>
     public required TelemetrySettings Telemetry { get; init; }
 

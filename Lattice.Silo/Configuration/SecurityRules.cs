@@ -57,6 +57,13 @@ internal static class SecurityRules
                 + "Set tls_certificate, tls_key and tls_ca in [security].";
         }
 
+        if (settings.Etcd.Address.Length > 0 && IsReachable(settings.Etcd.Address) && security.Tls is null)
+        {
+            yield return $"etcd.address: other machines can reach {settings.Etcd.Address} without "
+                + $"{(security.TokensFile.Length == 0 ? "authentication or " : "")}encryption. Set tls_certificate, tls_key and tls_ca in "
+                + "[security], or use a loopback address.";
+        }
+
         if (IsReachable(settings.MetricsAddress) && security is { Tls: not null, Http: HttpSecurity.Plain })
         {
             yield return $"metrics.address: {settings.MetricsAddress} is served unencrypted to other machines. Set http = "

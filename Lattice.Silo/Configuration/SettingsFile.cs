@@ -190,6 +190,7 @@ public static class SettingsFile
                 TimeSpan.FromSeconds(Int("ai", "timeout_seconds"))
             ),
             Security = Security(key => Text("security", key)),
+            Etcd = EtcdSettings.Read(key => Get("etcd", key)),
             Telemetry = new TelemetrySettings(
                 Uri.TryCreate(Text("telemetry", "otlp_endpoint"), UriKind.Absolute, out Uri? collector) ? collector : null,
                 Text("telemetry", "otlp_protocol"),

@@ -297,6 +297,7 @@ internal static class SettingsSchema
             "Transport security of the [metrics] endpoint. \"plain\": HTTP. \"tls\": HTTPS. \"mutual-tls\": HTTPS that "
                 + "requires a client certificate signed by tls_ca."
         ),
+        .. EtcdSettings.Schema,
         new(
             "metrics",
             "address",

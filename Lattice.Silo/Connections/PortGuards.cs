@@ -30,5 +30,5 @@ internal sealed class PortGuards(NodeSettings settings, ConnectionLog log)
         connections.Use(next => context => guard.OnConnectionAsync(context, next));
     }
 
-    private PortGuard Create(NodePort port) => new(port, _limits, log, Silence);
+    public PortGuard Create(NodePort port) => new(port, _limits, log, Silence);
 }

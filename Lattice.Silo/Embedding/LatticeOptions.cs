@@ -80,7 +80,10 @@ public sealed class LatticeOptions
     /// <summary>Tokens, cluster secret and TLS.</summary>
     public SecurityOptions Security { get; } = new();
 
+    /// <summary>Endpoint for etcd's clients.</summary>
+    public EtcdOptions Etcd { get; } = new();
+
     /// <summary>All sections.</summary>
     internal IEnumerable<OptionsSection> Sections =>
-        [Membership, Performance, Consensus, Storage, Verification, Limits, Network, Ai, Security];
+        [Membership, Performance, Consensus, Storage, Verification, Limits, Network, Ai, Security, Etcd];
 }

@@ -23,6 +23,11 @@ internal static class PortCheck
             Check(settings.HealthAddress, "metrics.health_address");
         }
 
+        if (settings.Etcd.Address.Length > 0)
+        {
+            Check(settings.Etcd.Address, "etcd.address");
+        }
+
         void Check(string address, string key)
         {
             (string host, int port) = HostPort.Parse(address);

@@ -1,3 +1,4 @@
+using System.Net.Security;
 using Lattice.Grains.Access;
 using Microsoft.AspNetCore.Connections;
 
@@ -12,11 +13,16 @@ internal sealed class TlsEndpoints(TlsFiles files, AccessLog log)
     /// <param name="builder">Connection pipeline of the port.</param>
     /// <param name="peer">Peers to accept.</param>
     /// <param name="what">Description of the port for the log.</param>
-    public void Guard(IConnectionBuilder builder, TlsPeer peer, string what) =>
+    /// <param name="protocols">Application protocols to negotiate; null: none.</param>
+    public void Guard(IConnectionBuilder builder, TlsPeer peer, string what, List<SslApplicationProtocol>? protocols = null) =>
         builder.Use(next =>
             context =>
-                _handshake.AcceptAsync(context, next, peer, problem =>
-                    log.Connection(AccessReason.Certificate, what, context.RemoteEndPoint, problem)
+                _handshake.AcceptAsync(
+                    context,
+                    next,
+                    peer,
+                    problem => log.Connection(AccessReason.Certificate, what, context.RemoteEndPoint, problem),
+                    protocols
                 )
         );
 

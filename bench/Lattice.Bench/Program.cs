@@ -5,6 +5,7 @@ return await new RootCommand("Measures Lattice, alone and in comparison with its
 {
     CompareCommand.Create(),
     RecipesCommand.Create(),
+    EtcdWatchCommand.Create(),
     BackupCommand.Create(),
     WatchCommand.Create(),
     BalanceCommand.Create(),

@@ -12,6 +12,7 @@ internal static class StoreClients
     [
         LatticePeer.PeerName,
         EtcdPeer.PeerName,
+        LatticeEtcdPeer.PeerName,
         DotNextPeer.Unmodified,
         DotNextPeer.Synced,
         GrainStoragePeer.Lattice,
@@ -29,6 +30,7 @@ internal static class StoreClients
         {
             LatticePeer.PeerName => new LatticePeer(folder, lattice),
             EtcdPeer.PeerName => new EtcdPeer(folder),
+            LatticeEtcdPeer.PeerName => new LatticeEtcdPeer(folder, lattice),
             DotNextPeer.Unmodified or DotNextPeer.Synced => new DotNextPeer(name, folder),
             GrainStoragePeer.Lattice or GrainStoragePeer.Redis or GrainStoragePeer.PostgreSql or GrainStoragePeer.None =>
                 new GrainStoragePeer(name, folder, lattice),
@@ -43,7 +45,7 @@ internal static class StoreClients
         name switch
         {
             LatticePeer.PeerName => await LatticeStoreClient.ConnectAsync(address, cancellation).ConfigureAwait(false),
-            EtcdPeer.PeerName => new EtcdStoreClient(address),
+            EtcdPeer.PeerName or LatticeEtcdPeer.PeerName => new EtcdStoreClient(address),
             DotNextPeer.Unmodified or DotNextPeer.Synced => new DotNextStoreClient(NodePorts.Parse(address)),
             _ => await GrainStorageClient.ConnectAsync(address, cancellation).ConfigureAwait(false),
         };

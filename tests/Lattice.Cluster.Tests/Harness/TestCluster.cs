@@ -43,6 +43,9 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>Changes the <c>[cluster]</c> settings of all nodes.</summary>
     public Func<ClusterSettings, ClusterSettings> Configure { get; init; } = static settings => settings;
 
+    /// <summary>Changes any settings of a node.</summary>
+    public Func<NodeSettings, NodeSettings> ConfigureNode { get; init; } = static settings => settings;
+
     /// <summary>Sets the membership database of nodes started from now on; null: the cluster itself.</summary>
     public void KeepMembershipIn(MembershipSettings? database) =>
         _membership = database?.Provider switch
@@ -83,7 +86,7 @@ internal sealed class TestCluster : IAsyncDisposable
             """;
         SettingsResult read = SettingsFile.Parse(text, $"node{node}.toml", node, new LatticePaths(_folder.Path));
         Assert.True(read.Errors.Count == 0, string.Join('\n', read.Errors));
-        return read.Settings! with { Cluster = Configure(read.Settings.Cluster) };
+        return ConfigureNode(read.Settings! with { Cluster = Configure(read.Settings.Cluster) });
     }
 
     public async Task StartAsync(params int[] nodes)

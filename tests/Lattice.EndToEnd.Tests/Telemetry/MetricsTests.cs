@@ -19,6 +19,10 @@ public sealed class MetricsTests(MeasuredCluster measured) : IClassFixture<Measu
     [
         "lattice_access_denied_total counter",
         "lattice_credential_expiry_timestamp_seconds gauge",
+        "lattice_etcd_quota_bytes gauge",
+        "lattice_etcd_revision gauge",
+        "lattice_etcd_size_bytes gauge",
+        "lattice_etcd_watchers gauge",
         "lattice_membership_database_up gauge",
     ];
 

@@ -11,10 +11,12 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
     public const string PeerName = "lattice";
 
     private readonly LocalProcesses _processes = new();
-    private readonly int[] _ports = LocalProcesses.FreePorts(3 * setup.Nodes);
+    private readonly int[] _ports = LocalProcesses.FreePorts(4 * setup.Nodes);
     private readonly string _cluster = string.Create(CultureInfo.InvariantCulture, $"bench-{Environment.ProcessId}");
 
     public string Name => PeerName;
+
+    public bool ServesEtcd { get; init; }
 
     public string Description =>
         string.Create(
@@ -75,6 +77,8 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
 
     public Task KillAsync(int node) => _processes.KillAsync(node);
 
+    public string EtcdAddress(int node) => $"127.0.0.1:{_ports[(3 * setup.Nodes) + node - 1]}";
+
     /// <summary>Processor time of all nodes since their start.</summary>
     public TimeSpan ProcessorTime() =>
         Enumerable
@@ -133,6 +137,7 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
                 .AppendLine(CultureInfo.InvariantCulture, $"gateway = \"127.0.0.1:{GatewayPort(peer)}\"");
         }
 
+        text.AppendLine(ServesEtcd ? $"[etcd]\naddress = \"{EtcdAddress(node)}\"\nquota_mb = 8192" : "");
         text.AppendLine("[storage]").AppendLine("sync_on_write = true");
         text.AppendLine("[verification]").AppendLine(CultureInfo.InvariantCulture, $"enabled = {(setup.Verify ? "true" : "false")}");
         return text.AppendLine("[metrics]")

@@ -1,0 +1,155 @@
+namespace Lattice.Etcd.Mvcc;
+
+/// <param name="Compacted">Oldest revision that can be read; -1 before the first compaction.</param>
+/// <param name="Alarm">Member that raised NOSPACE; 0: none.</param>
+internal readonly record struct StoreState(long Revision, long Compacted, ulong Alarm);
+
+internal readonly record struct Savepoint(StoreState State, int Mutations, int LeaseChanges, int MutationBytes);
+
+/// <summary>An immutable copy of a store.</summary>
+internal sealed record StoreImage(StoreState State, Lease[] Leases, KeyValue[] Versions);
+
+/// <summary>
+/// Keys and leases in memory. The same mutations give the same store on every node. They are tentative until <see cref="Commit"/>:
+/// readers do not see them, because they read at the committed revision. Not thread-safe.
+/// </summary>
+internal sealed class Store
+{
+    private const int LeaseOverhead = 200;
+
+    private readonly Dictionary<long, Lease> _leases = [];
+    private readonly Stack<(long Id, Lease? Before)> _leaseChanges = [];
+    private readonly List<Mutation> _mutations = [];
+
+    public VersionIndex Index { get; } = new();
+
+    public StoreState Committed { get; private set; } = new(1, -1, 0);
+
+    /// <summary>The state after the tentative mutations.</summary>
+    public StoreState Latest { get; private set; } = new(1, -1, 0);
+
+    /// <summary>The leases after the tentative mutations.</summary>
+    public IReadOnlyDictionary<long, Lease> Leases => _leases;
+
+    /// <summary>The tentative mutations.</summary>
+    public IReadOnlyList<Mutation> Mutations => _mutations;
+
+    /// <summary>Encoded size of the tentative mutations.</summary>
+    public int MutationBytes { get; private set; }
+
+    public long Bytes => Index.Bytes + ((long)LeaseOverhead * _leases.Count);
+
+    public Savepoint Savepoint => new(Latest, _mutations.Count, _leaseChanges.Count, MutationBytes);
+
+    public void Apply(Mutation mutation)
+    {
+        _mutations.Add(mutation);
+        MutationBytes += 1 + CodedOutputStream.ComputeMessageSize(mutation);
+        switch (mutation.KindCase)
+        {
+            case Mutation.KindOneofCase.Put:
+                Put(mutation.Put, mutation.Revision);
+                break;
+            case Mutation.KindOneofCase.Delete:
+                var range = new KeyRange(mutation.Delete.Key, mutation.Delete.RangeEnd);
+                Delete([.. Index.Range(range).Select(version => version.Key)], mutation.Revision);
+                break;
+            case Mutation.KindOneofCase.Grant:
+                _leases.Add(mutation.Grant.ID, mutation.Grant);
+                _leaseChanges.Push((mutation.Grant.ID, null));
+                break;
+            case Mutation.KindOneofCase.Revoke:
+                _leases.Remove(mutation.Revoke, out Lease? revoked);
+                _leaseChanges.Push((mutation.Revoke, revoked));
+                Delete(Index.KeysOf(mutation.Revoke), mutation.Revision);
+                break;
+            case Mutation.KindOneofCase.Compact:
+                Latest = Latest with { Compacted = mutation.Compact };
+                break;
+            case Mutation.KindOneofCase.Alarm:
+                Latest = Latest with { Alarm = mutation.Alarm };
+                break;
+            default:
+                throw new InvalidDataException("The log has a mutation of an unknown kind.");
+        }
+    }
+
+    public void Commit()
+    {
+        if (Latest.Compacted != Committed.Compacted)
+        {
+            Index.Compact(Latest.Compacted);
+        }
+
+        (Committed, MutationBytes) = (Latest, 0);
+        _mutations.Clear();
+        _leaseChanges.Clear();
+    }
+
+    public void Rollback() => Rollback(new Savepoint(Committed, 0, 0, 0));
+
+    public void Rollback(Savepoint to)
+    {
+        Index.Truncate(to.State.Revision);
+        (Latest, MutationBytes) = (to.State, to.MutationBytes);
+        _mutations.RemoveRange(to.Mutations, _mutations.Count - to.Mutations);
+        while (_leaseChanges.Count > to.LeaseChanges)
+        {
+            (long id, Lease? before) = _leaseChanges.Pop();
+            _leases.Remove(id);
+            if (before is not null)
+            {
+                _leases.Add(id, before);
+            }
+        }
+    }
+
+    public StoreImage Capture() =>
+        _mutations.Count == 0
+            ? new StoreImage(Committed, [.. _leases.Values], Index.Capture(Committed.Compacted))
+            : throw new InvalidOperationException("An image must not contain tentative mutations.");
+
+    public void Load(ImagePart part)
+    {
+        Committed = Latest = new StoreState(part.Revision, part.Compacted, part.Alarm);
+        foreach (Lease lease in part.Leases)
+        {
+            _leases.Add(lease.ID, lease);
+        }
+
+        foreach (KeyValue version in part.Versions)
+        {
+            Index.Append(version, isChange: version.ModRevision >= part.Compacted);
+        }
+    }
+
+    private void Put(PutRequest put, long revision)
+    {
+        KeyValue? previous = Index.Get(put.Key);
+        Append(
+            new KeyValue
+            {
+                Key = put.Key,
+                Value = put.IgnoreValue ? previous!.Value : put.Value,
+                Lease = put.IgnoreLease ? previous!.Lease : put.Lease,
+                CreateRevision = previous?.CreateRevision ?? revision,
+                ModRevision = revision,
+                Version = (previous?.Version ?? 0) + 1,
+            }
+        );
+    }
+
+    private void Delete(ByteString[] keys, long revision)
+    {
+        foreach (ByteString key in keys)
+        {
+            Append(new KeyValue { Key = key, ModRevision = revision });
+        }
+    }
+
+    private void Append(KeyValue version)
+    {
+        Index.Append(version);
+        Latest = Latest with { Revision = version.ModRevision };
+    }
+}

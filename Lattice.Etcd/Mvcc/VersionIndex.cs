@@ -1,0 +1,183 @@
+namespace Lattice.Etcd.Mvcc;
+
+/// <summary>A version of a key, and the one that it replaced.</summary>
+internal readonly record struct Change(KeyValue Current, KeyValue? Previous);
+
+/// <summary>All versions that are not compacted, by key and by revision. Versions are immutable: responses share them.</summary>
+internal sealed class VersionIndex
+{
+    // Approximate memory beside the bytes of keys and values.
+    private const int VersionOverhead = 160;
+    private const int KeyOverhead = 200;
+
+    private readonly Dictionary<ByteString, List<KeyValue>> _versions = new(KeyComparer.Instance);
+    private readonly SortedSet<ByteString> _keys = new(KeyComparer.Instance);
+    private readonly Dictionary<long, SortedSet<ByteString>> _leased = [];
+    private readonly List<Change> _changes = [];
+
+    /// <summary>The changes from the compacted revision on, in order.</summary>
+    public IReadOnlyList<Change> Changes => _changes;
+
+    public long Bytes { get; private set; }
+
+    /// <summary>Number of keys that exist.</summary>
+    public long Keys { get; private set; }
+
+    public static int SizeOf(KeyValue? version) => version is null ? 0 : VersionOverhead + version.Key.Length + version.Value.Length;
+
+    public KeyValue? Get(ByteString key, long revision = long.MaxValue)
+    {
+        if (!_versions.TryGetValue(key, out List<KeyValue>? versions))
+        {
+            return null;
+        }
+
+        int count = versions[^1].ModRevision <= revision ? versions.Count : CountBefore(versions, revision + 1);
+        return count > 0 && versions[count - 1] is { Version: > 0 } found ? found : null;
+    }
+
+    /// <summary>Returns the keys that existed at a revision, in order.</summary>
+    public IEnumerable<KeyValue> Range(KeyRange range, long revision = long.MaxValue)
+    {
+        IEnumerable<ByteString> keys =
+            range.IsSingle ? [range.Key]
+            : _keys.Max is { } last && KeyComparer.Instance.Compare(range.Key, last) <= 0 ? _keys.GetViewBetween(range.Key, last)
+            : [];
+        foreach (ByteString key in keys)
+        {
+            if (!range.Contains(key))
+            {
+                break;
+            }
+
+            if (Get(key, revision) is { } version)
+            {
+                yield return version;
+            }
+        }
+    }
+
+    public ByteString[] KeysOf(long lease) => _leased.TryGetValue(lease, out SortedSet<ByteString>? keys) ? [.. keys] : [];
+
+    /// <summary>Returns the position in <see cref="Changes"/> of the first change at or after a revision.</summary>
+    public int PositionOf(long revision) => CountBefore(_changes, revision, static change => change.Current.ModRevision);
+
+    /// <summary>Returns the versions from before the compacted revision in any order, and then all others in order.</summary>
+    public KeyValue[] Capture(long compacted) =>
+        [.. _versions.Values.Select(versions => versions[0]).Where(v => v.ModRevision < compacted), .. _changes.Select(c => c.Current)];
+
+    /// <param name="isChange">False for a version from before the compacted revision.</param>
+    public void Append(KeyValue version, bool isChange = true)
+    {
+        KeyValue? previous = null;
+        if (_versions.TryGetValue(version.Key, out List<KeyValue>? versions))
+        {
+            // The versions share one copy of the key.
+            version.Key = versions[^1].Key;
+            previous = versions[^1].Version > 0 ? versions[^1] : null;
+            versions.Add(version);
+        }
+        else
+        {
+            _versions.Add(version.Key, [version]);
+            _keys.Add(version.Key);
+            Bytes += KeyOverhead;
+        }
+
+        Bytes += SizeOf(version);
+        Replace(previous, version);
+        if (isChange)
+        {
+            _changes.Add(new Change(version, previous));
+        }
+    }
+
+    /// <summary>Undoes the changes after a revision.</summary>
+    public void Truncate(long revision)
+    {
+        while (_changes.Count > 0 && _changes[^1].Current.ModRevision > revision)
+        {
+            (KeyValue version, KeyValue? previous) = _changes[^1];
+            _changes.RemoveAt(_changes.Count - 1);
+            List<KeyValue> versions = _versions[version.Key];
+            Remove(versions, versions.Count - 1, 1);
+            Replace(version, previous);
+        }
+    }
+
+    /// <summary>Removes the versions that neither reads nor watches from a revision on can see.</summary>
+    public void Compact(long revision)
+    {
+        for (int i = 0; i < _changes.Count && _changes[i].Current.ModRevision <= revision; i++)
+        {
+            _changes[i] = _changes[i] with { Previous = null };
+            if (_versions.TryGetValue(_changes[i].Current.Key, out List<KeyValue>? versions))
+            {
+                int older = CountBefore(versions, revision);
+                bool isReplaced = older < versions.Count && versions[older].ModRevision == revision;
+                Remove(versions, 0, older > 0 && !isReplaced && versions[older - 1].Version > 0 ? older - 1 : older);
+            }
+        }
+
+        _changes.RemoveRange(0, PositionOf(revision));
+    }
+
+    private static int CountBefore(List<KeyValue> versions, long revision) => CountBefore(versions, revision, static v => v.ModRevision);
+
+    private static int CountBefore<T>(List<T> items, long revision, Func<T, long> revisionOf)
+    {
+        (int low, int high) = (0, items.Count);
+        while (low < high)
+        {
+            int middle = (low + high) >>> 1;
+            (low, high) = revisionOf(items[middle]) < revision ? (middle + 1, high) : (low, middle);
+        }
+
+        return low;
+    }
+
+    private void Remove(List<KeyValue> versions, int first, int count)
+    {
+        ByteString key = versions[0].Key;
+        for (int i = first; i < first + count; i++)
+        {
+            Bytes -= SizeOf(versions[i]);
+        }
+
+        versions.RemoveRange(first, count);
+        if (versions.Count == 0)
+        {
+            _versions.Remove(key);
+            _keys.Remove(key);
+            Bytes -= KeyOverhead;
+        }
+        else if (versions.Count < versions.Capacity / 4)
+        {
+            versions.TrimExcess();
+        }
+    }
+
+    private void Replace(KeyValue? before, KeyValue? after)
+    {
+        Keys += (after?.Version > 0 ? 1 : 0) - (before?.Version > 0 ? 1 : 0);
+        if (before?.Lease == after?.Lease)
+        {
+            return;
+        }
+
+        if (before is { Lease: not 0 } && _leased[before.Lease].Remove(before.Key) && _leased[before.Lease].Count == 0)
+        {
+            _leased.Remove(before.Lease);
+        }
+
+        if (after is { Lease: not 0 })
+        {
+            if (!_leased.TryGetValue(after.Lease, out SortedSet<ByteString>? keys))
+            {
+                _leased[after.Lease] = keys = new SortedSet<ByteString>(KeyComparer.Instance);
+            }
+
+            keys.Add(after.Key);
+        }
+    }
+}

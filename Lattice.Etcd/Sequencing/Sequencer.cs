@@ -1,0 +1,186 @@
+using Lattice.Etcd.Mvcc;
+using Lattice.Etcd.Storage;
+using Lattice.Grains.Requests;
+
+namespace Lattice.Etcd.Sequencing;
+
+/// <summary>
+/// Orders all writes while this node leads the group. It executes the waiting proposals in memory, commits their mutations as one entry,
+/// and then replies. Safety does not depend on leadership: every reply follows a compare-and-set or a linearizable read of the head, and a
+/// new sequencer changes the head first.
+/// </summary>
+internal sealed class Sequencer(IEtcdGroup group, Journal journal, KeySpace space, LayerOptions options, FailureLog log)
+{
+    private const int BatchBytes = 1 << 20;
+
+    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(250);
+
+    private Epoch? _epoch;
+
+    public ProposalQueue Queue { get; } = new();
+
+    /// <summary>Runs until the cancellation, and completes the current entry.</summary>
+    public async Task RunAsync(CancellationToken draining)
+    {
+        await using ITimer ticks = TimeProvider.System.CreateTimer(_ => Queue.Added.Pulse(), null, Tick, Tick);
+        await using CancellationTokenRegistration closing = draining.Register(Queue.Close);
+        while (!draining.IsCancellationRequested)
+        {
+            Task added = Queue.Added.Next;
+            List<PendingProposal> batch = Queue.Take(Math.Min(BatchBytes, journal.MaxMutationBytes));
+            bool hasMore = false;
+            if (group.Leader == group.Node)
+            {
+                hasMore = await RunTurnAsync(batch);
+            }
+            else
+            {
+                Resign(batch, PendingProposal.Retry);
+            }
+
+            if (batch.Count == 0 && !hasMore)
+            {
+                await added;
+            }
+        }
+    }
+
+    private static Reply ReplyTo(WriteStatus failure) =>
+        failure switch
+        {
+            WriteStatus.NotExecuted => PendingProposal.Retry,
+            WriteStatus.DiskFull => Errors.NoSpace.ToReply(),
+            _ => Errors.LeaderFailed.ToReply(),
+        };
+
+    /// <returns>Whether a checkpoint has further steps.</returns>
+    private async Task<bool> RunTurnAsync(List<PendingProposal> batch)
+    {
+        await space.Writer.WaitAsync(CancellationToken.None);
+        try
+        {
+            // After a time without a leader, the leases get a new time to live: clients could not renew them.
+            if (
+                _epoch is null
+                || _epoch.LeaderChange.IsCompleted
+                || _epoch.Store != space.Store
+                || _epoch.Head.Log.End != space.Position?.End
+            )
+            {
+                WriteStatus status = await BeginEpochAsync();
+                if (status != WriteStatus.Executed)
+                {
+                    Resign(batch, status == WriteStatus.DiskFull ? ReplyTo(status) : PendingProposal.Retry);
+                    return false;
+                }
+            }
+
+            return await CommitAsync(_epoch!, batch) && await CheckpointAsync(_epoch!);
+        }
+        catch (Exception e)
+        {
+            Resign(batch, log.Report(e).ToReply());
+            return false;
+        }
+        finally
+        {
+            space.Rollback();
+            space.Writer.Release();
+        }
+    }
+
+    private async Task<WriteStatus> BeginEpochAsync()
+    {
+        Task leaderChange = group.LeaderChange(group.Node);
+        Head before = await space.CatchUpAsync(await journal.ReadHeadAsync());
+        var after = new Head(before) { Epoch = (ulong)Random.Shared.NextInt64(1, long.MaxValue) };
+        WriteStatus status = await journal.WriteAsync(before, after, []);
+        if (status == WriteStatus.Executed)
+        {
+            var executor = new ProposalExecutor(space.Store, group.Node, journal.MaxMutationBytes, options, log);
+            _epoch = new Epoch(space.Store, executor, new Checkpointer(journal, options), leaderChange) { Head = after };
+        }
+
+        return status;
+    }
+
+    private async Task<bool> CommitAsync(Epoch epoch, List<PendingProposal> batch)
+    {
+        List<Reply> replies;
+        lock (space.Lock)
+        {
+            epoch.Executor.Expire(batch);
+            replies = batch.ConvertAll(pending =>
+                pending.Task.IsCompleted ? PendingProposal.Retry : epoch.Executor.Execute(pending.Proposal)
+            );
+        }
+
+        WriteStatus status =
+            epoch.Store.Mutations.Count > 0 ? await AppendAsync(epoch)
+            : batch.Count == 0 || epoch.Head.Equals(await journal.ReadHeadAsync()) ? WriteStatus.Executed
+            : WriteStatus.NotExecuted;
+        if (status != WriteStatus.Executed)
+        {
+            Resign(batch, ReplyTo(status));
+            return false;
+        }
+
+        for (int i = 0; i < batch.Count; i++)
+        {
+            batch[i].TrySetResult(replies[i]);
+        }
+
+        return true;
+    }
+
+    private async Task<WriteStatus> AppendAsync(Epoch epoch)
+    {
+        Store store = epoch.Store;
+        Head after = epoch.Head.Clone();
+        var entry = new Entry
+        {
+            Epoch = after.Epoch,
+            Mutations = { store.Mutations },
+            Revision = store.Latest.Revision,
+            Keys = store.Index.Keys,
+        };
+        Operation[] records = [.. RecordChain.Log.Append(after.Log, entry.ToByteArray(), journal.PieceBytes)];
+        after.LogCost += RecordChain.CostOf(records);
+        WriteStatus status = await journal.WriteAsync(epoch.Head, after, records);
+        if (status == WriteStatus.Executed)
+        {
+            epoch.Head = after;
+            space.Commit(after.Log);
+        }
+
+        return status;
+    }
+
+    private async Task<bool> CheckpointAsync(Epoch epoch)
+    {
+        if (epoch.Checkpointer.Plan(epoch.Head, epoch.Store) is not { } step)
+        {
+            return false;
+        }
+
+        if (await journal.WriteAsync(epoch.Head, step.After, step.Operations) != WriteStatus.Executed)
+        {
+            _epoch = null;
+            return false;
+        }
+
+        epoch.Head = step.After;
+        return true;
+    }
+
+    private void Resign(List<PendingProposal> batch, Reply reply)
+    {
+        _epoch = null;
+        batch.ForEach(pending => pending.TrySetResult(reply));
+    }
+
+    private sealed record Epoch(Store Store, ProposalExecutor Executor, Checkpointer Checkpointer, Task LeaderChange)
+    {
+        public required Head Head { get; set; }
+    }
+}

@@ -1,0 +1,134 @@
+using System.IO.Hashing;
+using System.Security.Cryptography;
+using Lattice.Etcd.Mvcc;
+using Lattice.Etcd.Snapshots;
+
+namespace Lattice.Etcd.Services;
+
+/// <summary>The services Maintenance and Cluster.</summary>
+internal sealed class MaintenanceService(EtcdLayer layer)
+{
+    /// <summary>The version of etcd whose behavior the endpoint has. Clients choose features and paths by it.</summary>
+    public const string Version = "3.4.23";
+
+    private const string Name = "etcdserverpb.Maintenance/";
+    private const int BlobBytes = 256 << 10;
+
+    // A node without a majority reports its status, too.
+    private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(1);
+
+    public void AddTo(IMethodTable table)
+    {
+        table.Unary<EmptyRequest, StatusResponse>(new($"{Name}Status", Role.Read, "maintenance/status"), (_, call) => StatusAsync(call));
+        table.Unary<AlarmRequest, AlarmResponse>(new($"{Name}Alarm", Role.Read, "maintenance/alarm"), AlarmAsync);
+        table.Unary<EmptyRequest, EmptyResponse>(new($"{Name}Defragment", Role.Admin, "maintenance/defragment"), (_, _) =>
+            Task.FromResult(new EmptyResponse())
+        );
+        table.Unary<HashRequest, HashResponse>(new($"{Name}Hash", Role.Admin, "maintenance/hash"), HashAsync);
+        table.Unary<HashRequest, HashResponse>(new($"{Name}HashKV", Role.Admin, "maintenance/hashkv"), HashAsync);
+        table.Streaming<EmptyRequest, SnapshotResponse>(new($"{Name}Snapshot", Role.Admin, "maintenance/snapshot"), (_, send, call) =>
+            SnapshotAsync(send, call)
+        );
+        table.Unary<MoveLeaderRequest, EmptyResponse>(
+            new($"{Name}MoveLeader", Role.Admin, "maintenance/transfer-leadership"),
+            MoveLeaderAsync
+        );
+
+        // Clients discover the members before they authenticate.
+        table.Unary<EmptyRequest, MemberListResponse>(
+            new("etcdserverpb.Cluster/MemberList", Role.None, "cluster/member/list"),
+            async (_, call) =>
+                new MemberListResponse { Header = layer.Header(0), Members = { await call.Administration.GetMembersAsync() } }
+        );
+        foreach (string change in (string[])["Add", "Remove", "Update", "Promote"])
+        {
+            var route = new Route($"etcdserverpb.Cluster/Member{change}", Role.Admin, $"cluster/member/{change.ToLowerInvariant()}");
+            table.Unary<EmptyRequest, EmptyResponse>(route, (_, _) =>
+                throw Errors.Unsupported("Use 'lattice admin add-node' and 'lattice admin remove-node'")
+            );
+        }
+    }
+
+    private async Task<StatusResponse> StatusAsync(Call call)
+    {
+        await layer.Barrier.TryPassAsync(StatusTimeout, call.Cancellation);
+        (StoreState state, long bytes) = layer.Space.Read(store => (store.Committed, store.Bytes));
+        var status = new StatusResponse
+        {
+            Header = layer.Header(state.Revision),
+            Version = Version,
+            DbSize = bytes,
+            DbSizeInUse = bytes,
+            Leader = (ulong)layer.Group.Leader,
+        };
+        (status.RaftTerm, status.RaftIndex, status.RaftAppliedIndex) = layer.Group.Raft;
+        status.Errors.AddRange(status.Leader == 0 ? [Errors.NoLeader.Status.Detail] : []);
+        status.Errors.AddRange(state.Alarm != 0 ? [$"memberID:{state.Alarm} alarm:NOSPACE "] : []);
+        return status;
+    }
+
+    private async Task<AlarmResponse> AlarmAsync(AlarmRequest request, Call call)
+    {
+        call.Demand(request.Action == AlarmAction.Get ? Role.None : Role.Admin);
+        Reply reply = await layer.ProposeAsync(new Proposal { Alarm = request }, call.Cancellation);
+        return reply.Alarms;
+    }
+
+    private async Task<HashResponse> HashAsync(HashRequest request, Call call)
+    {
+        StoreImage image = await CaptureAsync(call);
+        long revision = request.Revision > 0 ? request.Revision : image.State.Revision;
+        if (revision < image.State.Compacted || revision > image.State.Revision)
+        {
+            throw revision < image.State.Compacted ? Errors.Compacted : Errors.FutureRevision;
+        }
+
+        // A sum, because the order of the oldest versions differs between nodes.
+        uint hash = image
+            .Versions.Where(v => v.ModRevision <= revision)
+            .Aggregate(0U, (sum, v) => sum + XxHash32.HashToUInt32(v.ToByteArray()));
+        return new HashResponse
+        {
+            Header = layer.Header(image.State.Revision),
+            Hash = hash,
+            CompactRevision = image.State.Compacted,
+        };
+    }
+
+    private async Task SnapshotAsync(Send<SnapshotResponse> send, Call call)
+    {
+        BoltFile file = EtcdSnapshot.Of(await CaptureAsync(call));
+        using var checksum = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        long remaining = file.Length;
+        foreach (byte[] pages in file.Encode())
+        {
+            call.Cancellation.ThrowIfCancellationRequested();
+            checksum.AppendData(pages);
+            foreach (byte[] blob in pages.Chunk(BlobBytes))
+            {
+                remaining -= blob.Length;
+                await send([new SnapshotResponse { RemainingBytes = (ulong)remaining, Blob = UnsafeByteOperations.UnsafeWrap(blob) }]);
+            }
+        }
+
+        await send([new SnapshotResponse { Blob = ByteString.CopyFrom(checksum.GetHashAndReset()) }]);
+    }
+
+    private async Task<StoreImage> CaptureAsync(Call call)
+    {
+        await layer.Barrier.PassAsync(call.Cancellation);
+        return await layer.Space.CaptureAsync(call.Cancellation);
+    }
+
+    private async Task<EmptyResponse> MoveLeaderAsync(MoveLeaderRequest request, Call call)
+    {
+        if (!Array.Exists(await call.Administration.GetMembersAsync(), member => member.ID == request.TargetID))
+        {
+            throw Errors.BadTransferee;
+        }
+
+        return await call.Administration.MoveLeaderAsync((int)request.TargetID, call.Token, call.Cancellation) is { } failure
+            ? throw Errors.Of(Grpc.Core.StatusCode.FailedPrecondition, $"lattice: {failure}")
+            : new EmptyResponse { Header = layer.Header() };
+    }
+}

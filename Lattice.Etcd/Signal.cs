@@ -1,0 +1,30 @@
+namespace Lattice.Etcd;
+
+/// <summary>Wakes all waiters. A waiter takes <see cref="Next"/> before it checks its condition, so it misses no change.</summary>
+internal sealed class Signal
+{
+    private TaskCompletionSource? _next;
+
+    public Task Next
+    {
+        get
+        {
+            if (Volatile.Read(ref _next) is { } existing)
+            {
+                return existing.Task;
+            }
+
+            var created = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            return (Interlocked.CompareExchange(ref _next, created, null) ?? created).Task;
+        }
+    }
+
+    public void Pulse() => Interlocked.Exchange(ref _next, null)?.SetResult();
+}
+
+internal static class TaskWaits
+{
+    /// <summary>Waits for the task, the timeout or the cancellation, and never throws.</summary>
+    public static async Task WaitAtMostAsync(this Task task, TimeSpan timeout, CancellationToken cancellation) =>
+        await task.WaitAsync(timeout, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+}

@@ -1,0 +1,113 @@
+using System.Net;
+using Grpc.AspNetCore.Server.Model;
+using Lattice.Etcd.Services;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace Lattice.Etcd.Transport;
+
+/// <summary>The listener. It is a web server of its own, so that it shares neither routes nor limits with the node's host.</summary>
+internal sealed class EtcdServer : IAsyncDisposable
+{
+    private const int MaxMessageBytes = 2 << 20;
+    private const int MaxStreamsPerConnection = 10_000;
+
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromMilliseconds(500);
+
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly WebApplication _app;
+
+    /// <param name="guard">Adds limits and TLS to connections.</param>
+    public EtcdServer(EtcdLayer layer, IEtcdAdministration administration, IPEndPoint address, Action<IConnectionBuilder> guard)
+    {
+        var runner = new CallRunner(layer, administration, _stopping.Token);
+        var grpc = new GrpcMethods(runner, AddMethods);
+        WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new() { ContentRootPath = AppContext.BaseDirectory });
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => Configure(kestrel, address, guard));
+        builder.Services.AddSingleton<IHostLifetime, DetachedLifetime>();
+        builder.Services.AddSingleton(grpc).AddSingleton<IServiceMethodProvider<GrpcMethods>>(grpc);
+        builder.Services.AddRoutingCore().AddGrpc(options => options.MaxReceiveMessageSize = MaxMessageBytes);
+        _app = builder.Build();
+        _app.MapGrpcService<GrpcMethods>();
+        AddMethods(new JsonGateway(_app, runner));
+        _app.MapGet("/version", http => WriteAsync(http, $$"""{"etcdserver":"{{MaintenanceService.Version}}","etcdcluster":"3.4.0"}"""));
+        _app.MapGet("/health", http => HealthAsync(http, layer));
+
+        // 'etcdctl check datascale' reads this metric.
+        _app.MapGet("/metrics", http =>
+            http.Response.WriteAsync($"process_resident_memory_bytes {Environment.WorkingSet}\n", http.RequestAborted)
+        );
+
+        void AddMethods(IMethodTable table)
+        {
+            var kv = new KvService(layer);
+            kv.AddTo(table);
+            new WatchService(layer).AddTo(table);
+            new LeaseService(layer).AddTo(table);
+            new ConcurrencyService(layer, kv).AddTo(table);
+            new MaintenanceService(layer).AddTo(table);
+            new AuthService(layer, administration).AddTo(table);
+        }
+    }
+
+    public Task StartAsync(CancellationToken cancellation) => _app.StartAsync(cancellation);
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stopping.CancelAsync();
+        using var deadline = new CancellationTokenSource(StopTimeout);
+        await _app.StopAsync(deadline.Token);
+        await _app.DisposeAsync();
+        _stopping.Dispose();
+    }
+
+    private static void Configure(KestrelServerOptions kestrel, IPEndPoint address, Action<IConnectionBuilder> guard)
+    {
+        kestrel.AddServerHeader = false;
+        kestrel.RequestHeaderEncodingSelector = AuthorityEncoding.Select;
+
+        // Kestrel does not know whether a connection is encrypted.
+        kestrel.AllowAlternateSchemes = true;
+        kestrel.Limits.MaxRequestBodySize = 2 * MaxMessageBytes;
+        kestrel.Limits.Http2.MaxStreamsPerConnection = MaxStreamsPerConnection;
+
+        // One paused watch must not end the connection with its other streams. Pings find lost clients.
+        kestrel.Limits.MinResponseDataRate = null;
+        kestrel.Limits.Http2.KeepAlivePingDelay = TimeSpan.FromMinutes(1);
+        kestrel.Listen(address, listen =>
+        {
+            listen.Protocols = HttpProtocols.Http1AndHttp2;
+            guard(listen);
+            listen.Use(next => connection => ProtocolDetection.OnConnectionAsync(connection, next));
+        });
+    }
+
+    private static async Task HealthAsync(HttpContext http, EtcdLayer layer)
+    {
+        bool isHealthy =
+            layer.Group.Leader != 0
+            && await layer.Barrier.TryPassAsync(layer.Options.RequestTimeout, http.RequestAborted)
+            && layer.Space.State.Alarm == 0;
+        http.Response.StatusCode = isHealthy ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
+        await WriteAsync(http, isHealthy ? """{"health":"true"}""" : """{"health":"false"}""");
+    }
+
+    private static Task WriteAsync(HttpContext http, string json)
+    {
+        (http.Response.ContentType, http.Response.ContentLength) = (JsonGateway.ContentType, json.Length);
+        return http.Response.WriteAsync(json, http.RequestAborted);
+    }
+
+    /// <summary>Leaves the signals of the process to the node's host.</summary>
+    private sealed class DetachedLifetime : IHostLifetime
+    {
+        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+}

@@ -1,0 +1,11 @@
+namespace Lattice.Grains;
+
+/// <summary>The etcd layer of this node, for calls of other nodes.</summary>
+public interface IEtcdHost
+{
+    /// <summary>URL of the endpoint; empty if it is off.</summary>
+    string Url { get; }
+
+    /// <summary>Answers a message to the sequencer. The answer is empty while the node starts or stops.</summary>
+    Task<ReadOnlyMemory<byte>> AnswerAsync(ReadOnlyMemory<byte> message);
+}

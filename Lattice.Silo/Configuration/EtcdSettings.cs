@@ -1,0 +1,74 @@
+using static Lattice.Silo.Configuration.SettingsSchema;
+
+namespace Lattice.Silo.Configuration;
+
+/// <summary><c>[etcd]</c></summary>
+/// <param name="Address">host:port of the endpoint; empty: it is off.</param>
+/// <param name="QuotaBytes">Maximum size of the key space with its history.</param>
+/// <param name="KeepRevisions">Revisions that automatic compaction keeps; 0: all.</param>
+/// <param name="RequestTimeout">Time for which a request waits for a leader and a majority.</param>
+internal sealed record EtcdSettings(string Address, long QuotaBytes, long KeepRevisions, TimeSpan RequestTimeout)
+{
+    private const int MinKeyBytes = 32;
+
+    public static EtcdSettings Off { get; } = new("", 1L << 30, 0, TimeSpan.FromSeconds(7));
+
+    public static IEnumerable<SettingDefinition> Schema =>
+        [
+            new(
+                "etcd",
+                "address",
+                SettingKind.Address,
+                (_, _) => "",
+                "Address of the endpoint for etcd's clients, for example \"127.0.0.1:2379\". Empty: none."
+            )
+            {
+                MayBeEmpty = true,
+            },
+            Integer(
+                "etcd",
+                "quota_mb",
+                Off.QuotaBytes >> 20,
+                1,
+                16_384,
+                "Size in MiB of the etcd key space with its history, above which puts are rejected. Nodes keep all of it in memory."
+            ),
+            Integer(
+                "etcd",
+                "keep_revisions",
+                0,
+                0,
+                1_000_000_000,
+                "Revisions of the etcd key space that automatic compaction keeps. 0: the history grows until a client compacts it."
+            ),
+            Integer(
+                "etcd",
+                "request_timeout_seconds",
+                (long)Off.RequestTimeout.TotalSeconds,
+                1,
+                600,
+                "Seconds for which a request to the etcd endpoint waits for a leader and a majority."
+            ),
+        ];
+
+    public static EtcdSettings Read(Func<string, object> get) =>
+        new(
+            (string)get("address"),
+            (long)get("quota_mb") << 20,
+            (long)get("keep_revisions"),
+            TimeSpan.FromSeconds((long)get("request_timeout_seconds"))
+        );
+
+    public void Check(LimitSettings limits, IEnumerable<string> otherAddresses, Action<string, string> error)
+    {
+        if (Address.Length > 0 && otherAddresses.Contains(Address))
+        {
+            error("etcd.address", $"{Address} is already in use; every address must be unique.");
+        }
+
+        if (Address.Length > 0 && (limits.MaxKeyBytes < MinKeyBytes || limits.MaxTransactionOperations < 2))
+        {
+            error("etcd.address", $"needs max_key_bytes of at least {MinKeyBytes}, and max_transaction_operations of at least 2.");
+        }
+    }
+}

@@ -1,0 +1,83 @@
+using Google.Protobuf;
+using Grpc.Core;
+using Lattice.Etcd.Protos;
+using Lattice.Etcd.Services;
+using Lattice.Grains;
+
+namespace Lattice.Silo.Etcd;
+
+/// <summary>Translates the calls of Lattice's client into requests of etcd.</summary>
+internal sealed class EtcdCalls(KvService kv) : IEtcdCalls
+{
+    private const int PageKeys = 10_000;
+    private const int PageBytes = 1 << 20;
+
+    public Task<EtcdResult> ReadAsync(EtcdRead read) =>
+        TranslateErrorsAsync(async () =>
+        {
+            var request = new RangeRequest
+            {
+                Key = Bytes(read.Key),
+                RangeEnd = Bytes(read.End),
+                Revision = read.Revision,
+                Limit = PageKeys,
+            };
+            RangeResponse range = await kv.RangeAsync(request, CancellationToken.None).ConfigureAwait(false);
+            int bytes = 0;
+            EtcdRow[] rows = [.. range.Kvs.TakeWhile((key, i) => (bytes += key.CalculateSize()) <= PageBytes || i == 0).Select(RowOf)];
+            return new EtcdResult(range.Header.Revision, rows) { HasMore = rows.Length < range.Count };
+        });
+
+    public Task<EtcdResult> WriteAsync(EtcdWrite write) =>
+        TranslateErrorsAsync(async () =>
+        {
+            ByteString key = Bytes(write.Key);
+            var request = new TxnRequest();
+            request.Success.Add(
+                write.Value is null
+                    ? new RequestOp { RequestDeleteRange = new DeleteRangeRequest { Key = key } }
+                    : new RequestOp
+                    {
+                        RequestPut = new PutRequest { Key = key, Value = Bytes(write.Value) },
+                    }
+            );
+            if (write.Expected is { } revision)
+            {
+                request.Compare.Add(
+                    new Compare
+                    {
+                        Key = key,
+                        Target = Compare.Types.CompareTarget.Mod,
+                        ModRevision = revision,
+                    }
+                );
+            }
+
+            TxnResponse txn = await kv.TxnAsync(request, CancellationToken.None).ConfigureAwait(false);
+            return new EtcdResult(txn.Header.Revision, [])
+            {
+                HasChanged = txn.Succeeded && txn.Responses[0].ResponseDeleteRange?.Deleted != 0,
+            };
+        });
+
+    private static ByteString Bytes(byte[] bytes) => ByteString.CopyFrom(bytes.AsSpan());
+
+    private static EtcdRow RowOf(KeyValue key) =>
+        new(key.Key.ToByteArray(), key.Value.ToByteArray(), key.CreateRevision, key.ModRevision, key.Version, key.Lease);
+
+    private static async Task<EtcdResult> TranslateErrorsAsync(Func<Task<EtcdResult>> call)
+    {
+        try
+        {
+            return await call().ConfigureAwait(false);
+        }
+        catch (RpcException e) when (e.StatusCode is StatusCode.InvalidArgument or StatusCode.OutOfRange or StatusCode.ResourceExhausted)
+        {
+            return new EtcdResult(0, []) { Rejection = e.Status.Detail };
+        }
+        catch (RpcException e)
+        {
+            throw new OrleansException(e.Status.Detail, e);
+        }
+    }
+}

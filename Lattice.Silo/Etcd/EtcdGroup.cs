@@ -1,0 +1,62 @@
+using Lattice.Core.Hosting;
+using Lattice.Etcd;
+using Lattice.Etcd.Storage;
+using Lattice.Grains;
+using Lattice.Grains.Requests;
+
+namespace Lattice.Silo.Etcd;
+
+/// <summary>Routes the requests of the etcd layer like those of a client.</summary>
+internal sealed class EtcdGroup(NodeInfo self, ReplicaHost host, HostShards shards, ShardRouter router, PeerDirectory peers) : IEtcdGroup
+{
+    public int Node => self.Node;
+
+    public int Leader => shards.LeaderOf(Group);
+
+    public ulong ClusterId => host.Catalog.ClusterId;
+
+    public (ulong Term, ulong Commit, ulong Applied) Raft =>
+        host.StatusOf(Group) is { } status ? (status.Term, status.Commit, status.Applied.Index) : default;
+
+    public (int ValueBytes, int Operations) Limits => (host.Catalog.Limits.MaxValueBytes, host.Catalog.Limits.MaxTransactionOperations);
+
+    // Before the bootstrap, requests wait for the first data group. It rejects them if it does not own the slot.
+    private uint Group => host.Catalog.GroupOf(Journal.Slot) ?? 1;
+
+    public Task LeaderChange(int known) => shards.LeaderChange(Group, known);
+
+    public void ReportNotLeader(int node) => shards.Observe(Group, node, reply: null);
+
+    public async Task<ReadOnlyMemory<byte>> QueryAsync(byte[] batch, TimeSpan timeout)
+    {
+        ShardReply reply = await router.QueryAsync(Group, Request(batch, timeout)).ConfigureAwait(false);
+        return reply.Status == ShardStatus.Ok ? reply.Payload : default;
+    }
+
+    public async Task<(WriteStatus Status, CommandResult? Result)> WriteAsync(Command command, TimeSpan timeout)
+    {
+        ShardReply reply = await router.WriteAsync(Group, Request(WriteBatch.Encode([command]), timeout)).ConfigureAwait(false);
+        return reply.Status switch
+        {
+            ShardStatus.Ok => (WriteStatus.Executed, WriteBatch.DecodeResults(reply.Payload)[0]),
+            ShardStatus.OutcomeUnknown => (WriteStatus.Unknown, null),
+            ShardStatus.DiskFull => (WriteStatus.DiskFull, null),
+            _ => (WriteStatus.NotExecuted, null),
+        };
+    }
+
+    public Task<ReadOnlyMemory<byte>>? Send(int node, byte[] request)
+    {
+        Task<ReadOnlyMemory<byte>>? call = peers.Find(node)?.Etcd(request).AsTask();
+        call?.Ignore();
+        return call;
+    }
+
+    private static ShardRequest Request(byte[] batch, TimeSpan timeout) =>
+        new()
+        {
+            Payload = batch,
+            TimeoutMs = (int)timeout.TotalMilliseconds,
+            Consistency = ReadConsistency.Linearizable,
+        };
+}

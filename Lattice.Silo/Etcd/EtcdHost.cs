@@ -1,0 +1,73 @@
+using System.Net;
+using Lattice.Grains;
+using Lattice.Silo.Configuration;
+using Microsoft.Extensions.Hosting;
+
+namespace Lattice.Silo.Etcd;
+
+/// <summary>
+/// Starts the etcd layer if this node has the endpoint, or when another node or a client needs it. This class uses no type of the
+/// layer, so until then neither its assembly nor gRPC is loaded.
+/// </summary>
+internal sealed class EtcdHost(NodeSettings settings, IServiceProvider services) : IEtcdHost, IEtcdCalls, IHostedService, IAsyncDisposable
+{
+    private readonly Lock _lock = new();
+    private EtcdRuntime? _runtime;
+    private bool _isRunning;
+
+    public string Url
+    {
+        get
+        {
+            if (settings.Etcd.Address.Length == 0)
+            {
+                return "";
+            }
+
+            (string host, int port) = HostPort.Parse(settings.Etcd.Address);
+            bool isAny = IPAddress.TryParse(host, out IPAddress? ip) && SettingsRules.IsUnspecified(ip);
+            string scheme = settings.Security.Tls is null ? "http" : "https";
+            return $"{scheme}://{HostPort.Format(isAny ? HostPort.Parse(settings.Self.Address).Host : host, port)}";
+        }
+    }
+
+    private IEtcdCalls Calls => Load()?.Calls ?? throw new SiloUnavailableException("The node is starting or stopping.");
+
+    public Task<EtcdResult> ReadAsync(EtcdRead read) => Task.Run(() => Calls.ReadAsync(read));
+
+    public Task<EtcdResult> WriteAsync(EtcdWrite write) => Task.Run(() => Calls.WriteAsync(write));
+
+    // Leaves the scheduler of the calling grain service, which is single-threaded.
+    public Task<ReadOnlyMemory<byte>> AnswerAsync(ReadOnlyMemory<byte> message) =>
+        Task.Run(() => Load()?.AnswerAsync(message) ?? Task.FromResult(ReadOnlyMemory<byte>.Empty));
+
+    public Task StartAsync(CancellationToken cancellationToken)
+    {
+        _isRunning = true;
+        return settings.Etcd.Address.Length > 0 ? Load()!.ListenAsync(cancellationToken) : Task.CompletedTask;
+    }
+
+    public Task StopAsync(CancellationToken cancellationToken) => DisposeAsync().AsTask();
+
+    public async ValueTask DisposeAsync()
+    {
+        EtcdRuntime? runtime;
+        lock (_lock)
+        {
+            (runtime, _runtime, _isRunning) = (_runtime, null, false);
+        }
+
+        if (runtime is not null)
+        {
+            await runtime.DisposeAsync().ConfigureAwait(false);
+        }
+    }
+
+    private EtcdRuntime? Load()
+    {
+        lock (_lock)
+        {
+            return _isRunning ? _runtime ??= new EtcdRuntime(settings, services) : null;
+        }
+    }
+}

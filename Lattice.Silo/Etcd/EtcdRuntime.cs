@@ -1,0 +1,72 @@
+using System.Net;
+using System.Net.Security;
+using System.Runtime.CompilerServices;
+using Lattice.Core.Telemetry;
+using Lattice.Etcd;
+using Lattice.Etcd.Services;
+using Lattice.Etcd.Transport;
+using Lattice.Grains;
+using Lattice.Grains.Access;
+using Lattice.Silo.Configuration;
+using Lattice.Silo.Connections;
+using Lattice.Silo.Hosting;
+using Lattice.Silo.Security;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+
+namespace Lattice.Silo.Etcd;
+
+/// <summary>The loaded etcd layer and its listener. Inlining a member into <see cref="EtcdHost"/> would load them on every node.</summary>
+internal sealed class EtcdRuntime : IAsyncDisposable
+{
+    private readonly NodeSettings _settings;
+    private readonly IServiceProvider _services;
+    private readonly ILogger _logger;
+    private readonly EtcdLayer _layer;
+    private EtcdServer? _server;
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public EtcdRuntime(NodeSettings settings, IServiceProvider services)
+    {
+        (_settings, _services, _logger) = (settings, services, services.GetRequiredService<ILogger<EtcdHost>>());
+        var options = new LayerOptions(settings.Etcd.QuotaBytes, settings.Etcd.KeepRevisions, settings.Etcd.RequestTimeout);
+        _layer = new EtcdLayer(ActivatorUtilities.CreateInstance<EtcdGroup>(services), options, _logger);
+        _layer.AddMetrics(services.GetRequiredService<LatticeMeter>());
+        Calls = new EtcdCalls(new KvService(_layer));
+    }
+
+    public IEtcdCalls Calls { get; }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public Task<ReadOnlyMemory<byte>> AnswerAsync(ReadOnlyMemory<byte> message) => _layer.AnswerAsync(message);
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public async Task ListenAsync(CancellationToken cancellation)
+    {
+        (string host, int port) = HostPort.Parse(_settings.Etcd.Address);
+        var address = new IPEndPoint(HostAddress.Resolve(host, cancellation: cancellation), port);
+        _server = new EtcdServer(_layer, ActivatorUtilities.CreateInstance<EtcdAdministration>(_services), address, Guard);
+        await _server.StartAsync(cancellation).ConfigureAwait(false);
+        _logger.LogInformation("Serving etcd's API at {Address}", address);
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public async ValueTask DisposeAsync()
+    {
+        if (_server is not null)
+        {
+            await _server.DisposeAsync().ConfigureAwait(false);
+        }
+
+        await _layer.DisposeAsync().ConfigureAwait(false);
+    }
+
+    private void Guard(IConnectionBuilder connections)
+    {
+        PortGuard guard = _services.GetRequiredService<PortGuards>().Create(NodePort.Clients);
+        connections.Use(next => context => guard.OnConnectionAsync(context, next));
+        List<SslApplicationProtocol> protocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11];
+        _services.GetService<TlsEndpoints>()?.Guard(connections, TlsPeer.Client, "a connection to the etcd endpoint", protocols);
+    }
+}

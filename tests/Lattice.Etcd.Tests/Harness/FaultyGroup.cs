@@ -1,0 +1,32 @@
+using Lattice.Grains.Requests;
+
+namespace Lattice.Etcd.Tests.Harness;
+
+/// <summary>A real group, as seen by a node that may wrongly believe to lead it, and whose writes a test intercepts.</summary>
+internal sealed class FaultyGroup(IEtcdGroup real) : IEtcdGroup
+{
+    public bool Leads { get; set; } = true;
+
+    public Func<Func<Task<(WriteStatus, CommandResult?)>>, Task<(WriteStatus, CommandResult?)>> Intercept { get; set; } = write => write();
+
+    public int Node => real.Node;
+
+    public int Leader => Leads ? Node : 0;
+
+    public ulong ClusterId => real.ClusterId;
+
+    public (ulong Term, ulong Commit, ulong Applied) Raft => real.Raft;
+
+    public (int ValueBytes, int Operations) Limits => real.Limits;
+
+    public Task LeaderChange(int known) => new TaskCompletionSource().Task;
+
+    public void ReportNotLeader(int node) { }
+
+    public Task<ReadOnlyMemory<byte>> QueryAsync(byte[] batch, TimeSpan timeout) => real.QueryAsync(batch, timeout);
+
+    public Task<(WriteStatus Status, CommandResult? Result)> WriteAsync(Command command, TimeSpan timeout) =>
+        Intercept(() => real.WriteAsync(command, timeout));
+
+    public Task<ReadOnlyMemory<byte>>? Send(int node, byte[] request) => real.Send(node, request);
+}
