@@ -10,8 +10,8 @@ internal sealed class VersionIndex
     private const int VersionOverhead = 160;
     private const int KeyOverhead = 200;
 
-    private readonly Dictionary<ByteString, List<KeyValue>> _versions = new(KeyComparer.Instance);
-    private readonly SortedSet<ByteString> _keys = new(KeyComparer.Instance);
+    private readonly Dictionary<ByteString, History> _versions = new(KeyComparer.Instance);
+    private readonly SortedSet<History> _keys = new(Comparer<History>.Create(static (a, b) => a.Key.Span.SequenceCompareTo(b.Key.Span)));
     private readonly Dictionary<long, SortedSet<ByteString>> _leased = [];
     private readonly List<Change> _changes = [];
 
@@ -25,36 +25,20 @@ internal sealed class VersionIndex
 
     public static int SizeOf(KeyValue? version) => version is null ? 0 : VersionOverhead + version.Key.Length + version.Value.Length;
 
-    public KeyValue? Get(ByteString key, long revision = long.MaxValue)
-    {
-        if (!_versions.TryGetValue(key, out List<KeyValue>? versions))
-        {
-            return null;
-        }
-
-        int count = versions[^1].ModRevision <= revision ? versions.Count : CountBefore(versions, revision + 1);
-        return count > 0 && versions[count - 1] is { Version: > 0 } found ? found : null;
-    }
+    public KeyValue? Get(ByteString key, long revision = long.MaxValue) => _versions.GetValueOrDefault(key)?.At(revision);
 
     /// <summary>Returns the keys that existed at a revision, in order.</summary>
     public IEnumerable<KeyValue> Range(KeyRange range, long revision = long.MaxValue)
     {
-        IEnumerable<ByteString> keys =
-            range.IsSingle ? [range.Key]
-            : _keys.Max is { } last && KeyComparer.Instance.Compare(range.Key, last) <= 0 ? _keys.GetViewBetween(range.Key, last)
-            : [];
-        foreach (ByteString key in keys)
+        if (range.IsSingle)
         {
-            if (!range.Contains(key))
-            {
-                break;
-            }
-
-            if (Get(key, revision) is { } version)
-            {
-                yield return version;
-            }
+            return Get(range.Key, revision) is { } version ? [version] : [];
         }
+
+        var first = new History(range.Key);
+        return _keys.Max is { } last && _keys.Comparer.Compare(first, last) <= 0
+            ? _keys.GetViewBetween(first, last).TakeWhile(key => range.Contains(key.Key)).Select(key => key.At(revision)).OfType<KeyValue>()
+            : [];
     }
 
     public ByteString[] KeysOf(long lease) => _leased.TryGetValue(lease, out SortedSet<ByteString>? keys) ? [.. keys] : [];
@@ -70,17 +54,18 @@ internal sealed class VersionIndex
     public void Append(KeyValue version, bool isChange = true)
     {
         KeyValue? previous = null;
-        if (_versions.TryGetValue(version.Key, out List<KeyValue>? versions))
+        if (_versions.TryGetValue(version.Key, out History? versions))
         {
             // The versions share one copy of the key.
-            version.Key = versions[^1].Key;
+            version.Key = versions.Key;
             previous = versions[^1].Version > 0 ? versions[^1] : null;
             versions.Add(version);
         }
         else
         {
-            _versions.Add(version.Key, [version]);
-            _keys.Add(version.Key);
+            versions = new History(version.Key) { version };
+            _versions.Add(version.Key, versions);
+            _keys.Add(versions);
             Bytes += KeyOverhead;
         }
 
@@ -99,7 +84,7 @@ internal sealed class VersionIndex
         {
             (KeyValue version, KeyValue? previous) = _changes[^1];
             _changes.RemoveAt(_changes.Count - 1);
-            List<KeyValue> versions = _versions[version.Key];
+            History versions = _versions[version.Key];
             Remove(versions, versions.Count - 1, 1);
             Replace(version, previous);
         }
@@ -111,7 +96,7 @@ internal sealed class VersionIndex
         for (int i = 0; i < _changes.Count && _changes[i].Current.ModRevision <= revision; i++)
         {
             _changes[i] = _changes[i] with { Previous = null };
-            if (_versions.TryGetValue(_changes[i].Current.Key, out List<KeyValue>? versions))
+            if (_versions.TryGetValue(_changes[i].Current.Key, out History? versions))
             {
                 int older = CountBefore(versions, revision);
                 bool isReplaced = older < versions.Count && versions[older].ModRevision == revision;
@@ -122,7 +107,7 @@ internal sealed class VersionIndex
         _changes.RemoveRange(0, PositionOf(revision));
     }
 
-    private static int CountBefore(List<KeyValue> versions, long revision) => CountBefore(versions, revision, static v => v.ModRevision);
+    private static int CountBefore(History versions, long revision) => CountBefore(versions, revision, static v => v.ModRevision);
 
     private static int CountBefore<T>(List<T> items, long revision, Func<T, long> revisionOf)
     {
@@ -136,9 +121,8 @@ internal sealed class VersionIndex
         return low;
     }
 
-    private void Remove(List<KeyValue> versions, int first, int count)
+    private void Remove(History versions, int first, int count)
     {
-        ByteString key = versions[0].Key;
         for (int i = first; i < first + count; i++)
         {
             Bytes -= SizeOf(versions[i]);
@@ -147,8 +131,8 @@ internal sealed class VersionIndex
         versions.RemoveRange(first, count);
         if (versions.Count == 0)
         {
-            _versions.Remove(key);
-            _keys.Remove(key);
+            _versions.Remove(versions.Key);
+            _keys.Remove(versions);
             Bytes -= KeyOverhead;
         }
         else if (versions.Count < versions.Capacity / 4)
@@ -178,6 +162,18 @@ internal sealed class VersionIndex
             }
 
             keys.Add(after.Key);
+        }
+    }
+
+    /// <summary>The versions of a key, oldest first.</summary>
+    private sealed class History(ByteString key) : List<KeyValue>(capacity: 1)
+    {
+        public ByteString Key => key;
+
+        public KeyValue? At(long revision)
+        {
+            int count = this[^1].ModRevision <= revision ? Count : CountBefore(this, revision + 1);
+            return count > 0 && this[count - 1] is { Version: > 0 } found ? found : null;
         }
     }
 }

@@ -27,7 +27,8 @@ internal sealed class Checkpointer(Journal journal, LayerOptions options)
         }
 
         long stored = head.Checkpoint.ImageCost + head.LogCost - head.Checkpoint.LogCost;
-        if (_writing is null && stored > (2 * store.Bytes) + options.CheckpointSlack)
+        bool wasInterrupted = head.Images.End != head.Checkpoint.Image.End;
+        if (_writing is null && (wasInterrupted || stored > (2 * store.Bytes) + options.CheckpointSlack))
         {
             var image = new Extent { First = head.Images.End, End = head.Images.End };
             IEnumerable<Operation> records = PartsOf(store.Capture())

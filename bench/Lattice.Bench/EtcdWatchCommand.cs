@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Diagnostics;
 using Lattice.Bench.Peers;
 using Lattice.Bench.Peers.Etcd;
 using Lattice.Bench.Peers.Lattices;
@@ -14,7 +15,8 @@ internal static class EtcdWatchCommand
         var watchers = BenchOptions.Positive("--watchers", "Watchers of each stream, all of one key", 10);
         var writers = BenchOptions.Positive("--writers", "Concurrent puts", 16);
         var puts = BenchOptions.Positive("--puts", "Puts of each round", 1000);
-        var rounds = BenchOptions.Positive("--rounds", "Measured rounds, after an unmeasured one", 5);
+        var rounds = BenchOptions.Positive("--rounds", "Measured rounds of each peer", 5);
+        var warmUp = BenchOptions.FirstWarmUp();
         var binary = BenchOptions.Binary();
         var command = new Command("etcd-watch", "Compares the watch fan-out of the etcd endpoint with etcd's.")
         {
@@ -23,6 +25,7 @@ internal static class EtcdWatchCommand
             writers,
             puts,
             rounds,
+            warmUp,
             binary,
         };
         command.SetAction(
@@ -42,7 +45,7 @@ internal static class EtcdWatchCommand
                         new LatticeSetup(Path.GetFullPath(parsed.GetValue(binary)!), 1, Verify: true)
                     );
                     await using var etcd = new EtcdPeer(folder);
-                    await CompareAsync([lattice, etcd], work, parsed.GetValue(rounds), cancellation);
+                    await CompareAsync([lattice, etcd], work, parsed.GetValue(rounds), parsed.GetValue(warmUp), cancellation);
                 }
                 finally
                 {
@@ -53,12 +56,15 @@ internal static class EtcdWatchCommand
         return command;
     }
 
-    private static async Task CompareAsync(IPeer[] peers, WatchFanOut work, int rounds, CancellationToken cancellation)
+    private static async Task CompareAsync(IPeer[] peers, WatchFanOut work, int rounds, int warmUpSeconds, CancellationToken cancellation)
     {
         foreach (IPeer peer in peers)
         {
             await peer.StartAsync(cancellation);
-            await work.RunAsync(peer.Address, cancellation);
+            for (long began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began).TotalSeconds < warmUpSeconds; )
+            {
+                await work.RunAsync(peer.Address, cancellation);
+            }
         }
 
         var results = new List<(string Peer, double Rate)>();

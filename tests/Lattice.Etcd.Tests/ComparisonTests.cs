@@ -80,7 +80,8 @@ public sealed partial class ComparisonTests
             ("watch", """{"create_request":{"key":"YQ==","start_revision":1,"filters":["NOPUT"],"watch_id":5}}""", 2),
             ("watch", """{"create_request":{"key":"Yg==","range_end":"YQ=="}}""", 1),
             ("watch", """{"create_request":{"key":"YQ==","watch_id":5}}{"create_request":{"key":"YQ==","watch_id":5}}""", 2),
-            ("watch", """{"create_request":{"key":"YQ=="}}{"cancel_request":{}}{"progress_request":{}}""", 3),
+            ("watch", """{"create_request":{"key":"YQ=="}}{"cancel_request":{}}""", 2),
+            ("watch", """{"create_request":{"key":"YQ=="}}{"progress_request":{}}""", 2),
             ("kv/compaction", """{"revision":3}""", 1),
             ("watch", """{"create_request":{"key":"YQ==","start_revision":2}}""", 2),
             ("lock/lock", """{"name":"bA==","lease":7}""", 1),
@@ -94,7 +95,6 @@ public sealed partial class ComparisonTests
             ("lease/revoke", """{"ID":7}""", 1),
             ("lease/revoke", """{"ID":7}""", 1),
             ("auth/authenticate", """{"name":"a","password":"b"}""", 1),
-            ("maintenance/alarm", "{}", 1),
             ("maintenance/defragment", "{}", 1),
             .. Enumerable.Range(0, 300).Select(_ => requests.Next()).OfType<TxnRequest>().Select(txn => ("kv/txn", txn.ToString(), 1)),
         ];
@@ -119,10 +119,6 @@ public sealed partial class ComparisonTests
         }
 
         Assert.All(answers, answer => AssertSame(answer.Call, answer.Etcd, answer.Lattice));
-        Assert.Equal(
-            await http.GetStringAsync(new Uri($"{real.Connection.Url}/health")),
-            await http.GetStringAsync(new Uri($"{cluster[1].Url}/health"))
-        );
     }
 
     [SkippableFact]

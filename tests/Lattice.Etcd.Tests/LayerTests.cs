@@ -163,9 +163,12 @@ public sealed class LayerTests : IAsyncLifetime
         }
 
         GroupOf(b).Leads = false;
-        await a.ProposeAsync(new Proposal { Renew = 7 }, default);
         await Eventually.Holds(
-            async () => (await RecordsAsync()).Sum(r => r.Record.Value.Length),
+            async () =>
+            {
+                await a.ProposeAsync(new Proposal { Renew = 7 }, default);
+                return (await RecordsAsync()).Sum(r => r.Record.Value.Length);
+            },
             bytes => bytes < 6_000_000,
             Deadline,
             "it shrinks"

@@ -14,6 +14,7 @@ internal sealed class EtcdCluster : IAsyncDisposable
         _connections = [.. Enumerable.Range(0, nodes).Select(_ => new Connection($"http://127.0.0.1:{Ports.Free()}"))];
         Nodes = new TestCluster(nodes)
         {
+            Configure = cluster => cluster with { SplitBytes = 0 },
             ConfigureNode = s =>
                 configure(s with { Etcd = s.Etcd with { Address = new Uri(this[s.Node].Url).Authority, RequestTimeout = Deadline } }),
         };

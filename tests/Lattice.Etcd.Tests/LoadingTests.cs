@@ -1,0 +1,44 @@
+using System.Diagnostics;
+using Lattice.Silo.Configuration;
+
+namespace Lattice.Etcd.Tests;
+
+public sealed class LoadingTests
+{
+    [SkippableFact]
+    public async Task A_node_without_the_endpoint_loads_the_layer_only_when_it_is_used()
+    {
+        Skip.IfNot(OperatingSystem.IsLinux());
+        using var folder = new TestFolder();
+        await using var cluster = new TestCluster(nodes: 1);
+        await File.WriteAllTextAsync(folder.File("node1.toml"), SettingsPrinter.Print(cluster.Settings(1)));
+        string[] arguments = [Path.Combine(AppContext.BaseDirectory, "lattice.dll"), "start", "1", folder.File("node1.toml")];
+        var start = new ProcessStartInfo("dotnet", arguments)
+        {
+            RedirectStandardOutput = true,
+            Environment = { ["LATTICE_ROOT"] = folder.Path },
+        };
+        using Process node = Process.Start(start)!;
+        try
+        {
+            node.BeginOutputReadLine();
+            await using Client.LatticeClient client = await Eventually.Holds(
+                () => cluster.ConnectAsync(),
+                _ => true,
+                Deadline,
+                "it starts"
+            );
+            await client.PutAsync("key", "value");
+            await client.Administration.StatusAsync();
+
+            Assert.DoesNotMatch(@"/(Lattice\.Etcd|Google\.Protobuf|Grpc[\w.]*)\.dll", await File.ReadAllTextAsync($"/proc/{node.Id}/maps"));
+            Assert.Null(await client.Etcd.GetAsync("key"));
+            Assert.Contains("/Lattice.Etcd.dll", await File.ReadAllTextAsync($"/proc/{node.Id}/maps"), StringComparison.Ordinal);
+        }
+        finally
+        {
+            node.Kill();
+            await node.WaitForExitAsync();
+        }
+    }
+}
