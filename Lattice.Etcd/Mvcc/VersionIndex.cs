@@ -1,6 +1,6 @@
 namespace Lattice.Etcd.Mvcc;
 
-/// <summary>A version of a key, and the one that it replaced.</summary>
+/// <summary>A version of a key, and the key at the revision before.</summary>
 internal readonly record struct Change(KeyValue Current, KeyValue? Previous);
 
 /// <summary>All versions that are not compacted, by key and by revision. Versions are immutable: responses share them.</summary>
@@ -73,7 +73,10 @@ internal sealed class VersionIndex
         Replace(previous, version);
         if (isChange)
         {
-            _changes.Add(new Change(version, previous));
+            // A transaction can put a key and then delete it.
+            _changes.Add(
+                new Change(version, previous?.ModRevision == version.ModRevision ? Get(version.Key, version.ModRevision - 1) : previous)
+            );
         }
     }
 
@@ -82,11 +85,11 @@ internal sealed class VersionIndex
     {
         while (_changes.Count > 0 && _changes[^1].Current.ModRevision > revision)
         {
-            (KeyValue version, KeyValue? previous) = _changes[^1];
+            KeyValue version = _changes[^1].Current;
             _changes.RemoveAt(_changes.Count - 1);
             History versions = _versions[version.Key];
             Remove(versions, versions.Count - 1, 1);
-            Replace(version, previous);
+            Replace(version, Get(version.Key));
         }
     }
 

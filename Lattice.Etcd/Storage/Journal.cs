@@ -47,9 +47,9 @@ internal sealed class Journal(IEtcdGroup group, TimeSpan timeout, CancellationTo
                     return QueryBatch.DecodeGets(result);
                 }
             }
-            catch (QueryRefusedException e) when (e.Reason == RefusalReason.WrongGroup)
+            catch (QueryRefusedException e) when (e.Reason is RefusalReason.WrongGroup or RefusalReason.Busy)
             {
-                // The slot is moving to another group.
+                // The slot is moving to another group, or is briefly locked.
                 continue;
             }
         }
@@ -80,7 +80,7 @@ internal sealed class Journal(IEtcdGroup group, TimeSpan timeout, CancellationTo
                     return mayBeExecuted
                         ? await ResolveAsync(before, after, Decode(result.Records[0]), operations)
                         : WriteStatus.NotExecuted;
-                case { Reason: not RefusalReason.WrongGroup }:
+                case { Reason: not (RefusalReason.WrongGroup or RefusalReason.Busy) }:
                     throw Errors.Of(StatusCode.FailedPrecondition, $"lattice: the cluster rejected a record. {result.Message}");
                 case null when status == WriteStatus.DiskFull && !mayBeExecuted:
                     return status;

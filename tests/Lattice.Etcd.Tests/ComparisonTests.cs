@@ -8,7 +8,7 @@ namespace Lattice.Etcd.Tests;
 /// <summary>Lattice and a real etcd get the same requests, and have to give the same answers.</summary>
 public sealed partial class ComparisonTests
 {
-    private static readonly int Seed = int.Parse(Environment.GetEnvironmentVariable("LATTICE_ETCD_SEED") ?? "1", provider: null);
+    private static readonly int Seed = int.Parse(Environment.GetEnvironmentVariable("LATTICE_ETCD_SEED") ?? "2", provider: null);
     private static readonly int Requests = int.Parse(Environment.GetEnvironmentVariable("LATTICE_ETCD_REQUESTS") ?? "2000", provider: null);
 
     [SkippableFact]

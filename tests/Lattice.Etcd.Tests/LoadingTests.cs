@@ -12,7 +12,10 @@ public sealed class LoadingTests
         using var folder = new TestFolder();
         await using var cluster = new TestCluster(nodes: 1);
         await File.WriteAllTextAsync(folder.File("node1.toml"), SettingsPrinter.Print(cluster.Settings(1)));
-        string[] arguments = [Path.Combine(AppContext.BaseDirectory, "lattice.dll"), "start", "1", folder.File("node1.toml")];
+
+        // Not the single file, whose assemblies have no names in the memory map.
+        string output = AppContext.BaseDirectory.Replace("/tests/Lattice.Etcd.Tests/", "/Lattice.Cli/", StringComparison.Ordinal);
+        string[] arguments = [Path.Combine(output, "lattice.dll"), "start", "1", folder.File("node1.toml")];
         var start = new ProcessStartInfo("dotnet", arguments)
         {
             RedirectStandardOutput = true,

@@ -8,8 +8,8 @@ public sealed partial class LogWordsTests
 {
     private static readonly string[] Owners = ["AccessLog.cs", "AccessMessages.cs", "FaultInjectionService.cs"];
 
-    // Audit events and the names of calls between nodes are not logged.
-    private static readonly string[] Unlogged = ["new AuditEvent(", "[Alias("];
+    // Audit events, the names of calls between nodes and errors for etcd's clients are not logged.
+    private static readonly string[] Unlogged = ["new AuditEvent(", "[Alias(", "StatusCode.PermissionDenied"];
 
     [Fact]
     public void No_product_text_except_rejections_contains_them()

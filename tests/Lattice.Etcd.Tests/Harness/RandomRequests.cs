@@ -20,12 +20,31 @@ internal sealed class RandomRequests(Random random)
             < 30 => Put(),
             < 55 => Range(),
             < 60 => Delete(),
-            < 88 => Txn(0),
+            < 88 => Survivable(Txn(0)),
             < 90 => new CompactionRequest { Revision = Recent(), Physical = true },
             < 95 => new LeaseGrantRequest { ID = Lease(), TTL = OneIn(10) ? long.MaxValue : 3600 },
             < 97 => new LeaseRevokeRequest { ID = Lease() },
             _ => new LeaseTimeToLiveRequest { ID = Lease(), Keys = OneIn(2) },
         };
+
+    // etcd 3.4.23 crashes if a put needs the key that its own transaction has deleted.
+    private static TxnRequest Survivable(TxnRequest txn)
+    {
+        bool hasDeleted = false;
+        foreach (RequestOp operation in Flatten(txn))
+        {
+            hasDeleted |= operation.RequestDeleteRange?.RangeEnd == Bytes("\0");
+            if (hasDeleted && operation.RequestPut is { } put)
+            {
+                put.IgnoreValue = put.IgnoreLease = false;
+            }
+        }
+
+        return txn;
+    }
+
+    private static IEnumerable<RequestOp> Flatten(TxnRequest txn) =>
+        txn.Success.Concat(txn.Failure).SelectMany(operation => operation.RequestTxn is { } nested ? Flatten(nested) : [operation]);
 
     private bool OneIn(int count) => random.Next(count) == 0;
 
