@@ -19,12 +19,12 @@ public sealed class EtcdTests
         using var stop = new CancellationTokenSource();
         var acknowledged = new ConcurrentDictionary<int, string>();
         Task[] writers = [.. Enumerable.Range(0, 6).Select(writer => Task.Run(() => WriteAsync(writer)))];
-        for (int round = 0; round < 3; round++)
+        for (int round = 0; round < 6; round++)
         {
             cluster.WaitUntilHealthy();
             int leader = cluster.LeaderOf(1);
             (Action fail, Action heal) =
-                round == 2
+                round % 3 == 2
                     ? ((Action)cluster[leader].Pause, (Action)cluster[leader].Resume)
                     : (cluster[leader].Kill, () => cluster.Start(leader));
             fail();
