@@ -30,6 +30,9 @@ internal sealed class SlotOwners
     /// <summary>A home group, and the groups that have its slots now.</summary>
     public uint[] GroupsOf(uint home) => _groups.GetValueOrDefault(home) ?? [home];
 
+    /// <summary>Encodes a page of a scan, which the group rejects if its slots are not those of the catalog.</summary>
+    public byte[] EncodeScan(uint group, ScanPage page) => QueryBatch.EncodeScan(page, _catalog.HasMoves ? HashOf(group) : null);
+
     /// <summary>The hash of a group's slots; 0 for an unknown group, so that requests cannot fill the cache.</summary>
     public ulong HashOf(uint group) =>
         group > _catalog.Groups.Length

@@ -2,21 +2,15 @@ using Lattice.Client;
 using Lattice.Core.Catalog;
 using Lattice.Core.Hosting;
 using Lattice.Grains;
+using Lattice.Grains.HomeGroups;
 using Lattice.Grains.Requests;
 
 namespace Lattice.Silo.Page;
 
-/// <summary>Records for the data tab, documented in <c>docs/page.md</c>. Keys and values are hexadecimal.</summary>
-internal sealed record DataReport(IReadOnlyList<DataRecord> Records, string? Next);
-
-/// <summary>The revision is text, because it can exceed the integers of JavaScript.</summary>
-internal sealed record DataRecord(string Key, string Revision, double? TtlSeconds, int? Bytes = null, string? Value = null);
-
 /// <summary>Reads records for the data tab, on the same path as a client's linearizable reads.</summary>
-internal sealed class DataBrowser(ReplicaHost host, ShardRouter router, TimeProvider time)
+internal sealed class DataBrowser(ReplicaHost host, ShardRouter router, TimeProvider time) : IDataBrowser
 {
-    private const int PageRecords = 50;
-    private const int ShownBytes = 64 << 10;
+    private const int PageRecords = IDataBrowser.PageRecords;
     private const int ConcurrentGroups = 16;
     private const int TimeoutMs = 2000;
 
@@ -35,8 +29,7 @@ internal sealed class DataBrowser(ReplicaHost host, ShardRouter router, TimeProv
             return new DataReport([], null);
         }
 
-        string value = Hex(record.Value[..Math.Min(record.Value.Length, ShownBytes)]);
-        return new DataReport([Describe(key, record) with { Bytes = record.Value.Length, Value = value }], null);
+        return new DataReport([Describe(key, record).WithValue(record.Value.Span)], null);
     }
 
     public async Task<DataReport> ListAsync(byte[] prefix, byte[] from, CancellationToken cancellation)
@@ -45,10 +38,11 @@ internal sealed class DataBrowser(ReplicaHost host, ShardRouter router, TimeProv
         var wanted = new ScanPage(range.Contains(from) ? from : prefix, range.To, PageRecords + 1, KeysOnly: true);
         var records = new List<ScannedRecord>();
         var unread = new List<ReadOnlyMemory<byte>>();
-        foreach (uint[] groups in Catalog.Map.Select(slots => slots.Group).Distinct().Chunk(ConcurrentGroups))
+        SystemCatalog catalog = Catalog;
+        foreach (uint[] groups in catalog.Map.Select(slots => slots.Group).Distinct().Chunk(ConcurrentGroups))
         {
             cancellation.ThrowIfCancellationRequested();
-            foreach (ScanResult page in await Task.WhenAll(groups.Select(g => ScanAsync(g, wanted))).ConfigureAwait(false))
+            foreach (ScanResult page in await Task.WhenAll(groups.Select(g => ScanAsync(catalog, g, wanted))).ConfigureAwait(false))
             {
                 records = [.. records.Concat(page.Records).OrderBy(found => found.Key, KeyOrder).Take(PageRecords + 1)];
                 unread.Add(page.Next);
@@ -70,7 +64,7 @@ internal sealed class DataBrowser(ReplicaHost host, ShardRouter router, TimeProv
         new(Hex(key), $"{record.Revision}", record.ExpiresAt is { } end ? Math.Max(0, (end - time.GetUtcNow()).TotalSeconds) : null);
 
     // A group also ends a page at its reserved keys. A second one shows whether any record follows.
-    private async Task<ScanResult> ScanAsync(uint group, ScanPage page)
+    private async Task<ScanResult> ScanAsync(SystemCatalog catalog, uint group, ScanPage page)
     {
         ScanResult first = await ReadAsync(page).ConfigureAwait(false);
         if (first.Next.IsEmpty || first.Records.Count > PageRecords)
@@ -82,7 +76,7 @@ internal sealed class DataBrowser(ReplicaHost host, ShardRouter router, TimeProv
         return second with { Records = [.. first.Records, .. second.Records] };
 
         async Task<ScanResult> ReadAsync(ScanPage part) =>
-            QueryBatch.DecodeScan(await QueryAsync(group, QueryBatch.EncodeScan(part)).ConfigureAwait(false));
+            QueryBatch.DecodeScan(await QueryAsync(group, SlotOwners.Of(catalog).EncodeScan(group, part)).ConfigureAwait(false));
     }
 
     private async Task<ReadOnlyMemory<byte>> QueryAsync(uint group, byte[] query)

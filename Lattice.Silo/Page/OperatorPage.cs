@@ -20,7 +20,8 @@ internal static class OperatorPage
         "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; "
         + "form-action 'none'; frame-ancestors 'none'";
 
-    public static void AddTo(IServiceCollection services) => services.AddSingleton<ClusterPoller>().AddSingleton<DataBrowser>();
+    public static void AddTo(IServiceCollection services) =>
+        services.AddSingleton<ClusterPoller>().AddSingleton<DataBrowser>().AddSingleton<EtcdBrowser>();
 
     public static void Map(WebApplication app, NodeSettings settings)
     {
@@ -88,10 +89,14 @@ internal static class OperatorPage
 
         try
         {
-            DataBrowser browser = context.RequestServices.GetRequiredService<DataBrowser>();
+            IDataBrowser browser =
+                context.Request.Query["space"] == "etcd"
+                    ? context.RequestServices.GetRequiredService<EtcdBrowser>()
+                    : context.RequestServices.GetRequiredService<DataBrowser>();
             DataReport report = Bytes("key") is { Length: > 0 } key
                 ? await browser.GetAsync(key).ConfigureAwait(false)
                 : await browser.ListAsync(Bytes("prefix"), Bytes("from"), context.RequestAborted).ConfigureAwait(false);
+            report = report with { HasEtcd = settings.Etcd.Address.Length > 0 };
             await context
                 .Response.WriteAsJsonAsync(report, PageJson.Default.DataReport, cancellationToken: context.RequestAborted)
                 .ConfigureAwait(false);

@@ -1,4 +1,5 @@
 using Lattice.Client;
+using Lattice.Cluster.Tests.Harness;
 using Lattice.EndToEnd.Tests.Harness;
 
 namespace Lattice.EndToEnd.Tests;
@@ -10,10 +11,11 @@ public sealed class DataPageTests
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     [SkippableFact]
-    public async Task The_page_lists_keys_follows_a_record_and_counts_watchers()
+    public async Task The_page_lists_keys_after_a_split_follows_a_record_and_counts_watchers()
     {
         await using Browser browser = await Browser.StartAsync();
-        using var cluster = new TestCluster(nodes: 1, extra: "show_data = true", shards: 2);
+        using var cluster = new TestCluster(nodes: 1, extra: "show_data = true", shards: 1);
+        await File.AppendAllTextAsync(cluster.ConfigurationOf(1), $"\n[etcd]\naddress = \"127.0.0.1:{Ports.Free()}\"\n");
         cluster.StartAll();
         cluster.WaitUntilHealthy();
         await using LatticeClient client = await LatticeClient.ConnectAsync(
@@ -21,6 +23,7 @@ public sealed class DataPageTests
         );
         await Task.WhenAll(Enumerable.Range(0, 60).Select(i => client.PutAsync($"users/{i:00}", "<b>text</b>")));
         await client.PutAsync("other", "1");
+        cluster.Run("admin", "split", "1").AssertSucceeded();
         BrowserPage page = await browser.OpenAsync(1280, 800, isDark: false);
 
         await page.GoToAsync($"{cluster.PageOf(1)}page/data.html");
@@ -37,6 +40,14 @@ public sealed class DataPageTests
         await ShowsAsync("record", "7b 22 69 64");
         await client.DeleteAsync("users/50");
         await ShowsAsync("record", "does not exist");
+
+        await Task.WhenAll(Enumerable.Range(0, 51).Select(i => client.Etcd.PutAsync($"users/e{i:00}", "of etcd"u8.ToArray())));
+        await ClickAsync("etcd keys");
+        await ShowsAsync("keys", "users/e49");
+        await ClickAsync("Next page");
+        await ShowsAsync("keys", "users/e50");
+        await ClickAsync("users/e50");
+        await ShowsAsync("record", "6f 66 20 65");
 
         await using var watch = client.WatchAsync(KeyRange.Key("other"), options: WatchOptions.ReportProgress).GetAsyncEnumerator();
         await watch.MoveNextAsync();

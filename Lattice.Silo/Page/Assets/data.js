@@ -11,7 +11,7 @@ const part = id => document.getElementById(id);
 const state = () => Object.fromEntries(new URLSearchParams(location.hash.slice(1)));
 const address = changes => `#${new URLSearchParams(Object.entries({ ...state(), ...changes }).filter(([, value]) => value))}`;
 const link = (text, changes, isCurrent) => el("a", { href: address(changes), "aria-current": isCurrent && "true" }, text);
-const timeToLive = record => record.ttlSeconds === undefined ? "none" : duration(record.ttlSeconds);
+const timeToLive = record => record.lease ? `lease ${record.lease}` : record.ttlSeconds === undefined ? "none" : duration(record.ttlSeconds);
 const fact = (name, value) => el("div", null, el("dt", null, name), el("dd", null, value));
 const note = text => el("p", { class: "quiet" }, text);
 
@@ -34,8 +34,8 @@ async function refresh() {
   }
 
   const request = ++latest;
-  const { prefix = "", from = "", key, format } = state();
-  const [list, one] = await Promise.allSettled([read({ prefix: hexOf(prefix), from }), key && read({ key })]);
+  const { prefix = "", from = "", space = "", key, format } = state();
+  const [list, one] = await Promise.allSettled([read({ prefix: hexOf(prefix), from, space }), key && read({ key, space })]);
   if (request !== latest) {
     return;
   }
@@ -43,10 +43,16 @@ async function refresh() {
   next = setTimeout(refresh, PAUSE_MS);
   const failure = list.reason ?? one.reason;
   show(part("notice"), failure && el("p", { class: "notice" }, failure.name === "Error" ? failure.message : "The node does not answer."));
+  show(part("spaces"), (space || list.value?.hasEtcd) && spaces(space));
   show(part("keys"), list.value ? keys(list.value, from, key) : note("Not available."));
   show(part("record"), one.value
     ? [el("h3", null, keyText(key)), details(one.value.records[0], format)]
     : note(failure ? "Not available." : "Select a key."));
+}
+
+function spaces(selected) {
+  return el("nav", { class: "tabs", "aria-label": "Key space" },
+    [["Records", ""], ["etcd keys", "etcd"]].map(([name, space]) => link(name, { space, from: "", key: "" }, space === selected)));
 }
 
 function keys(page, from, selected) {
