@@ -33,9 +33,9 @@ public sealed partial class LatticeClient : ILatticeClient, IAsyncDisposable
         options.Validate();
         _options = options;
         _pool = pool ?? new GatewayPool(options);
-        _router = new Lazy<GroupRouter>(() => new GroupRouter(_pool.Choose, options));
         _calls = new GatewayCalls(_pool, options);
         _map = new ShardMap(_pool, _calls, options);
+        _router = new Lazy<GroupRouter>(() => new GroupRouter(_pool.Choose, options) { OnUnknownGroup = _map.Refresh });
         _writer = new ClusterWriter(_map, _router, options);
         _leases = new ClusterLeases(this, _map, group => Reader(group, ReadConsistency.Linearizable), options.Runtime);
         _watches = new WatchHub(_map, _router, options);

@@ -52,6 +52,9 @@ internal sealed class GroupRouter
             .Build();
     }
 
+    /// <summary>Called when a node does not know a group. After a restore of the cluster, the shard map may have fewer groups.</summary>
+    public Action? OnUnknownGroup { get; init; }
+
     /// <summary>Retries a call until it has a final answer.</summary>
     /// <exception cref="LatticeException">The call was rejected, or had no answer in time.</exception>
     public async Task<ReadOnlyMemory<byte>> CallAsync(
@@ -148,6 +151,11 @@ internal sealed class GroupRouter
                 attempt.FailedGateway = gateway;
             }
 
+            if (reply.Status == ShardStatus.NoSuchGroup)
+            {
+                OnUnknownGroup?.Invoke();
+            }
+
             if (reply.Leader != 0)
             {
                 _leaders[group] = reply.Leader;
@@ -212,10 +220,8 @@ internal sealed class GroupRouter
             ShardStatus.Overloaded => new LatticeOverloadedException(message),
             ShardStatus.DiskFull => new LatticeDiskFullException(message),
             ShardStatus.Malformed => new LatticeRequestException(RefusalReason.Malformed, message),
-            ShardStatus.Unavailable or ShardStatus.NoSuchGroup or ShardStatus.ShuttingDown => new LatticeUnavailableException(
-                message,
-                inner
-            ),
+            ShardStatus.NoSuchGroup => new LatticeUnavailableException(message, inner) { IsGroupUnknown = true },
+            ShardStatus.Unavailable or ShardStatus.ShuttingDown => new LatticeUnavailableException(message, inner),
             _ => new LatticeTimeoutException(message, inner),
         };
     }

@@ -62,6 +62,9 @@ internal sealed class ShardMap(IGatewayPool pool, GatewayCalls calls, LatticeCli
         return Task.Delay(pause, options.Runtime.Time, options.Runtime.ForDelay(cancellation));
     }
 
+    /// <summary>Fetches the map again in the background, for later requests.</summary>
+    public void Refresh() => DetachedTask.Observe(ShareAsync(_known, FetchCurrentAsync, CancellationToken.None));
+
     /// <summary>Repeats a read while its slots move or its keys are locked.</summary>
     public async Task<T> ReadAsync<T>(Func<Topology, Task<T>> read, CancellationToken cancellation)
     {

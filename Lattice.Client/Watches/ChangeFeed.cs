@@ -10,7 +10,7 @@ namespace Lattice.Client.Watches;
 /// others catch up with separate queries, so they delay none of the former. Each subscription skips the changes before its position, so
 /// pages may overlap and arrive in any order. Guarded by <see cref="WatchHub.Gate"/>.
 /// </summary>
-internal sealed class ChangeFeed(WatchHub hub, uint group, byte[] topic, ClientRuntime runtime)
+internal sealed class ChangeFeed(WatchHub hub, ulong cluster, uint group, byte[] topic, ClientRuntime runtime)
 {
     private readonly ulong _id = runtime.NextId();
     private readonly List<Subscription> _behind = [];
@@ -124,19 +124,20 @@ internal sealed class ChangeFeed(WatchHub hub, uint group, byte[] topic, ClientR
             using (hub.Enter())
             {
                 bool allStay = page is not null && PageDelivery.Deliver(page, index);
-                if (index != _polled)
-                {
-                    return;
-                }
-
-                // A replica without new changes may be cut off. A linearizable query then fails, and goes to another node.
-                consistency = page is { Changes.Count: > 0 } ? ReadConsistency.Local : ReadConsistency.Linearizable;
                 if (page is { IsLast: true } && runtime.NowMs - _lastProgressMs >= 0.9 * GroupRouter.LongPoll.TotalMilliseconds)
                 {
                     _lastProgressMs = runtime.NowMs;
                     _live.FindAll(s => !s.HasEnded).ForEach(s => s.Watch.ReportProgress(s));
                 }
 
+                if (index != _polled)
+                {
+                    return;
+                }
+
+                // A replica without new changes may be cut off. A linearizable query then fails, and goes to another node.
+                bool hasNews = page is not null && (page.Changes.Count > 0 || (!page.IsLast && page.Next > from));
+                consistency = hasNews ? ReadConsistency.Local : ReadConsistency.Linearizable;
                 if (!allStay)
                 {
                     Restart(consistency);
@@ -154,6 +155,7 @@ internal sealed class ChangeFeed(WatchHub hub, uint group, byte[] topic, ClientR
         var query = new ChangeQuery(topic, from)
         {
             WaitMs = (ushort)wait.TotalMilliseconds,
+            Cluster = cluster,
             Feed = _id,
             Watchers = (uint)index.All.Length,
             WithPrevious = index.WithPrevious,
@@ -183,7 +185,7 @@ internal sealed class ChangeFeed(WatchHub hub, uint group, byte[] topic, ClientR
     {
         if (!_isCatchingUp && _polled is null)
         {
-            hub.Close(group, topic);
+            hub.Close(cluster, group, topic);
         }
     }
 }

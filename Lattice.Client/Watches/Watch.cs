@@ -28,6 +28,8 @@ internal sealed class Watch(WatchHub hub, KeyRange range, WatchOptions options, 
     // Subscriptions that have never caught up.
     private int _behind;
 
+    public ulong Cluster => cluster;
+
     public KeyRange Range => range;
 
     public WatchOptions Options => options;

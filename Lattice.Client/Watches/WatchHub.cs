@@ -8,7 +8,7 @@ namespace Lattice.Client.Watches;
 /// <summary>The watches of a client, and the feeds that they share (<c>docs/internals/watches.md</c>).</summary>
 internal sealed class WatchHub(ShardMap map, Lazy<GroupRouter> router, LatticeClientOptions options)
 {
-    private readonly Dictionary<(uint Group, string Topic), ChangeFeed> _feeds = [];
+    private readonly Dictionary<(ulong Cluster, uint Group, string Topic), ChangeFeed> _feeds = [];
     private readonly HashSet<Watch> _watches = [];
     private List<Watch> _toWake = [];
     private bool _isClosed;
@@ -78,9 +78,23 @@ internal sealed class WatchHub(ShardMap map, Lazy<GroupRouter> router, LatticeCl
     public async Task<ChangePage> QueryAsync(uint group, ChangeQuery query, ReadConsistency consistency, CancellationToken cancellation)
     {
         TimeSpan within = options.RequestTimeout + TimeSpan.FromMilliseconds(2 * query.WaitMs);
-        return ChangePage.Decode(
-            await router.Value.CallAsync(group, query.Encode(), consistency, within, cancellation).ConfigureAwait(false)
-        );
+        try
+        {
+            return ChangePage.Decode(
+                await router.Value.CallAsync(group, query.Encode(), consistency, within, cancellation).ConfigureAwait(false)
+            );
+        }
+        catch (LatticeUnavailableException e) when (e.IsGroupUnknown && query.From > 0)
+        {
+            // The router had the map fetched again. A group disappears only when the cluster is restored or replaced.
+            Topology current = await map.GetAsync(cancellation).ConfigureAwait(false);
+            if (current.Groups.Contains(group))
+            {
+                throw;
+            }
+
+            throw new LatticeWatchExpiredException();
+        }
     }
 
     /// <summary>Takes the lock. Readers are woken after it is released, so that they do not wait for it.</summary>
@@ -95,16 +109,17 @@ internal sealed class WatchHub(ShardMap map, Lazy<GroupRouter> router, LatticeCl
     public void Join(Subscription subscription)
     {
         WatchCursor cursor = subscription.Cursor;
-        (uint, string) key = (cursor.Group, Convert.ToHexString(cursor.Topic));
+        ulong cluster = subscription.Watch.Cluster;
+        (ulong, uint, string) key = (cluster, cursor.Group, Convert.ToHexString(cursor.Topic));
         if (!_feeds.TryGetValue(key, out ChangeFeed? feed))
         {
-            _feeds.Add(key, feed = new ChangeFeed(this, cursor.Group, cursor.Topic, options.Runtime));
+            _feeds.Add(key, feed = new ChangeFeed(this, cluster, cursor.Group, cursor.Topic, options.Runtime));
         }
 
         feed.Add(subscription);
     }
 
-    public void Close(uint group, byte[] topic) => _feeds.Remove((group, Convert.ToHexString(topic)));
+    public void Close(ulong cluster, uint group, byte[] topic) => _feeds.Remove((cluster, group, Convert.ToHexString(topic)));
 
     /// <summary>Checks the arguments of a watch.</summary>
     public static void Check(KeyRange range, WatchToken? after)
@@ -132,7 +147,7 @@ internal sealed class WatchHub(ShardMap map, Lazy<GroupRouter> router, LatticeCl
 
     private async Task<WatchCursor> BeginAsync(Topology known, uint group, byte[] topic, CancellationToken cancellation)
     {
-        var query = new ChangeQuery(topic, 0) { Slots = known.SetOf(group).Hash };
+        var query = new ChangeQuery(topic, 0) { Cluster = known.ClusterId, Slots = known.SetOf(group).Hash };
         ChangePage page = await QueryAsync(group, query, ReadConsistency.Linearizable, cancellation).ConfigureAwait(false);
         return new WatchCursor(group, page.Topic.ToArray(), known.SetOf(group), new ChangePosition(page.Next));
     }
@@ -141,11 +156,9 @@ internal sealed class WatchHub(ShardMap map, Lazy<GroupRouter> router, LatticeCl
     {
         Check(range, after);
         after ??= await GetTokenAsync(range, cancellation).ConfigureAwait(false);
-        if (after.Cluster != (await map.GetAsync(cancellation).ConfigureAwait(false)).ClusterId)
-        {
-            throw new LatticeWatchExpiredException();
-        }
 
+        // Connects, or reports that the cluster is unavailable.
+        await map.GetAsync(cancellation).ConfigureAwait(false);
         var watch = new Watch(this, new KeyRange(range.From.ToArray(), range.To.ToArray()), wanted, after.Cluster);
         lock (Gate)
         {

@@ -20,6 +20,9 @@ internal sealed class HistoryRetention(StateMachine state, ReplicaSettings setti
     private (ulong? Revision, long At) _lastRequest;
     private volatile bool _isTrimming;
 
+    /// <summary>Size beyond which the oldest changes are deleted.</summary>
+    public long MaxBytes => settings.KeepChangesBytes;
+
     /// <summary>Requests that the group records a topic for at least the retention time from now.</summary>
     public void Keep(ReadOnlySpan<byte> topic)
     {
@@ -69,7 +72,7 @@ internal sealed class HistoryRetention(StateMachine state, ReplicaSettings setti
             Store(topics with { Topics = topics.Topics.RemoveAll(topic => topic.Renewed <= unused) });
         }
 
-        if (!_isTrimming && history.Trim(RevisionBefore(1), settings.KeepChangesBytes) is { Count: > 0 } deletions)
+        if (!_isTrimming && history.Trim(RevisionBefore(1), MaxBytes) is { Count: > 0 } deletions)
         {
             _isTrimming = true;
             context.WriteToLeader(state.Group, WriteBatch.EncodeInternal(deletions), _ => _isTrimming = false);

@@ -1,3 +1,4 @@
+using Lattice.Core.Commands;
 using Lattice.Core.State;
 using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
@@ -23,11 +24,14 @@ internal sealed class WatchQueue(StateMachine state, HistoryRetention retention,
     private readonly Dictionary<ulong, (Waiter? Waiter, uint Watchers, long SeenAt)> _feeds = [];
     private ulong _version;
 
-    private sealed class Waiter(ChangeQuery query, Action<Outcome> completed, long arrivedAt)
+    private sealed class Waiter(ChangeQuery query, Action<Outcome> completed, long arrivedAt, long addedBytes)
     {
         public ChangeQuery Query => query;
 
         public long ArrivedAt => arrivedAt;
+
+        /// <summary><see cref="ChangeHistory.AddedBytes"/> at the arrival.</summary>
+        public long AddedBytes => addedBytes;
 
         /// <summary>No requested change is below this revision.</summary>
         public ulong From { get; set; } = query.From;
@@ -40,6 +44,9 @@ internal sealed class WatchQueue(StateMachine state, HistoryRetention retention,
 
     /// <summary>Number of watches that wait for changes here, as of the last tick.</summary>
     public long Watchers { get; private set; }
+
+    /// <summary>Whether the group has given up slots. They may already change in their target, before the history has the move.</summary>
+    private bool IsSwitching => state.Slots.Table?.Move is { Role: SlotMoveRole.Source };
 
     /// <summary>Adds a query that may read the applied state.</summary>
     public void Add(ReadOnlyMemory<byte> batch, Action<Outcome> completed, int leader)
@@ -62,7 +69,7 @@ internal sealed class WatchQueue(StateMachine state, HistoryRetention retention,
         }
         else
         {
-            Add(new Waiter(query, completed, time.GetTimestamp()), leader);
+            Add(new Waiter(query, completed, time.GetTimestamp(), state.SystemRecords.History.AddedBytes), leader);
         }
     }
 
@@ -112,7 +119,8 @@ internal sealed class WatchQueue(StateMachine state, HistoryRetention retention,
             retention.Keep(query.Topic.Span);
         }
 
-        bool isAnswered = TryAnswer(waiter, isDue: query is { From: > 0, WaitMs: 0 }, leader);
+        // During a switch, a watch that catches up would repeat its query at once. It waits for the next tick.
+        bool isAnswered = TryAnswer(waiter, isDue: query is { From: > 0, WaitMs: 0 } && !IsSwitching, leader);
         if (!isAnswered)
         {
             _waiting.Add(waiter);
@@ -148,7 +156,7 @@ internal sealed class WatchQueue(StateMachine state, HistoryRetention retention,
 
     private Outcome? Begin(ChangeQuery query, bool isDue, int leader)
     {
-        if (query.Slots != state.Slots.Owned.Hash)
+        if (IsForOtherCluster(query) || query.Slots != state.Slots.Owned.Hash)
         {
             return Refusal(RefusalReason.WrongGroup, "The slots of this group have changed. Fetch the cluster layout again.", leader);
         }
@@ -164,7 +172,10 @@ internal sealed class WatchQueue(StateMachine state, HistoryRetention retention,
 
     private Outcome? Read(Waiter waiter, bool isDue, int leader)
     {
-        ChangePage page = state.SystemRecords.History.Read(waiter.Query, waiter.From, state.Revision);
+        ChangeHistory history = state.SystemRecords.History;
+        ChangePage page = IsForOtherCluster(waiter.Query)
+            ? new ChangePage(waiter.Query.Topic, Oldest: ulong.MaxValue, Next: 0, IsLast: false, [])
+            : history.Read(waiter.Query, waiter.From, state.Revision);
         if (page.Oldest > waiter.From)
         {
             return Done(page, leader);
@@ -172,8 +183,15 @@ internal sealed class WatchQueue(StateMachine state, HistoryRetention retention,
 
         // Records that were examined during the wait may be deleted by now. The query has missed none.
         waiter.From = Math.Max(waiter.From, page.Next);
-        return isDue || !page.IsLast || page.Changes.Count > 0 ? Done(page with { Oldest = 0 }, leader) : null;
+
+        // The client needs the new position before its own one is deleted, in case it has to send another query.
+        isDue |= history.AddedBytes - waiter.AddedBytes > retention.MaxBytes / 4;
+        return isDue || !page.IsLast || page.Changes.Count > 0
+            ? Done(page with { Oldest = 0, IsLast = page.IsLast && !IsSwitching }, leader)
+            : null;
     }
+
+    private bool IsForOtherCluster(ChangeQuery query) => context.Catalog is { IsFounded: true } own && own.ClusterId != query.Cluster;
 
     private Outcome Done(ChangePage page, int leader) => new(OutcomeKind.Done, page.Encode(state.Applied.Index), leader);
 

@@ -12,6 +12,9 @@ internal sealed class ChangeHistory(RecordStore store)
     // The group waits while a page is read.
     private const int PageBytes = 256 << 10;
 
+    // A record without a requested change is not sent, and counts this much less. So a quiet watch keeps up with large writes.
+    private const int SkipDiscount = 16;
+
     // Size of a record beside its value. It also bounds the number of records in memory and in a page.
     private const int RecordOverhead = 256;
 
@@ -37,6 +40,9 @@ internal sealed class ChangeHistory(RecordStore store)
     /// <summary>Size of the change records.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>Size of all change records since the history was loaded, including deleted ones.</summary>
+    public long AddedBytes { get; private set; }
+
     /// <summary>Revision of the last new change record or topic table.</summary>
     public ulong Version { get; private set; }
 
@@ -56,7 +62,7 @@ internal sealed class ChangeHistory(RecordStore store)
                 break;
             case SystemKind.Changes when after.Exists:
                 _records.Add(new Header(after.Revision, RecordOverhead + after.ValueLength));
-                (Bytes, Version) = (Bytes + _records[^1].Bytes, after.Revision);
+                (Bytes, AddedBytes, Version) = (Bytes + _records[^1].Bytes, AddedBytes + _records[^1].Bytes, after.Revision);
                 break;
             case SystemKind.Changes:
                 RemoveUpTo(before.Revision);
@@ -75,9 +81,10 @@ internal sealed class ChangeHistory(RecordStore store)
         int next = _records.BinarySearch(_first, _records.Count - _first, new Header(Math.Max(from, oldest), 0), ByRevision);
         next = next < 0 ? ~next : next;
         var found = new List<(ChangePosition, StoredChange)>();
-        for (long bytes = 0; next < _records.Count && bytes < PageBytes; bytes += _records[next++].Bytes)
+        for (long bytes = 0; next < _records.Count && bytes < PageBytes; next++)
         {
-            ulong record = _records[next].Revision;
+            (ulong record, int size) = _records[next];
+            int before = found.Count;
             if (_lastRead.Revision != record)
             {
                 _lastRead = (record, ChangeRecords.Decode(ReadValue(record)));
@@ -91,6 +98,8 @@ internal sealed class ChangeHistory(RecordStore store)
                     found.Add((new ChangePosition(record, (uint)i), query.WithPrevious ? change : change with { Previous = null }));
                 }
             }
+
+            bytes += found.Count > before ? size : RecordOverhead + (size / SkipDiscount);
         }
 
         bool isLast = next == _records.Count;

@@ -14,6 +14,9 @@ internal sealed record ChangeQuery(ReadOnlyMemory<byte> Topic, ulong From)
     /// <summary>How long the replica may wait for a change.</summary>
     public ushort WaitMs { get; init; }
 
+    /// <summary>Id of the cluster to which <see cref="From"/> and <see cref="Slots"/> refer.</summary>
+    public ulong Cluster { get; init; }
+
     /// <summary>Random number of the sender. Its next waiting query ends this one.</summary>
     public ulong Feed { get; init; }
 
@@ -46,6 +49,7 @@ internal sealed record ChangeQuery(ReadOnlyMemory<byte> Topic, ulong From)
         var query = new ChangeQuery(batch[reader.Bytes16()], reader.U64())
         {
             WaitMs = waitMs,
+            Cluster = reader.U64(),
             Feed = reader.U64(),
             Watchers = reader.U32(),
             Slots = reader.U64(),
@@ -67,6 +71,7 @@ internal sealed record ChangeQuery(ReadOnlyMemory<byte> Topic, ulong From)
         writer.U16(WaitMs);
         writer.Bytes16(Topic.Span);
         writer.U64(From);
+        writer.U64(Cluster);
         writer.U64(Feed);
         writer.U32(Watchers);
         writer.U64(Slots);

@@ -1,6 +1,10 @@
 using Lattice.Client;
+using Lattice.Core.Catalog;
+using Lattice.Core.Consensus;
 using Lattice.Core.Replication;
 using Lattice.Core.State;
+using Lattice.Core.Upgrade;
+using Lattice.Simulation.Breaks;
 using Lattice.Simulation.Cluster;
 using Lattice.Simulation.Library;
 using Lattice.Simulation.Runtime;
@@ -11,11 +15,23 @@ namespace Lattice.Simulation.Tests;
 /// <summary>A new, quiet cluster with two data groups, and a client.</summary>
 internal sealed class ClientScenario
 {
-    public ClientScenario(Func<ReplicaSettings, ReplicaSettings>? change = null)
+    private ulong _clients;
+
+    public ClientScenario(Func<ReplicaSettings, ReplicaSettings>? change = null, LevelRange? levels = null)
     {
-        Cluster = QuietCluster.Start(1, Clock, profile => profile with { Shards = 2, Replica = change?.Invoke(new()) ?? new() });
-        Client = SimulatedGatewayPool.CreateClient(Cluster, new SeededRandom(1));
+        ReplicaSettings settings = change?.Invoke(new()) ?? new();
+        Cluster = QuietCluster.Start(
+            1,
+            Clock,
+            profile => profile with { Shards = 2, Replica = settings },
+            levels: levels,
+            rule: new Faults(this)
+        );
+        Client = Connect();
     }
+
+    /// <summary>A group whose replicas receive no messages from each other.</summary>
+    public uint? Unavailable { get; set; }
 
     public VirtualClock Clock { get; } = new();
 
@@ -27,6 +43,10 @@ internal sealed class ClientScenario
     public static ReadOnlyMemory<byte>[] Keys(int count) => [.. Enumerable.Range(0, count).Select(i => LibraryTypes.Bytes($"k/{i:0000}"))];
 
     public StateMachine StateOf(uint group) => Cluster[Cluster.LeaderOf(Clock, group)].Process!.Core.Find(group)!.Loop.State;
+
+    public LatticeClient Connect() => SimulatedGatewayPool.CreateClient(Cluster, new SeededRandom(1 + (100 * _clients++)));
+
+    public void Order(Func<SystemCatalog, Configuration, SystemCatalog> plan) => Cluster.Order(Clock, plan);
 
     public void Run(Func<Task> application)
     {
@@ -40,7 +60,8 @@ internal sealed class ClientScenario
 
     public Task DelayAsync(double milliseconds) => Task.Delay(TimeSpan.FromMilliseconds(milliseconds), Clock);
 
-    public void RestoreAll(NodeBackup backup)
+    /// <summary>Stops all nodes, replaces their data, and starts them.</summary>
+    public void ReplaceAll(Action<Machine> replace)
     {
         foreach (Machine machine in Cluster.Machines)
         {
@@ -52,11 +73,16 @@ internal sealed class ClientScenario
         Clock.RunUntil(Clock.Now + (30 * VirtualClock.Second));
         foreach (Machine machine in Cluster.Machines)
         {
-            backup.Restore(machine);
+            replace(machine);
             machine.KeptDown = false;
         }
 
         Cluster.Monitor.Reset();
         Cluster.StartAll();
+    }
+
+    private sealed class Faults(ClientScenario scenario) : DeliberateBreak
+    {
+        public override bool Drops(uint group, Message message) => group == scenario.Unavailable;
     }
 }

@@ -1,3 +1,6 @@
+using System.Text;
+using Lattice.Core.Catalog;
+using Lattice.Core.Consensus;
 using Lattice.Grains.Requests;
 using Lattice.Simulation.Clients;
 using Lattice.Simulation.Cluster;
@@ -17,6 +20,14 @@ internal static class QuietClient
         int leader = 0;
         Assert.True(clock.RunUntil(clock.Now + Timeout, () => cluster.LeaderOf(group, out leader) is not null), "nobody leads");
         return leader;
+    }
+
+    /// <summary>Writes the catalog that a plan returns for the current one and the members.</summary>
+    public static void Order(this SimulatedCluster cluster, VirtualClock clock, Func<SystemCatalog, Configuration, SystemCatalog> plan)
+    {
+        byte[] key = Encoding.UTF8.GetBytes(SystemCatalog.Key);
+        SystemCatalog next = plan(cluster.Catalog, cluster.LeaderOf(0, out _)!.Configuration);
+        cluster.WriteUntilDone(clock, SystemCatalog.Group, SystemRecordBatch.Write(key, next.Encode()));
     }
 
     /// <summary>Retries a batch of one command until it is executed.</summary>

@@ -57,10 +57,10 @@ public sealed class SlotMoveTests
         SimulatedCluster cluster = QuietCluster.Start(1, _clock, profile => profile with { Shards = 2 }, rule: pause);
         _clock.RunUntil(_clock.Now + (10 * VirtualClock.Second));
         NodeProcess leader = cluster[cluster.LeaderOf(_clock, 1)].Process!;
-        Order(cluster, (catalog, _) => ShardPlan.Merge(catalog, 1, into: 2, id: 1));
+        cluster.Order(_clock, (catalog, _) => ShardPlan.Merge(catalog, 1, into: 2, id: 1));
         pause.Arm(leader);
         Until(() => cluster.Catalog.LastMove == 1, "the slots have moved");
-        Order(cluster, (catalog, _) => ShardPlan.Merge(catalog, 2, into: 1, id: 2));
+        cluster.Order(_clock, (catalog, _) => ShardPlan.Merge(catalog, 2, into: 1, id: 2));
         Until(() => cluster.Catalog.LastMove == 2 && cluster.LeaderOf(2, out _)?.Slots?.HasLeftovers == false, "the slots are back");
         Assert.True(leader.Paused);
         ulong version = cluster.LeaderOf(2, out _)!.Slots!.Version;
@@ -79,7 +79,7 @@ public sealed class SlotMoveTests
     {
         SimulatedCluster cluster = QuietCluster.Start(seed, _clock, profile => profile with { Nodes = 5 }, rule: _outdated);
         Until(() => cluster.Catalog.IsFounded && cluster.Machines.All(m => m.Process!.Core.Level >= 3), "the cluster is ready");
-        Order(cluster, (catalog, members) => ShardPlan.Split(catalog, 1, at: null, members, id: 1));
+        cluster.Order(_clock, (catalog, members) => ShardPlan.Split(catalog, 1, at: null, members, id: 1));
 
         // It leads neither group yet, nor the system group.
         int[] leaders = [.. Enumerable.Range(0, 3).Select(group => LeaderDistribution.Of((uint)group, [1, 2, 3, 4, 5]))];
@@ -87,7 +87,7 @@ public sealed class SlotMoveTests
         Until(() => cluster[node].Process!.Core.Catalog.NextMove is not null, "the node knows the order");
         _outdated.Node = node;
         Until(() => cluster.Catalog.LastMove == 1, "the slots have moved");
-        Order(cluster, (catalog, _) => ShardPlan.Merge(catalog, 2, into: 1, id: 2));
+        cluster.Order(_clock, (catalog, _) => ShardPlan.Merge(catalog, 2, into: 1, id: 2));
         Until(() => cluster.Catalog.LastMove == 2, "the slots are back");
         Assert.NotNull(cluster[node].Process!.Core.Catalog.NextMove);
 
@@ -107,7 +107,7 @@ public sealed class SlotMoveTests
     {
         SimulatedCluster cluster = QuietCluster.Start(1, _clock, rule: _outdated);
         Until(() => cluster.Catalog.IsFounded && cluster.Machines.All(m => m.Process!.Core.Level >= 3), "the cluster is ready");
-        Order(cluster, (catalog, members) => ShardPlan.Split(catalog, 1, at: null, members, id: 1));
+        cluster.Order(_clock, (catalog, members) => ShardPlan.Split(catalog, 1, at: null, members, id: 1));
         Until(() => cluster.Catalog.LastMove == 1, "the slots have moved");
         _clock.RunUntil(_clock.Now + VirtualClock.Second);
 
@@ -139,7 +139,7 @@ public sealed class SlotMoveTests
         cluster = QuietCluster.Start(1, _clock, rule: rule);
         Until(() => cluster.Catalog.IsFounded && cluster.Machines.All(m => m.Process!.Core.Level >= 3), "the cluster is ready");
         cluster.WriteUntilDone(_clock, 1, SystemRecordBatch.Write(key, "first"u8.ToArray()));
-        Order(cluster, (catalog, members) => ShardPlan.Split(catalog, 1, at: null, members, id: 1));
+        cluster.Order(_clock, (catalog, members) => ShardPlan.Split(catalog, 1, at: null, members, id: 1));
         Until(() => StateOf(1).Journal is { Next: null }, "the record was read for the copy");
         cluster.Do(cluster.LeaderOf(_clock, 1), 1, group => group.Write(SystemRecordBatch.Write(key, "last"u8.ToArray()), _ => { }));
 
@@ -156,13 +156,6 @@ public sealed class SlotMoveTests
         Assert.Null(StateOf(2).Get(other));
 
         StateMachine StateOf(uint group) => cluster[cluster.LeaderOf(_clock, group)].Process!.Core.Find(group)!.Loop.State;
-    }
-
-    private void Order(SimulatedCluster cluster, Func<SystemCatalog, Configuration, SystemCatalog> plan)
-    {
-        byte[] key = Encoding.UTF8.GetBytes(SystemCatalog.Key);
-        SystemCatalog next = plan(cluster.Catalog, cluster.LeaderOf(0, out _)!.Configuration);
-        cluster.WriteUntilDone(_clock, SystemCatalog.Group, SystemRecordBatch.Write(key, next.Encode()));
     }
 
     private void Until(Func<bool> holds, string what) => Assert.True(_clock.RunUntil(_clock.Now + Timeout, holds), $"Not in time: {what}");

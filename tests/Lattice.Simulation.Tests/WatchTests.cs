@@ -1,4 +1,5 @@
 using Lattice.Client;
+using Lattice.Core.Catalog;
 using Lattice.Grains.Requests;
 using Lattice.Simulation.Cluster;
 using Xunit;
@@ -110,6 +111,134 @@ public sealed class WatchTests
     }
 
     [Fact]
+    public void A_quiet_watch_outlives_fast_writes_of_large_values()
+    {
+        var s = new ClientScenario(settings => settings with { KeepChangesBytes = 16 << 20 });
+        s.Run(async () =>
+        {
+            WatchToken start = await s.Client.GetWatchTokenAsync(Watched);
+            ValueTask<Change> first = s.Client.WatchAsync(KeyRange.Key("k/{a}quiet"), start).FirstAsync();
+            string value = new('x', 64 << 10);
+            for (int i = 0; i < 30; i++)
+            {
+                await Task.WhenAll(Enumerable.Range(0, 16).Select(key => s.Client.PutAsync($"k/{{a}}{key}", value)));
+            }
+
+            Assert.Equal(await s.Client.PutAsync("k/{a}quiet", "1"), (await first).Revision);
+        });
+    }
+
+    [Fact]
+    public void Another_watch_of_the_client_does_not_end_a_quiet_one()
+    {
+        var s = new ClientScenario(settings => settings with { KeepChangesBytes = 10_000 });
+        s.Run(async () =>
+        {
+            WatchToken start = await s.Client.GetWatchTokenAsync(Watched);
+            ValueTask<Change> first = s.Client.WatchAsync(KeyRange.Key("k/{a}quiet"), start).FirstAsync();
+            for (int i = 1; i <= 100; i++)
+            {
+                await s.Client.PutAsync("k/{a}busy", new string('x', 500));
+                await s.DelayAsync(50);
+                if (i % 25 == 0)
+                {
+                    await s.Client.WatchAsync(KeyRange.Key("k/{a}other"), options: WatchOptions.ReportProgress).FirstAsync();
+                }
+            }
+
+            Assert.Equal(await s.Client.PutAsync("k/{a}quiet", "1"), (await first).Revision);
+        });
+    }
+
+    [Fact]
+    public void A_watch_reports_progress_while_its_client_opens_others()
+    {
+        var s = new ClientScenario();
+        s.Run(async () =>
+        {
+            IAsyncEnumerable<Change> Watch(string key) => s.Client.WatchAsync(KeyRange.Key(key), options: WatchOptions.ReportProgress);
+            Task progress = Watch("k/{a}quiet").Take(3).CountAsync().AsTask();
+            for (int i = 0; i < 20; i++)
+            {
+                await Watch("k/{a}other").FirstAsync();
+                await s.DelayAsync(500);
+            }
+
+            Assert.True(progress.IsCompletedSuccessfully);
+        });
+    }
+
+    [Fact]
+    public void A_watch_ends_when_the_cluster_is_replaced_and_a_new_one_begins()
+    {
+        var s = new ClientScenario();
+        Task? watch = null;
+        s.Run(async () =>
+        {
+            await Task.WhenAll(ClientScenario.Keys(100).Select(key => s.Client.PutAsync(key, key)));
+            watch = s.Client.WatchAsync(Watched, await s.Client.GetWatchTokenAsync(Watched)).CountAsync().AsTask();
+        });
+
+        s.ReplaceAll(machine => machine.Wipe());
+
+        Assert.Throws<LatticeWatchExpiredException>(() => s.Run(() => watch!));
+        s.Run(async () =>
+        {
+            WatchToken start = await s.Client.GetWatchTokenAsync(Watched);
+            await s.Connect().PutAsync("k/1", "new");
+            Assert.Equal("new", (await s.Client.WatchAsync(Watched, start).FirstAsync()).Record!.Text);
+        });
+    }
+
+    [Fact]
+    public void A_client_continues_after_a_restore_to_before_a_split()
+    {
+        var s = new ClientScenario();
+        s.Run(() => s.DelayAsync(20_000));
+        NodeBackup backup = NodeBackup.Take(s.Cluster[1].Process!);
+        s.Order((catalog, members) => ShardPlan.Split(catalog, 1, at: null, members, id: 1));
+        s.Until(() => s.Cluster.Catalog.LastMove == 1);
+        ReadOnlyMemory<byte> key = ClientScenario.Keys(100).First(key => s.Cluster.Catalog.GroupOf(SlotHash.SlotOf(key.Span)) == 3);
+        Task? watch = null;
+        s.Run(async () =>
+        {
+            await s.Client.PutAsync(key, key);
+            watch = s.Client.WatchAsync(KeyRange.Key(key), await s.Client.GetWatchTokenAsync(KeyRange.Key(key))).CountAsync().AsTask();
+        });
+
+        s.ReplaceAll(backup.Restore);
+
+        Assert.Throws<LatticeWatchExpiredException>(() => s.Run(() => watch!));
+        s.Run(async () => Assert.Null(await s.Client.GetAsync(key)));
+    }
+
+    [Fact]
+    public void A_watch_has_not_caught_up_until_it_has_followed_its_slots()
+    {
+        var s = new ClientScenario();
+        ReadOnlyMemory<byte> key = "k/1"u8.ToArray();
+        s.Run(() => s.DelayAsync(20_000));
+        uint source = s.Cluster.Catalog.GroupOf(SlotHash.SlotOf(key.Span))!.Value;
+        uint target = 3 - source;
+        WatchToken? start = null;
+        s.Run(async () => start = await s.Client.GetWatchTokenAsync(KeyRange.Key(key)));
+
+        // The move stops between the switch and its end, which needs the catalog.
+        s.Order((catalog, _) => ShardPlan.Merge(catalog, source, into: target, id: 1));
+        s.Until(() => s.StateOf(target).Slots.Owns(SlotHash.SlotOf(key.Span)));
+        s.Unavailable = SystemCatalog.Group;
+        s.Cluster.WriteUntilDone(s.Clock, target, SystemRecordBatch.Write(key.ToArray(), key.ToArray()));
+        s.Run(async () =>
+        {
+            ValueTask<Change> first = s.Client.WatchAsync(KeyRange.Key(key), start, WatchOptions.ReportProgress).FirstAsync();
+            await s.DelayAsync(1_000);
+            s.Unavailable = null;
+
+            Assert.Equal(ChangeKind.Put, (await first).Kind);
+        });
+    }
+
+    [Fact]
     public void A_jump_of_all_clocks_ends_no_token()
     {
         var s = new ClientScenario();
@@ -139,7 +268,7 @@ public sealed class WatchTests
             await s.Client.PutAsync("k/1", "lost");
         });
 
-        s.RestoreAll(backup);
+        s.ReplaceAll(backup.Restore);
 
         Assert.Throws<LatticeWatchExpiredException>(() => s.Run(() => watch!));
     }

@@ -28,6 +28,7 @@ internal sealed class SimulatedGateway(SimulatedCluster cluster, int node) : IGa
                 new ClusterTopology
                 {
                     Name = catalog.Name,
+                    ClusterId = catalog.ClusterId,
                     Slots = [.. catalog.Map.Select(range => new SlotRun(range.First, range.Group))],
                     HasSlotChecks = true,
                 }
@@ -50,13 +51,16 @@ internal sealed class SimulatedGateway(SimulatedCluster cluster, int node) : IGa
         cluster.Call(node, kind, group, request.Payload, reply => done.SetResult(
                 new ShardReply
                 {
-                    Status = Translate(reply.Status),
+                    Status =
+                        reply.Status == ReplyStatus.Unavailable && IsUnknown(group) ? ShardStatus.NoSuchGroup : Translate(reply.Status),
                     Payload = reply.Payload,
                     Leader = reply.Leader,
                 }
             ));
         return done.Task;
     }
+
+    private bool IsUnknown(uint group) => cluster[node].Process?.Core.Catalog.Groups.All(known => known.Id != group) == true;
 
     private static ShardStatus Translate(ReplyStatus status) =>
         status switch
