@@ -42,7 +42,7 @@ internal sealed class ContenderQueue
             try
             {
                 LatticeLock own = await joining.WaitAsync(cancellation).ConfigureAwait(false);
-                if (await WaitForTurnAsync(own, timeout.Token, cancellation).ConfigureAwait(false))
+                if (await WaitForTurnAsync(own, options.TimeToLive, timeout.Token, cancellation).ConfigureAwait(false))
                 {
                     return own;
                 }
@@ -66,8 +66,12 @@ internal sealed class ContenderQueue
     private async Task<LatticeLock> JoinAsync(string key, LatticeLockOptions options)
     {
         long sent = IClientClock.Of(_client).GetTimestamp();
-        ulong revision = await _client.PutAsync(key, options.Owner, options.TimeToLive, CancellationToken.None).ConfigureAwait(false);
-        return new LatticeLock(_client, key, revision, options.TimeToLive, sent);
+        var put = Operation.Put(RecordExtensions.Bytes(key), RecordExtensions.Bytes(options.Owner), KeepAlive.WithSkew(options.TimeToLive));
+
+        // The prefix is no record. But a cluster whose feature level could not renew the lock rejects this operation, and says why.
+        var join = new Command([], [put, Operation.Expire(Range.From, null)]);
+        CommandResult joined = await _client.ExecuteAsync(join, CancellationToken.None).ConfigureAwait(false);
+        return new LatticeLock(_client, key, joined.Revision, options.TimeToLive, sent);
     }
 
     private async Task LeaveAsync(Task<LatticeLock> joining, string key)
@@ -84,7 +88,12 @@ internal sealed class ContenderQueue
         }
     }
 
-    private async Task<bool> WaitForTurnAsync(LatticeLock own, CancellationToken timeout, CancellationToken cancellation)
+    private async Task<bool> WaitForTurnAsync(
+        LatticeLock own,
+        TimeSpan timeToLive,
+        CancellationToken timeout,
+        CancellationToken cancellation
+    )
     {
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(own.Lost, timeout, cancellation);
         while (true)
@@ -98,7 +107,7 @@ internal sealed class ContenderQueue
                     return isQueued && ahead is null && !own.Lost.IsCancellationRequested;
                 }
 
-                await WaitForChangeAsync(ahead, waiting.Token).ConfigureAwait(false);
+                await WaitForChangeAsync(ahead, timeToLive, waiting.Token).ConfigureAwait(false);
             }
             catch (LatticeException e) when (Failures.IsTransient(e) && !waiting.IsCancellationRequested)
             {
@@ -126,14 +135,25 @@ internal sealed class ContenderQueue
         return (isQueued, ahead);
     }
 
-    private async Task WaitForChangeAsync(ScannedRecord ahead, CancellationToken cancellation)
+    private async Task WaitForChangeAsync(ScannedRecord ahead, TimeSpan longest, CancellationToken cancellation)
     {
         // The read finds a change before the token, and the watch one after it.
         var key = KeyRange.Key(ahead.Key);
         WatchToken token = await _client.GetWatchTokenAsync(key, cancellation).ConfigureAwait(false);
-        if ((await _client.GetAsync(ahead.Key, cancellation: cancellation).ConfigureAwait(false))?.Revision == ahead.Record.Revision)
+        if ((await _client.GetAsync(ahead.Key, cancellation: cancellation).ConfigureAwait(false))?.Revision != ahead.Record.Revision)
         {
-            await _client.WatchAsync(key, token, cancellation: cancellation).FirstAsync(cancellation).ConfigureAwait(false);
+            return;
+        }
+
+        using var timeout = new CancellationTokenSource(longest, IClientClock.Of(_client));
+        using var watching = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
+        try
+        {
+            await _client.WatchAsync(key, token, cancellation: watching.Token).FirstAsync(watching.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            // A group that receives slots reports no expiry until the move ends. The next scan notices it.
         }
     }
 }

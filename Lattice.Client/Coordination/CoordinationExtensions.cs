@@ -37,6 +37,7 @@ public static class CoordinationExtensions
     {
         KeepAlive.Check(timeToLive);
         long sent = IClientClock.Of(client).GetTimestamp();
-        return new LatticeLease(client, await client.GrantLeaseAsync(timeToLive, cancellation).ConfigureAwait(false), timeToLive, sent);
+        ulong id = await client.GrantLeaseAsync(KeepAlive.WithSkew(timeToLive), cancellation).ConfigureAwait(false);
+        return new LatticeLease(client, id, timeToLive, sent);
     }
 }

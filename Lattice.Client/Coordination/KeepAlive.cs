@@ -12,6 +12,9 @@ internal sealed class KeepAlive : IDisposable
     private const double RenewalShare = 1.0 / 3;
     private const double RetryShare = 0.05;
 
+    // A new leader's clock may be this much ahead of the former one's.
+    private static readonly TimeSpan ClockSkew = TimeSpan.FromMilliseconds(500);
+
     private readonly CancellationTokenSource _lost = new();
     private readonly Lock _gate = new();
     private readonly TimeProvider _time;
@@ -56,6 +59,10 @@ internal sealed class KeepAlive : IDisposable
         ArgumentOutOfRangeException.ThrowIfLessThan(timeToLive, TimeSpan.FromSeconds(1));
         ArgumentOutOfRangeException.ThrowIfGreaterThan(timeToLive, TimeSpan.FromDays(1));
     }
+
+    /// <summary>The time to live to request from the cluster. A short one is extended, so that it outlasts <see cref="Lost"/>.</summary>
+    public static TimeSpan WithSkew(TimeSpan timeToLive) =>
+        TimeSpan.FromTicks(Math.Max(timeToLive.Ticks, ((timeToLive * TrustedShare) + ClockSkew).Ticks));
 
     /// <summary>Ends the renewals, and cancels <see cref="Lost"/>. Its callbacks run on the thread pool.</summary>
     public void Dispose()

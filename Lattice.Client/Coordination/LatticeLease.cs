@@ -12,7 +12,9 @@ public sealed class LatticeLease : IAsyncDisposable
     internal LatticeLease(ILatticeClient client, ulong id, TimeSpan timeToLive, long sent)
     {
         (_client, Id) = (client, id);
-        _keepAlive = new KeepAlive(IClientClock.Of(client), timeToLive, sent, lost => client.RenewLeaseAsync(id, timeToLive, lost));
+        _keepAlive = new KeepAlive(IClientClock.Of(client), timeToLive, sent, lost =>
+            client.RenewLeaseAsync(id, KeepAlive.WithSkew(timeToLive), lost)
+        );
     }
 
     /// <summary>Id of the lease.</summary>

@@ -17,7 +17,7 @@ public sealed class LatticeLock : IAsyncDisposable
     {
         (_client, Key) = (client, key);
         Guard = Condition.HasRevision(RecordExtensions.Bytes(key), revision);
-        var renew = new Command([Guard], [Operation.Expire(Guard.Key, timeToLive)]);
+        var renew = new Command([Guard], [Operation.Expire(Guard.Key, KeepAlive.WithSkew(timeToLive))]);
         _keepAlive = new KeepAlive(IClientClock.Of(client), timeToLive, sent, async lost =>
             (await client.ExecuteAsync(renew, lost).ConfigureAwait(false)).Status == CommandStatus.Done
         );

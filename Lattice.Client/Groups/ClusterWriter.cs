@@ -111,8 +111,21 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
 
         public ulong NextRandom() => options.Runtime.NextId();
 
-        public Task<CommandResult> SendAsync(uint group, Command command) =>
-            writer.Writer(group, isExtended: true).WriteAsync(command, CancellationToken.None);
+        public async Task<CommandResult> SendAsync(uint group, Command command)
+        {
+            try
+            {
+                return await writer.Writer(group, isExtended: true).WriteAsync(command, CancellationToken.None).ConfigureAwait(false);
+            }
+            catch (LatticeTimeoutException e) when (command.Step?.Phase is TransactionPhase.Prepare or TransactionPhase.Inspect)
+            {
+                // The coordinator does not commit after this, so a late step only locks keys for a while.
+                throw new LatticeUnavailableException(
+                    $"Group {group} did not lock the keys of the transaction in time. Nothing was done. Check 'lattice status'.",
+                    e
+                );
+            }
+        }
 
         public async Task PauseAsync(RefusalReason reason)
         {
@@ -120,7 +133,17 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
             _known = await map.GetAsync(cancellation).ConfigureAwait(false);
         }
 
-        public bool IsFailure(Exception exception) =>
-            exception is LatticeException or OperationCanceledException or ObjectDisposedException;
+        public async Task FinishAsync(Task resolution)
+        {
+            double leftMs = Math.Max(0, options.RequestTimeout.TotalMilliseconds - (options.Runtime.NowMs - _began));
+            try
+            {
+                await resolution.WaitAsync(TimeSpan.FromMilliseconds(leftMs), options.Runtime.Time).ConfigureAwait(false);
+            }
+            catch (Exception e) when (e is LatticeException or TimeoutException or OperationCanceledException or ObjectDisposedException)
+            {
+                DetachedTask.Observe(resolution);
+            }
+        }
     }
 }

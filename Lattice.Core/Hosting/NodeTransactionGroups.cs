@@ -34,7 +34,17 @@ internal sealed class NodeTransactionGroups(ClusterRecords records, IGroupWriter
             : throw new TimeoutException($"Group {group} did not answer.");
 
     public Task PauseAsync(RefusalReason reason) =>
-        ++_pauses <= MaxPauses ? ticks.NextAsync() : throw new TimeoutException($"Still rejected: {reason}.");
+        Interlocked.Increment(ref _pauses) <= MaxPauses ? ticks.NextAsync() : throw new TimeoutException($"Still rejected: {reason}.");
 
-    public bool IsFailure(Exception exception) => exception is TimeoutException;
+    public async Task FinishAsync(Task resolution)
+    {
+        try
+        {
+            await resolution.ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            // A later cleanup finds the remaining intents.
+        }
+    }
 }

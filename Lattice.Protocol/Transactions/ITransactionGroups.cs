@@ -16,6 +16,9 @@ internal interface ITransactionGroups
     /// <summary>Waits before the next attempt, and updates the shard map if slots have moved. Throws if no time is left.</summary>
     Task PauseAsync(RefusalReason reason);
 
-    /// <summary>Whether the exception is one of <see cref="SendAsync"/> or <see cref="PauseAsync"/>.</summary>
-    bool IsFailure(Exception exception);
+    /// <summary>
+    /// Waits while time is left for the intents of a decided transaction to be resolved. Ignores failures of <see cref="SendAsync"/> and
+    /// <see cref="PauseAsync"/>, since the leaders of the groups resolve the remaining intents.
+    /// </summary>
+    Task FinishAsync(Task resolution);
 }

@@ -107,14 +107,14 @@ internal sealed class TransactionCoordinator(ITransactionGroups groups)
                 return null;
             }
 
-            await TryAsync(CompleteAsync(commit)).ConfigureAwait(false);
+            await groups.FinishAsync(CompleteAsync(commit)).ConfigureAwait(false);
             return result with { Revision = revision };
         }
         finally
         {
             if (!mayBeCommitted)
             {
-                await TryAsync(ResolveAsync(StepOf(TransactionPhase.Abort, id, command.Keys, 0))).ConfigureAwait(false);
+                await groups.FinishAsync(ResolveAsync(StepOf(TransactionPhase.Abort, id, command.Keys, 0))).ConfigureAwait(false);
             }
         }
     }
@@ -137,27 +137,22 @@ internal sealed class TransactionCoordinator(ITransactionGroups groups)
     private async Task CompleteAsync(TransactionStep commit)
     {
         // Without the record, a remaining intent would be discarded.
-        if ((await ResolveAsync(commit).ConfigureAwait(false)).Status == CommandStatus.Done)
+        if (Array.TrueForAll(await ResolveAsync(commit).ConfigureAwait(false), part => part.Status == CommandStatus.Done))
         {
             await SendAsync([], Operation.Delete(SystemKeys.Transaction(commit.Id))).ConfigureAwait(false);
         }
     }
 
-    private Task<CommandResult> ResolveAsync(TransactionStep step) =>
-        TransactionParts.SendAsync(groups, new Command([], []) { Step = step });
+    /// <summary>Unlocks the keys of all groups at once, so that an unavailable group keeps no key of another one locked.</summary>
+    private Task<CommandResult[]> ResolveAsync(TransactionStep step)
+    {
+        Func<int, uint> groupOf = groups.Map;
+        return Task.WhenAll(
+            step.Keys.GroupBy(key => groupOf(SlotHash.SlotOf(key.Key.Span)))
+                .Select(keys => TransactionParts.SendAsync(groups, new Command([], []) { Step = step with { Keys = [.. keys] } }))
+        );
+    }
 
     private Task<CommandResult> SendAsync(Condition[] conditions, Operation operation) =>
         ExecuteAsync(new Command(conditions, [operation]));
-
-    private async Task TryAsync(Task resolution)
-    {
-        try
-        {
-            await resolution.ConfigureAwait(false);
-        }
-        catch (Exception e) when (groups.IsFailure(e))
-        {
-            // The outcome is decided. The leaders of the groups resolve the remaining intents.
-        }
-    }
 }

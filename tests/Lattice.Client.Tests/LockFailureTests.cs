@@ -44,7 +44,7 @@ public sealed class LockFailureTests
     [Fact]
     public async Task A_contender_removes_its_record_after_an_unknown_outcome()
     {
-        await Assert.ThrowsAsync<LatticeTimeoutException>(() => Failing("PutAsync", new LatticeTimeoutException("")).LockAsync("job"));
+        await Assert.ThrowsAsync<LatticeTimeoutException>(() => Failing("ExecuteAsync", new LatticeTimeoutException("")).LockAsync("job"));
 
         Assert.Empty(await _store.ScanAsync().ToListAsync());
     }
@@ -64,16 +64,65 @@ public sealed class LockFailureTests
         Assert.Equal(holder.FencingToken + 1, next.FencingToken);
     }
 
-    private ILatticeClient Failing(string method, Exception failure)
+    [Fact]
+    public async Task A_waiter_gets_the_lock_although_no_watch_reports_the_end_of_its_holder()
+    {
+        LatticeLock holder = await _store.LockAsync("job", Lasting);
+        var watching = new TaskCompletionSource();
+        ILatticeClient client = Intercept(
+            (called, arguments) =>
+            {
+                if (called.Name == "WatchAsync")
+                {
+                    arguments = [KeyRange.Key("silent"), null, WatchOptions.None, arguments![^1]];
+                    watching.TrySetResult();
+                }
+
+                return called.Invoke(_store, arguments);
+            }
+        );
+        Task<LatticeLock> waiter = client.LockAsync("job", new() { TimeToLive = TimeSpan.FromSeconds(2) });
+        await watching.Task;
+
+        await holder.DisposeAsync();
+
+        await using LatticeLock next = await waiter.WaitAsync(TimeSpan.FromMinutes(1));
+        Assert.True(next.FencingToken > holder.FencingToken);
+    }
+
+    [Theory]
+    [InlineData(1_000)]
+    [InlineData(4_000)]
+    [InlineData(15_000)]
+    public async Task A_lock_and_a_lease_outlast_their_loss_by_the_skew_of_the_cluster_clocks(int milliseconds)
+    {
+        var store = new InMemoryLatticeClient(_time);
+        var timeToLive = TimeSpan.FromMilliseconds(milliseconds);
+        await using LatticeLock held = await store.LockAsync("job", new() { TimeToLive = timeToLive });
+        await using LatticeLease lease = await store.LeaseAsync(timeToLive);
+
+        TimeSpan expected = TimeSpan.FromMilliseconds(Math.Max(milliseconds, (0.9 * milliseconds) + 500));
+        Assert.Equal(_time.GetUtcNow() + expected, (await store.GetAsync(held.Key))!.ExpiresAt);
+        Assert.Equal(expected, (await store.GetLeaseAsync(lease.Id))!.TimeToLive);
+    }
+
+    private static ILatticeClient Intercept(Func<MethodInfo, object?[]?, object?> call)
     {
         ILatticeClient client = DispatchProxy.Create<ILatticeClient, Interceptor>();
-        int calls = 0;
-        ((Interceptor)client).Call = (called, arguments) =>
-        {
-            object? result = called.Invoke(_store, arguments);
-            return called.Name == method && ++calls == 1 ? throw failure : result;
-        };
+        ((Interceptor)client).Call = call;
         return client;
+    }
+
+    private ILatticeClient Failing(string method, Exception failure)
+    {
+        int calls = 0;
+        return Intercept(
+            (called, arguments) =>
+            {
+                object? result = called.Invoke(_store, arguments);
+                return called.Name == method && ++calls == 1 ? throw failure : result;
+            }
+        );
     }
 
     public class Interceptor : DispatchProxy

@@ -1,5 +1,6 @@
 using Lattice.Client;
 using Lattice.Core.Consensus;
+using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
 using Lattice.Simulation.Library;
 using Lattice.Simulation.Runtime;
@@ -38,6 +39,45 @@ public sealed class TransactionTests
         });
         _s.Until(() => !_s.Cluster.Machines.SelectMany(m => m.Process!.Core.Replicas).Any(r => r.Loop.State.SystemRecords.HasTransactions));
     }
+
+    [Theory]
+    [InlineData(1U)]
+    [InlineData(2U)]
+    public void A_committed_transaction_unlocks_the_keys_of_its_group_while_the_other_one_is_unavailable(uint lost) =>
+        _s.Run(async () =>
+        {
+            await _s.DelayAsync(20_000);
+            (ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> other) = (KeyOf(3 - lost), KeyOf(lost));
+            var both = new Command([], [Operation.Increment(key), Operation.Increment(other)]);
+            await using var pool = new SimulatedGatewayPool(_s.Cluster, new SeededRandom(2));
+            LatticeClient dying = pool.CreateClient(null);
+            await dying.ExecuteAsync(both);
+            pool.CutAfter(4);
+            _ = dying.ExecuteAsync(both);
+            await _s.DelayAsync(100);
+
+            _s.Unavailable = lost;
+
+            Assert.Equal("2", (await _s.Client.GetAsync(key))?.Text);
+        });
+
+    [Fact]
+    public void A_transaction_with_an_unavailable_group_fails_within_the_request_timeout() =>
+        _s.Run(async () =>
+        {
+            await _s.DelayAsync(20_000);
+            await _s.Client.ExecuteAsync(IncrementAll);
+            _s.Unavailable = 2;
+            long began = _s.Clock.Now;
+
+            await Assert.ThrowsAsync<LatticeUnavailableException>(() =>
+                _s.Client.ExecuteAsync(new Command([], [Operation.Increment(KeyOf(1)), Operation.Increment(KeyOf(2))]))
+            );
+
+            Assert.InRange(_s.Clock.Now - began, 0, 11 * VirtualClock.Second);
+            _s.Unavailable = null;
+            Assert.Equal(Enumerable.Repeat("1", 8), await _s.Client.ScanAsync().Select(found => found.Record.Text).ToArrayAsync());
+        });
 
     [Fact]
     public void A_record_does_not_expire_while_a_transaction_extends_its_time_to_live() =>
@@ -141,6 +181,16 @@ public sealed class TransactionTests
         });
 
     [Fact]
+    public void A_cluster_that_could_not_renew_a_lock_does_not_grant_it()
+    {
+        var s = new ClientScenario(levels: new LevelRange(FeatureLevels.First, FeatureLevels.SystemRecords - 1));
+
+        var failure = Assert.Throws<LatticeUnavailableException>(() => s.Run(() => s.Client.LockAsync("job")));
+
+        Assert.Contains("finalize-upgrade", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void No_transaction_over_groups_commits_while_a_backup_takes_its_snapshots() =>
         _s.Run(async () =>
         {
@@ -160,6 +210,9 @@ public sealed class TransactionTests
             await waiting!;
             Assert.False(await BackUpAsync(() => _s.DelayAsync(10_000)));
         });
+
+    private ReadOnlyMemory<byte> KeyOf(uint group) =>
+        ClientScenario.Keys(8).First(key => _s.Cluster.Catalog.GroupOf(SlotHash.SlotOf(key.Span)) == group);
 
     private Task<bool> BackUpAsync(Func<Task> meanwhile) =>
         _s
