@@ -7,11 +7,7 @@ namespace Lattice.Client;
 public class LatticeException(string message, Exception? inner = null) : Exception(message, inner);
 
 /// <summary>No node is reachable, or the group has no majority. A write was not applied.</summary>
-public sealed class LatticeUnavailableException(string message, Exception? inner = null) : LatticeException(message, inner)
-{
-    /// <summary>Whether the node that answered last does not know the request's group.</summary>
-    internal bool IsGroupUnknown { get; init; }
-}
+public sealed class LatticeUnavailableException(string message, Exception? inner = null) : LatticeException(message, inner);
 
 /// <summary>
 /// The request was not answered in time. A write may have been applied, or may still be: read the record before you repeat it.

@@ -54,7 +54,8 @@ internal sealed class FeatureLevelController(NodeCoreOptions options, TimeProvid
     /// <summary>Called in the system group's loop.</summary>
     public void Tick(ReplicaLoop system, ClusterLevel now)
     {
-        if (++_ticks < TicksBetweenLooks)
+        // A new cluster rejects splits and watches until it has a level.
+        if (++_ticks < TicksBetweenLooks && now.Level != 0)
         {
             return;
         }
