@@ -80,6 +80,36 @@ public sealed class GrowthTests(ITestOutputHelper output)
         output.WriteLine(cluster.Run("admin", "operations").Output + cluster.Run("status").Output);
     }
 
+    [Fact]
+    public async Task An_operator_splits_at_a_slot_moves_a_group_and_rebalances()
+    {
+        using var cluster = new TestCluster(nodes: 4);
+        cluster.Nodes.ToList().ForEach(node => Start(cluster, node, "move_mb_per_second = 1"));
+        cluster.WaitUntilHealthy();
+        cluster.Run("admin", "pause-balancing").AssertSucceeded();
+        await using var store = await TestStore.ConnectAsync(cluster);
+        string value = Convert.ToBase64String(RandomNumberGenerator.GetBytes(75_000));
+        await Task.WhenAll(Enumerable.Range(0, 100).Select(i => store.PutAsync($"key-{i}", value)));
+
+        cluster.Run("admin", "split", "1", "--at", "16000").AssertSucceeded();
+        Assert.Equal([16_000, 384], GroupsOf(cluster).Select(group => group.Slots));
+
+        // The 10 MB take about ten seconds. The move puts two replicas into one zone.
+        int[] before = GroupsOf(cluster)[0].Nodes;
+        int to = cluster.Nodes.Except(before).Single();
+        int from = before.First(node => ZoneOf(node) != ZoneOf(to));
+        Task<ProcessResult> move = Task.Run(() => cluster.Run("admin", "move-group", "1", "--from", $"{from}", "--to", $"{to}"));
+        Eventually.Holds(() => cluster.Run("status").Output, text => text.Contains("Moving: group 1", StringComparison.Ordinal), Timeout);
+        (await move).AssertSucceeded();
+        Assert.DoesNotContain(from, GroupsOf(cluster)[0].Nodes);
+
+        Assert.Contains("zone", cluster.Run("admin", "rebalance", "--dry-run").Output, StringComparison.Ordinal);
+        Assert.DoesNotContain(from, GroupsOf(cluster)[0].Nodes);
+        cluster.Run("admin", "rebalance", "--yes").AssertSucceeded();
+        Assert.All(GroupsOf(cluster), group => Assert.Equal(3, group.Nodes.Select(ZoneOf).Distinct().Count()));
+        Assert.All(await Task.WhenAll(Enumerable.Range(0, 100).Select(i => store.GetAsync($"key-{i}"))), read => Assert.Equal(value, read));
+    }
+
     private static void Start(TestCluster cluster, int node, string setting)
     {
         cluster.Set(node, "[cluster]", $"[node]\nzone = \"{ZoneOf(node)}\"\n[cluster]\nreplicas = 3\n{setting}");
@@ -109,7 +139,8 @@ public sealed class GrowthTests(ITestOutputHelper output)
         load.ResetGap();
         change();
         load.WaitForMore(100);
-        output.WriteLine($"{DateTime.UtcNow:HH:mm:ss} {name}: no write for at most {load.LongestGap.TotalMilliseconds:0} ms");
+        output.WriteLine($"{DateTime.UtcNow:HH:mm:ss} {name}: longest put {load.LongestPut.TotalMilliseconds:0} ms");
+        Assert.True(load.LongestPut < LongestPause, $"{name}: a put took {load.LongestPut.TotalMilliseconds:0} ms.");
         Assert.True(load.LongestGap < LongestPause, $"{name}: writes paused for {load.LongestGap.TotalMilliseconds:0} ms.");
     }
 
@@ -117,5 +148,5 @@ public sealed class GrowthTests(ITestOutputHelper output)
 
     private sealed record Placement(Group[] Groups);
 
-    private sealed record Group(int[] Nodes, int[] MovesTo, uint SlotsMoveTo);
+    private sealed record Group(int Slots, int[] Nodes, int[] MovesTo, uint SlotsMoveTo);
 }

@@ -10,7 +10,7 @@ public sealed class SplitTests(ITestOutputHelper output)
 {
     private const int Writers = 64;
 
-    // Longest accepted pause of all writes, on a machine that other tests may keep busy.
+    // Longest accepted pause of writes, on a machine that other tests may keep busy.
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
 
     [Fact]
@@ -86,7 +86,8 @@ public sealed class SplitTests(ITestOutputHelper output)
         load.ResetGap();
         cluster.Run(["admin", .. command]).AssertSucceeded();
         load.WaitForMore(100);
-        output.WriteLine($"{string.Join(' ', command)}: no write for at most {load.LongestGap.TotalMilliseconds:0} ms");
+        output.WriteLine($"{string.Join(' ', command)}: longest put {load.LongestPut.TotalMilliseconds:0} ms");
+        Assert.True(load.LongestPut < LongestPause, $"A put took {load.LongestPut.TotalMilliseconds:0} ms.");
         Assert.True(load.LongestGap < LongestPause, $"Writes paused for {load.LongestGap.TotalMilliseconds:0} ms.");
     }
 

@@ -12,14 +12,14 @@ internal sealed class PatroniMember : IDisposable
     private readonly int _port = Ports.Free();
     private NodeProcess? _patroni;
 
-    public PatroniMember(string name, string endpoints)
+    public PatroniMember(string name, string endpoints, bool findsOtherNodes = true)
     {
         int api = Ports.Free();
         string configuration = $$"""
             scope: test
             name: {{name}}
             restapi: { listen: "127.0.0.1:{{api}}", connect_address: "127.0.0.1:{{api}}" }
-            etcd3: { hosts: "{{endpoints}}" }
+            etcd3: { hosts: "{{endpoints}}", use_proxies: {{!findsOtherNodes}} }
             watchdog: { mode: "off" }
             bootstrap:
               initdb: [no-sync]

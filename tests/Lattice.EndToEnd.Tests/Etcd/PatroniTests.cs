@@ -1,6 +1,6 @@
-using System.Collections.Concurrent;
-using System.Diagnostics;
+using System.Net;
 using Lattice.EndToEnd.Tests.Harness;
+using Lattice.EndToEnd.Tests.Manual;
 using Xunit.Abstractions;
 
 namespace Lattice.EndToEnd.Tests.Etcd;
@@ -8,88 +8,59 @@ namespace Lattice.EndToEnd.Tests.Etcd;
 [Trait("Share", "Full")]
 public sealed class PatroniTests(ITestOutputHelper output)
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
-
     [Fact]
     public async Task The_standby_takes_over_with_all_acknowledged_rows_while_nodes_fail()
     {
         using var nodes = new EtcdNodes();
         TestCluster cluster = nodes.Cluster;
         cluster.WaitUntilHealthy();
-        using PatroniMember a = new("a", nodes.Endpoints),
-            b = new("b", nodes.Endpoints);
-        a.Start();
-        Until(() => a.IsPrimary);
-        b.Start();
-        nodes.Prints("get /service/test/sync", "\"sync_standby\":\"b\"");
-        Assert.NotNull(a.Query("create table rows (id int)"));
-        var acknowledged = new ConcurrentBag<string>();
-        using var stop = new CancellationTokenSource();
-        Task<int> monitor = RepeatAsync(_ => Assert.False(a.IsPrimary && b.IsPrimary && a.IsPrimary, "There are two primaries."));
-        Task<int> writer = RepeatAsync(id =>
-        {
-            if ((a.Query($"insert into rows values ({id})") ?? b.Query($"insert into rows values ({id})")) is not null)
-            {
-                acknowledged.Add($"{id}");
-            }
-        });
-        try
-        {
-            // The primary keeps its role when Lattice's leader is killed.
-            int leader = cluster.LeaderOf(1);
-            cluster[leader].Kill();
-            WritesContinue();
-            Assert.True(a.IsPrimary, a.Log);
-            FailOver(a, b);
-            cluster.Start(leader);
-            cluster.WaitUntilHealthy();
-            nodes.Prints("get /service/test/sync", "\"sync_standby\":\"a\"");
+        using var pair = new PatroniPair(new("a", nodes.Endpoints), new("b", nodes.Endpoints), output);
+        pair.Start(nodes.Endpoints);
 
-            // A paused node answers neither nodes nor clients, and later continues with its old deadlines of the leases.
-            leader = cluster.LeaderOf(1);
-            cluster[leader].Pause();
-            FailOver(b, a);
-            cluster[leader].Resume();
-            WritesContinue();
-        }
-        finally
-        {
-            await stop.CancelAsync();
-        }
+        // The primary keeps its role when Lattice's leader is killed.
+        int leader = cluster.LeaderOf(1);
+        cluster[leader].Kill();
+        pair.WaitForWrites();
+        Assert.True(pair.A.IsPrimary, pair.A.Log);
+        pair.FailOver(pair.B, pair.A.Kill, pair.A.Start);
+        cluster.Start(leader);
+        cluster.WaitUntilHealthy();
+        pair.WaitForStandby(nodes.Endpoints, "a");
 
-        await writer;
-        output.WriteLine($"{acknowledged.Count} rows acknowledged; {await monitor} checks for two primaries");
-        Assert.True(a.IsPrimary, a.Log);
-        Assert.Empty(acknowledged.Except(a.Query("select id from rows")!.Split('\n')));
+        // A paused node answers neither nodes nor clients, and later continues with its old deadlines of the leases.
+        leader = cluster.LeaderOf(1);
+        cluster[leader].Pause();
+        pair.FailOver(pair.A, pair.B.Kill, pair.B.Start);
+        cluster[leader].Resume();
+        pair.WaitForWrites();
 
-        void Until(Func<bool> holds) => Eventually.Holds(holds, held => held, EtcdNodes.Deadline, () => $"{a.Log}\n{b.Log}", Pause);
+        await pair.VerifyAsync(pair.A);
+    }
 
-        void WritesContinue()
-        {
-            int before = acknowledged.Count;
-            Until(() => acknowledged.Count > before + 25);
-        }
+    [SkippableFact]
+    public async Task A_primary_whose_only_node_is_cut_off_steps_down_before_the_standby_takes_over()
+    {
+        await using ManualCluster cluster = await ManualCluster.StartAsync(output, apart: 3, pace: TimeSpan.FromSeconds(1));
+        using MachinePortForwarder majority = Serve(cluster, 1);
+        using MachinePortForwarder minority = Serve(cluster, 3);
+        cluster.Shell("lattice admin transfer-leadership 3");
+        PatroniMember primary = new("a", minority.Address, findsOtherNodes: false);
+        using var pair = new PatroniPair(primary, new("b", majority.Address, findsOtherNodes: false), output);
+        pair.Start(majority.Address);
+        pair.WaitForWrites();
 
-        void FailOver(PatroniMember primary, PatroniMember standby)
-        {
-            long began = Stopwatch.GetTimestamp();
-            primary.Kill();
-            Until(() => standby.IsPrimary);
-            output.WriteLine($"The standby took over after {Stopwatch.GetElapsedTime(began).TotalSeconds:0.0} s");
-            primary.Start();
-            WritesContinue();
-        }
+        // The former leader still answers the primary, but must not renew its lease.
+        pair.FailOver(pair.B, cluster.Machine.Cut, cluster.Machine.Join);
 
-        async Task<int> RepeatAsync(Action<int> step)
-        {
-            int count = 0;
-            while (!stop.IsCancellationRequested)
-            {
-                await Task.Delay(Pause).ConfigureAwait(false);
-                step(count++);
-            }
+        await pair.VerifyAsync(pair.B);
+    }
 
-            return count;
-        }
+    /// <summary>Restarts a node with the etcd endpoint, and forwards it.</summary>
+    private static MachinePortForwarder Serve(ManualCluster cluster, int node)
+    {
+        var address = new IPEndPoint(cluster.Machine.AddressOf(node), 2379);
+        cluster.Shell($"edit /etc/lattice/node{node}.toml 'etcd.address=\"{address}\"' && systemctl restart lattice@{node}");
+        cluster.WaitUntilHealthy();
+        return new MachinePortForwarder(cluster.Machine, node, address);
     }
 }

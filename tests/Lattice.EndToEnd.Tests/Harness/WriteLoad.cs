@@ -26,6 +26,7 @@ internal sealed class WriteLoad(ITestStore store, int writers, string name = "",
     private long _lastAcknowledged = Stopwatch.GetTimestamp();
     private long _count;
     private long _longestGap;
+    private long _longestPut;
 
     /// <summary>Number of acknowledged writes.</summary>
     public long Acknowledged => Interlocked.Read(ref _count);
@@ -37,7 +38,14 @@ internal sealed class WriteLoad(ITestStore store, int writers, string name = "",
             Math.Max(Interlocked.Read(ref _longestGap), Stopwatch.GetTimestamp() - Interlocked.Read(ref _lastAcknowledged))
         );
 
-    public void ResetGap() => Interlocked.Exchange(ref _longestGap, 0);
+    /// <summary>Longest put since the last <see cref="ResetGap"/>. It also shows a pause that affects only some slots.</summary>
+    public TimeSpan LongestPut => Stopwatch.GetElapsedTime(0, Interlocked.Read(ref _longestPut));
+
+    public void ResetGap()
+    {
+        Interlocked.Exchange(ref _longestGap, 0);
+        Interlocked.Exchange(ref _longestPut, 0);
+    }
 
     public void Start()
     {
@@ -102,7 +110,9 @@ internal sealed class WriteLoad(ITestStore store, int writers, string name = "",
             {
                 string key = $"{name}record/{writer}/{n}";
                 string value = $"{key} {new string((char)('a' + (n % 26)), 200)}";
+                long sent = Stopwatch.GetTimestamp();
                 await store.PutAsync(key, value);
+                Raise(ref _longestPut, Stopwatch.GetTimestamp() - sent);
                 _acknowledged[key] = value;
                 Note();
 
@@ -133,17 +143,14 @@ internal sealed class WriteLoad(ITestStore store, int writers, string name = "",
         long now = Stopwatch.GetTimestamp();
         long before = Interlocked.Exchange(ref _lastAcknowledged, now);
         Interlocked.Increment(ref _count);
-        long gap = now - before;
-        long longest = Interlocked.Read(ref _longestGap);
-        while (gap > longest)
-        {
-            long seen = Interlocked.CompareExchange(ref _longestGap, gap, longest);
-            if (seen == longest)
-            {
-                break;
-            }
+        Raise(ref _longestGap, now - before);
+    }
 
-            longest = seen;
+    private static void Raise(ref long maximum, long value)
+    {
+        for (long seen = Interlocked.Read(ref maximum); seen < value; )
+        {
+            seen = Interlocked.CompareExchange(ref maximum, value, seen);
         }
     }
 }
