@@ -5,6 +5,8 @@ using Lattice.Core.Commands;
 using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
 using Lattice.Core.Telemetry;
+using Lattice.Grains.Requests;
+using Lattice.Protocol.Changes;
 using Microsoft.Extensions.Hosting;
 
 namespace Lattice.Grains;
@@ -109,7 +111,7 @@ public sealed class ShardRouter : IHostedService
 
         if (!Exists(group))
         {
-            return ShardReplies.From(group, Outcome.Failed(OutcomeKind.NoSuchGroup));
+            return ShardReplies.From(group, await QueryUnknownAsync(group, request.Payload).ConfigureAwait(false));
         }
 
         // The wait of a watch is no latency.
@@ -143,6 +145,21 @@ public sealed class ShardRouter : IHostedService
             await Task.WhenAny(_shards.LeaderChange(group, leader), Task.Delay(leader == 0 ? left : ReadPause, _time))
                 .ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Ends a watch of a group that a restore has removed. The linearizable read rules out that this node is behind.</summary>
+    private async Task<Outcome> QueryUnknownAsync(uint group, ReadOnlyMemory<byte> batch)
+    {
+        if (ChangeQuery.Is(batch.Span) && ChangeQuery.TryDecode(batch) is { From: > 0 })
+        {
+            Outcome read = await _host.QueryAsync(SystemCatalog.Group, QueryBatch.EncodeGets([]), linearizable: true).ConfigureAwait(false);
+            if (read.Kind == OutcomeKind.Done && !Exists(group))
+            {
+                return new Outcome(OutcomeKind.Done, ChangePage.Expired.Encode(applied: 0), 0);
+            }
+        }
+
+        return Outcome.Failed(OutcomeKind.NoSuchGroup);
     }
 
     // The replica of a new group exists shortly after the catalog names it.

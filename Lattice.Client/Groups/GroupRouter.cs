@@ -220,8 +220,10 @@ internal sealed class GroupRouter
             ShardStatus.Overloaded => new LatticeOverloadedException(message),
             ShardStatus.DiskFull => new LatticeDiskFullException(message),
             ShardStatus.Malformed => new LatticeRequestException(RefusalReason.Malformed, message),
-            ShardStatus.NoSuchGroup => new LatticeUnavailableException(message, inner) { IsGroupUnknown = true },
-            ShardStatus.Unavailable or ShardStatus.ShuttingDown => new LatticeUnavailableException(message, inner),
+            ShardStatus.Unavailable or ShardStatus.NoSuchGroup or ShardStatus.ShuttingDown => new LatticeUnavailableException(
+                message,
+                inner
+            ),
             _ => new LatticeTimeoutException(message, inner),
         };
     }

@@ -78,23 +78,9 @@ internal sealed class WatchHub(ShardMap map, Lazy<GroupRouter> router, LatticeCl
     public async Task<ChangePage> QueryAsync(uint group, ChangeQuery query, ReadConsistency consistency, CancellationToken cancellation)
     {
         TimeSpan within = options.RequestTimeout + TimeSpan.FromMilliseconds(2 * query.WaitMs);
-        try
-        {
-            return ChangePage.Decode(
-                await router.Value.CallAsync(group, query.Encode(), consistency, within, cancellation).ConfigureAwait(false)
-            );
-        }
-        catch (LatticeUnavailableException e) when (e.IsGroupUnknown && query.From > 0)
-        {
-            // The router had the map fetched again. A group disappears only when the cluster is restored or replaced.
-            Topology current = await map.GetAsync(cancellation).ConfigureAwait(false);
-            if (current.Groups.Contains(group))
-            {
-                throw;
-            }
-
-            throw new LatticeWatchExpiredException();
-        }
+        return ChangePage.Decode(
+            await router.Value.CallAsync(group, query.Encode(), consistency, within, cancellation).ConfigureAwait(false)
+        );
     }
 
     /// <summary>Takes the lock. Readers are woken after it is released, so that they do not wait for it.</summary>

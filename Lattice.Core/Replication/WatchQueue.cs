@@ -173,9 +173,7 @@ internal sealed class WatchQueue(StateMachine state, HistoryRetention retention,
     private Outcome? Read(Waiter waiter, bool isDue, int leader)
     {
         ChangeHistory history = state.SystemRecords.History;
-        ChangePage page = IsForOtherCluster(waiter.Query)
-            ? new ChangePage(waiter.Query.Topic, Oldest: ulong.MaxValue, Next: 0, IsLast: false, [])
-            : history.Read(waiter.Query, waiter.From, state.Revision);
+        ChangePage page = IsForOtherCluster(waiter.Query) ? ChangePage.Expired : history.Read(waiter.Query, waiter.From, state.Revision);
         if (page.Oldest > waiter.From)
         {
             return Done(page, leader);

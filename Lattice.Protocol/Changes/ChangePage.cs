@@ -24,6 +24,9 @@ internal sealed record ChangePage(
     IReadOnlyList<(ChangePosition Position, StoredChange Change)> Changes
 )
 {
+    /// <summary>The answer for positions in a history that does not exist: that of another cluster, or of a removed group.</summary>
+    public static ChangePage Expired { get; } = new(default, Oldest: ulong.MaxValue, Next: 0, IsLast: false, []);
+
     /// <exception cref="QueryRefusedException">The query was rejected.</exception>
     /// <exception cref="WireFormatException">The bytes are not a valid result.</exception>
     public static ChangePage Decode(ReadOnlyMemory<byte> bytes)

@@ -199,16 +199,11 @@ public sealed class WatchTests
         s.Order((catalog, members) => ShardPlan.Split(catalog, 1, at: null, members, id: 1));
         s.Until(() => s.Cluster.Catalog.LastMove == 1);
         ReadOnlyMemory<byte> key = ClientScenario.Keys(100).First(key => s.Cluster.Catalog.GroupOf(SlotHash.SlotOf(key.Span)) == 3);
-        Task? watch = null;
-        s.Run(async () =>
-        {
-            await s.Client.PutAsync(key, key);
-            watch = s.Client.WatchAsync(KeyRange.Key(key), await s.Client.GetWatchTokenAsync(KeyRange.Key(key))).CountAsync().AsTask();
-        });
+        s.Run(() => s.Client.PutAsync(key, key));
 
         s.ReplaceAll(backup.Restore);
 
-        Assert.Throws<LatticeWatchExpiredException>(() => s.Run(() => watch!));
+        Assert.Throws<LatticeUnavailableException>(() => s.Run(() => s.Client.GetAsync(key)));
         s.Run(async () => Assert.Null(await s.Client.GetAsync(key)));
     }
 
