@@ -315,9 +315,13 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
         {
             replica.Receive(message);
         }
-        else if (message.Kind == MessageKind.RecoveryVote && group <= Catalog.Groups.Length)
+        else if (
+            group <= Catalog.Groups.Length
+            && (message.Kind == MessageKind.RecoveryVote || (message.Kind == MessageKind.PreVote && !Catalog.IsOn(group, message.To)))
+        )
         {
-            // A recovery needs the answer of every node. The group's next leader removes the replica again.
+            // A recovery needs the answer of every node. It only begins if a voter that has lost its data answers a candidate. The group's
+            // next leader removes the replica again.
             _replicas.Request(group);
             _scheduler.ReplicasOutdated();
         }

@@ -111,6 +111,29 @@ public sealed class PlacementTests
         Assert.Equal("first", Get(1));
     }
 
+    [Fact]
+    public void A_group_is_recovered_if_its_lost_voters_are_not_in_its_placement()
+    {
+        foreach (int node in new[] { 2, 3 })
+        {
+            Stop(node);
+            _cluster[node].Wipe();
+        }
+
+        Place(1, 4, 5);
+        _cluster[2].KeptDown = _cluster[3].KeptDown = false;
+        _cluster.StartAll();
+        _clock.RunUntil(_clock.Now + (20 * VirtualClock.Second));
+
+        // After a restart, the lost voters have no reason of their own to create a replica.
+        _cluster.Machines.ToList().ForEach(machine => _cluster.PowerLost(machine, "briefly"));
+
+        Until(() => ReplicaOn(1)?.Status.NeedsDecision == true, "all nodes have answered");
+        _cluster.Do(1, 1, replica => replica.Raft.ForceRecovery());
+        Until(() => IsOn(1, 4, 5), "the group is recovered");
+        Assert.Equal("first", Get(4));
+    }
+
     private void Stop(int node)
     {
         _cluster[node].KeptDown = true;
