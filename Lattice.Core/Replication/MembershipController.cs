@@ -18,6 +18,9 @@ internal sealed class MembershipController(uint group, IReplicaContext context)
 
     private long _ticksWithoutLeader;
 
+    // Term and number of the transfers with which this leader has tried to leave the group.
+    private (ulong Term, int Count) _transfers;
+
     private ImmutableArray<int> Placement => context.Catalog.NodesOf(group);
 
     /// <summary>Handles a replica's request to join the group.</summary>
@@ -88,7 +91,7 @@ internal sealed class MembershipController(uint group, IReplicaContext context)
         return false;
     }
 
-    private static void FollowPlacement(RaftNode raft, ImmutableArray<int> nodes)
+    private void FollowPlacement(RaftNode raft, ImmutableArray<int> nodes)
     {
         Configuration members = raft.Configuration;
         if (members.Incarnations.Count == nodes.Length && nodes.All(members.IsMember))
@@ -118,7 +121,10 @@ internal sealed class MembershipController(uint group, IReplicaContext context)
             }
             else
             {
-                raft.TransferLeadership(nodes[0]);
+                // Writes are rejected during a transfer. So a node that cannot lead, perhaps for a full disk, must not get every attempt.
+                int attempt = _transfers.Term == raft.Term ? _transfers.Count : 0;
+                _transfers = (raft.Term, attempt + 1);
+                raft.TransferLeadership(nodes[attempt % nodes.Length]);
             }
         }
     }

@@ -3,6 +3,7 @@ using Lattice.Core.Catalog;
 using Lattice.Core.Consensus;
 using Lattice.Core.Replication;
 using Lattice.Grains.Requests;
+using Lattice.Simulation.Breaks;
 using Lattice.Simulation.Cluster;
 using Lattice.Simulation.Runtime;
 using Xunit;
@@ -15,11 +16,20 @@ public sealed class PlacementTests
     private const long Timeout = 60 * VirtualClock.Second;
 
     private readonly VirtualClock _clock = new();
+    private readonly NoTakeover _stuck = new();
     private readonly SimulatedCluster _cluster;
+
+    /// <summary>A node that follows, but does not take leadership over, as with a full disk.</summary>
+    private sealed class NoTakeover : DeliberateBreak
+    {
+        public int Node { get; set; }
+
+        public override bool Drops(uint group, Message message) => message.Kind == MessageKind.TimeoutNow && message.To == Node;
+    }
 
     public PlacementTests()
     {
-        _cluster = QuietCluster.Start(1, _clock, profile => profile with { Nodes = 6, CacheSize = 1_000 });
+        _cluster = QuietCluster.Start(1, _clock, profile => profile with { Nodes = 6, CacheSize = 1_000 }, rule: _stuck);
         Until(() => _cluster.Catalog.IsFounded && _cluster.Machines.All(m => m.Process!.Core.Level >= 3), "the cluster is ready");
         Put("first");
         MoveTo(1, 2, 3);
@@ -93,6 +103,18 @@ public sealed class PlacementTests
         MoveTo(1);
 
         Assert.Equal("first", Get(1));
+    }
+
+    [Fact]
+    public void A_leaving_leader_chooses_another_successor_if_the_preferred_one_cannot_lead()
+    {
+        int leaving = _cluster.LeaderOf(_clock, 1);
+        int[] nodes = [4, .. Enumerable.Range(1, 3).Where(node => node != leaving)];
+        _stuck.Node = 4;
+
+        MoveTo(nodes);
+
+        Assert.Equal("first", Get(4));
     }
 
     [Fact]
