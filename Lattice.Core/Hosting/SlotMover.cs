@@ -1,5 +1,6 @@
 using Lattice.Core.Catalog;
 using Lattice.Core.Commands;
+using Lattice.Core.Replication;
 using Lattice.Core.State;
 using Lattice.Grains.Requests;
 
@@ -24,11 +25,14 @@ namespace Lattice.Core.Hosting;
 /// <param name="order">The move.</param>
 internal sealed class SlotMover(LocalGroup source, SlotTableClient target, CatalogClient catalog, SlotMoveOrder order)
 {
-    // The slots are unavailable while the last changes are copied.
-    private const int FewChanges = 100;
+    // In pages. The slots are unavailable while the last changes are copied.
+    private const double FewChanges = 0.5;
 
-    // More changes are copied between the pages, so that they do not pile up.
-    private const int ManyChanges = 1000;
+    // In pages. More changes are copied during the first pass, so that they do not pile up.
+    private const double ManyChanges = 5;
+
+    // Longest time for which the source's writes wait for one page. A slow target delays the move, and does not stop the source.
+    private const int HoldTicks = 2;
 
     private readonly SlotSet _slots = SlotSet.Of(order.Contains);
 
@@ -131,7 +135,7 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
             return false;
         }
 
-        MoveJournal journal = await ReadAsync(state => state.Journal = new MoveJournal(_slots)).ConfigureAwait(false);
+        MoveJournal journal = await ReadAsync(group => group.State.Journal = new MoveJournal(_slots)).ConfigureAwait(false);
         receiving = await CopyAsync(receiving, journal).ConfigureAwait(false);
         receiving = await CopyChangesAsync(receiving, journal, FewChanges).ConfigureAwait(false);
         if (receiving is null || journal.IsIncomplete)
@@ -167,9 +171,11 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
     /// <summary>Makes the target own the slots, if it has the records of the source. Returns false if the move was interrupted.</summary>
     private async Task<bool> SwitchAsync(SlotTable receiving, MoveJournal journal)
     {
-        (bool matches, ulong clockMs, ulong revision, TopicTable topics) = await ReadAsync(state =>
-                (journal.MatchesStoredDigests(state.Records), state.ClockMs, state.Revision, state.SystemRecords.History.Topics)
-            )
+        (bool matches, ulong clockMs, ulong revision, TopicTable topics) = await ReadAsync(group =>
+            {
+                StateMachine state = group.State;
+                return (journal.MatchesStoredDigests(state.Records), state.ClockMs, state.Revision, state.SystemRecords.History.Topics);
+            })
             .ConfigureAwait(false);
         if (journal.IsIncomplete)
         {
@@ -190,26 +196,25 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
     {
         while (journal.Next is not null && receiving is not null)
         {
-            List<Operation> page = await ReadAsync(state => SlotReader.ReadRecords(state, journal)).ConfigureAwait(false);
+            List<Operation> page = await ReadAsync(group => SlotReader.ReadRecords(group.State, journal)).ConfigureAwait(false);
             receiving = await ImportAsync(receiving, journal, page).ConfigureAwait(false);
-            if (receiving is not null && journal.Count > ManyChanges)
-            {
-                List<Operation> changes = await ReadChangesAsync(journal, 0).ConfigureAwait(false);
-                receiving = await ImportAsync(receiving, journal, changes).ConfigureAwait(false);
-            }
-
+            receiving = await CopyChangesAsync(receiving, journal, ManyChanges).ConfigureAwait(false);
             await source.PaceAsync().ConfigureAwait(false);
         }
 
         return receiving;
     }
 
-    /// <summary>Copies changed records again until at most <paramref name="rest"/> are left.</summary>
-    private async Task<SlotTable?> CopyChangesAsync(SlotTable? receiving, MoveJournal journal, int rest)
+    /// <summary>
+    /// Copies changed records again until at most <paramref name="rest"/> pages of them are left. Clients may change records faster than
+    /// they are copied. So the source's writes wait for each page after which no fewer changes are left than before.
+    /// </summary>
+    private async Task<SlotTable?> CopyChangesAsync(SlotTable? receiving, MoveJournal journal, double rest)
     {
+        double fewest = double.MaxValue;
         while (receiving is not null)
         {
-            List<Operation> changes = await ReadChangesAsync(journal, rest).ConfigureAwait(false);
+            List<Operation> changes = await ReadAsync(ReadChanges).ConfigureAwait(false);
             if (changes.Count == 0)
             {
                 break;
@@ -219,15 +224,19 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
         }
 
         return receiving;
+
+        List<Operation> ReadChanges(ReplicaLoop group)
+        {
+            group.HoldWrites(journal.Pages >= fewest ? HoldTicks : 0);
+            fewest = Math.Min(fewest, journal.Pages);
+            return journal.Pages <= rest ? [] : SlotReader.ReadChanges(group.State, journal);
+        }
     }
 
-    private Task<List<Operation>> ReadChangesAsync(MoveJournal journal, int rest) =>
-        ReadAsync(state => journal.Count <= rest ? [] : SlotReader.ReadChanges(state, journal));
-
     /// <summary>Reads the source in its loop, unless another node has led it meanwhile: that one may have ended the attempt.</summary>
-    private async Task<T> ReadAsync<T>(Func<StateMachine, T> read)
+    private async Task<T> ReadAsync<T>(Func<ReplicaLoop, T> read)
     {
-        (ulong term, T result) = await source.RunAsync(group => (group.Raft.Term, read(group.State))).ConfigureAwait(false);
+        (ulong term, T result) = await source.RunAsync(group => (group.Raft.Term, read(group))).ConfigureAwait(false);
         _term ??= term;
         return term == _term ? result : throw new LeadershipLostException();
     }

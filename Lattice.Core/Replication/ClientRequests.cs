@@ -177,7 +177,14 @@ internal sealed class ClientRequests
         Answer(applier);
     }
 
-    public void Tick() => _queries.Tick(_raft.Leader);
+    /// <inheritdoc cref="WriteQueue.Hold"/>
+    public void HoldWrites(int ticks) => _writes.Hold(ticks);
+
+    public void Tick()
+    {
+        _writes.Tick();
+        _queries.Tick(_raft.Leader);
+    }
 
     /// <summary>Ends waits for changes. A leader also deletes old changes.</summary>
     public void TickWatches(EntryApplier applier)

@@ -169,6 +169,9 @@ internal sealed class ReplicaLoop : IDisposable
         }
     }
 
+    /// <inheritdoc cref="WriteQueue.Hold"/>
+    public void HoldWrites(int ticks) => _requests.HoldWrites(ticks);
+
     /// <summary>Drops log entries up to an index that the state has made durable.</summary>
     public void Compact(ulong upTo) => _appender.Compact(Math.Min(upTo, State.Applied.Index));
 

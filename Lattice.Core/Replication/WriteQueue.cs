@@ -40,6 +40,9 @@ internal sealed class WriteQueue(
     // earlier.
     private bool _blocked;
 
+    // Ticks until writes are proposed again.
+    private int _heldTicks;
+
     private readonly record struct Waiting(
         ReadOnlyMemory<byte> Batch,
         long MaxAnswered,
@@ -53,7 +56,13 @@ internal sealed class WriteQueue(
     public int WaitingCount => _waiting.Count;
 
     /// <summary>Timestamp until which the oldest waiting write may wait for others; the maximum value if none waits.</summary>
-    public long Deadline => !_blocked && _waiting.TryPeek(out Waiting first) ? first.Since + Ticks(settings.BatchTimeout) : long.MaxValue;
+    public long Deadline =>
+        !_blocked && _heldTicks == 0 && _waiting.TryPeek(out Waiting first) ? first.Since + Ticks(settings.BatchTimeout) : long.MaxValue;
+
+    /// <summary>Proposes no writes for this many ticks; 0 ends the wait.</summary>
+    public void Hold(int ticks) => _heldTicks = ticks;
+
+    public void Tick() => _heldTicks = Math.Max(0, _heldTicks - 1);
 
     public void Add(ReadOnlyMemory<byte> writeBatch, Action<Outcome> completed, Activity? caller)
     {
@@ -77,6 +86,7 @@ internal sealed class WriteQueue(
         _blocked = false;
         while (
             _waiting.Count > 0
+            && _heldTicks == 0
             && (_inFlight.Count < EntriesUnderWay || _waiting.Count >= settings.BatchSize || time.GetTimestamp() >= Deadline)
         )
         {

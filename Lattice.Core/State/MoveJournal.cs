@@ -13,18 +13,25 @@ internal sealed class MoveJournal(SlotSet slots)
     // About 150 MB with keys of 32 bytes. Clients then change records faster than they are copied.
     private const int MaxKeys = 1_000_000;
 
+    // A page is full with this many bytes for each of its operations, however small they are.
+    private const int LeastBytes = SlotReader.MaxBytes / SlotReader.MaxOperations;
+
     private readonly HashSet<byte[]> _keys = new(ByteKeyComparer.Instance);
     private readonly Queue<CopiedRecord> _order = new();
 
     // Sums of the hashes of the records before Next: of the moving ones as they were copied, and of the others as they are now.
     private UInt128 _copied;
     private UInt128 _staying;
+    private long _bytes;
 
     /// <summary>The version of a changed record that the target has. The hash is 0 if it has none.</summary>
-    private readonly record struct CopiedRecord(byte[] Key, UInt128 Hash);
+    private readonly record struct CopiedRecord(byte[] Key, UInt128 Hash, int Bytes);
 
     /// <summary>Number of records that changed since they were copied.</summary>
     public int Count => _order.Count;
+
+    /// <summary>About how many pages those records fill.</summary>
+    public double Pages => (double)_bytes / SlotReader.MaxBytes;
 
     /// <summary>Whether there were too many keys to remember, so that the move has to start again.</summary>
     public bool IsIncomplete { get; private set; }
@@ -72,6 +79,7 @@ internal sealed class MoveJournal(SlotSet slots)
 
         byte[] key = before.Key;
         _keys.Remove(key);
+        _bytes -= before.Bytes;
         StateRecord now = records.Read(key);
         _copied += now.Hash - before.Hash;
         Digest += now.Exists ? now.Hash : CopyDigest.Of(records.Keys.Group, OperationKind.Delete, key);
@@ -110,7 +118,9 @@ internal sealed class MoveJournal(SlotSet slots)
         byte[] key = effect.Key.ToArray();
         if (_keys.Add(key))
         {
-            _order.Enqueue(new CopiedRecord(key, effect.Before.Hash));
+            int bytes = Math.Max(LeastBytes, key.Length + effect.After.Value.Length);
+            _order.Enqueue(new CopiedRecord(key, effect.Before.Hash, bytes));
+            _bytes += bytes;
             IsIncomplete = _order.Count > MaxKeys;
         }
     }

@@ -12,10 +12,11 @@ internal sealed record SlotPage(List<Operation> Operations, byte[]? Next);
 /// <summary>Reads the slot table, and the records of slots that move. Used by the group's loop.</summary>
 internal static class SlotReader
 {
-    // A command has up to 255.
-    private const int MaxOperations = 200;
+    /// <summary>Operations of a full page. A command has up to 255.</summary>
+    public const int MaxOperations = 200;
 
-    private const int MaxBytes = 256 << 10;
+    /// <summary>Bytes of a full page.</summary>
+    public const int MaxBytes = 256 << 10;
 
     // The group waits while a page is read.
     private const int MaxScannedBytes = 1 << 20;

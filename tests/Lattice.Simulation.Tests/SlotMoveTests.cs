@@ -158,5 +158,46 @@ public sealed class SlotMoveTests
         StateMachine StateOf(uint group) => cluster[cluster.LeaderOf(_clock, group)].Process!.Core.Find(group)!.Loop.State;
     }
 
+    [Theory]
+    [InlineData(600, 2400, 1)]
+    [InlineData(16, 128, 40_000)]
+    public void Slots_move_although_clients_change_them_faster_than_they_are_copied(int writesAtOnce, int keys, int valueBytes)
+    {
+        string tag = Enumerable.Range(0, 100).Select(i => $"{{{i}}}").First(k => SlotHash.SlotOf(Encoding.UTF8.GetBytes(k)) > 9000);
+        SimulatedCluster cluster = QuietCluster.Start(1, _clock);
+        Until(() => cluster.Catalog.IsFounded && cluster.Machines.All(m => m.Process!.Core.Level >= 3), "the cluster is ready");
+        byte[] value = new byte[valueBytes];
+        (int written, long longest, bool isRejected) = (0, 0, false);
+        cluster.Order(_clock, (catalog, members) => ShardPlan.Split(catalog, 1, at: null, members, id: 1));
+        Until(() => cluster.LeaderOf(2, out _) is not null, "the new group has a leader");
+
+        cluster.Do(cluster.LeaderOf(_clock, 1), 1, Write);
+        Assert.True(_clock.RunUntil(_clock.Now + (5 * VirtualClock.Second), () => isRejected), $"No switch after {written} writes.");
+        Until(() => cluster.Catalog.LastMove == 1, "the slots have moved");
+
+        Assert.InRange(written, 2 * writesAtOnce, int.MaxValue);
+        Assert.InRange(longest, 0, VirtualClock.Second / 5);
+        StateMachine target = cluster[cluster.LeaderOf(_clock, 2)].Process!.Core.Find(2)!.Loop.State;
+        Assert.All(Enumerable.Range(0, written), i => Assert.NotNull(target.Get(Key(i))));
+
+        byte[] Key(int number) => Encoding.UTF8.GetBytes($"{tag}{number % keys}");
+
+        void Write(ReplicaLoop group)
+        {
+            long began = _clock.Now;
+            Command[] puts = [.. Enumerable.Range(written, writesAtOnce).Select(i => new Command([], [Operation.Put(Key(i), value)]))];
+            group.Write(WriteBatch.Encode(puts), outcome =>
+            {
+                longest = Math.Max(longest, _clock.Now - began);
+                isRejected = WriteBatch.DecodeResults(outcome.Result)[0].Reason == RefusalReason.WrongGroup;
+                if (!isRejected)
+                {
+                    written += writesAtOnce;
+                    _clock.After(0, () => cluster.Do(group.Node, 1, Write));
+                }
+            });
+        }
+    }
+
     private void Until(Func<bool> holds, string what) => Assert.True(_clock.RunUntil(_clock.Now + Timeout, holds), $"Not in time: {what}");
 }
