@@ -10,6 +10,9 @@ internal sealed class ShardMap(IGatewayPool pool, GatewayCalls calls, LatticeCli
     // Longer pauses would let newer requests overtake a waiting one again and again.
     private const int LongestLockPauseMs = 20;
 
+    // A move that is cancelled does not change the map, so requests are repeated after this time anyway.
+    private const int LongestMovePauseMs = 200;
+
     // Pause before the map is requested again while the cluster is not bootstrapped.
     private static readonly TimeSpan BootstrapPollInterval = TimeSpan.FromMilliseconds(50);
 
@@ -111,12 +114,17 @@ internal sealed class ShardMap(IGatewayPool pool, GatewayCalls calls, LatticeCli
         }
     }
 
+    /// <summary>Polls until the map changes. Repeating a write instead costs the group two entries, and delays its other writes.</summary>
     private async Task FetchCurrentAsync()
     {
-        await Task.Delay(MovePollInterval, options.Runtime.Time).ConfigureAwait(false);
-        ClusterTopology current = await calls
-            .AskAsync(gateway => gateway.TopologyAsync(isCurrent: true), CancellationToken.None)
-            .ConfigureAwait(false);
+        long began = options.Runtime.NowMs;
+        ClusterTopology current;
+        do
+        {
+            await Task.Delay(MovePollInterval, options.Runtime.Time).ConfigureAwait(false);
+            current = await calls.AskAsync(gateway => gateway.TopologyAsync(isCurrent: true), CancellationToken.None).ConfigureAwait(false);
+        } while (_known?.HasSameMap(current) == true && options.Runtime.NowMs - began < LongestMovePauseMs);
+
         _known = current.Slots.Count > 0 ? new Topology(current) : _known;
     }
 

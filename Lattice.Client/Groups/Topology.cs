@@ -26,6 +26,8 @@ internal sealed class Topology
     /// <summary>Hash of the group's slots; null if the nodes do not check it.</summary>
     public ulong? SlotsOf(uint group) => _hasSlotChecks ? SetOf(group).Hash : null;
 
+    public bool HasSameMap(ClusterTopology other) => other.ClusterId == ClusterId && other.Slots.SequenceEqual(_runs);
+
     public SlotSet SetOf(uint group) => _slots[group].Value;
 
     public uint GroupOf(int slot)
