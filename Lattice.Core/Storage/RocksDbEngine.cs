@@ -43,6 +43,7 @@ public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
             Directory.CreateDirectory(path);
             RocksDbLibrary.ReadOptions(defaults, options.Text, native, out byte* error);
             RocksDbLibrary.Check(error);
+            RocksDbLibrary.CompactOnDeletion(native, windowSize: 0, deletionsInWindow: 0, RocksDbOptions.CompactedDeletionRatio);
             nint opened = RocksDbLibrary.Open(native, path, out error);
             RocksDbLibrary.Check(error);
             return new RocksDbEngine(opened);

@@ -38,6 +38,9 @@ internal static unsafe partial class RocksDbLibrary
     [LibraryImport(Name, EntryPoint = "rocksdb_get_options_from_string", StringMarshalling = StringMarshalling.Utf8)]
     public static partial void ReadOptions(nint defaults, string text, nint options, out byte* error);
 
+    [LibraryImport(Name, EntryPoint = "rocksdb_options_add_compact_on_deletion_collector_factory_del_ratio")]
+    public static partial void CompactOnDeletion(nint options, nuint windowSize, nuint deletionsInWindow, double ratio);
+
     [LibraryImport(Name, EntryPoint = "rocksdb_options_destroy")]
     public static partial void DestroyOptions(nint options);
 

@@ -27,6 +27,12 @@ public sealed record RocksDbOptions
 
     internal const double SmallestBlobCutoff = 0.05;
 
+    /// <summary>
+    /// A file with this share of deletions is compacted at once. Otherwise deleted records would keep their space, and count in the size of
+    /// their group, until further writes cause a compaction. Records that expire as fast as they are written reach only a half.
+    /// </summary>
+    internal const double CompactedDeletionRatio = 0.75;
+
     private const long SmallestBlockCache = 32 << 20;
     private const long LargestBlockCache = 1 << 30;
 

@@ -57,7 +57,7 @@ public sealed class GrowthTests(ITestOutputHelper output)
         cluster.Nodes.ToList().ForEach(node => Start(cluster, node, "replace_after_minutes = 1"));
         cluster.WaitUntilHealthy();
         await using var store = await TestStore.ConnectAsync(cluster);
-        string[] values = [.. Enumerable.Range(0, Records).Select(_ => Convert.ToBase64String(RandomNumberGenerator.GetBytes(6_000)))];
+        string[] values = [.. Enumerable.Range(0, Records).Select(_ => RandomText(6_000))];
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = 32 };
         await Parallel.ForAsync(0, Records, parallel, async (i, _) => await store.PutAsync($"key-{i}", values[i]));
 
@@ -88,7 +88,7 @@ public sealed class GrowthTests(ITestOutputHelper output)
         cluster.WaitUntilHealthy();
         cluster.Run("admin", "pause-balancing").AssertSucceeded();
         await using var store = await TestStore.ConnectAsync(cluster);
-        string value = Convert.ToBase64String(RandomNumberGenerator.GetBytes(75_000));
+        string value = RandomText(75_000);
         await Task.WhenAll(Enumerable.Range(0, 100).Select(i => store.PutAsync($"key-{i}", value)));
 
         cluster.Run("admin", "split", "1", "--at", "16000").AssertSucceeded();
@@ -110,6 +110,32 @@ public sealed class GrowthTests(ITestOutputHelper output)
         Assert.All(await Task.WhenAll(Enumerable.Range(0, 100).Select(i => store.GetAsync($"key-{i}"))), read => Assert.Equal(value, read));
     }
 
+    [Fact]
+    public async Task A_group_that_was_split_automatically_is_merged_after_its_records_were_deleted()
+    {
+        const int Records = 40_000;
+        using var cluster = new TestCluster();
+        cluster.Nodes.ToList().ForEach(node => Start(cluster, node, "split_mb = 64"));
+        cluster.WaitUntilHealthy();
+        await using var store = await TestStore.ConnectAsync(cluster);
+        var parallel = new ParallelOptions { MaxDegreeOfParallelism = 64 };
+        await Parallel.ForAsync(0, Records, parallel, async (i, _) => await store.PutAsync($"key-{i}", RandomText(2_000)));
+        Flush();
+        WaitFor(cluster, groups => groups.Length > 1);
+
+        await Parallel.ForAsync(10, Records, parallel, async (i, token) => await store.Client.DeleteAsync($"key-{i}", token));
+        Flush();
+
+        // The balancer merges five minutes after a split at the earliest.
+        WaitFor(cluster, groups => groups.Count(group => group.Slots > 0) == 1, 2 * Timeout);
+        Assert.Contains("both are idle", cluster.Run("admin", "operations").Output, StringComparison.Ordinal);
+        Assert.Equal(10, await store.Client.ScanPrefixAsync("key-").CountAsync());
+
+        void Flush() => cluster.Nodes.ToList().ForEach(node => cluster.Run("admin", "compact-log", $"{node}", "1000").AssertSucceeded());
+    }
+
+    private static string RandomText(int bytes) => Convert.ToBase64String(RandomNumberGenerator.GetBytes(bytes));
+
     private static void Start(TestCluster cluster, int node, string setting)
     {
         cluster.Set(node, "[cluster]", $"[node]\nzone = \"{ZoneOf(node)}\"\n[cluster]\nreplicas = 3\n{setting}");
@@ -122,11 +148,11 @@ public sealed class GrowthTests(ITestOutputHelper output)
         new DirectoryInfo(Path.Combine(cluster.DataOf(node), "state")).EnumerateFiles().Sum(file => file.Exists ? file.Length : 0);
 
     /// <summary>Waits until all groups have three replicas, none moves, and a condition holds.</summary>
-    private static void WaitFor(TestCluster cluster, Func<Group[], bool> condition) =>
+    private static void WaitFor(TestCluster cluster, Func<Group[], bool> condition, TimeSpan? timeout = null) =>
         Eventually.Holds(
             () => GroupsOf(cluster),
             groups => groups.Length > 0 && groups.All(g => g is { Nodes.Length: 3, MovesTo: [], SlotsMoveTo: 0 }) && condition(groups),
-            Timeout,
+            timeout ?? Timeout,
             () => cluster.Run("admin", "operations").Output + cluster.Logs(),
             pause: TimeSpan.FromSeconds(2)
         );

@@ -38,6 +38,26 @@ public sealed class GroupSizeTests
     }
 
     [Fact]
+    public void A_group_shrinks_without_further_writes_after_its_records_were_deleted()
+    {
+        using var folder = new TemporaryFolder();
+        using var engine = RocksDbEngine.Open(folder.Path, new RocksDbOptions());
+        Write(engine, 1, 5_000, 1_000);
+        engine.Flush();
+        var keys = new StateKeys(1, epoch: 3);
+        using StateBatch batch = engine.CreateBatch();
+        for (int i = 100; i < 5_000; i++)
+        {
+            RecordRows.Delete(batch, keys, Encoding.UTF8.GetBytes($"key/{i}"), wasLarge: false);
+        }
+
+        engine.Write(batch);
+        engine.Flush();
+
+        Assert.True(SpinWait.SpinUntil(() => engine.ApproximateSize(1) < 200_000, TimeSpan.FromSeconds(30)), "The group stays large.");
+    }
+
+    [Fact]
     public void A_closed_engine_reports_no_size()
     {
         using var folder = new TemporaryFolder();
