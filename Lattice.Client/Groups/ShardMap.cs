@@ -58,7 +58,7 @@ internal sealed class ShardMap(IGatewayPool pool, GatewayCalls calls, LatticeCli
 
         if (reason == RefusalReason.WrongGroup)
         {
-            return ShareAsync(outdated, FetchCurrentAsync, cancellation);
+            return ShareAsync(outdated, () => FetchCurrentAsync(LongestMovePauseMs), cancellation);
         }
 
         var pause = TimeSpan.FromMilliseconds(1 + (options.Runtime.NextJitter() * Math.Min(waitedMs, LongestLockPauseMs)));
@@ -66,7 +66,7 @@ internal sealed class ShardMap(IGatewayPool pool, GatewayCalls calls, LatticeCli
     }
 
     /// <summary>Fetches the map again in the background, for later requests.</summary>
-    public void Refresh() => DetachedTask.Observe(ShareAsync(_known, FetchCurrentAsync, CancellationToken.None));
+    public void Refresh() => DetachedTask.Observe(ShareAsync(_known, () => FetchCurrentAsync(waitMs: 0), CancellationToken.None));
 
     /// <summary>Repeats a read while its slots move or its keys are locked.</summary>
     public async Task<T> ReadAsync<T>(Func<Topology, Task<T>> read, CancellationToken cancellation)
@@ -115,7 +115,7 @@ internal sealed class ShardMap(IGatewayPool pool, GatewayCalls calls, LatticeCli
     }
 
     /// <summary>Polls until the map changes. Repeating a write instead costs the group two entries, and delays its other writes.</summary>
-    private async Task FetchCurrentAsync()
+    private async Task FetchCurrentAsync(int waitMs)
     {
         long began = options.Runtime.NowMs;
         ClusterTopology current;
@@ -123,7 +123,7 @@ internal sealed class ShardMap(IGatewayPool pool, GatewayCalls calls, LatticeCli
         {
             await Task.Delay(MovePollInterval, options.Runtime.Time).ConfigureAwait(false);
             current = await calls.AskAsync(gateway => gateway.TopologyAsync(isCurrent: true), CancellationToken.None).ConfigureAwait(false);
-        } while (_known?.HasSameMap(current) == true && options.Runtime.NowMs - began < LongestMovePauseMs);
+        } while (_known?.HasSameMap(current) == true && options.Runtime.NowMs - began < waitMs);
 
         _known = current.Slots.Count > 0 ? new Topology(current) : _known;
     }

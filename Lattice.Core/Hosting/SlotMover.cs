@@ -10,8 +10,8 @@ namespace Lattice.Core.Hosting;
 /// Moves slots from a group that this node leads to another group, while clients read and write:
 /// <list type="number">
 /// <item>The target records that it receives the slots. The source begins to remember which of their records change.</item>
-/// <item>The records are copied, then again those that changed meanwhile, until few are left. The target verifies each page
-/// (<see cref="CopyDigest"/>).</item>
+/// <item>The records are copied, then again those that changed meanwhile, until few are left (<see cref="CatchUp"/>). The target verifies
+/// each page (<see cref="CopyDigest"/>).</item>
 /// <item>The source gives the slots up. From here on no group serves them.</item>
 /// <item>The target gets the last changes. The source verifies the copy against its stored digests. Then the target owns the slots.</item>
 /// <item>The catalog assigns the slots to the target, and the source deletes their records.</item>
@@ -25,14 +25,14 @@ namespace Lattice.Core.Hosting;
 /// <param name="order">The move.</param>
 internal sealed class SlotMover(LocalGroup source, SlotTableClient target, CatalogClient catalog, SlotMoveOrder order)
 {
-    // In pages. The slots are unavailable while the last changes are copied.
-    private const double FewChanges = 0.5;
+    // The slots are unavailable while the last changes are copied.
+    private const double FewPages = 0.5;
 
-    // In pages. More changes are copied during the first pass, so that they do not pile up.
-    private const double ManyChanges = 5;
+    // Above this, a page of changes follows each page of the first pass, so that they do not pile up.
+    private const double ManyPages = 5;
 
-    // Longest time for which the source's writes wait for one page. A slow target delays the move, and does not stop the source.
-    private const int HoldTicks = 2;
+    // Above this, the first pass waits. It is half of what the journal can remember.
+    private const double MaxPages = MoveJournal.MaxKeys / 2 / SlotReader.MaxOperations;
 
     private readonly SlotSet _slots = SlotSet.Of(order.Contains);
 
@@ -137,7 +137,7 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
 
         MoveJournal journal = await ReadAsync(group => group.State.Journal = new MoveJournal(_slots)).ConfigureAwait(false);
         receiving = await CopyAsync(receiving, journal).ConfigureAwait(false);
-        receiving = await CopyChangesAsync(receiving, journal, FewChanges).ConfigureAwait(false);
+        receiving = await CopyChangesAsync(receiving, journal, new CatchUp(journal, FewPages).IsDone).ConfigureAwait(false);
         if (receiving is null || journal.IsIncomplete)
         {
             return false;
@@ -159,7 +159,7 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
             return false;
         }
 
-        receiving = await CopyChangesAsync(receiving, journal, 0).ConfigureAwait(false);
+        receiving = await CopyChangesAsync(receiving, journal, _ => journal.Count == 0).ConfigureAwait(false);
         if (receiving is null || !await SwitchAsync(receiving, journal).ConfigureAwait(false))
         {
             return false;
@@ -198,23 +198,25 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
         {
             List<Operation> page = await ReadAsync(group => SlotReader.ReadRecords(group.State, journal)).ConfigureAwait(false);
             receiving = await ImportAsync(receiving, journal, page).ConfigureAwait(false);
-            receiving = await CopyChangesAsync(receiving, journal, ManyChanges).ConfigureAwait(false);
+            if (receiving is not null)
+            {
+                List<Operation> changes = await ReadChangesAsync(journal, _ => journal.Pages <= ManyPages).ConfigureAwait(false);
+                receiving = await ImportAsync(receiving, journal, changes).ConfigureAwait(false);
+            }
+
+            receiving = await CopyChangesAsync(receiving, journal, new CatchUp(journal, MaxPages).IsDone).ConfigureAwait(false);
             await source.PaceAsync().ConfigureAwait(false);
         }
 
         return receiving;
     }
 
-    /// <summary>
-    /// Copies changed records again until at most <paramref name="rest"/> pages of them are left. Clients may change records faster than
-    /// they are copied. So the source's writes wait for each page after which no fewer changes are left than before.
-    /// </summary>
-    private async Task<SlotTable?> CopyChangesAsync(SlotTable? receiving, MoveJournal journal, double rest)
+    /// <summary>Copies changed records again until a condition holds in the source's loop.</summary>
+    private async Task<SlotTable?> CopyChangesAsync(SlotTable? receiving, MoveJournal journal, Func<ReplicaLoop, bool> isDone)
     {
-        double fewest = double.MaxValue;
         while (receiving is not null)
         {
-            List<Operation> changes = await ReadAsync(ReadChanges).ConfigureAwait(false);
+            List<Operation> changes = await ReadChangesAsync(journal, isDone).ConfigureAwait(false);
             if (changes.Count == 0)
             {
                 break;
@@ -224,14 +226,10 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
         }
 
         return receiving;
-
-        List<Operation> ReadChanges(ReplicaLoop group)
-        {
-            group.HoldWrites(journal.Pages >= fewest ? HoldTicks : 0);
-            fewest = Math.Min(fewest, journal.Pages);
-            return journal.Pages <= rest ? [] : SlotReader.ReadChanges(group.State, journal);
-        }
     }
+
+    private Task<List<Operation>> ReadChangesAsync(MoveJournal journal, Func<ReplicaLoop, bool> isDone) =>
+        ReadAsync(group => isDone(group) ? [] : SlotReader.ReadChanges(group.State, journal));
 
     /// <summary>Reads the source in its loop, unless another node has led it meanwhile: that one may have ended the attempt.</summary>
     private async Task<T> ReadAsync<T>(Func<ReplicaLoop, T> read)

@@ -59,7 +59,7 @@ internal sealed class WriteQueue(
     public long Deadline =>
         !_blocked && _heldTicks == 0 && _waiting.TryPeek(out Waiting first) ? first.Since + Ticks(settings.BatchTimeout) : long.MaxValue;
 
-    /// <summary>Proposes no writes for this many ticks; 0 ends the wait.</summary>
+    /// <summary>Proposes no writes for this many ticks; 0 ends the hold.</summary>
     public void Hold(int ticks) => _heldTicks = ticks;
 
     public void Tick() => _heldTicks = Math.Max(0, _heldTicks - 1);

@@ -10,10 +10,10 @@ namespace Lattice.Core.State;
 /// </summary>
 internal sealed class MoveJournal(SlotSet slots)
 {
-    // About 150 MB with keys of 32 bytes. Clients then change records faster than they are copied.
-    private const int MaxKeys = 1_000_000;
+    /// <summary>Most changed records that are remembered: about 150 MB with keys of 32 bytes.</summary>
+    public const int MaxKeys = 1_000_000;
 
-    // A page is full with this many bytes for each of its operations, however small they are.
+    // A page has a limited number of operations, so each record counts with at least this size.
     private const int LeastBytes = SlotReader.MaxBytes / SlotReader.MaxOperations;
 
     private readonly HashSet<byte[]> _keys = new(ByteKeyComparer.Instance);
@@ -118,7 +118,7 @@ internal sealed class MoveJournal(SlotSet slots)
         byte[] key = effect.Key.ToArray();
         if (_keys.Add(key))
         {
-            int bytes = Math.Max(LeastBytes, key.Length + effect.After.Value.Length);
+            int bytes = Math.Clamp(key.Length + effect.After.Value.Length, LeastBytes, SlotReader.MaxBytes);
             _order.Enqueue(new CopiedRecord(key, effect.Before.Hash, bytes));
             _bytes += bytes;
             IsIncomplete = _order.Count > MaxKeys;

@@ -29,7 +29,7 @@ public sealed record RocksDbOptions
 
     /// <summary>
     /// A file with this share of deletions is compacted at once. Otherwise deleted records would keep their space, and count in the size of
-    /// their group, until further writes cause a compaction. Records that expire as fast as they are written reach only a half.
+    /// their group, until further writes cause a compaction. Short-lived records can reach the share too, and cause more compaction.
     /// </summary>
     internal const double CompactedDeletionRatio = 0.75;
 

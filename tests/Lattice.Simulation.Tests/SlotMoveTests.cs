@@ -161,6 +161,7 @@ public sealed class SlotMoveTests
     [Theory]
     [InlineData(600, 2400, 1)]
     [InlineData(16, 128, 40_000)]
+    [InlineData(32, 32, 60_000)]
     public void Slots_move_although_clients_change_them_faster_than_they_are_copied(int writesAtOnce, int keys, int valueBytes)
     {
         string tag = Enumerable.Range(0, 100).Select(i => $"{{{i}}}").First(k => SlotHash.SlotOf(Encoding.UTF8.GetBytes(k)) > 9000);
