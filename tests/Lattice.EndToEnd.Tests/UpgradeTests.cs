@@ -51,7 +51,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
 
         ProcessResult finalized = cluster.Run("admin", "finalize-upgrade", "--yes");
         Assert.True(finalized.ExitCode == 0, $"{finalized}\n{cluster.Logs()}");
-        Assert.Contains($"feature level {FeatureLevels.Newest + 1}", finalized.Output, StringComparison.Ordinal);
+        Assert.Contains($"feature level is {FeatureLevels.Newest + 1}", finalized.Output, StringComparison.Ordinal);
         Assert.Equal(0, Count(cluster, $"{FeatureLevels.Newest}, knows {FeatureLevels.Newest + 1}"));
         writes.WaitForMore(200);
 
