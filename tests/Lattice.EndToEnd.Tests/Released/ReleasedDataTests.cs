@@ -63,37 +63,53 @@ public sealed class ReleasedDataTests
     {
         foreach (string[] line in File.ReadLines(Path.Combine(Folder, $"{version}-json.txt")).Select(l => l.Split('\t')))
         {
-            ProcessResult result = cluster.Run([.. line[0].Split(' '), "--json"]);
-            result.AssertSucceeded();
-            AssertHasAllOf(JsonElement.Parse(line[1]), JsonElement.Parse(result.Output), line[0]);
-        }
-    }
-
-    private static void AssertHasAllOf(JsonElement known, JsonElement printed, string where)
-    {
-        if (known.ValueKind == JsonValueKind.Null || printed.ValueKind == JsonValueKind.Null)
-        {
-            return;
-        }
-
-        if (known.ValueKind is not (JsonValueKind.True or JsonValueKind.False))
-        {
-            Assert.True(known.ValueKind == printed.ValueKind, $"{where} is {printed.ValueKind} and was {known.ValueKind}.");
-        }
-
-        if (known.ValueKind == JsonValueKind.Object)
-        {
-            foreach (JsonProperty field in known.EnumerateObject())
+            string command = line[0];
+            string Differences()
             {
-                Assert.True(printed.TryGetProperty(field.Name, out JsonElement value), $"{where} has no '{field.Name}' any more.");
-                AssertHasAllOf(field.Value, value, $"{where}.{field.Name}");
+                ProcessResult result = cluster.Run([.. command.Split(' '), "--json"]);
+                result.AssertSucceeded();
+                return string.Join('\n', Compare(JsonElement.Parse(line[1]), JsonElement.Parse(result.Output), command));
+            }
+
+            if (command == "status" || command.StartsWith("admin trace", StringComparison.Ordinal))
+            {
+                // A group has no age of its agreement before the first one, and an event of a whole node has no group. A write leads to
+                // both an agreement and an event of a group.
+                Eventually.Holds(
+                    () =>
+                    {
+                        cluster.Run("put", "text", "another value").AssertSucceeded();
+                        return Differences();
+                    },
+                    differences => differences.Length == 0,
+                    TimeSpan.FromSeconds(60)
+                );
+            }
+            else
+            {
+                Assert.Equal("", Differences());
             }
         }
-        else if (known.ValueKind == JsonValueKind.Array && known.GetArrayLength() > 0 && printed.GetArrayLength() > 0)
-        {
-            AssertHasAllOf(known[0], printed[0], $"{where}[0]");
-        }
     }
+
+    /// <summary>Describes what the released output has and the present one lacks. Of lists, the first elements are compared.</summary>
+    private static IEnumerable<string> Compare(JsonElement known, JsonElement printed, string where) =>
+        (known.ValueKind, printed.ValueKind) switch
+        {
+            (JsonValueKind.True or JsonValueKind.False, JsonValueKind.True or JsonValueKind.False) => [],
+            var (was, now) when was != now => [$"{where} is {now} and was {was}."],
+            (JsonValueKind.Object, _) => known
+                .EnumerateObject()
+                .SelectMany(field =>
+                    printed.TryGetProperty(field.Name, out JsonElement value)
+                        ? Compare(field.Value, value, $"{where}.{field.Name}")
+                        : [$"{where} has no '{field.Name}'."]
+                ),
+            (JsonValueKind.Array, _) when known.GetArrayLength() > 0 => printed.GetArrayLength() > 0
+                ? Compare(known[0], printed[0], $"{where}[0]")
+                : [$"{where} is empty."],
+            _ => [],
+        };
 
     private static Dictionary<string, JsonElement> Parse(string lines) =>
         lines
