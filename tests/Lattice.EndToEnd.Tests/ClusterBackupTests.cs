@@ -155,8 +155,8 @@ public sealed class ClusterBackupTests
     private static void AssertServes(TestCluster cluster, string records)
     {
         cluster.StartAll();
-        cluster.WaitUntilHealthy();
-        Assert.Contains($"Quorum: {cluster.Nodes.Count}/{cluster.Nodes.Count}", cluster.Run("status").Output, StringComparison.Ordinal);
+        string status = cluster.WaitUntilHealthy().Output;
+        Assert.Contains($"Quorum: {cluster.Nodes.Count}/{cluster.Nodes.Count}", status, StringComparison.Ordinal);
         Assert.Equal(records, Sorted(cluster.Run("scan", "kept/", "--json")));
         cluster.Run("put", "later", "value").AssertSucceeded();
 

@@ -13,7 +13,7 @@ public sealed class ClusterTests(ThreeNodes shared, ITestOutputHelper output) : 
     {
         TestCluster cluster = shared.StartAll();
 
-        ProcessResult status = cluster.Run("status");
+        ProcessResult status = cluster.WaitUntilHealthy();
 
         Assert.Equal(0, status.ExitCode);
         Assert.Contains("Quorum: 3/3", status.Output, StringComparison.Ordinal);

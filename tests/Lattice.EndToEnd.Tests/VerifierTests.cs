@@ -27,7 +27,7 @@ public sealed class VerifierTests
         Assert.DoesNotContain("Healthy", degraded, StringComparison.Ordinal);
         Assert.Matches($"(?m)^Node {node}: ❌ Unreachable .* halted: memory-corruption in group {Group}$", degraded);
         Assert.Matches($@"(?m)^Verification: 1 open incident: node {node} halted: memory-corruption \(group {Group}\)", degraded);
-        JsonElement open = Assert.Single(Incidents(cluster));
+        JsonElement open = Assert.Single(WaitForIncidents(cluster, "open"));
         using (var report = JsonDocument.Parse(File.ReadAllText(Path.Combine(cluster.DataOf(node), "divergence-report.json"))))
         {
             Assert.Equal(report.RootElement.GetProperty("id").GetString(), open.GetProperty("id").GetString());
@@ -40,7 +40,7 @@ public sealed class VerifierTests
         cluster.Start(node);
         cluster.WaitUntilHealthy(Timeout);
 
-        JsonElement over = Assert.Single(Incidents(cluster));
+        JsonElement over = Assert.Single(WaitForIncidents(cluster, "resolved"));
         Assert.Equal((Text(open, "id"), "resolved"), (Text(over, "id"), Text(over, "state")));
         Assert.Contains("  resolved  ", cluster.Run("admin", "incidents").Output, StringComparison.Ordinal);
         string audit = Eventually.Holds(
@@ -89,7 +89,7 @@ public sealed class VerifierTests
         cluster.Run("admin", "clear-divergence", $"{leader}", "--yes").AssertSucceeded();
         cluster.Start(leader);
         cluster.WaitUntilHealthy(Timeout);
-        Assert.All(Incidents(cluster), incident => Assert.Equal("resolved", Text(incident, "state")));
+        Assert.Contains(WaitForIncidents(cluster, "resolved"), incident => Text(incident, "id") == Text(open, "id"));
     }
 
     private static TestCluster Start()
@@ -143,6 +143,15 @@ public sealed class VerifierTests
                 .Select(n => n.GetProperty("node").GetInt32()),
         ];
     }
+
+    /// <summary>Waits until there are incidents, and all have a state. A verifier updates them with a delay.</summary>
+    private static List<JsonElement> WaitForIncidents(TestCluster cluster, string state) =>
+        Eventually.Holds(
+            () => Incidents(cluster),
+            all => all.Count > 0 && all.TrueForAll(i => Text(i, "state") == state),
+            Timeout,
+            cluster.Logs
+        );
 
     private static List<JsonElement> Incidents(TestCluster cluster)
     {

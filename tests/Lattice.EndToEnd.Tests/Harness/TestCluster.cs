@@ -138,7 +138,7 @@ internal sealed class TestCluster : IDisposable
     }
 
     /// <summary>Waits until <c>lattice status</c> reports a healthy cluster.</summary>
-    public void WaitUntilHealthy(TimeSpan? within = null) =>
+    public ProcessResult WaitUntilHealthy(TimeSpan? within = null) =>
         Eventually.Holds(() => Run("status"), r => r.Output.Contains("Healthy", StringComparison.Ordinal), within ?? Timeout, Logs);
 
     /// <summary>Waits until every node has applied all entries, and checks that all have the same records.</summary>

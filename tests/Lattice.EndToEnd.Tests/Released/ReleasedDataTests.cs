@@ -67,14 +67,15 @@ public sealed class ReleasedDataTests
             string Differences()
             {
                 ProcessResult result = cluster.Run([.. command.Split(' '), "--json"]);
-                result.AssertSucceeded();
-                return string.Join('\n', Compare(JsonElement.Parse(line[1]), JsonElement.Parse(result.Output), command));
+                return result.ExitCode == 0
+                    ? string.Join('\n', Compare(JsonElement.Parse(line[1]), JsonElement.Parse(result.Output), command))
+                    : result.ToString();
             }
 
-            if (command == "status" || command.StartsWith("admin trace", StringComparison.Ordinal))
+            if (command is "status" or "admin incidents" || command.StartsWith("admin trace", StringComparison.Ordinal))
             {
                 // A group has no age of its agreement before the first one, and an event of a whole node has no group. A write leads to
-                // both an agreement and an event of a group.
+                // both an agreement and an event of a group. While leaders move after the start, these commands can also fail.
                 Eventually.Holds(
                     () =>
                     {
