@@ -6,13 +6,15 @@ using Lattice.Grains.Streams;
 namespace Lattice.Grains;
 
 /// <summary>Returns the topology that clients need to route requests, as this node knows it.</summary>
-public sealed class TopologySource(NodeInfo info, ReplicaHost host, GatewayDirectory gateways)
+public sealed class TopologySource(NodeInfo info, ReplicaHost host, GatewayDirectory gateways, TimeProvider time)
 {
-    public int Node => info.Node;
+    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(1);
 
     /// <summary>Optional features of the protocol that clients can use.</summary>
-    internal NodeFeatures Features =>
-        host.Level >= FeatureLevels.SlotMoves ? NodeFeatures.Calls | NodeFeatures.SlotChecks : NodeFeatures.Calls;
+    private NodeFeatures Features =>
+        NodeFeatures.Calls
+        | NodeFeatures.TopologyRequests
+        | (host.Level >= FeatureLevels.SlotMoves ? NodeFeatures.SlotChecks : NodeFeatures.None);
 
     /// <param name="isCurrent">
     /// Whether to return the current shard map. Callers that do not follow slots to other groups get that of the bootstrap
@@ -28,5 +30,19 @@ public sealed class TopologySource(NodeInfo info, ReplicaHost host, GatewayDirec
             Slots = [.. (isCurrent ? catalog.Map : catalog.Slots).Select(range => new SlotRun(range.First, range.Group))],
             Gateways = gateways.Known(),
         };
+    }
+
+    /// <summary>Returns the encoded greeting.</summary>
+    /// <inheritdoc cref="Get"/>
+    internal byte[] Greeting(bool isCurrent) => new NodeGreeting(info.Node, Get(isCurrent), Features).Encode();
+
+    /// <summary>Waits until the shard map of <see cref="Get"/> has another <see cref="ShardMapHash"/>, at most one second.</summary>
+    internal async Task WaitForOtherMapAsync(ulong hash, bool isCurrent, TimeSpan timeout)
+    {
+        using var deadline = new CancellationTokenSource(timeout < LongestWait ? timeout : LongestWait, time);
+        while (!deadline.IsCancellationRequested && host.NextCatalog is var next && ShardMapHash.Of(Get(isCurrent)) == hash)
+        {
+            await next.WaitAsync(deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
     }
 }

@@ -208,9 +208,7 @@ internal sealed class GatewayPool : IGatewayPool
         IReadOnlyList<MemberGateway> members;
         try
         {
-            members = (
-                await asked.TopologyAsync(isCurrent: false).WaitAsync(LongestAnswer, _disposed.Token).ConfigureAwait(false)
-            ).Gateways;
+            members = (await asked.TopologyAsync().WaitAsync(LongestAnswer, _disposed.Token).ConfigureAwait(false)).Gateways;
         }
         catch (Exception) when (!_disposed.IsCancellationRequested)
         {

@@ -18,9 +18,13 @@ internal interface IGateway
 
     Task<ShardReply> QueryAsync(uint group, ShardRequest request);
 
-    /// <summary>Returns the topology.</summary>
-    /// <param name="isCurrent">Whether it must be that of now, not of when the connection was opened.</param>
-    Task<ClusterTopology> TopologyAsync(bool isCurrent);
+    /// <summary>Returns the topology. The first result may be as old as the connection.</summary>
+    Task<ClusterTopology> TopologyAsync();
+
+    /// <summary>Returns the current topology.</summary>
+    /// <param name="knownMap">The <see cref="Grains.Streams.ShardMapHash"/> of the caller's map.</param>
+    /// <param name="waitMs">How long the node may wait for another map. Nodes of earlier versions do not wait.</param>
+    Task<ClusterTopology> NextTopologyAsync(ulong knownMap, int waitMs);
 
     /// <summary>Calls a grain method through the node.</summary>
     Task<TResult> CallAsync<TArguments, TResult>(GrainCall<TArguments, TResult> call, TArguments arguments);

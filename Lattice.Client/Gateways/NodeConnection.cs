@@ -8,7 +8,7 @@ namespace Lattice.Client.Gateways;
 /// <param name="node">Id of the node.</param>
 /// <param name="requests">The connection for requests; null if the node has an earlier version without it.</param>
 /// <param name="orleans">Orleans calls for what an earlier version does not support; null if the node supports everything.</param>
-/// <param name="greet">Opens another connection to get the current greeting.</param>
+/// <param name="greet">Opens another connection to get the current greeting of a node of an earlier version.</param>
 internal sealed class NodeConnection(int node, RequestConnection? requests, OrleansCalls? orleans, Func<Task<NodeGreeting>> greet)
     : IAsyncDisposable
 {
@@ -31,11 +31,23 @@ internal sealed class NodeConnection(int node, RequestConnection? requests, Orle
         return requests?.SendAsync(kind, group, request) ?? orleans!.QueryAsync(group, request);
     }
 
-    /// <summary>Returns the topology: first that of the greeting unless it must be current, then the current one.</summary>
-    public async Task<ClusterTopology> TopologyAsync(bool isCurrent) =>
-        requests?.Greeting is null ? await orleans!.TopologyAsync().ConfigureAwait(false)
-        : Interlocked.Exchange(ref _greeted, null) is { } greeted && !isCurrent ? greeted
-        : (await greet().ConfigureAwait(false)).Topology;
+    /// <summary>Returns the topology: first that of the greeting, then the current one.</summary>
+    public Task<ClusterTopology> TopologyAsync() =>
+        Interlocked.Exchange(ref _greeted, null) is { } greeted ? Task.FromResult(greeted) : NextTopologyAsync(knownMap: 0, waitMs: 0);
+
+    /// <inheritdoc cref="IGateway.NextTopologyAsync"/>
+    public async Task<ClusterTopology> NextTopologyAsync(ulong knownMap, int waitMs)
+    {
+        _greeted = null;
+        return requests?.Greeting switch
+        {
+            null => await orleans!.TopologyAsync().ConfigureAwait(false),
+            { Features: var features } when features.HasFlag(NodeFeatures.TopologyRequests) => await requests
+                .NextTopologyAsync(knownMap, waitMs)
+                .ConfigureAwait(false),
+            _ => (await greet().ConfigureAwait(false)).Topology,
+        };
+    }
 
     /// <summary>Calls a grain method through the node.</summary>
     public Task<TResult> CallAsync<TArguments, TResult>(GrainCall<TArguments, TResult> call, TArguments arguments, TimeSpan timeout) =>

@@ -87,8 +87,11 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
         _connection?.QueryAsync(group, request) ?? Task.FromException<ShardReply>(NotConnected());
 
     /// <inheritdoc/>
-    public Task<ClusterTopology> TopologyAsync(bool isCurrent) =>
-        _connection?.TopologyAsync(isCurrent) ?? Task.FromException<ClusterTopology>(NotConnected());
+    public Task<ClusterTopology> TopologyAsync() => _connection?.TopologyAsync() ?? Task.FromException<ClusterTopology>(NotConnected());
+
+    /// <inheritdoc/>
+    public Task<ClusterTopology> NextTopologyAsync(ulong knownMap, int waitMs) =>
+        _connection?.NextTopologyAsync(knownMap, waitMs) ?? Task.FromException<ClusterTopology>(NotConnected());
 
     /// <inheritdoc/>
     public Task<TResult> CallAsync<TArguments, TResult>(GrainCall<TArguments, TResult> call, TArguments arguments) =>

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.IO.Pipelines;
 using System.Net;
@@ -108,7 +109,20 @@ internal sealed class RequestConnection(Socket socket, ConnectionActivity activi
         };
     }
 
-    /// <summary>Sends a request to a group, or a call.</summary>
+    /// <summary>Returns the current topology of a node whose greeting has <see cref="NodeFeatures.TopologyRequests"/>.</summary>
+    /// <inheritdoc cref="IGateway.NextTopologyAsync"/>
+    /// <exception cref="LatticeUnavailableException">The connection has ended, or is overloaded.</exception>
+    /// <exception cref="LatticeAccessException">The node rejects this client.</exception>
+    public async Task<ClusterTopology> NextTopologyAsync(ulong knownMap, int waitMs)
+    {
+        byte[] payload = new byte[sizeof(ulong)];
+        BinaryPrimitives.WriteUInt64LittleEndian(payload, knownMap);
+        ShardReply reply = await SendAsync(RequestKind.Topology, 0, new ShardRequest { Payload = payload, TimeoutMs = waitMs })
+            .ConfigureAwait(false);
+        return NodeGreeting.Decode(reply.Payload)?.Topology ?? throw new LatticeUnavailableException(reply.Message);
+    }
+
+    /// <summary>Sends a request to a group or to the node.</summary>
     /// <exception cref="LatticeUnavailableException">The connection has ended. The request may have been executed.</exception>
     /// <exception cref="LatticeAccessException">The node rejects this request.</exception>
     public Task<ShardReply> SendAsync(RequestKind kind, uint group, ShardRequest request)
@@ -134,10 +148,10 @@ internal sealed class RequestConnection(Socket socket, ConnectionActivity activi
             );
         }
 
-        // The callers of grain calls may be the application's code. Batches have continuations of their own.
+        // Requests to the node may continue in the application's code. Batches have continuations of their own.
         Task<ShardReply> answer = AddPending(
             frame.Id,
-            kind == RequestKind.Call ? TaskCreationOptions.RunContinuationsAsynchronously : TaskCreationOptions.None
+            kind is RequestKind.Call or RequestKind.Topology ? TaskCreationOptions.RunContinuationsAsynchronously : TaskCreationOptions.None
         );
         _outbox!.Send(frame);
         return answer;

@@ -1,6 +1,7 @@
 using Lattice.Client.Gateways;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
+using Lattice.Grains.Streams;
 
 namespace Lattice.Client.Groups;
 
@@ -13,10 +14,13 @@ internal sealed class ShardMap(IGatewayPool pool, GatewayCalls calls, LatticeCli
     // A move that is cancelled does not change the map, so requests are repeated after this time anyway.
     private const int LongestMovePauseMs = 200;
 
+    // A node that lags does not know the new map, so the next one is asked after this time.
+    private const int LongestNodeWaitMs = 50;
+
     // Pause before the map is requested again while the cluster is not bootstrapped.
     private static readonly TimeSpan BootstrapPollInterval = TimeSpan.FromMilliseconds(50);
 
-    // While slots move, no group serves them for some milliseconds.
+    // Pause before each request for the new map. A node answers at once if it lags behind the client, or has an earlier version.
     private static readonly TimeSpan MovePollInterval = TimeSpan.FromMilliseconds(5);
 
     private readonly Lock _gate = new();
@@ -114,16 +118,22 @@ internal sealed class ShardMap(IGatewayPool pool, GatewayCalls calls, LatticeCli
         }
     }
 
-    /// <summary>Polls until the map changes. Repeating a write instead costs the group two entries, and delays its other writes.</summary>
+    /// <summary>Waits until the map changes. Repeating a write instead costs the group two entries, and delays its other writes.</summary>
     private async Task FetchCurrentAsync(int waitMs)
     {
         long began = options.Runtime.NowMs;
+        ulong known = _known?.MapHash ?? 0;
+
+        // Below the attempt timeout, or the node would count as failed.
+        int nodeWaitMs = (int)Math.Min(Math.Min(waitMs, LongestNodeWaitMs), options.AttemptTimeout.TotalMilliseconds / 2);
         ClusterTopology current;
         do
         {
             await Task.Delay(MovePollInterval, options.Runtime.Time).ConfigureAwait(false);
-            current = await calls.AskAsync(gateway => gateway.TopologyAsync(isCurrent: true), CancellationToken.None).ConfigureAwait(false);
-        } while (_known?.HasSameMap(current) == true && options.Runtime.NowMs - began < waitMs);
+            current = await calls
+                .AskAsync(gateway => gateway.NextTopologyAsync(known, nodeWaitMs), CancellationToken.None)
+                .ConfigureAwait(false);
+        } while (ShardMapHash.Of(current) == known && options.Runtime.NowMs - began < waitMs);
 
         _known = current.Slots.Count > 0 ? new Topology(current) : _known;
     }
@@ -134,9 +144,7 @@ internal sealed class ShardMap(IGatewayPool pool, GatewayCalls calls, LatticeCli
         await calls.ConnectAsync(CancellationToken.None).ConfigureAwait(false);
         while (true)
         {
-            ClusterTopology asked = await calls
-                .AskAsync(gateway => gateway.TopologyAsync(isCurrent: false), CancellationToken.None)
-                .ConfigureAwait(false);
+            ClusterTopology asked = await calls.AskAsync(gateway => gateway.TopologyAsync(), CancellationToken.None).ConfigureAwait(false);
             if (asked.Slots.Count > 0)
             {
                 _known = new Topology(asked);

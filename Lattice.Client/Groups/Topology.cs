@@ -1,5 +1,6 @@
 using Lattice.Grains;
 using Lattice.Grains.Requests;
+using Lattice.Grains.Streams;
 
 namespace Lattice.Client.Groups;
 
@@ -15,18 +16,19 @@ internal sealed class Topology
         _runs = [.. topology.Slots.OrderBy(run => run.First)];
         Groups = [.. _runs.Select(run => run.Group).Distinct()];
         _slots = Groups.ToDictionary(group => group, group => new Lazy<SlotSet>(() => SlotSet.Of(slot => GroupOf(slot) == group)));
-        (ClusterId, _hasSlotChecks) = (topology.ClusterId, topology.HasSlotChecks);
+        (ClusterId, MapHash, _hasSlotChecks) = (topology.ClusterId, ShardMapHash.Of(topology), topology.HasSlotChecks);
     }
 
     public ulong ClusterId { get; }
+
+    /// <summary>The <see cref="ShardMapHash"/>.</summary>
+    public ulong MapHash { get; }
 
     /// <summary>All groups that have slots.</summary>
     public IReadOnlyList<uint> Groups { get; }
 
     /// <summary>Hash of the group's slots; null if the nodes do not check it.</summary>
     public ulong? SlotsOf(uint group) => _hasSlotChecks ? SetOf(group).Hash : null;
-
-    public bool HasSameMap(ClusterTopology other) => other.ClusterId == ClusterId && other.Slots.SequenceEqual(_runs);
 
     public SlotSet SetOf(uint group) => _slots[group].Value;
 

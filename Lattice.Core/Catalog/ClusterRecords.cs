@@ -18,9 +18,13 @@ internal sealed class ClusterRecords
     private ClusterLevel _level = ClusterLevel.Unset;
     private Configuration _members = Configuration.Empty;
     private ulong _catalogRevision;
+    private TaskCompletionSource _catalogChange = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Groups and shard map.</summary>
     public SystemCatalog Catalog => Volatile.Read(ref _catalog);
+
+    /// <summary>Completes when the catalog is replaced. Read it before <see cref="Catalog"/>, so that no change is missed.</summary>
+    public Task NextCatalog => Volatile.Read(ref _catalogChange).Task;
 
     /// <summary>The node that an operator chose as leader of all groups.</summary>
     public LeaderPreference Preference => Volatile.Read(ref _preference);
@@ -60,5 +64,9 @@ internal sealed class ClusterRecords
     }
 
     /// <summary>Replaces the catalog.</summary>
-    public void Use(SystemCatalog catalog) => Volatile.Write(ref _catalog, catalog);
+    public void Use(SystemCatalog catalog)
+    {
+        Volatile.Write(ref _catalog, catalog);
+        Interlocked.Exchange(ref _catalogChange, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+    }
 }

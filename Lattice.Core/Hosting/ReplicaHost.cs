@@ -117,6 +117,9 @@ public sealed class ReplicaHost : IAsyncDisposable
     /// <summary>Groups and slots, as applied here.</summary>
     public SystemCatalog Catalog => _core.Catalog;
 
+    /// <inheritdoc cref="ClusterRecords.NextCatalog"/>
+    public Task NextCatalog => _core.Records.NextCatalog;
+
     /// <summary>The feature level at which this node works.</summary>
     public int Level => _core.Level;
 

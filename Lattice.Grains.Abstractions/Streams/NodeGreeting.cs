@@ -14,6 +14,9 @@ internal enum NodeFeatures : uint
 
     /// <summary>All nodes of the cluster accept <see cref="QueryKind.CheckSlots"/>, and slots can move to other groups.</summary>
     SlotChecks = 2,
+
+    /// <summary>The node accepts <see cref="RequestKind.Topology"/>.</summary>
+    TopologyRequests = 4,
 }
 
 /// <summary>

@@ -74,15 +74,21 @@ internal enum RequestKind : byte
 
     /// <summary>A <see cref="Calls.CallRequest"/>. Only for nodes whose greeting has <see cref="NodeFeatures.Calls"/>.</summary>
     Call = 4,
+
+    /// <summary>
+    /// Asks for the current <see cref="NodeGreeting"/>. The node waits while its shard map has the <see cref="ShardMapHash"/> of the
+    /// payload. Only for nodes whose greeting has <see cref="NodeFeatures.TopologyRequests"/>.
+    /// </summary>
+    Topology = 5,
 }
 
-/// <summary>A request to a group or, for <see cref="RequestKind.Call"/>, to the node.</summary>
+/// <summary>A request to a group or to the node.</summary>
 /// <param name="Id">Request id, which the response repeats.</param>
 /// <param name="Kind">Type of the request.</param>
-/// <param name="Group">Group id; 0 for a call; the <see cref="ClientFeatures"/> in a greeting.</param>
+/// <param name="Group">Group id; 0 for a request to the node; the <see cref="ClientFeatures"/> in a greeting.</param>
 /// <param name="TimeoutMs">Timeout of the caller in milliseconds.</param>
 /// <param name="Caller">Trace context of the caller; the default value if it has none.</param>
-/// <param name="Payload">The encoded batch or call; the token in a greeting.</param>
+/// <param name="Payload">The encoded batch, call or hash; the token in a greeting.</param>
 internal readonly record struct RequestFrame(
     ulong Id,
     RequestKind Kind,
@@ -144,7 +150,7 @@ internal readonly record struct RequestFrame(
 
             ulong id = reader.U64();
             var kind = (RequestKind)reader.U8();
-            if (kind > RequestKind.Call)
+            if (kind > RequestKind.Topology)
             {
                 throw new InvalidDataException($"it has the unknown type {(byte)kind}");
             }

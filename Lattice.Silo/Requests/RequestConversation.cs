@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Text;
 using Lattice.Core.Commands;
@@ -39,7 +40,7 @@ internal sealed class RequestConversation(
     // megabytes.
     private const int MaxUnderWay = 64;
 
-    // Queries that wait for changes have a limit of their own, so that they hold up no other request.
+    // Requests that wait for changes have a limit of their own, so that they hold up no other request.
     private const int MaxLongPolls = 4096;
 
     private static readonly TimeSpan GreetingTimeout = TimeSpan.FromSeconds(5);
@@ -111,14 +112,7 @@ internal sealed class RequestConversation(
         AccessRefusedException? refused = RefusalOf(LatticeRole.Read, "Greeting", out _);
         _outbox.Send(
             refused is null
-                ? new ReplyFrame(
-                    greeting.Id,
-                    new ShardReply
-                    {
-                        Status = ShardStatus.Ok,
-                        Payload = new NodeGreeting(topology.Node, topology.Get(_followsSlots), topology.Features).Encode(),
-                    }
-                )
+                ? new ReplyFrame(greeting.Id, new ShardReply { Status = ShardStatus.Ok, Payload = topology.Greeting(_followsSlots) })
                 : Refused(greeting, refused)
         );
         return refused is null;
@@ -139,7 +133,7 @@ internal sealed class RequestConversation(
                 }
 
                 await _outbox.WaitForCapacityAsync().ConfigureAwait(false);
-                if (IsRead(request) && RequestCount.IsLongPoll(request.Payload.Span))
+                if (request.Kind == RequestKind.Topology || (IsRead(request) && RequestCount.IsLongPoll(request.Payload.Span)))
                 {
                     Interlocked.Increment(ref _longPolls);
                     _ = AnswerAsync(request, isLongPoll: true);
@@ -168,9 +162,12 @@ internal sealed class RequestConversation(
     {
         try
         {
+            // Without the shard map a client cannot write, so it gets the present one if there is no room to wait.
             ReplyFrame reply =
-                isLongPoll && _longPolls > MaxLongPolls ? Overloaded(request) : await ServeAsync(request).ConfigureAwait(false);
-            if (IsRead(request) && _outbox.IsFull)
+                !isLongPoll || _longPolls <= MaxLongPolls ? await ServeAsync(request).ConfigureAwait(false)
+                : request.Kind == RequestKind.Topology ? await ServeAsync(request with { TimeoutMs = 0 }).ConfigureAwait(false)
+                : Overloaded(request);
+            if ((isLongPoll || IsRead(request)) && _outbox.IsFull)
             {
                 reply = isLongPoll ? Overloaded(request) : await ReadAgainAsync(request).ConfigureAwait(false);
             }
@@ -249,6 +246,11 @@ internal sealed class RequestConversation(
             return await ServeCallAsync(request).ConfigureAwait(false);
         }
 
+        if (request.Kind == RequestKind.Topology)
+        {
+            return await ServeTopologyAsync(request).ConfigureAwait(false);
+        }
+
         bool isWrite = request.Kind == RequestKind.Write;
         LatticeRole required = isWrite ? LatticeRole.Write : LatticeRole.Read;
         if (RefusalOf(required, isWrite ? "IShardGrain.Write" : "IShardGrain.Query", out _) is { } refused)
@@ -272,6 +274,24 @@ internal sealed class RequestConversation(
                 (false, false) => await homes.QueryAsync(request.Group, asked, request.Caller).ConfigureAwait(false),
             }
         );
+    }
+
+    private async ValueTask<ReplyFrame> ServeTopologyAsync(RequestFrame request)
+    {
+        if (RefusalOf(LatticeRole.Read, "INodeGrain.Topology", out _) is { } refused)
+        {
+            return Refused(request, refused);
+        }
+
+        if (request.Payload.Length != sizeof(ulong))
+        {
+            string message = $"A request for the topology needs a payload of 8 bytes, but has {request.Payload.Length}.";
+            return new ReplyFrame(request.Id, new ShardReply { Status = ShardStatus.Malformed, Message = message });
+        }
+
+        ulong known = BinaryPrimitives.ReadUInt64LittleEndian(request.Payload.Span);
+        await topology.WaitForOtherMapAsync(known, _followsSlots, TimeSpan.FromMilliseconds(request.TimeoutMs)).ConfigureAwait(false);
+        return new ReplyFrame(request.Id, new ShardReply { Status = ShardStatus.Ok, Payload = topology.Greeting(_followsSlots) });
     }
 
     private async ValueTask<ReplyFrame> ServeCallAsync(RequestFrame request)

@@ -85,7 +85,9 @@ internal sealed class FakeGateway(int node, Func<uint, byte[], Task<ShardReply>>
             ? Task.FromResult(new ShardReply { Status = ShardStatus.Ok, Payload = UpToWhere(++SessionsBegun) })
             : CallAsync(group, request);
 
-    public Task<ClusterTopology> TopologyAsync(bool isCurrent) => throw new NotSupportedException();
+    public Task<ClusterTopology> TopologyAsync() => throw new NotSupportedException();
+
+    public Task<ClusterTopology> NextTopologyAsync(ulong knownMap, int waitMs) => throw new NotSupportedException();
 
     /// <summary>Number of grain calls. They are never answered.</summary>
     public int GrainCallCount { get; private set; }

@@ -25,7 +25,7 @@ public sealed class RequestStreamTests
 
     private static readonly Gen<RequestFrame> AnyRequest =
         from id in Gen.ULong
-        from kind in Gen.Int[0, 3]
+        from kind in Gen.Int[0, (int)RequestKind.Topology]
         from @group in Gen.UInt
         from timeout in Gen.Int[0, int.MaxValue]
         from caller in Caller

@@ -5,6 +5,9 @@ using Lattice.Cluster.Tests.Harness;
 using Lattice.Core.Upgrade;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
+using Lattice.Grains.Streams;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 using Xunit.Abstractions;
 using OperationKind = Lattice.Grains.OperationKind;
 
@@ -57,6 +60,47 @@ public sealed class SlotMoveTests(ITestOutputHelper output)
         await WaitForNewestFeaturesAsync(cluster);
 
         await RunAsync(client, OperationKind.SplitGroup, group: 1);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_client_opens_connections_for_the_new_map_only_if_the_node_has_no_request_for_it(bool hasRequest)
+    {
+        await using var cluster = new TestCluster(nodes: 1) { Configure = c => c with { Shards = 1 } };
+        await cluster.StartAsync();
+        await cluster.WaitUntilLedAsync();
+        await WaitForNewestFeaturesAsync(cluster);
+        NodeFeatures features =
+            NodeFeatures.Calls | NodeFeatures.SlotChecks | (hasRequest ? NodeFeatures.TopologyRequests : NodeFeatures.None);
+        using GreetingLink link = GreetingLink.WithFeatures(cluster.Settings(1).Self.Gateway, features);
+        await using LatticeClient client = await LatticeClient.ConnectAsync(
+            new LatticeClientOptions { ClusterName = "test", Gateways = { link.Address } }
+        );
+        await Task.WhenAll(Keys.Select(key => client.PutAsync(key, "0")));
+
+        await RunAsync(client, OperationKind.SplitGroup, group: 1);
+
+        Assert.Equal(Keys, await AllKeysAsync(client));
+        Assert.Equal(hasRequest, link.FirstBytes.Count == 1);
+    }
+
+    [Fact]
+    public async Task A_split_ends_the_wait_for_another_map_and_other_changes_of_the_catalog_do_not()
+    {
+        await using var cluster = new TestCluster(nodes: 1) { Configure = c => c with { Shards = 1 } };
+        await cluster.StartAsync();
+        await cluster.WaitUntilLedAsync();
+        await WaitForNewestFeaturesAsync(cluster);
+        await using LatticeClient client = await cluster.ConnectAsync();
+        var topology = ActivatorUtilities.CreateInstance<TopologySource>(cluster[1].Services, new FakeTimeProvider());
+        Task wait = topology.WaitForOtherMapAsync(ShardMapHash.Of(topology.Get(isCurrent: true)), isCurrent: true, Timeout);
+
+        await RunAsync(client, OperationKind.PauseBalancing, group: 0);
+        Assert.False(wait.IsCompleted);
+
+        await RunAsync(client, OperationKind.SplitGroup, group: 1);
+        await wait.WaitAsync(Timeout);
     }
 
     /// <param name="cluster">The cluster.</param>

@@ -44,24 +44,26 @@ internal sealed class GreetingLink : IDisposable
 
     /// <summary>Clients look like those of version 0.2.0, which name no features. They learn of no other gateways.</summary>
     public static GreetingLink FromEarlierClient(string node) =>
-        new(
-            node,
-            static greeting => greeting with { Group = 0 },
-            static greeting =>
-            {
-                NodeGreeting read = NodeGreeting.Decode(greeting)!;
-                var alone = new ClusterTopology
-                {
-                    Name = read.Topology.Name,
-                    ClusterId = read.Topology.ClusterId,
-                    Slots = read.Topology.Slots,
-                    Gateways = [],
-                };
-                return (read with { Topology = alone, Features = NodeFeatures.Calls }).Encode();
-            }
-        );
+        new(node, static greeting => greeting with { Group = 0 }, static greeting => Alone(greeting, NodeFeatures.Calls));
+
+    /// <summary>The node's greeting names only these features, and no other gateways.</summary>
+    public static GreetingLink WithFeatures(string node, NodeFeatures features) =>
+        new(node, static greeting => greeting, greeting => Alone(greeting, features));
 
     public void Dispose() => _listener.Dispose();
+
+    private static byte[] Alone(ReadOnlyMemory<byte> greeting, NodeFeatures features)
+    {
+        NodeGreeting read = NodeGreeting.Decode(greeting)!;
+        var alone = new ClusterTopology
+        {
+            Name = read.Topology.Name,
+            ClusterId = read.Topology.ClusterId,
+            Slots = read.Topology.Slots,
+            Gateways = [],
+        };
+        return new NodeGreeting(read.Node, alone, features).Encode();
+    }
 
     private async Task AcceptAsync()
     {

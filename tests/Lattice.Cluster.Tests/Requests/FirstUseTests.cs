@@ -28,8 +28,7 @@ public sealed class FirstUseTests
 
         await Task.WhenAll(Enumerable.Range(0, 100).Select(i => client.PutAsync($"key/{i}", "value")));
 
-        // After a second, the client discovers the other nodes with a short connection.
-        Assert.InRange(link.FirstBytes.Count, 1, 2);
+        Assert.Single(link.FirstBytes);
     }
 
     [Fact]

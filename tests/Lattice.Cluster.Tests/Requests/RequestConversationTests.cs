@@ -206,6 +206,30 @@ public sealed class RequestConversationTests
     }
 
     [Fact]
+    public async Task A_request_for_the_topology_waits_only_while_the_client_has_the_current_map()
+    {
+        await using var cluster = new TestCluster(nodes: 1);
+        await cluster.StartAsync();
+        await cluster.WaitUntilLedAsync();
+        using var raw = new RawConversation(IPEndPoint.Parse(cluster.Settings(1).Self.Gateway));
+        raw.Send(RequestFrame.Greeting(token: null));
+        ulong current = MapOf(await raw.ReadAsync());
+
+        raw.Send(
+            new RequestFrame(1, RequestKind.Topology, 0, int.MaxValue, default, BitConverter.GetBytes(current)),
+            new RequestFrame(2, RequestKind.Topology, 0, int.MaxValue, default, BitConverter.GetBytes(current + 1)),
+            new RequestFrame(3, RequestKind.Topology, 0, 0, default, BitConverter.GetBytes(current)),
+            new RequestFrame(4, RequestKind.Topology, 0, int.MaxValue, default, new byte[7])
+        );
+
+        ReplyFrame?[] replies = [await raw.ReadAsync(), await raw.ReadAsync(), await raw.ReadAsync(), await raw.ReadAsync()];
+        Assert.Equal([(2, ShardStatus.Ok), (3, ShardStatus.Ok), (4, ShardStatus.Malformed), (1, ShardStatus.Ok)], replies.Select(Of));
+        Assert.Equal([current, current, current], replies.Where(reply => Of(reply).Item1 != 4).Select(MapOf));
+
+        static ulong MapOf(ReplyFrame? reply) => ShardMapHash.Of(NodeGreeting.Decode(reply!.Value.Reply.Payload)!.Topology);
+    }
+
+    [Fact]
     public async Task Few_replies_are_computed_for_a_client_that_does_not_read_them()
     {
         await using var cluster = new TestCluster(nodes: 1);
@@ -285,12 +309,16 @@ public sealed class RequestConversationTests
 
         public void Send(ReadOnlySpan<byte> bytes) => _stream.Write(bytes);
 
-        public void Send(RequestFrame frame)
+        public void Send(params RequestFrame[] frames)
         {
-            byte[] bytes = new byte[frame.Length];
-            frame.WriteTo(bytes);
             var framed = new ArrayBufferWriter<byte>();
-            FrameStream.Write(framed, bytes);
+            foreach (RequestFrame frame in frames)
+            {
+                byte[] bytes = new byte[frame.Length];
+                frame.WriteTo(bytes);
+                FrameStream.Write(framed, bytes);
+            }
+
             Send(framed.WrittenSpan);
         }
 

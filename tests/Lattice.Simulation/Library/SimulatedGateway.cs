@@ -20,10 +20,24 @@ internal sealed class SimulatedGateway(SimulatedCluster cluster, int node) : IGa
     public Task<ShardReply> QueryAsync(uint group, ShardRequest request) =>
         SendAsync(request.Consistency == ReadConsistency.Local ? CallKind.LocalQuery : CallKind.LinearizableQuery, group, request);
 
-    public Task<ClusterTopology> TopologyAsync(bool isCurrent)
+    public Task<ClusterTopology> TopologyAsync() => AskForTopologyAsync("library: first shard maps");
+
+    // A simulated node does not wait for another map, so the client asks again.
+    public Task<ClusterTopology> NextTopologyAsync(ulong knownMap, int waitMs) => AskForTopologyAsync("library: moves followed");
+
+    public Task<TResult> CallAsync<TArguments, TResult>(GrainCall<TArguments, TResult> call, TArguments arguments) =>
+        throw new NotSupportedException("Simulated nodes have no grains.");
+
+    public void OnShutdown() { }
+
+    public void Failed() => cluster.Coverage.Count("library: attempts timed out");
+
+    public void Answered() { }
+
+    private Task<ClusterTopology> AskForTopologyAsync(string coverage)
     {
         TaskCompletionSource<ClusterTopology> done = new();
-        cluster.Coverage.Count(isCurrent ? "library: moves followed" : "library: first shard maps");
+        cluster.Coverage.Count(coverage);
         cluster.Requests.AskForCatalog(node, catalog => done.SetResult(
                 new ClusterTopology
                 {
@@ -35,15 +49,6 @@ internal sealed class SimulatedGateway(SimulatedCluster cluster, int node) : IGa
             ));
         return done.Task;
     }
-
-    public Task<TResult> CallAsync<TArguments, TResult>(GrainCall<TArguments, TResult> call, TArguments arguments) =>
-        throw new NotSupportedException("Simulated nodes have no grains.");
-
-    public void OnShutdown() { }
-
-    public void Failed() => cluster.Coverage.Count("library: attempts timed out");
-
-    public void Answered() { }
 
     private Task<ShardReply> SendAsync(CallKind kind, uint group, ShardRequest request)
     {
