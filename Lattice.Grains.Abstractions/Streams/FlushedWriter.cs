@@ -38,7 +38,18 @@ internal sealed class FlushedWriter(PipeWriter inner) : PipeWriter
         inner.WriteAsync(source, cancellationToken);
 
     /// <inheritdoc/>
-    public override void CancelPendingFlush() => inner.CancelPendingFlush();
+    public override void CancelPendingFlush()
+    {
+        try
+        {
+            inner.CancelPendingFlush();
+        }
+        catch (ObjectDisposedException)
+        {
+            // The writer is completed, so no flush is pending. Orleans calls this first when it closes a connection. After an
+            // exception, it would never close the socket.
+        }
+    }
 
     /// <inheritdoc/>
     public override void Complete(Exception? exception = null) => inner.Complete(exception ?? Ended);

@@ -65,6 +65,23 @@ public sealed class SocketConnectionTests : IDisposable
         await Task.Run(() => output.Complete()).WaitAsync(Timeout);
     }
 
+    [Fact]
+    public async Task Orleans_can_close_a_connection_whose_pipes_are_completed()
+    {
+        await using var link = new SocketConnection(_near);
+        await link.Transport.Output.WriteAsync(new byte[1]);
+        _far.Send(new byte[1]);
+        await link.Transport.Input.ReadAsync();
+        await link.Transport.Input.CompleteAsync();
+        await link.Transport.Output.CompleteAsync();
+
+        link.Transport.Input.CancelPendingRead();
+        link.Transport.Output.CancelPendingFlush();
+        link.Abort();
+
+        Assert.True(_near.SafeHandle.IsClosed);
+    }
+
     private static async Task<byte[]> ReadAsync(PipeReader input)
     {
         while (true)

@@ -82,6 +82,11 @@ internal sealed partial class NodeProcess : IDisposable
     /// <summary>The executable of the process.</summary>
     public string Program => File.ResolveLinkTarget($"/proc/{_process.Id}/exe", returnFinalTarget: false)!.FullName;
 
+    public int OpenSockets =>
+        new DirectoryInfo($"/proc/{_process.Id}/fd")
+            .EnumerateFileSystemInfos()
+            .Count(file => file.LinkTarget?.StartsWith("socket:", StringComparison.Ordinal) == true);
+
     public long ResidentBytes
     {
         get

@@ -12,6 +12,8 @@ public sealed class CertificateTests(SecuredCluster secured)
 {
     private const int NotPermitted = 77;
 
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+
     [Theory]
     [InlineData("expired", "'CN=expired' expired on")]
     [InlineData("foreign", "'CN=foreign' is not signed by the authority in tls_ca")]
@@ -72,7 +74,7 @@ public sealed class CertificateTests(SecuredCluster secured)
             }
         );
 
-        Exception? refused = await Record.ExceptionAsync(async () => Assert.Equal(0, await stream.ReadAsync(new byte[1])));
+        Exception? refused = await Record.ExceptionAsync(async () => Assert.Equal(0, await stream.ReadAsync(new byte[1]).AsTask().WaitAsync(Timeout)));
 
         Assert.True(refused is null or IOException, refused?.ToString());
         AssertLogged("'CN=client' is not that of a node");
@@ -96,7 +98,7 @@ public sealed class CertificateTests(SecuredCluster secured)
         await stream.ReadExactlyAsync(new byte[64]);
         await stream.WriteAsync(new byte[32]);
 
-        Exception? refused = await Record.ExceptionAsync(async () => Assert.Equal(0, await stream.ReadAsync(new byte[1])));
+        Exception? refused = await Record.ExceptionAsync(async () => Assert.Equal(0, await stream.ReadAsync(new byte[1]).AsTask().WaitAsync(Timeout)));
 
         Assert.True(refused is null or IOException, refused?.ToString());
         AssertLogged("it does not know the cluster's secret");
