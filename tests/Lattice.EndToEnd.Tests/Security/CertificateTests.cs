@@ -74,7 +74,9 @@ public sealed class CertificateTests(SecuredCluster secured)
             }
         );
 
-        Exception? refused = await Record.ExceptionAsync(async () => Assert.Equal(0, await stream.ReadAsync(new byte[1]).AsTask().WaitAsync(Timeout)));
+        Exception? refused = await Record.ExceptionAsync(async () =>
+            Assert.Equal(0, await stream.ReadAsync(new byte[1]).AsTask().WaitAsync(Timeout))
+        );
 
         Assert.True(refused is null or IOException, refused?.ToString());
         AssertLogged("'CN=client' is not that of a node");
@@ -98,7 +100,9 @@ public sealed class CertificateTests(SecuredCluster secured)
         await stream.ReadExactlyAsync(new byte[64]);
         await stream.WriteAsync(new byte[32]);
 
-        Exception? refused = await Record.ExceptionAsync(async () => Assert.Equal(0, await stream.ReadAsync(new byte[1]).AsTask().WaitAsync(Timeout)));
+        Exception? refused = await Record.ExceptionAsync(async () =>
+            Assert.Equal(0, await stream.ReadAsync(new byte[1]).AsTask().WaitAsync(Timeout))
+        );
 
         Assert.True(refused is null or IOException, refused?.ToString());
         AssertLogged("it does not know the cluster's secret");
