@@ -1,6 +1,8 @@
 using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json;
 using Lattice.EndToEnd.Tests.Harness;
+using Lattice.Grains.Requests;
 using Xunit.Abstractions;
 
 namespace Lattice.EndToEnd.Tests;
@@ -86,7 +88,7 @@ public sealed class GrowthTests(ITestOutputHelper output)
         using var cluster = new TestCluster(nodes: 4);
         cluster.Nodes.ToList().ForEach(node => Start(cluster, node, "move_mb_per_second = 1"));
         cluster.WaitUntilHealthy();
-        cluster.Run("admin", "pause-balancing").AssertSucceeded();
+        PauseBalancing(cluster);
         await using var store = await TestStore.ConnectAsync(cluster);
         string value = RandomText(75_000);
         await Task.WhenAll(Enumerable.Range(0, 100).Select(i => store.PutAsync($"key-{i}", value)));
@@ -134,6 +136,70 @@ public sealed class GrowthTests(ITestOutputHelper output)
         void Flush() => cluster.Nodes.ToList().ForEach(node => cluster.Run("admin", "compact-log", $"{node}", "1000").AssertSucceeded());
     }
 
+    [Fact]
+    public async Task While_a_member_is_down_its_replicas_are_replaced_but_no_group_is_split()
+    {
+        using var cluster = new TestCluster(nodes: 4);
+        cluster.Nodes.ToList().ForEach(node => Start(cluster, node, "split_mb = 64\nreplace_after_minutes = 1"));
+        cluster.WaitUntilHealthy();
+        PauseBalancing(cluster);
+        await using var store = await TestStore.ConnectAsync(cluster);
+        var parallel = new ParallelOptions { MaxDegreeOfParallelism = 16 };
+        await Parallel.ForAsync(0, 2_000, parallel, async (i, _) => await store.PutAsync($"key-{i}", RandomText(40_000)));
+        cluster.Nodes.ToList().ForEach(node => cluster.Run("admin", "compact-log", $"{node}", "1000").AssertSucceeded());
+        WaitFor(cluster, groups => groups[0].Bytes > 64 << 20);
+        int lost = GroupsOf(cluster)[0].Nodes[^1];
+        cluster[lost].Kill();
+        Eventually.Holds(() => cluster.Run("status").Output, text => text.Contains("Degraded", StringComparison.Ordinal), Timeout);
+
+        // The replacement shows that the balancer has made decisions for a minute.
+        cluster.Run("admin", "resume-balancing").AssertSucceeded();
+        WaitFor(cluster, groups => !groups[0].Nodes.Contains(lost));
+        Assert.Single(GroupsOf(cluster));
+        Assert.DoesNotContain("split", cluster.Run("admin", "operations").Output, StringComparison.Ordinal);
+
+        cluster.Start(lost);
+        WaitFor(cluster, groups => groups.Length > 1);
+    }
+
+    [Fact]
+    public async Task A_group_whose_leader_keeps_a_core_busy_is_split()
+    {
+        using var cluster = new TestCluster(nodes: 1, extra: "[performance]\nworker_threads = 2\n");
+        cluster.StartAll();
+        cluster.WaitUntilHealthy();
+        await using var store = await TestStore.ConnectAsync(cluster);
+        using var end = new CancellationTokenSource();
+        Task[] writers = [.. Enumerable.Range(0, 256).Select(_ => WriteAsync())];
+
+        string operations = Eventually.Holds(
+            () => cluster.Run("admin", "operations").Output,
+            text => text.Contains("split 1", StringComparison.Ordinal),
+            Timeout,
+            pause: TimeSpan.FromSeconds(10)
+        );
+        await end.CancelAsync();
+        await Task.WhenAll(writers);
+
+        Assert.Contains("% of a core", operations, StringComparison.Ordinal);
+        Eventually.Holds(() => GroupsOf(cluster), groups => groups is [{ Slots: > 0 }, { Slots: > 0 }], Timeout);
+        output.WriteLine(operations);
+
+        // Commands with many writes cost the leader much more than the client.
+        async Task WriteAsync()
+        {
+            while (!end.IsCancellationRequested)
+            {
+                int tag = Random.Shared.Next(20_000);
+                Operation[] puts =
+                [
+                    .. Enumerable.Range(0, 64).Select(i => Operation.Put(Encoding.UTF8.GetBytes($"{{{tag}}}{i}"), new byte[8])),
+                ];
+                await store.Client.ExecuteAsync(new Command([], puts)).ConfigureAwait(false);
+            }
+        }
+    }
+
     private static string RandomText(int bytes) => Convert.ToBase64String(RandomNumberGenerator.GetBytes(bytes));
 
     private static void Start(TestCluster cluster, int node, string setting)
@@ -141,6 +207,10 @@ public sealed class GrowthTests(ITestOutputHelper output)
         cluster.Set(node, "[cluster]", $"[node]\nzone = \"{ZoneOf(node)}\"\n[cluster]\nreplicas = 3\n{setting}");
         cluster.Start(node);
     }
+
+    /// <summary>A new cluster accepts the command once all nodes have applied its feature level.</summary>
+    private static void PauseBalancing(TestCluster cluster) =>
+        Eventually.Holds(() => cluster.Run("admin", "pause-balancing"), result => result.ExitCode == 0, Timeout);
 
     private static char ZoneOf(int node) => "abc"[node % 3];
 
@@ -174,5 +244,5 @@ public sealed class GrowthTests(ITestOutputHelper output)
 
     private sealed record Placement(Group[] Groups);
 
-    private sealed record Group(int Slots, int[] Nodes, int[] MovesTo, uint SlotsMoveTo);
+    private sealed record Group(int Slots, long Bytes, int[] Nodes, int[] MovesTo, uint SlotsMoveTo);
 }
