@@ -5,8 +5,10 @@ using System.Net.Sockets;
 using System.Text;
 using Lattice.Client;
 using Lattice.EndToEnd.Tests.Harness;
+using Lattice.Grains;
 using Lattice.Grains.Streams;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Orleans.Serialization;
 
 namespace Lattice.EndToEnd.Tests.Security;
@@ -66,7 +68,7 @@ public sealed class FuzzTests
         using var cluster = new TestCluster(nodes: 1);
         cluster.StartAll();
         cluster.WaitUntilHealthy();
-        byte[] conversation = (await RecordAsync(cluster, token: null, tls: null)).Single(said => !BeginsAsRequests(said));
+        byte[] conversation = await RecordGrainCallsAsync(cluster, token: null, tls: null);
 
         // The recorded greeting and first message, with another body.
         int message = sizeof(int) + BinaryPrimitives.ReadInt32LittleEndian(conversation);
@@ -118,9 +120,8 @@ public sealed class FuzzTests
     {
         cluster.StartAll();
         cluster.WaitUntilHealthy(TimeSpan.FromSeconds(60));
-        IReadOnlyList<byte[]> conversations = await RecordAsync(cluster, token, tls);
-        Assert.Equal(2, conversations.Count);
-        Assert.Equal(tls is null, conversations.Any(BeginsAsRequests));
+        byte[][] conversations = [await RecordRequestsAsync(cluster, token, tls), await RecordGrainCallsAsync(cluster, token, tls)];
+        Assert.Equal([tls is null, false], conversations.Select(BeginsAsRequests));
         byte[] request = Encoding.ASCII.GetBytes("GET /metrics HTTP/1.1\r\nHost: localhost\r\nAccept: */*\r\nContent-Length: 0\r\n\r\n");
         long before = cluster[1].ResidentBytes;
 
@@ -144,8 +145,8 @@ public sealed class FuzzTests
 
     private static bool BeginsAsRequests(byte[] conversation) => conversation.AsSpan().StartsWith(RequestStream.Mark.Span);
 
-    /// <summary>Records the bytes of a client that reads and writes, on its Orleans and its request connection.</summary>
-    private static async Task<IReadOnlyList<byte[]>> RecordAsync(TestCluster cluster, string? token, LatticeTls? tls)
+    /// <summary>Records the bytes of a client that reads and writes on a request connection.</summary>
+    private static async Task<byte[]> RecordRequestsAsync(TestCluster cluster, string? token, LatticeTls? tls)
     {
         using var proxy = new RecordingProxy(cluster.GatewayOf(1));
         var options = new LatticeClientOptions
@@ -164,9 +165,20 @@ public sealed class FuzzTests
         }
 
         await client.Administration.StatusAsync();
+        return proxy.Longest;
+    }
 
-        // The client may have opened further connections to learn the members.
-        return [.. proxy.Said.OrderByDescending(said => said.Length).Take(2)];
+    /// <summary>Records the bytes of a plain Orleans client.</summary>
+    private static async Task<byte[]> RecordGrainCallsAsync(TestCluster cluster, string? token, LatticeTls? tls)
+    {
+        using var proxy = new RecordingProxy(cluster.GatewayOf(1));
+        using IHost application = PlainOrleansClient.Create(cluster.Name, proxy.Address, token, tls);
+        await application.StartAsync();
+        IClusterClient client = application.Services.GetRequiredService<IClusterClient>();
+        await client.GetGrain<INodeGrain>(0).Topology();
+        await client.GetGrain<IShardGrain>(1).Query(new ShardRequest { Payload = new byte[16], TimeoutMs = 5000 });
+        await application.StopAsync();
+        return proxy.Longest;
     }
 
     private static Task SendAsync(string address, byte[] valid, int seed) =>

@@ -29,14 +29,14 @@ internal sealed class RecordingProxy : IDisposable
 
     public string Address => _listener.LocalEndpoint.ToString()!;
 
-    /// <summary>The recorded bytes of each connection that was used.</summary>
-    public IReadOnlyList<byte[]> Said
+    /// <summary>The recorded bytes of the connection on which the client sent the most.</summary>
+    public byte[] Longest
     {
         get
         {
             lock (_said)
             {
-                return [.. _said.Where(s => s.Length > 0).Select(s => s.ToArray())];
+                return _said.MaxBy(said => said.Length)!.ToArray();
             }
         }
     }

@@ -7,7 +7,6 @@ using Lattice.Grains;
 using Lattice.Grains.Access;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Orleans.Configuration;
 
 namespace Lattice.EndToEnd.Tests.Security;
 
@@ -162,7 +161,12 @@ public sealed class TokenTests(SecuredCluster secured)
     {
         string reader = secured.CreateToken("application", "read");
         Taken(() => secured.RunWith(reader, "status"));
-        using IHost application = Application(reader);
+        using IHost application = PlainOrleansClient.Create(
+            secured.Cluster.Name,
+            secured.Cluster.GatewayOf(1),
+            reader,
+            secured.Options(reader).Tls
+        );
         await application.StartAsync();
         IClusterClient client = application.Services.GetRequiredService<IClusterClient>();
 
@@ -242,18 +246,6 @@ public sealed class TokenTests(SecuredCluster secured)
 
         Assert.NotEmpty(found);
         Assert.All(found, line => Assert.Contains("Lattice.Silo.Security.AccessLog: Access denied", line, StringComparison.Ordinal));
-    }
-
-    private IHost Application(string token)
-    {
-        var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
-        builder.UseOrleansClient(client =>
-        {
-            client.UseStaticClustering(IPEndPoint.Parse(secured.Cluster.GatewayOf(1)));
-            client.Configure<ClusterOptions>(o => (o.ClusterId, o.ServiceId) = (secured.Cluster.Name, secured.Cluster.Name));
-            client.UseLatticeCredentials(token, secured.Options(token).Tls);
-        });
-        return builder.Build();
     }
 
     private void AssertLogged(string what) =>
