@@ -26,14 +26,21 @@ internal sealed class FrameOutbox(PipeWriter output, UnreadLimit? limit = null)
 
     // Responses to accepted requests are still queued up to this many bytes.
     private const int MaxWaiting = 32 << 20;
-    private const int LargestKept = 1 << 20;
+
+    // Frames share a buffer up to this size. A single growing buffer would take up to three times the memory of its frames.
+    private const int BufferBytes = 1 << 20;
 
     private readonly Lock _gate = new();
+    private readonly Queue<ArrayBufferWriter<byte>> _filled = new();
     private ArrayBufferWriter<byte> _filling = new();
     private ArrayBufferWriter<byte> _going = new();
     private TaskCompletionSource? _room;
+    private long _waitingBytes;
     private bool _isSending;
-    private bool _isOver;
+    private volatile bool _isOver;
+
+    /// <summary>Whether the connection is closed, so that frames are dropped.</summary>
+    public bool HasEnded => _isOver;
 
     /// <summary>Whether the queue is full. Query results are then discarded and read again once the peer catches up.</summary>
     public bool IsFull
@@ -42,7 +49,7 @@ internal sealed class FrameOutbox(PipeWriter output, UnreadLimit? limit = null)
         {
             lock (_gate)
             {
-                return !_isOver && _filling.WrittenCount >= MaxWaiting;
+                return !_isOver && _waitingBytes >= MaxWaiting;
             }
         }
     }
@@ -58,6 +65,13 @@ internal sealed class FrameOutbox(PipeWriter output, UnreadLimit? limit = null)
                 return;
             }
 
+            if (_filling.WrittenCount > 0 && _filling.WrittenCount + frame.Length > BufferBytes)
+            {
+                _filled.Enqueue(_filling);
+                _filling = new ArrayBufferWriter<byte>();
+            }
+
+            _waitingBytes += FrameStream.LengthBytes + frame.Length;
             FrameStream.WriteLength(_filling, frame.Length);
             frame.WriteTo(_filling.GetSpan(frame.Length)[..frame.Length]);
             _filling.Advance(frame.Length);
@@ -77,7 +91,7 @@ internal sealed class FrameOutbox(PipeWriter output, UnreadLimit? limit = null)
     {
         lock (_gate)
         {
-            return _isOver || _filling.WrittenCount < MuchWaiting
+            return _isOver || _waitingBytes < MuchWaiting
                 ? Task.CompletedTask
                 : (_room ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
         }
@@ -122,23 +136,36 @@ internal sealed class FrameOutbox(PipeWriter output, UnreadLimit? limit = null)
     }
 
     /// <summary>
-    /// Takes all queued frames for the next write. Returns false if there are none; the next <c>Send</c> then starts
+    /// Takes the oldest buffer for the next write. Returns false if no frames are queued; the next <c>Send</c> then starts
     /// sending again.
     /// </summary>
     private bool TryTake()
     {
         lock (_gate)
         {
-            if (_filling.WrittenCount == 0 || _isOver)
+            if (_waitingBytes == 0 || _isOver)
             {
                 _isSending = false;
                 return false;
             }
 
-            (_filling, _going) = (_going.Capacity > LargestKept ? new ArrayBufferWriter<byte>() : _going, _filling);
-            _filling.ResetWrittenCount();
-            _room?.TrySetResult();
-            _room = null;
+            if (_filled.TryDequeue(out ArrayBufferWriter<byte>? oldest))
+            {
+                _going = oldest;
+            }
+            else
+            {
+                (_filling, _going) = (_going.Capacity > BufferBytes ? new ArrayBufferWriter<byte>() : _going, _filling);
+                _filling.ResetWrittenCount();
+            }
+
+            _waitingBytes -= _going.WrittenCount;
+            if (_waitingBytes < MuchWaiting)
+            {
+                _room?.TrySetResult();
+                _room = null;
+            }
+
             return true;
         }
     }

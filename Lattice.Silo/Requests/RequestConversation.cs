@@ -133,6 +133,12 @@ internal sealed class RequestConversation(
                 }
 
                 await _outbox.WaitForCapacityAsync().ConfigureAwait(false);
+                if (_outbox.HasEnded)
+                {
+                    // A closed queue never fills up, so nothing would slow down the remaining requests.
+                    return;
+                }
+
                 if (request.Kind == RequestKind.Topology || (IsRead(request) && RequestCount.IsLongPoll(request.Payload.Span)))
                 {
                     Interlocked.Increment(ref _longPolls);
@@ -213,7 +219,7 @@ internal sealed class RequestConversation(
         try
         {
             await _outbox.WaitForCapacityAsync().ConfigureAwait(false);
-            return context.ConnectionClosed.IsCancellationRequested
+            return _outbox.HasEnded || context.ConnectionClosed.IsCancellationRequested
                 ? new ReplyFrame(request.Id, new ShardReply { Status = ShardStatus.Unavailable })
                 : await ServeAsync(request).ConfigureAwait(false);
         }

@@ -207,6 +207,27 @@ public sealed class RequestStreamTests
     }
 
     [Fact]
+    public async Task Large_and_small_frames_wait_in_order_and_take_about_their_size_in_memory()
+    {
+        var pipe = new Pipe();
+        var outbox = new FrameOutbox(pipe.Writer);
+        RequestFrame[] frames =
+        [
+            .. Enumerable.Range(0, 18).Select(i => new RequestFrame((ulong)i, RequestKind.Write, 1, 0, default, new byte[i % 3 * 700_000])),
+        ];
+
+        long before = GC.GetAllocatedBytesForCurrentThread();
+        Array.ForEach(frames, frame => outbox.Send(frame));
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 3L * frames.Sum(frame => frame.Length) / 2);
+
+        foreach (RequestFrame sent in frames)
+        {
+            byte[]? frame = await FrameStream.TakeOneAsync(pipe.Reader, RequestStream.LongestRequest);
+            Assert.Equal(sent.Id, RequestFrame.Read(frame!).Id);
+        }
+    }
+
+    [Fact]
     public async Task Senders_do_not_wait_for_a_closed_connection()
     {
         var pipe = new Pipe();
