@@ -8,10 +8,13 @@ using Lattice.Cluster.Tests.Harness;
 using Lattice.Core.Catalog;
 using Lattice.Core.Telemetry;
 using Lattice.Grains;
+using Lattice.Grains.Access;
 using Lattice.Grains.Calls;
 using Lattice.Grains.Requests;
 using Lattice.Grains.Streams;
+using Lattice.Silo.Configuration;
 using Lattice.Silo.Requests;
+using Lattice.Silo.Security;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Cluster.Tests.Requests;
@@ -227,6 +230,33 @@ public sealed class RequestConversationTests
         Assert.Equal([current, current, current], replies.Where(reply => Of(reply).Item1 != 4).Select(MapOf));
 
         static ulong MapOf(ReplyFrame? reply) => ShardMapHash.Of(NodeGreeting.Decode(reply!.Value.Reply.Payload)!.Topology);
+    }
+
+    [Fact]
+    public async Task Every_kind_of_request_on_an_open_connection_is_rejected_once_its_token_is_revoked()
+    {
+        using var folder = new TestFolder();
+        var tokens = new TokenFile(folder.File("tokens.json"));
+        string token = tokens.Create("shop", LatticeRole.Write, expires: null, DateTimeOffset.UtcNow);
+        await using var cluster = new TestCluster(nodes: 1)
+        {
+            ConfigureNode = node => node with { Security = new SecuritySettings(tokens.Path, "", "", null, HttpSecurity.Plain) },
+        };
+        await cluster.StartAsync();
+        using var raw = new RawConversation(IPEndPoint.Parse(cluster.Settings(1).Self.Gateway));
+        raw.Send(RequestFrame.Greeting(token));
+        Assert.Equal(ShardStatus.Ok, (await raw.ReadAsync())!.Value.Reply.Status);
+
+        tokens.Revoke("shop", DateTimeOffset.UtcNow);
+        var store = cluster[1].Services.GetRequiredService<TokenStore>();
+        await Eventually.Holds(() => store.Find(token)?.RevokedAt is not null, Timeout, "the node knows of the revocation");
+
+        byte[] call = new CallRequest("INodeGrain.Status", """{"TimeoutMs":500}"""u8.ToArray()).Encode();
+        foreach (RequestKind kind in Enum.GetValues<RequestKind>().Except([RequestKind.Greeting]))
+        {
+            raw.Send(new RequestFrame(1, kind, 1, 5000, default, kind == RequestKind.Call ? call : new byte[8]));
+            Assert.Equal((kind, AccessRefusal.TokenRevoked), (kind, (await raw.ReadAsync())!.Value.Refusal));
+        }
     }
 
     [Fact]
