@@ -38,6 +38,10 @@ public static class LatticeGrainServices
         silo.Services.AddSingleton<PeerDirectory>();
         silo.Services.AddSingleton<PeerRoutes>();
         silo.Services.AddSingleton<SystemGroup>();
+        silo.Services.AddSingleton<StatusCollector>();
+
+        // Lazy, because the status needs the membership table, which needs the system group.
+        silo.Services.AddSingleton(provided => new Lazy<NodeStatusSource>(provided.GetRequiredService<NodeStatusSource>));
         silo.Services.AddSingleton<MemberDirectory>();
         silo.Services.AddSingleton<GatewayDirectory>();
         silo.Services.AddSingleton<TopologySource>();

@@ -18,6 +18,7 @@ public sealed class NodeGrain(
     PeerDirectory peers,
     MemberDirectory members,
     TopologySource topology,
+    StatusCollector statuses,
     TraceCollector traces,
     IncidentCollector incidents
 ) : Grain, INodeGrain
@@ -34,7 +35,7 @@ public sealed class NodeGrain(
 
         // Includes running nodes that were removed or never added. Terminated silos may be listed for a while.
         NodeStatus[] nodes = await Task.WhenAll(
-            expected.Union(peers.Known.Select(known => known.Node)).Order().Select(node => StatusOfAsync(node, timeout))
+            expected.Union(peers.Known.Select(known => known.Node)).Order().Select(node => statuses.AskAsync(node, timeout))
         );
         return new ClusterStatus
         {
@@ -168,31 +169,4 @@ public sealed class NodeGrain(
             Index = traceEvent.Index,
             Text = MergedTrace.Sentence(traceEvent),
         };
-
-    private async Task<NodeStatus> StatusOfAsync(int member, TimeSpan timeout)
-    {
-        if (member == info.Node)
-        {
-            return own.Get();
-        }
-
-        if (peers.Find(member) is { } service)
-        {
-            try
-            {
-                return await service.GetStatus().AsTask().WaitAsync(timeout);
-            }
-            catch (Exception e) when (UnansweredCall.Is(e))
-            {
-                // Reported as unreachable below.
-            }
-        }
-
-        return new NodeStatus
-        {
-            Node = member,
-            Reachable = false,
-            Address = members.AddressOf(member),
-        };
-    }
 }

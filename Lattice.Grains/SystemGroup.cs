@@ -18,6 +18,7 @@ public sealed class SystemGroup(
     PeerRoutes peers,
     MemberDirectory members,
     LeaderChangeNotifier leaderChanges,
+    Lazy<NodeStatusSource> status,
     TimeProvider time
 ) : ISystemRecords
 {
@@ -82,6 +83,7 @@ public sealed class SystemGroup(
             SystemRequest.Write or SystemRequest.WriteHere => await host.WriteAsync(SystemCatalog.Group, batch).ConfigureAwait(false),
             SystemRequest.Describe => MajorityRecovery.Describe(host),
             SystemRequest.ForceElection when batch.Length == sizeof(uint) => MajorityRecovery.ForceElection(host, batch.Span),
+            SystemRequest.Status => StatusCollector.Answer(status.Value),
             _ => Outcome.Failed(OutcomeKind.Malformed),
         };
     }
@@ -198,4 +200,7 @@ internal enum SystemRequest : byte
 
     /// <summary>Forces an election in the group whose id follows.</summary>
     ForceElection,
+
+    /// <summary>Asks for the receiver's <see cref="NodeStatus"/>, as JSON.</summary>
+    Status,
 }

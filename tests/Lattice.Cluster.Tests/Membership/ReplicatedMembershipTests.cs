@@ -44,6 +44,24 @@ public sealed class ReplicatedMembershipTests
     }
 
     [Fact]
+    public async Task Nodes_that_return_without_a_majority_report_each_others_status()
+    {
+        await using var cluster = new TestCluster(nodes: 5);
+        await cluster.StartAsync();
+        await cluster.WaitUntilLedAsync();
+        await Task.WhenAll(cluster.Nodes.Select(cluster.StopAsync));
+
+        await cluster.StartAsync(1, 2);
+
+        await using LatticeClient client = await cluster.ConnectAsync(1);
+        await TestCluster.WaitForStatusAsync(
+            client,
+            status => status.Nodes.Where(n => n.Reachable).Select(n => n.Node).SequenceEqual([1, 2]),
+            "both nodes are reachable"
+        );
+    }
+
+    [Fact]
     public async Task A_node_that_returns_without_a_majority_is_joined_by_the_next_ones()
     {
         await using var cluster = new TestCluster();
