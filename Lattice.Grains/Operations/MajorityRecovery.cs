@@ -50,7 +50,7 @@ public sealed class MajorityRecovery(
     {
         // A repeated request may arrive after the election. It has to wait for the membership, too.
         long began = time.GetTimestamp();
-        while (request.IsConfirmed && Handles(request) && time.GetElapsedTime(began) < TransferLeadershipOperation.ForcedTimeout)
+        while (request.IsConfirmed && Handles(request) && time.GetElapsedTime(began) < TransferLeadershipOperation.CatchUpTimeout)
         {
             if (await ObserveAsync().ConfigureAwait(false) is not { } snapshot || !snapshot.Nodes.ContainsKey(request.Node))
             {
@@ -59,6 +59,11 @@ public sealed class MajorityRecovery(
 
             if (snapshot.System.Leader == 0)
             {
+                if (time.GetElapsedTime(began) >= TransferLeadershipOperation.ForcedTimeout)
+                {
+                    return;
+                }
+
                 await Task.WhenAll(snapshot.Groups.Where(g => g.Leader == 0).Select(ForceAsync)).ConfigureAwait(false);
             }
             else if (await TryUpdateMembershipAsync(snapshot).ConfigureAwait(false))

@@ -89,9 +89,9 @@ internal sealed class OperationRun
             };
             await _changed(this);
         }
-        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+        catch (Exception) when (cancellation.IsCancellationRequested)
         {
-            // Another node resumes the operation from the journal.
+            // The grain was deactivated, and may be disposed. Its next activation resumes the operation from the journal.
             return;
         }
         finally
@@ -123,7 +123,7 @@ internal sealed class OperationRun
         {
             return e.Message;
         }
-        catch (Exception e) when (e is not OperationCanceledException || !cancellation.IsCancellationRequested)
+        catch (Exception e) when (!cancellation.IsCancellationRequested)
         {
             // No caller awaits this task, so the error has to be in the journal.
             return $"An unexpected error ended it: {e.GetType().Name}: {e.Message} "

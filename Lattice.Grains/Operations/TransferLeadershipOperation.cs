@@ -18,7 +18,10 @@ internal sealed class TransferLeadershipOperation(
     internal static readonly TimeSpan ElectionTimeout = TimeSpan.FromSeconds(4);
     internal static readonly TimeSpan ForcedTimeout = TimeSpan.FromSeconds(30);
 
-    // After a forced recovery, the leader first has to restore the votes of the other members.
+    // After a forced recovery, the leader first has to restore the votes of the other members. If it cannot compare its state with any
+    // of them, it sends them no snapshot for 30 s.
+    internal static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(60);
+
     private static readonly TimeSpan AgreementTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan MovesTimeout = TimeSpan.FromSeconds(60);
     internal static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(2);
@@ -31,7 +34,7 @@ internal sealed class TransferLeadershipOperation(
         [
             new("elect missing leaders", ElectAsync),
             new("set the preferred leader", (progress, cancellation) =>
-                moves.PreferAsync(request.Node, progress, AgreementTimeout, cancellation)
+                moves.PreferAsync(request.Node, progress, request.IsConfirmed ? CatchUpTimeout : AgreementTimeout, cancellation)
             ),
             new("transfer leaderships", MoveAsync),
         ];

@@ -89,7 +89,7 @@ public sealed class LossTests(ITestOutputHelper output)
         // The most advanced state is used, whichever node is given.
         ProcessResult decided = cluster.Run("admin", "transfer-leadership", "1", "--yes", "--timeout", "60");
         output.WriteLine(decided.ToString());
-        decided.AssertSucceeded();
+        Assert.True(decided.ExitCode == 0, cluster.Logs());
         Assert.Equal("1", cluster.Run("get", "before").Output);
         Assert.Equal("2", cluster.Run("get", "between").Output);
         Assert.Equal(1, cluster.Run("get", "after").ExitCode);

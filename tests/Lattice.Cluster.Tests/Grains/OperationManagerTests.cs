@@ -100,6 +100,22 @@ public sealed class OperationManagerTests : IAsyncDisposable
         Assert.Null(await later.FindAsync(Guid.NewGuid()));
     }
 
+    [Fact]
+    public async Task An_operation_does_not_fail_because_its_grain_is_disposed_during_a_step()
+    {
+        using var closed = new CancellationTokenSource();
+        var report = new OperationReport { Request = Request("add"), State = OperationState.Running };
+        var operation = new LongOperation(report.Request) { Step = new TaskCompletionSource() };
+        var run = new OperationRun(operation, report, TimeProvider.System, _ => Task.CompletedTask);
+        Task running = run.RunAsync(closed.Token);
+
+        await closed.CancelAsync();
+        operation.Step.SetException(new ObjectDisposedException("journal"));
+        await running;
+
+        Assert.Equal(OperationState.Running, run.Report.State);
+    }
+
     private static async Task<OperationReport> EndAsync(OperationManager manager, OperationReport begun) =>
         (
             await Eventually.Holds(
@@ -147,6 +163,9 @@ public sealed class OperationManagerTests : IAsyncDisposable
 
         public TaskCompletionSource? MayTakeBack { get; set; }
 
+        /// <summary>If set, ends the step instead of a cancellation.</summary>
+        public TaskCompletionSource? Step { get; init; }
+
         public IReadOnlyList<string> LockedResources => ["cluster"];
 
         public IReadOnlyList<OperationStep> Steps => [new("wait", WaitAsync)];
@@ -175,7 +194,7 @@ public sealed class OperationManagerTests : IAsyncDisposable
             }
 
             Begun++;
-            return Task.Delay(System.Threading.Timeout.Infinite, cancellation);
+            return Step?.Task ?? Task.Delay(System.Threading.Timeout.Infinite, cancellation);
         }
     }
 
