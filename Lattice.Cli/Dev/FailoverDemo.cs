@@ -16,6 +16,7 @@ internal sealed class FailoverDemo(DevCluster cluster, TextWriter output)
     private const int Records = 1000;
     private const int KillAfter = 300;
     private const int Writers = 16;
+    private const uint DataGroup = 1;
 
     private static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
@@ -62,7 +63,8 @@ internal sealed class FailoverDemo(DevCluster cluster, TextWriter output)
         await using (connection.ConfigureAwait(false))
         {
             Say($"Writing {Records:N0} records with {Writers} writers; each is acknowledged when a majority has it on disk.");
-            DevNode victim = await WriteThroughLossAsync(connection.Client, view, cancellation).ConfigureAwait(false);
+            DevNode victim = cluster.Nodes.Single(n => n.Id == DataLeader(view).Node);
+            await WriteThroughLossAsync(connection.Client, victim, cancellation).ConfigureAwait(false);
 
             Say("Reading everything back.");
             int missing = await CountMissingAsync(connection.Client, cancellation).ConfigureAwait(false);
@@ -71,11 +73,15 @@ internal sealed class FailoverDemo(DevCluster cluster, TextWriter output)
                 throw new DemoFailedException($"{missing} of {Records} acknowledged records are missing or differ.");
             }
 
-            Say($"All {Records:N0} acknowledged records are present. The cluster without node {victim.Id}:");
-            Show(
-                await WaitAsync(watch, v => v.Health == ClusterHealth.Degraded, "the remaining nodes to serve", cancellation)
-                    .ConfigureAwait(false)
-            );
+            ClusterView rest = await WaitAsync(watch, v => v.Health == ClusterHealth.Degraded, "the remaining nodes to serve", cancellation)
+                .ConfigureAwait(false);
+            if (DataLeader(rest).Term <= DataLeader(view).Term)
+            {
+                throw new DemoFailedException($"No leader was elected after node {victim.Id} was killed, so it did not lead the data.");
+            }
+
+            Say($"All {Records:N0} acknowledged records are present. Node {DataLeader(rest).Node} leads in place of node {victim.Id}:");
+            Show(rest);
             await RestartAsync(watch, victim, cancellation).ConfigureAwait(false);
         }
 
@@ -90,10 +96,15 @@ internal sealed class FailoverDemo(DevCluster cluster, TextWriter output)
         Say("Done: no acknowledged write was lost.");
     }
 
-    private async Task<DevNode> WriteThroughLossAsync(LatticeClient client, ClusterView view, CancellationToken cancellation)
+    /// <summary>The leader of the first data group, and its term.</summary>
+    private static (int Node, ulong Term) DataLeader(ClusterView view) =>
+        view
+            .Nodes.SelectMany(n => n.Status.Groups.Where(g => g.Group == DataGroup && g.Leader != 0))
+            .Select(g => (g.Leader, g.Term))
+            .MaxBy(g => g.Term);
+
+    private async Task WriteThroughLossAsync(LatticeClient client, DevNode victim, CancellationToken cancellation)
     {
-        int leader = view.Nodes.First(n => n.Role is "Leader").Status.Node;
-        DevNode victim = cluster.Nodes.Single(n => n.Id == leader);
         var load = new DemoLoad(client, Records, Writers);
         Task writing = load.RunAsync(cancellation);
         while (load.Acknowledged < KillAfter && !writing.IsCompleted)
@@ -101,7 +112,7 @@ internal sealed class FailoverDemo(DevCluster cluster, TextWriter output)
             await Task.Delay(1, cancellation).ConfigureAwait(false);
         }
 
-        Say($"{load.Acknowledged:N0} acknowledged. Killing node {leader}, the leader, with SIGKILL while the writers continue.");
+        Say($"{load.Acknowledged:N0} acknowledged. Killing node {victim.Id}, the leader, with SIGKILL while the writers continue.");
         load.MarkLoss();
         await victim.KillAsync().ConfigureAwait(false);
         await writing.WaitAsync(StepTimeout, cancellation).ConfigureAwait(false);
@@ -112,7 +123,6 @@ internal sealed class FailoverDemo(DevCluster cluster, TextWriter output)
                     + $"{load.LongestWait.TotalMilliseconds:0} ms while the others elected a leader."
             )
         );
-        return victim;
     }
 
     private static async Task<int> CountMissingAsync(LatticeClient client, CancellationToken cancellation)

@@ -12,6 +12,8 @@ namespace Lattice.Cli.Status;
 /// </summary>
 internal static class StatusText
 {
+    private const int MaxListedGroups = 5;
+
     /// <summary>Formats health, majority and a line for each node, or for one of them.</summary>
     public static string Render(ClusterView view, int? onlyNode = null)
     {
@@ -89,6 +91,14 @@ internal static class StatusText
             _ => "catching up",
         };
 
+    private static string Led(IReadOnlyList<uint> groups) =>
+        groups.Count switch
+        {
+            0 => "no data group",
+            <= MaxListedGroups => $"data group {string.Join(", ", groups)}",
+            _ => $"{groups.Count} data groups",
+        };
+
     private static int[] Silent(ClusterView view) =>
         [.. view.Nodes.Where(n => n.Condition == NodeCondition.Unreachable).Select(n => n.Status.Node)];
 
@@ -103,6 +113,7 @@ internal static class StatusText
                 CultureInfo.InvariantCulture,
                 $"   applied {node.Applied}   lag {node.Lag}   up {HumanText.Duration(TimeSpan.FromSeconds(node.Status.UptimeSeconds))}"
             );
+            line = view.DataGroups > 1 ? $"{line}   leads {Led(node.LedDataGroups)}" : line;
         }
 
         line = node.Status.Zone.Length > 0 ? $"{line}   zone {node.Status.Zone}" : line;

@@ -77,6 +77,12 @@ internal sealed record ClusterView
     /// <summary>All members, other running nodes and nodes that are expected to join, ordered by id.</summary>
     public required IReadOnlyList<NodeView> Nodes { get; init; }
 
+    /// <summary>Number of groups that hold data.</summary>
+    public int DataGroups { get; init; }
+
+    /// <summary>The node with the role Leader (<see cref="NodeView.Role"/>); 0: none.</summary>
+    public int Leader => Nodes.FirstOrDefault(n => n.Role is "Leader")?.Status.Node ?? 0;
+
     /// <summary>The data groups and their nodes; null if the node that answered does not know them.</summary>
     public PlacementReport? Placement { get; init; }
 
@@ -124,7 +130,23 @@ internal sealed record ClusterView
                 .Select(g => GroupView.Of(g, reachable, placed.GetValueOrDefault(g))),
         ];
         long clockMs = ClockOf(reachable);
-        List<NodeView> nodes = [.. WithAllMembers(status.Nodes, groups).OrderBy(n => n.Node).Select(n => View(n, groups, clockMs))];
+
+        // A merge leaves a group without slots behind.
+        List<GroupView> data = groups.FindAll(g =>
+            g.Group != SystemCatalog.Group && status.Placement?.Groups.Any(p => p.Group == g.Group && p.Slots > 0) != false
+        );
+        int leader = (data is [var only] ? only : groups[0]).Leader;
+        List<NodeView> nodes =
+        [
+            .. WithAllMembers(status.Nodes, groups)
+                .OrderBy(n => n.Node)
+                .Select(n =>
+                    View(n, groups, leader, clockMs) with
+                    {
+                        LedDataGroups = [.. data.Where(g => g.Leader == n.Node).Select(g => g.Group)],
+                    }
+                ),
+        ];
         bool isBootstrapped = groups[0].Voters.Count > 0;
         GroupView weakest = groups
             .Where(g => g.Voters.Count > 0)
@@ -175,6 +197,7 @@ internal sealed record ClusterView
             ],
             GroupsPartlySeen = [.. groups.Where(g => g.IsPartlySeen).Select(g => g.Group)],
             Nodes = nodes,
+            DataGroups = data.Count,
             Placement = status.Placement is { } placement ? PlacementReport.Of(placement, groups) : null,
         };
     }
@@ -196,7 +219,7 @@ internal sealed record ClusterView
                 .Select(member => new NodeStatus { Node = member })
         );
 
-    private static NodeView View(NodeStatus node, List<GroupView> groups, long clockMs)
+    private static NodeView View(NodeStatus node, List<GroupView> groups, int leader, long clockMs)
     {
         bool isBootstrapped = groups[0].Voters.Count > 0;
         bool isMember = groups.Exists(g => g.Members.Contains(node.Node));
@@ -220,12 +243,11 @@ internal sealed record ClusterView
                 group.Voters.Contains(node.Node) && replica is { Role: "Leader" or "Follower", Leader: not 0 } && group.IsCaughtUp(replica);
         }
 
-        string role = node.Groups.FirstOrDefault(g => g.Group == SystemCatalog.Group)?.Role ?? "Starting";
         NodeCondition condition =
             ready ? NodeCondition.Ready
             : isMember || !isBootstrapped ? NodeCondition.CatchingUp
             : NodeCondition.Outside;
-        var view = new NodeView(node, condition, role is "PreCandidate" ? "Candidate" : role, applied, lag)
+        var view = new NodeView(node, condition, RoleOf(node, leader), applied, lag)
         {
             IsMember = isMember,
             GroupsWithoutVote = isMember
@@ -238,6 +260,16 @@ internal sealed record ClusterView
         // precedence.
         return ready || (isMember && view.DifferingGroups.Count > 0) ? view with { Condition = ConditionOfState(view) } : view;
     }
+
+    private static string RoleOf(NodeStatus node, int leader) =>
+        node.Groups.FirstOrDefault(g => g.Group == SystemCatalog.Group)?.Role switch
+        {
+            _ when node.Node == leader => "Leader",
+            null => "Starting",
+            "Leader" => "Follower",
+            "PreCandidate" => "Candidate",
+            var role => role,
+        };
 
     /// <summary>
     /// An unproven replica that serves requests is the only replica of its group. No other replica could confirm its state.

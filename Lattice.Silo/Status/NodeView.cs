@@ -5,13 +5,19 @@ namespace Lattice.Silo.Status;
 /// <summary>Evaluated state of a node.</summary>
 /// <param name="Status">Status that the node reported.</param>
 /// <param name="Condition">Summary of the state.</param>
-/// <param name="Role">Role in the system group, or Unreachable.</param>
+/// <param name="Role">
+/// Leader for the leader of the only data group, or of the system group if there are several. Other nodes have their role in the
+/// system group, whose leader counts as a follower, or are Unreachable.
+/// </param>
 /// <param name="Applied">Sum of the applied indexes of all groups.</param>
 /// <param name="Lag">Sum over all groups of the committed entries that this node has not applied.</param>
 internal sealed record NodeView(NodeStatus Status, NodeCondition Condition, string Role, ulong Applied, ulong Lag)
 {
     /// <summary>Whether the node is a voter or learner of any group.</summary>
     public bool IsMember { get; init; }
+
+    /// <summary>Groups that hold data and are led by this node.</summary>
+    public IReadOnlyList<uint> LedDataGroups { get; init; } = [];
 
     /// <summary>Whether the node refused the connection, which means that its process does not run.</summary>
     public bool RefusesConnections { get; init; }

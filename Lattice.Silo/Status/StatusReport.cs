@@ -41,7 +41,7 @@ internal sealed record StatusReport
             {
                 AbleToVote = view.AbleVoters,
             },
-            Leader = view.Nodes.FirstOrDefault(n => n.Role is "Leader")?.Status.Node ?? 0,
+            Leader = view.Leader,
             Verification = ComparisonReport.Of(view),
             Placement = view.Placement,
             Nodes = [.. view.Nodes.Where(n => onlyNode is null || n.Status.Node == onlyNode).Select(NodeReport.Of)],

@@ -18,8 +18,8 @@ public sealed class StatusTextTests
             """
             Cluster lattice: Healthy
             Quorum: 3/3
-            Node 1: ✅ Follower   127.0.0.1:5001   applied 10000   lag 0   up 2h 11m
-            Node 2: ✅ Leader     127.0.0.1:5002   applied 10000   lag 0   up 2h 11m
+            Node 1: ✅ Leader     127.0.0.1:5001   applied 10000   lag 0   up 2h 11m
+            Node 2: ✅ Follower   127.0.0.1:5002   applied 10000   lag 0   up 2h 11m
             Node 3: ✅ Follower   127.0.0.1:5003   applied 10000   lag 0   up 2h 11m
             Verification: no replica differs; all compared 3s ago
 
@@ -180,7 +180,7 @@ public sealed class StatusTextTests
         );
 
         Assert.StartsWith(
-            "Cluster lattice: Unavailable\nUndecided in group 1: 3/3 reachable\nNode 1: ❌ Follower",
+            "Cluster lattice: Unavailable\nUndecided in group 1: 3/3 reachable\nNode 1: ❌ Leader",
             text,
             StringComparison.Ordinal
         );
@@ -430,7 +430,7 @@ public sealed class StatusTextTests
         using var document = JsonDocument.Parse(json);
 
         Assert.Equal("Healthy", document.RootElement.GetProperty("health").GetString());
-        Assert.Equal(2, document.RootElement.GetProperty("leader").GetInt32());
+        Assert.Equal(1, document.RootElement.GetProperty("leader").GetInt32());
         Assert.Equal(3, document.RootElement.GetProperty("majority").GetProperty("reachable").GetInt32());
         Assert.Equal(5000UL, document.RootElement.GetProperty("nodes")[0].GetProperty("groups")[1].GetProperty("applied").GetUInt64());
     }
