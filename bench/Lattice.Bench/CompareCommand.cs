@@ -32,7 +32,7 @@ internal static class CompareCommand
             Description = "Whether Lattice verifies writes before it acknowledges them",
             DefaultValueFactory = _ => true,
         };
-        var kill = new Option<bool>("--kill-leaders") { Description = "Kill one leader per round at the end" };
+        var kill = new Option<bool>("--kill-leaders") { Description = "At the end, kill the leader and pause the leader once per round" };
         var binary = BenchOptions.Binary();
         var json = new Option<string?>("--json") { Description = "File for the results as JSON" };
         var svg = new Option<string?>("--svg") { Description = "File for the chart (SVG)" };

@@ -13,7 +13,7 @@ internal static class Comparison
     /// <param name="works">The workloads.</param>
     /// <param name="time">Duration of a round.</param>
     /// <param name="rounds">Rounds per workload and peer.</param>
-    /// <param name="killLeaders">Whether to kill one leader per round at the end.</param>
+    /// <param name="killLeaders">Whether to kill one leader and pause one in each round, at the end.</param>
     /// <param name="output">Receives the progress.</param>
     /// <param name="cancellation">Cancels the run.</param>
     public static async Task<RunReport> RunAsync(
@@ -71,18 +71,18 @@ internal static class Comparison
             var losses = new List<LeaderLossResult>();
             for (int round = 1; killLeaders && round <= rounds; round++)
             {
-                foreach (IReplicatedPeer peer in peers.OfType<IReplicatedPeer>())
+                foreach (LeaderFault fault in Enum.GetValues<LeaderFault>())
                 {
-                    LeaderLossResult loss = await LeaderLoss.RunAsync(peer, stores[peer.Name], cancellation).ConfigureAwait(false);
-                    losses.Add(loss);
-                    await output
-                        .WriteLineAsync(
-                            string.Create(
-                                CultureInfo.InvariantCulture,
-                                $"  leader killed {peer.Name, -18} round {round}: {loss.WithoutWritesMs:0} ms without writes"
-                            )
-                        )
-                        .ConfigureAwait(false);
+                    foreach (IReplicatedPeer peer in peers.OfType<IReplicatedPeer>())
+                    {
+                        LeaderLossResult loss = await LeaderLoss
+                            .RunAsync(peer, stores[peer.Name], fault, cancellation)
+                            .ConfigureAwait(false);
+                        losses.Add(loss);
+                        await output
+                            .WriteLineAsync($"  {fault} leader {peer.Name, -18} round {round}: {loss.WithoutWritesMs:0} ms without writes")
+                            .ConfigureAwait(false);
+                    }
                 }
             }
 

@@ -28,7 +28,8 @@ internal static class ClosedLoop
 
         async Task CallAsync(int client)
         {
-            var random = new Random(client);
+            // Other keys in each round, or the caches would have them from the last one.
+            var random = new Random(HashCode.Combine(client, until));
             while (Stopwatch.GetTimestamp() < until && !cancellation.IsCancellationRequested)
             {
                 byte[] key = Work.KeyOf(random.Next(work.Keys));

@@ -16,12 +16,16 @@ internal interface IPeer : IAsyncDisposable
     Task StartAsync(CancellationToken cancellation);
 }
 
-/// <summary>A replicated peer whose leader can be killed.</summary>
+/// <summary>A replicated peer whose leader can be killed or paused.</summary>
 internal interface IReplicatedPeer : IPeer
 {
-    /// <summary>Kills a leader's process with SIGKILL.</summary>
-    /// <returns>The node.</returns>
-    Task<int> KillLeaderAsync(CancellationToken cancellation);
+    /// <summary>The processes of the nodes, by their numbers.</summary>
+    LocalProcesses Processes { get; }
+
+    /// <summary>Returns the node that orders the writes of all keys; 0: none.</summary>
+    /// <param name="silent">A node that is killed or paused, and is not asked; 0: none.</param>
+    /// <param name="cancellation">Cancels the question.</param>
+    Task<int> LeaderAsync(int silent, CancellationToken cancellation);
 
     /// <summary>Restarts a killed node and waits until it has caught up.</summary>
     Task RestartAsync(int node, CancellationToken cancellation);

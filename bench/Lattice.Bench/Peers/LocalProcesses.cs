@@ -1,12 +1,16 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
 
 namespace Lattice.Bench.Peers;
 
 /// <summary>The server processes of a peer, killed when disposed.</summary>
-internal sealed class LocalProcesses : IAsyncDisposable
+internal sealed partial class LocalProcesses : IAsyncDisposable
 {
+    // The number on Linux.
+    private const int SigStop = 19;
+
     private readonly Dictionary<int, Process> _running = [];
 
     public Process this[int number] => _running[number];
@@ -56,6 +60,15 @@ internal sealed class LocalProcesses : IAsyncDisposable
         }
     }
 
+    /// <summary>Stops a process with SIGSTOP. Its connections stay open, like those of a machine that has lost its power.</summary>
+    public void Pause(int number)
+    {
+        if (!OperatingSystem.IsLinux() || SendSignal(_running[number].Id, SigStop) != 0)
+        {
+            throw new InvalidOperationException($"The process of node {number} could not be paused. That needs Linux.");
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         foreach (int number in _running.Keys.ToList())
@@ -63,4 +76,7 @@ internal sealed class LocalProcesses : IAsyncDisposable
             await KillAsync(number).ConfigureAwait(false);
         }
     }
+
+    [LibraryImport("libc", EntryPoint = "kill")]
+    private static partial int SendSignal(int process, int signal);
 }

@@ -79,12 +79,12 @@ internal sealed record RunReport(
 
         if (Losses.Count > 0)
         {
-            text.Append("\n| leader killed | rounds | time without writes, median ms | longest ms |\n| --- | ---: | ---: | ---: |\n");
-            foreach (IGrouping<string, LeaderLossResult> peer in Losses.GroupBy(l => l.Peer))
+            text.Append("\n| peer | leader | rounds | time without writes, median ms | longest ms |\n| --- | --- | ---: | ---: | ---: |\n");
+            foreach (IGrouping<(string Peer, LeaderFault Fault), LeaderLossResult> peer in Losses.GroupBy(l => (l.Peer, l.Fault)))
             {
                 text.Append(
                     CultureInfo.InvariantCulture,
-                    $"| {peer.Key} | {peer.Count()} | {Median.Middle(peer.Select(l => l.WithoutWritesMs)):0} | "
+                    $"| {peer.Key.Peer} | {peer.Key.Fault} | {peer.Count()} | {Median.Middle(peer.Select(l => l.WithoutWritesMs)):0} | "
                         + $"{peer.Max(l => l.WithoutWritesMs):0} |\n"
                 );
             }

@@ -57,13 +57,10 @@ internal sealed class DotNextPeer(string name, string folder) : IReplicatedPeer
         }
     }
 
-    public async Task<int> KillLeaderAsync(CancellationToken cancellation)
-    {
-        (int leader, _) = await LeaderAsync(cancellation).ConfigureAwait(false)
-            ?? throw new InvalidOperationException($"No node of {name} is the leader.");
-        await _processes.KillAsync(leader).ConfigureAwait(false);
-        return leader;
-    }
+    public LocalProcesses Processes => _processes;
+
+    public async Task<int> LeaderAsync(int silent, CancellationToken cancellation) =>
+        (await FindLeaderAsync(silent, cancellation).ConfigureAwait(false))?.Node ?? 0;
 
     public async Task RestartAsync(int node, CancellationToken cancellation)
     {
@@ -72,7 +69,7 @@ internal sealed class DotNextPeer(string name, string folder) : IReplicatedPeer
             .UntilAsync(
                 $"Node {node} of {name}",
                 async () =>
-                    await LeaderAsync(cancellation).ConfigureAwait(false) is var (_, leader)
+                    await FindLeaderAsync(silent: 0, cancellation).ConfigureAwait(false) is var (_, leader)
                     && (await StatusAsync(node, cancellation).ConfigureAwait(false)).Applied >= leader.Applied
                         ? ""
                         : null,
@@ -89,9 +86,9 @@ internal sealed class DotNextPeer(string name, string folder) : IReplicatedPeer
         _processes.Start(node, OwnProcess.Start("dotnext", number, name, Path.Combine(folder, number), _ports.ToString()), "");
     }
 
-    private async Task<(int Node, NodeStatus Status)?> LeaderAsync(CancellationToken cancellation)
+    private async Task<(int Node, NodeStatus Status)?> FindLeaderAsync(int silent, CancellationToken cancellation)
     {
-        for (int node = 1; node <= Nodes; node++)
+        foreach (int node in Enumerable.Range(1, Nodes).Where(n => n != silent))
         {
             try
             {

@@ -48,19 +48,20 @@ internal sealed class EtcdPeer(string folder) : IReplicatedPeer
         }
     }
 
-    public async Task<int> KillLeaderAsync(CancellationToken cancellation)
+    public LocalProcesses Processes => _processes;
+
+    public async Task<int> LeaderAsync(int silent, CancellationToken cancellation)
     {
-        for (int node = 1; node <= Nodes; node++)
+        foreach (int node in Enumerable.Range(1, Nodes).Where(n => n != silent))
         {
             string metrics = await _http.GetStringAsync(new Uri($"{ClientUrl(node)}/metrics"), cancellation).ConfigureAwait(false);
             if (metrics.Contains("\netcd_server_is_leader 1\n", StringComparison.Ordinal))
             {
-                await _processes.KillAsync(node).ConfigureAwait(false);
                 return node;
             }
         }
 
-        throw new InvalidOperationException("No node of etcd is the leader.");
+        return 0;
     }
 
     public async Task RestartAsync(int node, CancellationToken cancellation)

@@ -17,7 +17,9 @@ internal sealed class LatticeEtcdPeer(string folder, LatticeSetup setup) : IRepl
 
     public Task StartAsync(CancellationToken cancellation) => _nodes.StartAsync(cancellation);
 
-    public Task<int> KillLeaderAsync(CancellationToken cancellation) => _nodes.KillLeaderAsync(cancellation);
+    public LocalProcesses Processes => _nodes.Processes;
+
+    public Task<int> LeaderAsync(int silent, CancellationToken cancellation) => _nodes.LeaderAsync(silent, cancellation);
 
     public Task RestartAsync(int node, CancellationToken cancellation) => _nodes.RestartAsync(node, cancellation);
 

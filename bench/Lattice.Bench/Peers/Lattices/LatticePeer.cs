@@ -53,13 +53,16 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
         await UntilHealthyAsync(cancellation).ConfigureAwait(false);
     }
 
-    public async Task<int> KillLeaderAsync(CancellationToken cancellation)
+    public LocalProcesses Processes => _processes;
+
+    public async Task<int> LeaderAsync(int silent, CancellationToken cancellation)
     {
         JsonElement status = await StatusAsync(cancellation).ConfigureAwait(false)
             ?? throw new InvalidOperationException("'lattice status' did not answer.");
-        int leader = status.GetProperty("leader").GetInt32();
-        await _processes.KillAsync(leader).ConfigureAwait(false);
-        return leader;
+        JsonElement groups = status.GetProperty("placement").GetProperty("groups");
+        return groups.GetArrayLength() == 1
+            ? groups[0].GetProperty("leader").GetInt32()
+            : throw new InvalidOperationException("The cluster has several data groups, so no node leads all writes. Use --shards 1.");
     }
 
     public Task RestartAsync(int node, CancellationToken cancellation)
