@@ -12,14 +12,20 @@ internal sealed class ProviderClients(IServiceProvider services) : IAsyncDisposa
 
     /// <summary>Returns the provider's client.</summary>
     /// <exception cref="LatticeException">The separate client cannot connect. The next call tries again.</exception>
-    public ValueTask<LatticeClient> GetAsync(LatticeProviderOptions options) =>
+    public ValueTask<ILatticeClient> GetAsync(LatticeProviderOptions options) =>
         options.Client is { } separate ? ConnectAsync(separate)
-        : FindShared(options) is { } shared ? new ValueTask<LatticeClient>(shared)
+        : FindShared(options) is { } shared ? new ValueTask<ILatticeClient>(shared)
         : throw new InvalidOperationException("The application has no LatticeClient. Add one with AddLatticeClient.");
 
-    /// <summary>Returns the application's client; null if there is none.</summary>
-    public LatticeClient? FindShared(LatticeProviderOptions options) =>
-        options.ServiceKey is { Length: > 0 } key ? services.GetKeyedService<LatticeClient>(key) : services.GetService<LatticeClient>();
+    /// <summary>
+    /// Returns the application's client; null if there is none. A <see cref="LatticeClient"/> comes first, because the application's
+    /// <see cref="ILatticeClient"/> may add a prefix, which would hide the stored records.
+    /// </summary>
+    public ILatticeClient? FindShared(LatticeProviderOptions options)
+    {
+        string? key = options.ServiceKey is { Length: > 0 } named ? named : null;
+        return services.GetKeyedService<LatticeClient>(key) ?? services.GetKeyedService<ILatticeClient>(key);
+    }
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
@@ -35,7 +41,7 @@ internal sealed class ProviderClients(IServiceProvider services) : IAsyncDisposa
         }
     }
 
-    private async ValueTask<LatticeClient> ConnectAsync(LatticeClientOptions options)
+    private async ValueTask<ILatticeClient> ConnectAsync(LatticeClientOptions options)
     {
         Lazy<Task<LatticeClient>> connection = _separate.GetOrAdd(
             options,

@@ -34,7 +34,7 @@ internal sealed partial class LatticeGrainDirectory(
     /// <returns>The address that is registered now.</returns>
     public async Task<GrainAddress?> Register(GrainAddress address, GrainAddress? previousAddress, CancellationToken cancellationToken)
     {
-        LatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
+        ILatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
         byte[] key = RecordKey.Of(_prefix, address.GrainId);
         byte[] value = DirectoryRow.Encode(address);
         Expected expected = Expected.Absent;
@@ -68,7 +68,7 @@ internal sealed partial class LatticeGrainDirectory(
     /// <summary>Removes the address if it is still registered.</summary>
     public async Task Unregister(GrainAddress address, CancellationToken cancellationToken)
     {
-        LatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
+        ILatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
         byte[] key = RecordKey.Of(_prefix, address.GrainId);
         LatticeRecord? present = await lattice.GetAsync(key, cancellation: cancellationToken).ConfigureAwait(false);
         if (present is not null && DirectoryRow.Decode(present).Matches(address))
@@ -81,7 +81,7 @@ internal sealed partial class LatticeGrainDirectory(
     /// <inheritdoc/>
     public async Task<GrainAddress?> Lookup(GrainId grainId, CancellationToken cancellationToken)
     {
-        LatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
+        ILatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
         LatticeRecord? present = await lattice
             .GetAsync(RecordKey.Of(_prefix, grainId), cancellation: cancellationToken)
             .ConfigureAwait(false);
@@ -96,7 +96,7 @@ internal sealed partial class LatticeGrainDirectory(
     {
         try
         {
-            LatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
+            ILatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
             var claimed = new HashSet<SiloAddress>();
             foreach (SiloAddress silo in siloAddresses)
             {
@@ -129,7 +129,7 @@ internal sealed partial class LatticeGrainDirectory(
 
     Task<GrainAddress?> IGrainDirectory.Lookup(GrainId grainId) => Lookup(grainId, CancellationToken.None);
 
-    private async Task RemoveAsync(LatticeClient lattice, HashSet<SiloAddress> silos)
+    private async Task RemoveAsync(ILatticeClient lattice, HashSet<SiloAddress> silos)
     {
         byte[] end = [.. _prefix[..^1], (byte)(_prefix[^1] + 1)];
         await Parallel

@@ -27,7 +27,7 @@ internal sealed class LatticeMembershipTable(
     /// <inheritdoc/>
     public async Task DeleteMembershipTableEntriesAsync(string clusterId, CancellationToken cancellationToken = default)
     {
-        LatticeClient lattice = await clients.GetAsync(options.Value).ConfigureAwait(false);
+        ILatticeClient lattice = await clients.GetAsync(options.Value).ConfigureAwait(false);
         await lattice.DeleteAsync(KeyOf(clusterId), cancellationToken).ConfigureAwait(false);
     }
 
@@ -112,7 +112,7 @@ internal sealed class LatticeMembershipTable(
 
     private async Task<(SiloTable Table, Expected Stored)> ReadAsync(CancellationToken cancellation)
     {
-        LatticeClient lattice = await clients.GetAsync(options.Value).ConfigureAwait(false);
+        ILatticeClient lattice = await clients.GetAsync(options.Value).ConfigureAwait(false);
         LatticeRecord? record = await lattice.GetAsync(KeyOf(cluster.Value.ClusterId), cancellation: cancellation).ConfigureAwait(false);
         if (record is null)
         {
@@ -138,7 +138,7 @@ internal sealed class LatticeMembershipTable(
     /// <returns>Whether the table was changed.</returns>
     private async Task<bool> ChangeAsync(Func<SiloTable, SiloTable?> change, CancellationToken cancellation)
     {
-        LatticeClient lattice = await clients.GetAsync(options.Value).ConfigureAwait(false);
+        ILatticeClient lattice = await clients.GetAsync(options.Value).ConfigureAwait(false);
         while (true)
         {
             (SiloTable table, Expected stored) = await ReadAsync(cancellation).ConfigureAwait(false);

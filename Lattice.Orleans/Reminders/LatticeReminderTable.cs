@@ -69,7 +69,7 @@ internal sealed class LatticeReminderTable : IReminderTable
     /// <inheritdoc/>
     public async Task<ReminderEntry?> ReadRow(GrainId grainId, string reminderName, CancellationToken cancellationToken)
     {
-        LatticeClient lattice = await _clients.GetAsync(_options.Value).ConfigureAwait(false);
+        ILatticeClient lattice = await _clients.GetAsync(_options.Value).ConfigureAwait(false);
         LatticeRecord? record = await lattice.GetAsync(KeyOf(grainId, reminderName), cancellation: cancellationToken).ConfigureAwait(false);
         return record is null ? null : ReminderRow.Decode(record);
     }
@@ -78,7 +78,7 @@ internal sealed class LatticeReminderTable : IReminderTable
     /// <returns>The new ETag.</returns>
     public async Task<string?> UpsertRow(ReminderEntry entry, CancellationToken cancellationToken)
     {
-        LatticeClient lattice = await _clients.GetAsync(_options.Value).ConfigureAwait(false);
+        ILatticeClient lattice = await _clients.GetAsync(_options.Value).ConfigureAwait(false);
         ulong revision = await lattice
             .PutAsync(KeyOf(entry.GrainId, entry.ReminderName), ReminderRow.Encode(entry), cancellation: cancellationToken)
             .ConfigureAwait(false);
@@ -89,7 +89,7 @@ internal sealed class LatticeReminderTable : IReminderTable
     /// <returns>Whether it was removed.</returns>
     public async Task<bool> RemoveRow(GrainId grainId, string reminderName, string eTag, CancellationToken cancellationToken)
     {
-        LatticeClient lattice = await _clients.GetAsync(_options.Value).ConfigureAwait(false);
+        ILatticeClient lattice = await _clients.GetAsync(_options.Value).ConfigureAwait(false);
         byte[] key = KeyOf(grainId, reminderName);
         var remove = new Command([ETag.Matches(key, eTag)], [Operation.Delete(key)]);
         return (await lattice.ExecuteAsync(remove, cancellationToken).ConfigureAwait(false)).Status == CommandStatus.Done;
@@ -98,7 +98,7 @@ internal sealed class LatticeReminderTable : IReminderTable
     /// <inheritdoc/>
     public async Task TestOnlyClearTable(CancellationToken cancellationToken)
     {
-        LatticeClient lattice = await _clients.GetAsync(_options.Value).ConfigureAwait(false);
+        ILatticeClient lattice = await _clients.GetAsync(_options.Value).ConfigureAwait(false);
         await foreach (
             ScannedRecord found in lattice
                 .ScanAsync(_prefix, After(uint.MaxValue), keysOnly: true, cancellation: cancellationToken)
@@ -126,7 +126,7 @@ internal sealed class LatticeReminderTable : IReminderTable
 
     private async Task<List<ReminderEntry>> ScanAsync(byte[] from, byte[] to, CancellationToken cancellation, int maxCount = int.MaxValue)
     {
-        LatticeClient lattice = await _clients.GetAsync(_options.Value).ConfigureAwait(false);
+        ILatticeClient lattice = await _clients.GetAsync(_options.Value).ConfigureAwait(false);
         var entries = new List<ReminderEntry>();
         await foreach (ScannedRecord found in lattice.ScanAsync(from, to, cancellation: cancellation).ConfigureAwait(false))
         {

@@ -33,7 +33,7 @@ internal sealed partial class LatticeGrainStorage(
     /// <inheritdoc/>
     public async Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
-        LatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
+        ILatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
         (LatticeRecord? record, ReadOnlyMemory<byte>? stored) = await _parts
             .ReadAsync(lattice, KeyOf(stateName, grainId), cancellationToken)
             .ConfigureAwait(false);
@@ -164,7 +164,7 @@ internal sealed partial class LatticeGrainStorage(
         CancellationToken cancellation
     )
     {
-        LatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
+        ILatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
         Operation write = writes[0];
         var known = StateETag.Parse(state.ETag);
         while (true)

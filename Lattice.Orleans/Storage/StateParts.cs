@@ -44,7 +44,7 @@ internal sealed class StateParts(byte[] prefix)
     /// <summary>Reads a state.</summary>
     /// <returns>The first record, null if there is none; and the serialized state, null if there is none.</returns>
     public async Task<(LatticeRecord? Record, ReadOnlyMemory<byte>? State)> ReadAsync(
-        LatticeClient lattice,
+        ILatticeClient lattice,
         byte[] key,
         CancellationToken cancellation
     )

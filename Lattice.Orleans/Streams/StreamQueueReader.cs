@@ -94,7 +94,7 @@ internal sealed partial class StreamQueueReader(
 
     private async Task<List<IBatchContainer>> ReadAsync(int maxCount, CancellationToken cancellation)
     {
-        LatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
+        ILatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
         if (_lastRead < 0)
         {
             LatticeRecord? delivered = await lattice.GetAsync(queue.Delivered, cancellation: cancellation).ConfigureAwait(false);
@@ -144,7 +144,7 @@ internal sealed partial class StreamQueueReader(
     /// <summary>
     /// Returns the number of the last event. Mostly the nearest replica answers from its memory, so polling an idle queue is cheap.
     /// </summary>
-    private async Task<long> FindLastAsync(LatticeClient lattice, CancellationToken cancellation)
+    private async Task<long> FindLastAsync(ILatticeClient lattice, CancellationToken cancellation)
     {
         bool asksLeader = _polledLeader == 0 || Stopwatch.GetElapsedTime(_polledLeader) > LongestLocalPolling;
         LatticeRecord? last = await lattice
@@ -187,7 +187,7 @@ internal sealed partial class StreamQueueReader(
     /// Moves failed events to the end of the queue, deletes delivered ones, and stores where the next owner begins. After an exception, the
     /// next call continues.
     /// </summary>
-    private async Task SettleAsync(LatticeClient lattice)
+    private async Task SettleAsync(ILatticeClient lattice)
     {
         while (_failed.TryPeek(out long failed))
         {
@@ -216,7 +216,7 @@ internal sealed partial class StreamQueueReader(
         }
     }
 
-    private async Task MoveToEndAsync(LatticeClient lattice, long number)
+    private async Task MoveToEndAsync(ILatticeClient lattice, long number)
     {
         byte[] key = queue.KeyOf(number);
         while (

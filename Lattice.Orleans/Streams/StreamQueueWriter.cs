@@ -113,7 +113,7 @@ internal sealed class StreamQueueWriter(StreamQueue queue, LatticeStreamOptions 
 
     private async Task AppendAsync(List<Waiting> batch)
     {
-        LatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
+        ILatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
         while (true)
         {
             long last = StreamQueue.NumberOf(_last);
@@ -145,7 +145,7 @@ internal sealed class StreamQueueWriter(StreamQueue queue, LatticeStreamOptions 
         }
     }
 
-    private async Task CheckLengthAsync(LatticeClient lattice, long last)
+    private async Task CheckLengthAsync(ILatticeClient lattice, long last)
     {
         _delivered = StreamQueue.NumberOf(await lattice.GetAsync(queue.Delivered).ConfigureAwait(false));
         if (last - _delivered > options.MaxQueueLength)

@@ -38,7 +38,7 @@ internal sealed class LatticeTransactionalStateStorage<TState>(
     public async Task<TransactionalStorageLoadResponse<TState>> Load()
     {
         _header = null;
-        LatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
+        ILatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
         LatticeRecord? stored = await lattice.GetAsync(_headerKey).ConfigureAwait(false);
         while (true)
         {
@@ -104,7 +104,7 @@ internal sealed class LatticeTransactionalStateStorage<TState>(
             abortAfter ?? long.MaxValue
         );
         _header = null;
-        LatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
+        ILatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
         foreach (IReadOnlyList<Operation> operations in commands)
         {
             CommandResult result = await lattice
