@@ -8,7 +8,8 @@ Usage: run-integration-tests.sh [--binary FILE] [--sources DIR] [--dry-run]
 
 Without --sources: runs 'lattice dev --demo' with the binary. It starts three nodes, kills the leader during writes, reads
 everything back and restarts the node. This takes half a minute and does not touch an installed cluster.
-With --sources, a checkout of the binary's version, and the .NET SDK: runs all end-to-end tests with the binary.
+With --sources, a checkout of the binary's version, and the .NET SDK: runs the end-to-end tests of '.ci/run'
+with the binary. They need the Debian packages which that script installs.
 
   --binary FILE   the binary (default: ./lattice-v2.0 or ./lattice if it exists, else the one on the PATH)
   --dry-run       shows what would be done
@@ -48,7 +49,7 @@ fi
 binary=$(realpath "$binary")
 
 if [[ -n $sources ]]; then
-    command=(env "LATTICE_BINARY=$binary" dotnet test "$sources/tests/Lattice.EndToEnd.Tests" -c Release)
+    command=(env "LATTICE_BINARY=$binary" dotnet test "$sources/tests/Lattice.EndToEnd.Tests" -c Release --filter Tier=promise)
 else
     command=("$binary" dev --demo)
 fi

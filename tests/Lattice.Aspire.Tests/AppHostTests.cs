@@ -3,7 +3,6 @@ using System.Text.Json;
 using Aspire.Hosting.ApplicationModel;
 using Aspire.Hosting.Testing;
 using Lattice.Client;
-using Lattice.Cluster.Tests.Harness;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -11,6 +10,7 @@ using Microsoft.Extensions.Hosting;
 namespace Lattice.Aspire.Tests;
 
 /// <summary>Uses the running development cluster as a developer does.</summary>
+[Full(Part.Applications)]
 public sealed class AppHostTests(DevelopmentCluster cluster) : IClassFixture<DevelopmentCluster>
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
@@ -36,7 +36,7 @@ public sealed class AppHostTests(DevelopmentCluster cluster) : IClassFixture<Dev
         Assert.Equal("hello", await service.GetStringAsync(new Uri("records/greeting", UriKind.Relative)));
 
         using HttpClient dashboard = cluster.CreateDashboardClient();
-        await Eventually.Holds(
+        await Eventually.HoldsAsync(
             async () => Traces(await dashboard.GetStringAsync(new Uri("api/telemetry/spans", UriKind.Relative))),
             traces => traces.Any(spans => spans.IsSupersetOf(WriteSpans)),
             Timeout,
@@ -52,7 +52,7 @@ public sealed class AppHostTests(DevelopmentCluster cluster) : IClassFixture<Dev
         Assert.True(cluster.Application.ResourceNotifications.TryGetCurrentState(name, out ResourceEvent? resource));
 
         using HttpClient dashboard = cluster.CreateDashboardClient();
-        await Eventually.Holds(
+        await Eventually.HoldsAsync(
             () => dashboard.GetStringAsync(new Uri("api/telemetry/resources", UriKind.Relative)),
             resources => resources.Contains($"\"{resource.ResourceId}\"", StringComparison.Ordinal),
             Timeout,

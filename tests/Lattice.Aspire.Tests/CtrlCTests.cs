@@ -1,10 +1,10 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
-using Lattice.Cluster.Tests.Harness;
 
 namespace Lattice.Aspire.Tests;
 
 /// <summary>Starts the AppHost as <c>dotnet run</c> does, and interrupts it.</summary>
+[Full(Part.Applications)]
 public sealed partial class CtrlCTests
 {
     private const int SigInt = 2;
@@ -14,11 +14,6 @@ public sealed partial class CtrlCTests
     [Fact]
     public async Task Ctrl_C_leaves_no_process()
     {
-        if (!OperatingSystem.IsLinux())
-        {
-            return;
-        }
-
         using var folder = new TestFolder();
 
         // All processes inherit this variable.
@@ -27,14 +22,14 @@ public sealed partial class CtrlCTests
         try
         {
             // The service starts once the cluster is healthy.
-            await Eventually.Holds(() => Programs(mark).Contains("WebService"), StartTimeout, "the service runs");
+            await Eventually.HoldsAsync(() => Programs(mark).Contains("WebService"), StartTimeout, "the service runs");
 
             Assert.Equal(0, SendSignal(appHost.Id, SigInt));
             using var deadline = new CancellationTokenSource(StopTimeout);
             await appHost.WaitForExitAsync(deadline.Token);
 
             Assert.Equal(0, appHost.ExitCode);
-            await Eventually.Holds(() => Programs(mark).Count == 0, StopTimeout, "all processes have ended");
+            await Eventually.HoldsAsync(() => Programs(mark).Count == 0, StopTimeout, "all processes have ended");
         }
         finally
         {

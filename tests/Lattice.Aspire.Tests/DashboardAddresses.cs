@@ -1,5 +1,3 @@
-using Lattice.Cluster.Tests.Harness;
-
 namespace Lattice.Aspire.Tests;
 
 /// <summary>Free addresses for Aspire's dashboard, which serves without tokens.</summary>

@@ -2,7 +2,6 @@ using Aspire.Hosting;
 using Aspire.Hosting.ApplicationModel;
 using Aspire.Hosting.Testing;
 using Lattice.Aspire.Hosting;
-using Lattice.Cluster.Tests.Harness;
 
 namespace Lattice.Aspire.Tests;
 

@@ -9,17 +9,17 @@ namespace Lattice.Cli.Tests;
 
 public sealed class AnalyzeCommandTests : IDisposable
 {
-    private readonly string _root = Directory.CreateTempSubdirectory("lattice-analyze-").FullName;
+    private readonly TestFolder _root = new();
     private readonly StringWriter _output = new();
 
-    private string ReportPath => Path.Combine(_root, DivergenceReportFile.FileName);
+    private string ReportPath => Path.Combine(_root.Path, DivergenceReportFile.FileName);
 
-    public void Dispose() => Directory.Delete(_root, recursive: true);
+    public void Dispose() => _root.Dispose();
 
     [Fact]
     public async Task A_report_is_explained_with_cause_evidence_fix_and_next_steps()
     {
-        DivergenceReportFile.Write(new PhysicalDisk(), _root, Report());
+        DivergenceReportFile.Write(new PhysicalDisk(), _root.Path, Report());
 
         Assert.Equal(0, await RunAsync("admin", "analyze", ReportPath));
 
@@ -34,16 +34,16 @@ public sealed class AnalyzeCommandTests : IDisposable
     [Fact]
     public async Task The_data_directory_with_the_report_can_be_given_instead()
     {
-        DivergenceReportFile.Write(new PhysicalDisk(), _root, Report());
+        DivergenceReportFile.Write(new PhysicalDisk(), _root.Path, Report());
 
-        Assert.Equal(0, await RunAsync("admin", "analyze", _root));
+        Assert.Equal(0, await RunAsync("admin", "analyze", _root.Path));
         Assert.Contains("memory-corruption", _output.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task The_JSON_output_is_the_analysis_of_the_report_schema()
     {
-        DivergenceReportFile.Write(new PhysicalDisk(), _root, Report());
+        DivergenceReportFile.Write(new PhysicalDisk(), _root.Path, Report());
 
         Assert.Equal(0, await RunAsync("admin", "analyze", ReportPath, "--json"));
 
@@ -55,7 +55,7 @@ public sealed class AnalyzeCommandTests : IDisposable
     [Fact]
     public async Task The_report_itself_is_not_changed()
     {
-        DivergenceReportFile.Write(new PhysicalDisk(), _root, Report());
+        DivergenceReportFile.Write(new PhysicalDisk(), _root.Path, Report());
         byte[] before = await File.ReadAllBytesAsync(ReportPath);
 
         await RunAsync("admin", "analyze", ReportPath);
@@ -84,8 +84,8 @@ public sealed class AnalyzeCommandTests : IDisposable
     [Fact]
     public async Task A_language_model_is_used_only_if_it_is_configured()
     {
-        DivergenceReportFile.Write(new PhysicalDisk(), _root, Report());
-        string file = Path.Combine(_root, "node1.toml");
+        DivergenceReportFile.Write(new PhysicalDisk(), _root.Path, Report());
+        string file = Path.Combine(_root.Path, "node1.toml");
         await RunAsync("config", "generate", "1", file);
 
         var refused = await Assert.ThrowsAsync<CommandFailedException>(() =>
@@ -98,8 +98,8 @@ public sealed class AnalyzeCommandTests : IDisposable
     [Fact]
     public async Task An_unavailable_language_model_falls_back_to_the_rules_with_the_reason()
     {
-        DivergenceReportFile.Write(new PhysicalDisk(), _root, Report());
-        string file = Path.Combine(_root, "node1.toml");
+        DivergenceReportFile.Write(new PhysicalDisk(), _root.Path, Report());
+        string file = Path.Combine(_root.Path, "node1.toml");
         await RunAsync("config", "generate", "1", file);
         string text = (await File.ReadAllTextAsync(file))
             .Replace("# provider = \"none\"", "provider = \"openai\"", StringComparison.Ordinal)
@@ -151,7 +151,7 @@ public sealed class AnalyzeCommandTests : IDisposable
             OpenInput = () => Stream.Null,
             OpenOutput = () => Stream.Null,
             IsTerminal = false,
-            Paths = new LatticePaths(_root),
+            Paths = new LatticePaths(_root.Path),
         };
         return LatticeCommand
             .Create(shell)

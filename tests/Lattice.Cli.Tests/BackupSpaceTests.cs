@@ -7,22 +7,22 @@ namespace Lattice.Cli.Tests;
 
 public sealed class BackupSpaceTests : IDisposable
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("lattice-backup-").FullName;
+    private readonly TestFolder _folder = new();
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public void Dispose() => _folder.Dispose();
 
     [Fact]
     public void A_backup_that_would_not_fit_when_unpacked_is_refused_before_writing()
     {
         const int Unpacked = 4 << 20;
-        string archive = Path.Combine(_folder, "node1.tar.gz");
+        string archive = Path.Combine(_folder.Path, "node1.tar.gz");
         Write(archive, new byte[Unpacked]);
         Assert.InRange(new FileInfo(archive).Length, 1, Unpacked / 10);
 
-        IOException refused = Assert.Throws<IOException>(() => BackupArchive.Extract(archive, _folder, free: Unpacked - 1));
+        IOException refused = Assert.Throws<IOException>(() => BackupArchive.Extract(archive, _folder.Path, free: Unpacked - 1));
 
         Assert.Contains("has 4194304 bytes when it is unpacked, but only 4194303 are free", refused.Message, StringComparison.Ordinal);
-        Assert.Equal(0, Directory.GetFiles(_folder).Where(f => f != archive).Sum(f => new FileInfo(f).Length));
+        Assert.Equal(0, Directory.GetFiles(_folder.Path).Where(f => f != archive).Sum(f => new FileInfo(f).Length));
     }
 
     private static void Write(string archive, byte[] snapshot)

@@ -5,9 +5,9 @@ namespace Lattice.Cli.Tests;
 
 public sealed class BenchmarkComparisonTests : IDisposable
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("lattice-baseline-").FullName;
+    private readonly TestFolder _folder = new();
 
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
+    public void Dispose() => _folder.Dispose();
 
     [Fact]
     public void An_equal_run_is_not_worse() => Assert.Empty(Compare(Run(), Run(perSecond: 9_200, p50: 4_300, p99: 11_800)).Worse);
@@ -134,7 +134,7 @@ public sealed class BenchmarkComparisonTests : IDisposable
 
     private string Write(string content)
     {
-        string file = Path.Combine(_folder, "baseline.json");
+        string file = Path.Combine(_folder.Path, "baseline.json");
         File.WriteAllText(file, content);
         return file;
     }

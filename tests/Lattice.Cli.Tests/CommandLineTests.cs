@@ -10,16 +10,16 @@ namespace Lattice.Cli.Tests;
 
 public sealed class CommandLineTests : IDisposable
 {
-    private readonly string _root = Directory.CreateTempSubdirectory("lattice-cli-").FullName;
+    private readonly TestFolder _root = new();
     private readonly StringWriter _output = new();
     private readonly StringWriter _errors = new();
 
-    public void Dispose() => Directory.Delete(_root, recursive: true);
+    public void Dispose() => _root.Dispose();
 
     [Fact]
     public async Task A_generated_file_is_valid()
     {
-        string file = Path.Combine(_root, "node1.toml");
+        string file = Path.Combine(_root.Path, "node1.toml");
 
         Assert.Equal(0, await RunAsync("config", "generate", "1", file));
         Assert.Equal(0, await RunAsync("config", "validate", file));
@@ -28,7 +28,7 @@ public sealed class CommandLineTests : IDisposable
     [Fact]
     public async Task A_generated_file_in_a_private_folder_is_private_too()
     {
-        string file = Path.Combine(_root, "node1.toml");
+        string file = Path.Combine(_root.Path, "node1.toml");
 
         await RunAsync("config", "generate", "1", file);
 
@@ -38,7 +38,7 @@ public sealed class CommandLineTests : IDisposable
     [Fact]
     public async Task Tokens_for_a_mounted_secret_are_created_without_a_configuration()
     {
-        string file = Path.Combine(_root, "access", "tokens.json");
+        string file = Path.Combine(_root.Path, "access", "tokens.json");
 
         Assert.Equal(0, await RunAsync("token", "create", "operator", "--role", "admin", "--tokens-file", file));
 
@@ -49,7 +49,7 @@ public sealed class CommandLineTests : IDisposable
     [Fact]
     public async Task An_existing_file_is_overwritten_only_with_force()
     {
-        string file = Path.Combine(_root, "node1.toml");
+        string file = Path.Combine(_root.Path, "node1.toml");
         await File.WriteAllTextAsync(file, "mine");
 
         var refused = await Assert.ThrowsAsync<CommandFailedException>(() => RunAsync("config", "generate", "1", file));
@@ -67,7 +67,7 @@ public sealed class CommandLineTests : IDisposable
             "config",
             "generate",
             "1",
-            Path.Combine(_root, "node1.toml"),
+            Path.Combine(_root.Path, "node1.toml"),
             "--peer",
             "1=10.0.1.10:5001",
             "--peer",
@@ -75,18 +75,18 @@ public sealed class CommandLineTests : IDisposable
             "--membership",
             "postgresql=Host=db;Database=lattice"
         );
-        string file = Path.Combine(_root, "node3.toml");
+        string file = Path.Combine(_root.Path, "node3.toml");
 
         Assert.Equal(0, await RunAsync("config", "generate", "3", file, "--membership", "postgresql=Host=db;Database=lattice"));
 
-        NodeSettings settings = SettingsFile.Load(file, 3, new LatticePaths(_root)).Settings!;
+        NodeSettings settings = SettingsFile.Load(file, 3, new LatticePaths(_root.Path)).Settings!;
         Assert.Equal(["10.0.1.10:5001", "10.0.1.11:5001", "10.0.1.11:5002"], settings.Cluster.Peers.Select(p => p.Address));
     }
 
     [Fact]
     public async Task An_invalid_file_is_not_written()
     {
-        string file = Path.Combine(_root, "node1.toml");
+        string file = Path.Combine(_root.Path, "node1.toml");
 
         await Assert.ThrowsAsync<CommandFailedException>(() =>
             RunAsync("config", "generate", "1", file, "--membership", "sqlite", "--peer", "1=192.0.2.1:5001", "--peer", "2=192.0.2.2:5001")
@@ -98,7 +98,7 @@ public sealed class CommandLineTests : IDisposable
     [Fact]
     public async Task All_errors_are_listed_one_per_line()
     {
-        string file = Path.Combine(_root, "node1.toml");
+        string file = Path.Combine(_root.Path, "node1.toml");
         await File.WriteAllTextAsync(
             file,
             "[cluster]\nname = 5\nshards = 0\n[[cluster.peers]]\nid = 1\naddress = \"127.0.0.1:5001\"\n[storage]\nsync_on_writ = true\n"
@@ -165,13 +165,13 @@ public sealed class CommandLineTests : IDisposable
     {
         string given = Generate("given");
         string variable = Generate("variable");
-        var none = new DevRuntimeFile(Path.Combine(_root, "none.json"));
-        var dev = new DevRuntimeFile(Path.Combine(_root, "dev.json"));
+        var none = new DevRuntimeFile(Path.Combine(_root.Path, "none.json"));
+        var dev = new DevRuntimeFile(Path.Combine(_root.Path, "dev.json"));
         string devFile = Generate("dev");
-        dev.Write(Path.Combine(_root, "dev"));
-        var empty = new LatticePaths(Path.Combine(_root, "empty"));
+        dev.Write(Path.Combine(_root.Path, "dev"));
+        var empty = new LatticePaths(Path.Combine(_root.Path, "empty"));
         string folderFile = Generate("folder");
-        var folder = new LatticePaths(Path.Combine(_root, "folder"));
+        var folder = new LatticePaths(Path.Combine(_root.Path, "folder"));
 
         Assert.Equal(given, new ClusterLocator(folder, variable, dev).FindFile(given).File);
         Assert.Equal(variable, new ClusterLocator(folder, variable, dev).FindFile(null).File);
@@ -184,8 +184,8 @@ public sealed class CommandLineTests : IDisposable
     public void Addresses_have_priority_over_files_and_the_command_line_over_variables()
     {
         string file = Generate("file");
-        var paths = new LatticePaths(Path.Combine(_root, "file"));
-        var dev = new DevRuntimeFile(Path.Combine(_root, "none.json"));
+        var paths = new LatticePaths(Path.Combine(_root.Path, "file"));
+        var dev = new DevRuntimeFile(Path.Combine(_root.Path, "none.json"));
 
         ClusterLocation given = new ClusterLocator(paths, null, dev) { Endpoints = "a:1, b:2", EndpointsVariable = "c:3" }.Locate(file);
         Assert.Equal(("a:1 b:2", "lattice"), (string.Join(' ', given.Members), given.Name));
@@ -208,11 +208,11 @@ public sealed class CommandLineTests : IDisposable
     [Fact]
     public async Task An_ambiguous_choice_of_clusters_is_an_error()
     {
-        var paths = new LatticePaths(Path.Combine(_root, "two"));
+        var paths = new LatticePaths(Path.Combine(_root.Path, "two"));
         Directory.CreateDirectory(paths.ConfigurationDirectory);
         await RunAsync("config", "generate", "1", paths.ConfigurationOf(1), "--peer", "1=127.0.0.1:5001", "--peer", "2=127.0.0.1:5002");
         await RunAsync("config", "generate", "2", paths.ConfigurationOf(2), "--peer", "2=127.0.0.1:5002", "--peer", "3=127.0.0.1:5003");
-        var locator = new ClusterLocator(paths, null, new DevRuntimeFile(Path.Combine(_root, "none.json")));
+        var locator = new ClusterLocator(paths, null, new DevRuntimeFile(Path.Combine(_root.Path, "none.json")));
         Assert.Equal(paths.ConfigurationOf(1), locator.FindFile(null).File);
 
         await RunAsync("config", "generate", "1", Path.Combine(paths.ConfigurationDirectory, "other.toml"), "--peer", "1=127.0.0.1:6001");
@@ -226,7 +226,7 @@ public sealed class CommandLineTests : IDisposable
     [Fact]
     public void The_record_of_a_stopped_dev_cluster_is_ignored()
     {
-        string path = Path.Combine(_root, "dev.json");
+        string path = Path.Combine(_root.Path, "dev.json");
         File.WriteAllText(path, $$"""{"pid":{{int.MaxValue}},"root":"/tmp"}""");
 
         Assert.Null(new DevRuntimeFile(path).Read());
@@ -248,7 +248,7 @@ public sealed class CommandLineTests : IDisposable
 
     private string Generate(string name)
     {
-        var paths = new LatticePaths(Path.Combine(_root, name));
+        var paths = new LatticePaths(Path.Combine(_root.Path, name));
         Directory.CreateDirectory(paths.ConfigurationDirectory);
         File.WriteAllText(
             paths.ConfigurationOf(1),
@@ -271,6 +271,6 @@ public sealed class CommandLineTests : IDisposable
             OpenInput = () => Stream.Null,
             OpenOutput = () => Stream.Null,
             IsTerminal = false,
-            Paths = new LatticePaths(_root),
+            Paths = new LatticePaths(_root.Path),
         };
 }

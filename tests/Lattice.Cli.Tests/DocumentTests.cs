@@ -6,7 +6,7 @@ namespace Lattice.Cli.Tests;
 /// <summary>The program in the README compiles, and all links of the documents work.</summary>
 public sealed partial class DocumentTests
 {
-    private static readonly string Root = SourceTree.Root;
+    private static readonly string Root = Repository.Root;
 
     [Fact]
     public void The_README_shows_the_program_of_the_quickstart_sample()

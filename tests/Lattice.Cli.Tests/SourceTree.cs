@@ -5,14 +5,12 @@ namespace Lattice.Cli.Tests;
 /// <summary>The sources of the product.</summary>
 internal static class SourceTree
 {
-    public static string Root { get; } = FindRoot();
-
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     private static readonly Lazy<string[]> Sources = new(() =>
         [
             .. Directory
-                .GetDirectories(Root, "Lattice.*")
+                .GetDirectories(Repository.Root, "Lattice.*")
                 .SelectMany(project => Directory.GetFiles(project, "*.cs", SearchOption.AllDirectories))
                 .Where(file => !file.Contains("/obj/", StringComparison.Ordinal) && !file.Contains("/bin/", StringComparison.Ordinal))
                 .Select(File.ReadAllText),
@@ -35,19 +33,5 @@ internal static class SourceTree
     {
         var declaration = new Regex($@"\bclass\s+{type.Name}\b", RegexOptions.None, Timeout);
         return Assert.Single(Sources.Value, source => declaration.IsMatch(source));
-    }
-
-    private static string FindRoot()
-    {
-        DirectoryInfo? directory = new(AppContext.BaseDirectory);
-        while (directory is not null && !File.Exists(Path.Combine(directory.FullName, "Lattice.sln")))
-        {
-            directory = directory.Parent;
-        }
-
-        return directory?.FullName
-            ?? throw new InvalidOperationException(
-                $"No Lattice.sln above {AppContext.BaseDirectory}: run the tests from within a checkout."
-            );
     }
 }

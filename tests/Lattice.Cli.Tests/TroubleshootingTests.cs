@@ -23,7 +23,7 @@ public sealed partial class TroubleshootingTests
     [Fact]
     public void Every_refused_start_is_in_the_runbook()
     {
-        string page = File.ReadAllText(Path.Combine(SourceTree.Root, "docs/operations/troubleshooting.md"));
+        string page = File.ReadAllText(Path.Combine(Repository.Root, "docs/operations/troubleshooting.md"));
         string[] missing =
         [
             .. Refusals()

@@ -445,13 +445,13 @@ public class GroupTests
     /// <summary>Groups of real state machines with small pages, on one RocksDB.</summary>
     private sealed class ServerGroups : IDisposable
     {
-        private readonly string _folder = Directory.CreateTempSubdirectory("lattice-client-").FullName;
+        private readonly TestFolder _folder = new();
         private readonly RocksDbEngine _engine;
         private readonly StateMachine[] _machines;
 
         public ServerGroups(int count)
         {
-            _engine = RocksDbEngine.Open(_folder, new RocksDbOptions());
+            _engine = RocksDbEngine.Open(_folder.Path, new RocksDbOptions());
             _machines =
             [
                 .. Enumerable
@@ -478,7 +478,7 @@ public class GroupTests
         public void Dispose()
         {
             _engine.Dispose();
-            Directory.Delete(_folder, recursive: true);
+            _folder.Dispose();
         }
     }
 }

@@ -264,13 +264,13 @@ public class WireFormatTests
     /// <summary>One group on a real RocksDB in a temporary folder.</summary>
     private sealed class ServerState : IDisposable
     {
-        private readonly string _folder = Directory.CreateTempSubdirectory("lattice-client-").FullName;
+        private readonly TestFolder _folder = new();
         private readonly RocksDbEngine _engine;
         private readonly StateMachine _machine;
 
         public ServerState()
         {
-            _engine = RocksDbEngine.Open(_folder, new RocksDbOptions());
+            _engine = RocksDbEngine.Open(_folder.Path, new RocksDbOptions());
             _machine = new StateMachine(_engine, 7, new StateLimits(), new RecordCache(100));
         }
 
@@ -291,7 +291,7 @@ public class WireFormatTests
         public void Dispose()
         {
             _engine.Dispose();
-            Directory.Delete(_folder, recursive: true);
+            _folder.Dispose();
         }
     }
 }

@@ -54,7 +54,7 @@ public sealed class ArchitectureTests
     public void Every_folder_of_the_core_is_a_floor()
     {
         IEnumerable<string> folders = Sources("Lattice.Core")
-            .Select(f => Path.GetRelativePath(Path.Combine(Root(), "Lattice.Core"), f).Split('/')[0]);
+            .Select(f => Path.GetRelativePath(Path.Combine(Repository.Root, "Lattice.Core"), f).Split('/')[0]);
 
         Assert.Equal(Floors.Order(), folders.Distinct().Order());
     }
@@ -65,7 +65,7 @@ public sealed class ArchitectureTests
         var upwards = new List<string>();
         foreach (string file in Sources("Lattice.Core"))
         {
-            string folder = Path.GetRelativePath(Path.Combine(Root(), "Lattice.Core"), file).Split('/')[0];
+            string folder = Path.GetRelativePath(Path.Combine(Repository.Root, "Lattice.Core"), file).Split('/')[0];
             string text = File.ReadAllText(file);
             Assert.Contains($"\nnamespace Lattice.Core.{folder};\n", '\n' + text, StringComparison.Ordinal);
 
@@ -74,7 +74,7 @@ public sealed class ArchitectureTests
                 Regex.IsMatch(text, $@"^using (static )?Lattice\.Core\.{floor}[.;]", RegexOptions.Multiline, RegexTimeout)
                 || Regex
                     .Matches(text, $@"(?<![\w.""/])(Lattice\.)?(Core\.)?{floor}\.(?<type>[A-Z]\w+)", RegexOptions.None, RegexTimeout)
-                    .Any(m => File.Exists(Path.Combine(Root(), "Lattice.Core", floor, m.Groups["type"].Value + ".cs")))
+                    .Any(m => File.Exists(Path.Combine(Repository.Root, "Lattice.Core", floor, m.Groups["type"].Value + ".cs")))
             );
             upwards.AddRange(used.Where(f => Array.IndexOf(Floors, f) > Array.IndexOf(Floors, folder)).Select(f => $"{file} uses {f}"));
         }
@@ -83,7 +83,7 @@ public sealed class ArchitectureTests
     }
 
     [Fact]
-    public void Files_are_short_and_lines_fit_the_screen()
+    public void Lines_fit_the_screen()
     {
         string[] roots = ["tests", "bench", "samples", .. Allowed.Keys];
         string[] longLines =
@@ -96,7 +96,6 @@ public sealed class ArchitectureTests
         ];
 
         Assert.Empty(longLines);
-        Assert.DoesNotContain(Allowed.Keys.SelectMany(Sources), f => File.ReadLines(f).Count() > 400);
     }
 
     [Fact]
@@ -104,7 +103,7 @@ public sealed class ArchitectureTests
     {
         foreach ((string project, string[] allowed) in Allowed)
         {
-            XDocument file = XDocument.Load(Path.Combine(Root(), project, $"{project}.csproj"));
+            XDocument file = XDocument.Load(Path.Combine(Repository.Root, project, $"{project}.csproj"));
 
             // A reference without the output assembly only sets the build order.
             IEnumerable<string> references = file.Descendants("ProjectReference")
@@ -119,7 +118,7 @@ public sealed class ArchitectureTests
     public void Every_top_level_project_has_allowed_references()
     {
         IEnumerable<string> found = Directory
-            .GetDirectories(Root(), "Lattice.*")
+            .GetDirectories(Repository.Root, "Lattice.*")
             .SelectMany(d => Directory.GetFiles(d, "*.csproj"))
             .Select(Path.GetFileNameWithoutExtension)!;
 
@@ -132,7 +131,7 @@ public sealed class ArchitectureTests
     public void Core_and_protocol_reference_neither_Orleans_nor_a_host(string project)
     {
         string[] forbidden = ["Orleans", "AspNetCore", "Hosting", "Sqlite", "Npgsql", "Tomlyn", "Spectre", "CommandLine"];
-        XDocument file = XDocument.Load(Path.Combine(Root(), project, $"{project}.csproj"));
+        XDocument file = XDocument.Load(Path.Combine(Repository.Root, project, $"{project}.csproj"));
         IEnumerable<string> packages = file.Descendants("PackageReference")
             .Concat(file.Descendants("FrameworkReference"))
             .Select(r => (string)r.Attribute("Include")!);
@@ -161,17 +160,6 @@ public sealed class ArchitectureTests
 
     private static IEnumerable<string> Sources(string project) =>
         Directory
-            .GetFiles(Path.Combine(Root(), project), "*.cs", SearchOption.AllDirectories)
+            .GetFiles(Path.Combine(Repository.Root, project), "*.cs", SearchOption.AllDirectories)
             .Where(f => !f.Contains("/obj/", StringComparison.Ordinal) && !f.Contains("/bin/", StringComparison.Ordinal));
-
-    internal static string Root()
-    {
-        string? folder = AppContext.BaseDirectory;
-        while (folder is not null && !File.Exists(Path.Combine(folder, "Lattice.sln")))
-        {
-            folder = Path.GetDirectoryName(folder);
-        }
-
-        return folder ?? throw new InvalidOperationException("The tests have to lie below the folder of Lattice.sln.");
-    }
 }

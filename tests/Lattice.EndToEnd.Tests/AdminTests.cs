@@ -8,7 +8,7 @@ namespace Lattice.EndToEnd.Tests;
 /// <summary>
 /// Administrative operations on a running cluster: each one completes or is rolled back, and no acknowledged write is lost.
 /// </summary>
-[Trait("Share", "Full")]
+[Full(Part.Membership)]
 public sealed class AdminTests(ITestOutputHelper output)
 {
     private const int Writers = 16;

@@ -7,6 +7,7 @@ using Xunit.Abstractions;
 namespace Lattice.EndToEnd.Tests;
 
 /// <summary>Backups are taken under load, restore nodes and whole clusters, and are always complete.</summary>
+[Full(Part.Restore)]
 public sealed class BackupTests(ITestOutputHelper output)
 {
     private const int Writers = 32;
@@ -21,7 +22,7 @@ public sealed class BackupTests(ITestOutputHelper output)
         await using var load = new WriteLoad(store, Writers);
         load.Start();
         load.WaitForMore(2_000);
-        int node = cluster.LeaderNode();
+        int node = cluster.LeaderOf();
         string file = Path.Combine(cluster.Root, "backups/node.tar.gz");
 
         cluster.Run("backup", $"{node}", file).AssertSucceeded();
@@ -42,6 +43,7 @@ public sealed class BackupTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Promise]
     public async Task A_cluster_that_lost_everything_is_restored_from_its_newest_backup()
     {
         using var cluster = new TestCluster();
@@ -52,7 +54,7 @@ public sealed class BackupTests(ITestOutputHelper output)
         cluster.Run("put", "between", "2").AssertSucceeded();
         cluster.Run("backup", "2", FileOf(cluster, 2)).AssertSucceeded();
         cluster.Run("backup", "3", FileOf(cluster, 3)).AssertSucceeded();
-        cluster.Run("put", "after", "3").AssertSucceeded();
+        long lost = Put(cluster, "after");
         foreach (int node in cluster.Nodes)
         {
             cluster[node].Kill();
@@ -66,11 +68,11 @@ public sealed class BackupTests(ITestOutputHelper output)
         Assert.Equal("1", cluster.Run("get", "before").Output);
         Assert.Equal("2", cluster.Run("get", "between").Output);
         Assert.Equal(1, cluster.Run("get", "after").ExitCode);
+        Assert.True(Put(cluster, "restored") > lost, "A revision of the lost history was used again.");
         await cluster.AssertStatesAreEqualAsync();
     }
 
     [Fact]
-    [Trait("Share", "Full")]
     public void Restoring_a_backup_from_before_a_removal_works_as_restore_describes()
     {
         using var cluster = new TestCluster();
@@ -289,6 +291,14 @@ public sealed class BackupTests(ITestOutputHelper output)
     }
 
     private static string ModeOf(string path) => ProcessResult.OfTool("stat", "--format=%a", path).Output.Trim();
+
+    /// <summary>Returns the revision.</summary>
+    private static long Put(TestCluster cluster, string key)
+    {
+        ProcessResult put = cluster.Run("put", key, "value", "--json");
+        put.AssertSucceeded();
+        return JsonElement.Parse(put.Output).GetProperty("revision").GetInt64();
+    }
 
     private static string FileOf(TestCluster cluster, int node) => Path.Combine(cluster.Root, $"backups/node{node}.tar.gz");
 

@@ -5,6 +5,7 @@ namespace Lattice.EndToEnd.Tests;
 
 /// <summary>An error is one paragraph with advice, the exit code is not 0, and nothing on disk changes.</summary>
 [Collection(OneNode.Shared)]
+[Full(Part.Commands)]
 public sealed class BadInputTests(OneNode shared)
 {
     private static readonly TimeSpan RefusalTimeout = TimeSpan.FromSeconds(15);

@@ -5,6 +5,7 @@ namespace Lattice.EndToEnd.Tests;
 
 /// <summary><c>lattice benchmark</c> as operators run it monthly: it shows its progress, prints a table and reports regressions.</summary>
 [Collection(OneNode.Shared)]
+[Full(Part.Commands)]
 public sealed class BenchmarkTests(OneNode shared)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);

@@ -7,6 +7,7 @@ namespace Lattice.EndToEnd.Tests;
 
 /// <summary>Export, import and removal by prefix need one command each.</summary>
 [Collection(OneNode.Shared)]
+[Full(Part.Commands)]
 public sealed class BulkTests(OneNode shared)
 {
     private readonly TestCluster _cluster = shared.Cluster;

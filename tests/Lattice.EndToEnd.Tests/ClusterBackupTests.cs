@@ -4,11 +4,13 @@ using Lattice.EndToEnd.Tests.Harness;
 namespace Lattice.EndToEnd.Tests;
 
 /// <summary><c>lattice backup --cluster</c>, and its restore onto the same and onto other nodes.</summary>
+[Full(Part.Restore)]
 public sealed class ClusterBackupTests
 {
     private const int Records = 300;
 
     [Fact]
+    [Promise]
     public async Task A_backup_of_three_nodes_is_listed_and_restored_onto_one()
     {
         using TestCluster cluster = Create(nodes: 3);
@@ -28,7 +30,6 @@ public sealed class ClusterBackupTests
     }
 
     [Theory]
-    [Trait("Share", "Full")]
     [InlineData(6, 3, 0)]
     [InlineData(3, 5, 0)]
     [InlineData(6, 4, 3)]
@@ -51,7 +52,6 @@ public sealed class ClusterBackupTests
     }
 
     [Fact]
-    [Trait("Share", "Full")]
     public async Task Backups_have_every_record_once_while_slots_move()
     {
         using TestCluster cluster = Create(nodes: 3);
@@ -77,7 +77,6 @@ public sealed class ClusterBackupTests
     }
 
     [Fact]
-    [Trait("Share", "Full")]
     public async Task Only_a_backup_of_the_cluster_is_complete_if_no_node_has_every_group()
     {
         using TestCluster cluster = Create(nodes: 5, replicas: 3);

@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 
 namespace Lattice.EndToEnd.Tests;
 
-[Collection(MeasuredTests.Name)]
+[Full(Part.Failover)]
 public sealed class ClusterTests(ThreeNodes shared, ITestOutputHelper output) : IClassFixture<ThreeNodes>
 {
     [Fact]
@@ -97,7 +97,7 @@ public sealed class ClusterTests(ThreeNodes shared, ITestOutputHelper output) : 
     public void A_node_transfers_its_leadership_and_stops_within_five_seconds()
     {
         TestCluster cluster = shared.StartAll();
-        int leader = cluster.LeaderNode();
+        int leader = cluster.LeaderOf();
 
         long began = Environment.TickCount64;
         cluster[leader].Terminate();
@@ -105,6 +105,7 @@ public sealed class ClusterTests(ThreeNodes shared, ITestOutputHelper output) : 
 
         output.WriteLine($"stopped after {took} ms");
         Assert.Equal(0, cluster[leader].ExitCode);
+        Assert.NotEqual(leader, cluster.LeaderOf());
         Assert.True(took < 5000, $"The node took {took} ms to stop.\n{cluster.Logs()}");
     }
 
@@ -173,7 +174,7 @@ public sealed class ClusterTests(ThreeNodes shared, ITestOutputHelper output) : 
         await using var load = new WriteLoad(store, Writers);
         load.Start();
         load.WaitForMore(500);
-        int follower = cluster.Nodes.First(n => n != cluster.LeaderNode());
+        int follower = cluster.Follower();
         cluster[follower].Kill();
         load.WaitForMore(20_000);
 

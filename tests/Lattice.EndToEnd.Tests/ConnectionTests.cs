@@ -11,7 +11,7 @@ using Xunit.Abstractions;
 namespace Lattice.EndToEnd.Tests;
 
 /// <summary>Clients that only consume a node's resources.</summary>
-[Trait("Share", "Full")]
+[Full(Part.Security)]
 public sealed class ConnectionTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);

@@ -9,7 +9,7 @@ using static Lattice.EndToEnd.Tests.Harness.Tampering;
 namespace Lattice.EndToEnd.Tests;
 
 /// <summary>Modifies stopped nodes so that each is consistent in itself and only a comparison with the others reveals the change.</summary>
-[Trait("Share", "Full")]
+[Full(Part.Verification)]
 public sealed class ConsistentTamperTests(ITestOutputHelper output)
 {
     private const int Writers = 4;
@@ -30,7 +30,7 @@ public sealed class ConsistentTamperTests(ITestOutputHelper output)
         await using var load = new WriteLoad(store, Writers);
         load.Start();
         load.WaitForMore(200);
-        int node = cluster.Nodes.First(n => n != cluster.LeaderOf(Group));
+        int node = cluster.Follower();
         cluster.Set(node, Full, Background);
         foreach ((string what, bool isKilled, Action<StoppedState> tamper) in AgainstThePeers)
         {

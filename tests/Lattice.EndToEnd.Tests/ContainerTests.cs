@@ -11,6 +11,8 @@ namespace Lattice.EndToEnd.Tests;
 
 /// <summary>The files for containers use the ports, folders and routes of the binary.</summary>
 [Collection(OneNode.Shared)]
+[Full(Part.Procedures)]
+[Promise]
 public sealed partial class ContainerTests(OneNode shared)
 {
     private static readonly string Containerfile = Read("container/Containerfile");

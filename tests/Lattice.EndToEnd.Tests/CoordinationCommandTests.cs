@@ -6,6 +6,8 @@ namespace Lattice.EndToEnd.Tests;
 
 /// <summary><c>watch</c>, <c>lease</c>, <c>lock</c>, and transactions over slots.</summary>
 [Collection(OneNode.Shared)]
+[Full(Part.Commands)]
+[Promise]
 public sealed class CoordinationCommandTests(OneNode shared)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(120);

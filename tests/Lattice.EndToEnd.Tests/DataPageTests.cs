@@ -1,16 +1,15 @@
 using Lattice.Client;
-using Lattice.Cluster.Tests.Harness;
 using Lattice.EndToEnd.Tests.Harness;
 
 namespace Lattice.EndToEnd.Tests;
 
 /// <summary>The data tab of the operator's page in a real browser.</summary>
-[Trait("Share", "Full")]
+[Full(Part.Monitoring)]
 public sealed class DataPageTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
-    [SkippableFact]
+    [Fact]
     public async Task The_page_lists_keys_after_a_split_follows_a_record_and_counts_watchers()
     {
         await using Browser browser = await Browser.StartAsync();

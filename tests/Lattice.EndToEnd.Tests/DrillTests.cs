@@ -11,13 +11,14 @@ namespace Lattice.EndToEnd.Tests;
 /// Injects real faults into one of three nodes under load. The node must detect the fault, stop and report the cause while the
 /// other two continue. Then the manual's procedure restores it. All faults use one cluster.
 /// </summary>
-[Trait("Share", "Full")]
+[Full(Part.Verification)]
 public sealed class DrillTests(ITestOutputHelper output)
 {
     private const uint Group = 1;
     private const int Writers = 8;
     private const int Readers = 2;
     private const int MaxDrills = 5;
+    private const string Settings = "[verification]\nallow_drills = true\nredact_values = true\nkeep_divergence_mb = 0\n";
 
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
@@ -34,12 +35,31 @@ public sealed class DrillTests(ITestOutputHelper output)
     ];
 
     [Fact]
+    [Promise]
+    public async Task A_leader_with_corrupted_memory_stops_and_is_rebuilt_without_a_lost_write()
+    {
+        using var cluster = new TestCluster(extra: Settings);
+        cluster.StartAll();
+        cluster.WaitUntilHealthy(Timeout);
+        await using var store = await TestStore.ConnectAsync(cluster);
+        await using var load = new WriteLoad(store, Writers, pace: WriteLoad.Light);
+        load.Start();
+        load.WaitForMore(200);
+        int leader = cluster.LeaderOf(Group);
+
+        RunDrill(cluster, leader, "memory", "drill on the leader", DivergenceClass.MemoryCorruption, DivergenceComponent.StateMachine);
+        load.WaitForMore(200);
+        DivergedNode.Rebuild(cluster, leader);
+
+        await load.StopAsync();
+        await load.VerifyAsync(store);
+        await cluster.AssertStatesAreEqualAsync();
+    }
+
+    [Fact]
     public async Task Every_injected_fault_stops_only_its_node_and_loses_no_acknowledged_write()
     {
-        using var cluster = new TestCluster(
-            extra: "[verification]\nallow_drills = true\nredact_values = true\nkeep_divergence_mb = 0\n",
-            shards: 1
-        );
+        using var cluster = new TestCluster(extra: Settings);
         cluster.StartAll();
         cluster.WaitUntilHealthy(Timeout);
         await using var store = await TestStore.ConnectAsync(cluster);

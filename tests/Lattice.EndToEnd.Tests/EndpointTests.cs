@@ -6,6 +6,7 @@ using Lattice.EndToEnd.Tests.Harness;
 namespace Lattice.EndToEnd.Tests;
 
 /// <summary>Commands on a machine without a configuration file need only an address.</summary>
+[Full(Part.Commands)]
 public sealed class EndpointTests
 {
     [Fact]

@@ -8,7 +8,7 @@ using Xunit.Abstractions;
 namespace Lattice.EndToEnd.Tests;
 
 /// <summary>Clusters with three replicas of each group, whose nodes come and go.</summary>
-[Trait("Share", "Full")]
+[Full(Part.Scaling)]
 public sealed class GrowthTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
@@ -74,7 +74,7 @@ public sealed class GrowthTests(ITestOutputHelper output)
         output.WriteLine($"MiB in state/: {string.Join(' ', sizes.Select(size => size >> 20))}");
         Assert.All(GroupsOf(cluster), group => Assert.Equal(3, group.Nodes.Select(ZoneOf).Distinct().Count()));
 
-        int lost = cluster.LeaderNode();
+        int lost = cluster.LeaderOf(0);
         cluster[lost].Kill();
         WaitFor(cluster, groups => !groups.Any(g => g.Nodes.Contains(lost)));
 

@@ -4,7 +4,7 @@ using Lattice.Grains;
 
 namespace Lattice.EndToEnd.Tests;
 
-[Trait("Share", "Full")]
+[Full(Part.Failover)]
 public sealed class HangingNodeTests
 {
     [Fact]

@@ -8,7 +8,7 @@ namespace Lattice.EndToEnd.Tests;
 /// Sends kill -9 at random times during administrative operations. Each operation is complete or has no effect, can be repeated,
 /// and loses no acknowledged write.
 /// </summary>
-[Trait("Share", "Full")]
+[Full(Part.Restore)]
 public sealed class KillTests(ITestOutputHelper output)
 {
     private const int Writers = 16;

@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 namespace Lattice.EndToEnd.Tests;
 
 /// <summary>Nodes crash or hang at any time. No acknowledged write is lost, none is executed twice, and writes resume soon.</summary>
-[Trait("Share", "Full")]
+[Full(Part.Failover)]
 public sealed class LeaderLossTests(ITestOutputHelper output)
 {
     private const int Writers = 64;
@@ -12,6 +12,30 @@ public sealed class LeaderLossTests(ITestOutputHelper output)
 
     // Longest accepted pause for clients while a leader is replaced.
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
+
+    [Fact]
+    [Promise]
+    public async Task The_leader_that_status_names_leads_the_data_and_its_kill_loses_no_write()
+    {
+        using var cluster = new TestCluster();
+        cluster.StartAll();
+        cluster.WaitUntilHealthy();
+        await using var store = await TestStore.ConnectAsync(cluster);
+        await using var load = new WriteLoad(store, writers: 8, pace: WriteLoad.Light);
+        load.Start();
+        load.WaitForMore(200);
+        AssertStatusNamesTheLeader(cluster);
+
+        int killed = cluster.KillLeader();
+        load.WaitForMore(200);
+
+        AssertStatusNamesTheLeader(cluster);
+        cluster.Start(killed);
+        cluster.WaitUntilHealthy();
+        await load.StopAsync();
+        await load.VerifyAsync(store);
+        await cluster.AssertStatesAreEqualAsync();
+    }
 
     [Fact]
     public async Task Acknowledged_writes_survive_ten_kills_of_the_leader_under_load()
@@ -26,9 +50,8 @@ public sealed class LeaderLossTests(ITestOutputHelper output)
         var pauses = new List<TimeSpan>();
         for (int kill = 0; kill < Kills; kill++)
         {
-            int leader = cluster.LeaderNode();
             load.ResetGap();
-            cluster[leader].Kill();
+            int leader = cluster.KillLeader();
             load.WaitForMore(500);
             pauses.Add(load.LongestGap);
             cluster.Start(leader);
@@ -55,9 +78,8 @@ public sealed class LeaderLossTests(ITestOutputHelper output)
         var pauses = new List<TimeSpan>();
         for (int hang = 0; hang < 2; hang++)
         {
-            int leader = cluster.LeaderNode();
             load.ResetGap();
-            cluster[leader].Pause();
+            int leader = cluster.LoseLeader(node => node.Pause());
             using (var timer = new PeriodicTimer(TimeSpan.FromSeconds(5)))
             {
                 await timer.WaitForNextTickAsync();
@@ -111,7 +133,7 @@ public sealed class LeaderLossTests(ITestOutputHelper output)
         using var cluster = new TestCluster();
         cluster.StartAll();
         cluster.WaitUntilHealthy();
-        int follower = cluster.Nodes.First(n => n != cluster.LeaderNode());
+        int follower = cluster.Follower();
         await using var store = await TestStore.ConnectAsync(cluster, first: follower);
         await using var load = new WriteLoad(store, 8);
         load.Start();
@@ -135,7 +157,7 @@ public sealed class LeaderLossTests(ITestOutputHelper output)
             using var cluster = new TestCluster();
             cluster.StartAll();
             cluster.WaitUntilHealthy();
-            int leader = cluster.LeaderNode();
+            int leader = cluster.LeaderOf();
             await using var store = await TestStore.ConnectAsync(cluster, first: leader);
             await using var load = new WriteLoad(store, 16);
             load.Start();
@@ -144,6 +166,7 @@ public sealed class LeaderLossTests(ITestOutputHelper output)
             cluster[leader].Kill();
             load.WaitForMore(500);
             pauses.Add(load.LongestGap);
+            Assert.NotEqual(leader, cluster.LeaderOf());
             await load.StopAsync();
             await load.VerifyAsync(store);
             Report(pauses, load);
@@ -151,6 +174,10 @@ public sealed class LeaderLossTests(ITestOutputHelper output)
 
         Assert.All(pauses, pause => Assert.True(pause < LongestPause, $"Writes paused for {pause.TotalMilliseconds:0} ms."));
     }
+
+    // The leader can change between the two commands.
+    private static void AssertStatusNamesTheLeader(TestCluster cluster) =>
+        Eventually.Holds(() => (Said: cluster.StatusLeader(), Data: cluster.LeaderOf()), l => l.Said == l.Data, TimeSpan.FromSeconds(60));
 
     private void Report(IEnumerable<TimeSpan> pauses, WriteLoad load)
     {

@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 namespace Lattice.EndToEnd.Tests;
 
 /// <summary>Fifty contenders for one lock, on three nodes.</summary>
-[Trait("Share", "Full")]
+[Full(Part.Failover)]
 public sealed class LockTests(ITestOutputHelper output)
 {
     private const int Contenders = 50;
@@ -171,8 +171,7 @@ public sealed class LockTests(ITestOutputHelper output)
     // Alternates between the groups, one of which has the lock.
     private static void KillLeader(TestCluster cluster, int round)
     {
-        int leader = cluster.LeaderOf((uint)(1 + (round % 2)));
-        cluster[leader].Kill();
+        int leader = cluster.KillLeader((uint)(1 + (round % 2)));
         cluster.Start(leader);
         cluster.WaitUntilHealthy();
     }

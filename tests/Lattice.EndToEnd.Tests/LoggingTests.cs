@@ -2,6 +2,7 @@ using Lattice.EndToEnd.Tests.Harness;
 
 namespace Lattice.EndToEnd.Tests;
 
+[Full(Part.Commands)]
 public sealed class LoggingTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);

@@ -6,7 +6,7 @@ namespace Lattice.EndToEnd.Tests;
 /// <summary>
 /// After a loss, the remaining nodes never elect a leader that may lack acknowledged writes, unless an operator confirms it.
 /// </summary>
-[Trait("Share", "Full")]
+[Full(Part.Membership)]
 public sealed class LossTests(ITestOutputHelper output)
 {
     [Fact]

@@ -4,7 +4,7 @@ using Lattice.EndToEnd.Tests.Harness;
 
 namespace Lattice.EndToEnd.Tests;
 
-[Trait("Share", "Full")]
+[Full(Part.Membership)]
 public sealed class MembershipDatabaseTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);

@@ -4,16 +4,16 @@ using Lattice.EndToEnd.Tests.Harness;
 namespace Lattice.EndToEnd.Tests;
 
 /// <summary>Nodes configured by host names, with the <c>/etc/hosts</c> of distributions and Kubernetes.</summary>
-[Trait("Share", "Full")]
+[Full(Part.Commands)]
 public sealed class NameTests : IDisposable
 {
     private readonly string _network = $"lattice-{Guid.NewGuid():N}"[..14];
-    private readonly string _root = Directory.CreateTempSubdirectory("lattice-names-").FullName;
+    private readonly TestFolder _root = new();
 
     public NameTests()
     {
         Directory.CreateDirectory($"/etc/netns/{_network}");
-        Directory.CreateDirectory(Path.Combine(_root, "etc/lattice"));
+        Directory.CreateDirectory(Path.Combine(_root.Path, "etc/lattice"));
         File.WriteAllText(Hosts, "127.0.0.1 localhost\n");
         ProcessResult.OfTool("ip", "netns", "add", _network).AssertSucceeded();
         foreach (
@@ -33,13 +33,13 @@ public sealed class NameTests : IDisposable
 
     private string Hosts => $"/etc/netns/{_network}/hosts";
 
-    private string Configuration => Path.Combine(_root, "etc/lattice/node1.toml");
+    private string Configuration => Path.Combine(_root.Path, "etc/lattice/node1.toml");
 
     public void Dispose()
     {
         ProcessResult.OfTool("ip", "netns", "delete", _network);
         Directory.Delete($"/etc/netns/{_network}", recursive: true);
-        Directory.Delete(_root, recursive: true);
+        _root.Dispose();
     }
 
     [Fact]
@@ -100,16 +100,16 @@ public sealed class NameTests : IDisposable
     private ProcessResult Run(params string[] arguments)
     {
         var start = new ProcessStartInfo("ip", ["netns", "exec", _network, LatticeBinary.Path, .. arguments]);
-        start.Environment["LATTICE_ROOT"] = _root;
+        start.Environment["LATTICE_ROOT"] = _root.Path;
         return ProcessResult.Of(start, []);
     }
 
     /// <summary>Starts the node. The shell replaces itself by the node, so that the node ends with the test.</summary>
     private NodeProcess Start()
     {
-        string binary = Path.Combine(_root, "lattice");
+        string binary = Path.Combine(_root.Path, "lattice");
         File.WriteAllText(binary, $"#!/bin/sh\nexec ip netns exec {_network} '{LatticeBinary.Path}' \"$@\"\n");
         ProcessResult.OfTool("chmod", "+x", binary).AssertSucceeded();
-        return new NodeProcess(1, Configuration, _root, binary);
+        return new NodeProcess(1, Configuration, _root.Path, binary);
     }
 }

@@ -4,6 +4,7 @@ namespace Lattice.EndToEnd.Tests;
 
 /// <summary>A node as its operating system sees it.</summary>
 [Collection(OneNode.Shared)]
+[Full(Part.Commands)]
 public sealed class NodeProcessTests(OneNode shared)
 {
     [Fact]

@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 namespace Lattice.EndToEnd.Tests;
 
 /// <summary>The operator's page in a real browser, with three real processes.</summary>
-[Trait("Share", "Full")]
+[Full(Part.Monitoring)]
 public sealed class OperatorPageTests(ITestOutputHelper output)
 {
     // A new cluster distributes its leaders: node 1 leads the system group, whose leader the page shows, whichever node was
@@ -22,7 +22,7 @@ public sealed class OperatorPageTests(ITestOutputHelper output)
     // Longest accepted delay until the page shows the loss of a leader and the next one.
     private static readonly TimeSpan Change = TimeSpan.FromSeconds(2);
 
-    [SkippableFact]
+    [Fact]
     public async Task The_page_shows_the_cluster_its_load_and_the_loss_of_a_leader_within_two_seconds()
     {
         await using Browser browser = await Browser.StartAsync();

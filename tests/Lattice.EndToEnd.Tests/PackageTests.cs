@@ -1,11 +1,13 @@
 using System.Globalization;
 using System.IO.Compression;
+using System.Runtime.InteropServices;
 using System.Text.RegularExpressions;
 using Lattice.EndToEnd.Tests.Harness;
 
 namespace Lattice.EndToEnd.Tests;
 
 /// <summary>Applications outside the checkout use the packages from a folder.</summary>
+[Full(Part.Release)]
 public sealed class PackageTests : IDisposable
 {
     private const string Program = """
@@ -27,15 +29,26 @@ public sealed class PackageTests : IDisposable
     [Fact]
     public void A_new_application_writes_and_reads_a_record_on_a_node_of_the_installed_tool()
     {
-        // Publishing the binary writes to the same folders of the build.
-        Assert.True(File.Exists(LatticeBinary.Path));
         _user.Pack(Repository.Root, "--no-build");
 
         RunNode(WriteAndRead);
     }
 
     [Fact]
-    [Trait("Share", "Full")]
+    public void The_notices_name_the_libraries_in_the_binary_and_have_their_licenses()
+    {
+        Assert.True(File.Exists(LatticeBinary.Path));
+
+        ProcessResult notices = ProcessResult.OfTool(
+            Path.Combine(Repository.Root, "packaging/notices.sh"),
+            RuntimeInformation.RuntimeIdentifier
+        );
+
+        notices.AssertSucceeded();
+        Assert.Matches(@"(?s)\nMicrosoft\.Orleans\.Runtime .*\nNpgsql .*\nRocksDB .*===== Apache-2\.0.*===== MIT", notices.Output);
+    }
+
+    [Fact]
     public void Packages_of_two_clones_have_the_same_assemblies_and_work()
     {
         string first = Clone("first");

@@ -5,6 +5,8 @@ namespace Lattice.EndToEnd.Tests;
 
 /// <summary>Commands on single records.</summary>
 [Collection(OneNode.Shared)]
+[Full(Part.Commands)]
+[Promise]
 public sealed class RecordTests(OneNode shared)
 {
     private readonly TestCluster _cluster = shared.Cluster;

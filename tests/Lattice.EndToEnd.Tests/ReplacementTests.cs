@@ -4,20 +4,26 @@ using Lattice.EndToEnd.Tests.Harness;
 namespace Lattice.EndToEnd.Tests;
 
 /// <summary>Clusters and their clients survive the replacement of all machines.</summary>
-[Trait("Share", "Full")]
+[Full(Part.Membership)]
 public sealed class ReplacementTests
 {
     [Fact]
-    public async Task A_client_survives_the_replacement_of_all_nodes_one_by_one()
+    [Promise]
+    public Task A_node_is_added_and_the_leader_is_removed_under_load() => ReplaceAsync(cluster => [cluster.LeaderOf()]);
+
+    [Fact]
+    public Task A_client_survives_the_replacement_of_all_nodes_one_by_one() => ReplaceAsync(_ => [1, 2, 3]);
+
+    private static async Task ReplaceAsync(Func<TestCluster, int[]> choose)
     {
         using var cluster = new TestCluster();
         cluster.StartAll();
         cluster.WaitUntilHealthy();
         await using var store = await TestStore.ConnectAsync(cluster);
-        await using var load = new WriteLoad(store, writers: 4);
+        await using var load = new WriteLoad(store, writers: 4, pace: WriteLoad.Light);
         load.Start();
         load.WaitForMore(100);
-        foreach (int former in (int[])[1, 2, 3])
+        foreach (int former in choose(cluster))
         {
             int added = cluster.AddNode(isListedByOthers: false);
             cluster.Start(added);

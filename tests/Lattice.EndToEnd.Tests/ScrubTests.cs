@@ -7,6 +7,7 @@ namespace Lattice.EndToEnd.Tests;
 /// <summary>
 /// The scrub also checks data that clients do not use: a node with corrupt data stops, reports the cause, and is restored.
 /// </summary>
+[Full(Part.Verification)]
 public sealed class ScrubTests
 {
     private static readonly TimeSpan RoundTimeout = TimeSpan.FromSeconds(60);
@@ -22,7 +23,7 @@ public sealed class ScrubTests
             cluster.Run("put", $"key-{i}", $"value-{i}").AssertSucceeded();
         }
 
-        int node = cluster.Nodes.First(n => n != cluster.LeaderNode());
+        int node = cluster.Follower();
         cluster.Run("admin", "drill", $"{node}", "cache").AssertSucceeded();
 
         AssertHalts(
@@ -47,7 +48,7 @@ public sealed class ScrubTests
             cluster.Run("put", $"key-{i}", $"value-{i}").AssertSucceeded();
         }
 
-        int node = cluster.LeaderNode();
+        int node = cluster.LeaderOf();
         foreach (int sound in cluster.Nodes)
         {
             ProcessResult result = cluster.Run("admin", "verify", $"{sound}");
@@ -75,7 +76,7 @@ public sealed class ScrubTests
         using var cluster = new TestCluster(extra: "[storage]\nsnapshot_interval = 100\nmax_wal_size_mb = 1\n");
         cluster.StartAll();
         cluster.WaitUntilHealthy();
-        int node = cluster.Nodes.First(n => n != cluster.LeaderNode());
+        int node = cluster.Follower();
         string folder = Path.Combine(cluster.DataOf(node), "snapshots");
         cluster.Run("benchmark", "3", "--clients", "16").AssertSucceeded();
         string file = Eventually.Holds(
@@ -106,7 +107,7 @@ public sealed class ScrubTests
         using var cluster = new TestCluster(extra: "[storage]\nmax_wal_size_mb = 8\n");
         cluster.StartAll();
         cluster.WaitUntilHealthy();
-        int node = cluster.Nodes.First(n => n != cluster.LeaderNode());
+        int node = cluster.Follower();
         string folder = Path.Combine(cluster.DataOf(node), "wal");
         // The log deletes segments once the state is durable, so the corrupted one may disappear before it is checked.
         string? corrupted = null;
@@ -159,7 +160,7 @@ public sealed class ScrubTests
         using var cluster = new TestCluster();
         cluster.StartAll();
         cluster.WaitUntilHealthy();
-        int node = cluster.Nodes.First(n => n != cluster.LeaderNode());
+        int node = cluster.Follower();
         cluster.Run("benchmark", "3", "--clients", "16").AssertSucceeded();
         cluster[node].Terminate();
         FlipBit(Directory.GetFiles(Path.Combine(cluster.DataOf(node), "state"), "*.sst").MaxBy(file => new FileInfo(file).Length)!);

@@ -4,6 +4,7 @@ using Lattice.EndToEnd.Tests.Harness;
 namespace Lattice.EndToEnd.Tests;
 
 /// <summary>The binary is a single file without dependencies.</summary>
+[Full(Part.Release)]
 public sealed class SingleFileTests
 {
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30);

@@ -5,13 +5,41 @@ using Xunit.Abstractions;
 namespace Lattice.EndToEnd.Tests;
 
 /// <summary>Data groups are split and merged under load. No acknowledged write is lost, and none is executed twice.</summary>
-[Trait("Share", "Full")]
+[Full(Part.Scaling)]
 public sealed class SplitTests(ITestOutputHelper output)
 {
     private const int Writers = 64;
 
     // Longest accepted pause of writes, on a machine that other tests may keep busy.
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
+
+    [Fact]
+    [Promise]
+    public async Task A_group_is_split_and_merged_under_load()
+    {
+        using var cluster = new TestCluster();
+        cluster.StartAll();
+        cluster.WaitUntilHealthy();
+        await using var store = await TestStore.ConnectAsync(cluster);
+        await using var load = new WriteLoad(store, writers: 8, pace: WriteLoad.Light);
+        load.Start();
+        load.WaitForMore(300);
+
+        cluster.Run("admin", "split", "1").AssertSucceeded();
+        load.WaitForMore(300);
+        Eventually.Holds(
+            () => cluster.Run("status").Output,
+            text => text.Contains("leads data group", StringComparison.Ordinal),
+            TimeSpan.FromSeconds(60)
+        );
+        cluster.Run("admin", "merge", "1", "2").AssertSucceeded();
+        load.WaitForMore(300);
+
+        Eventually.Holds(() => (Said: cluster.StatusLeader(), Data: cluster.LeaderOf(2)), l => l.Said == l.Data, TimeSpan.FromSeconds(60));
+        await load.StopAsync();
+        await load.VerifyAsync(store);
+        await cluster.AssertStatesAreEqualAsync();
+    }
 
     [Fact]
     public async Task A_cluster_grows_from_one_group_to_sixteen_and_back_under_load()

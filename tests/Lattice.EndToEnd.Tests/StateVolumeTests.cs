@@ -7,7 +7,7 @@ namespace Lattice.EndToEnd.Tests;
 /// The volume of the state becomes full before that of the log. A preloaded library makes the node's writes fail, which requires
 /// a C compiler.
 /// </summary>
-[Trait("Share", "Full")]
+[Full(Part.Incidents)]
 public sealed class StateVolumeTests : IDisposable
 {
     private const int NoSpace = 28;
@@ -21,7 +21,7 @@ public sealed class StateVolumeTests : IDisposable
 
     private string FullMark => Path.Combine(_cluster.Root, "full");
 
-    [SkippableFact]
+    [Fact]
     public void A_node_without_space_for_its_state_refuses_writes_until_there_is_some()
     {
         using NodeProcess node = Start(NoSpace);
@@ -35,7 +35,7 @@ public sealed class StateVolumeTests : IDisposable
         AssertHolds(acknowledged);
     }
 
-    [SkippableFact]
+    [Fact]
     public void A_node_over_its_disk_quota_stops_with_advice_and_returns_with_all_data()
     {
         int acknowledged;
@@ -74,7 +74,6 @@ public sealed class StateVolumeTests : IDisposable
         string library = Path.Combine(_cluster.Root, "full-volume.so");
         if (!File.Exists(library))
         {
-            Skip.IfNot(ProcessResult.OfTool("sh", "-c", "command -v cc").ExitCode == 0, "needs a C compiler");
             ProcessResult
                 .OfTool(
                     "cc",

@@ -12,7 +12,7 @@ namespace Lattice.EndToEnd.Tests;
 /// Modifies the data of a stopped node through RocksDB while the others serve writes. After its start the node must detect the
 /// change before it serves any of it. All changes use one cluster.
 /// </summary>
-[Trait("Share", "Full")]
+[Full(Part.Verification)]
 public sealed class TamperTests(ITestOutputHelper output)
 {
     private const int Writers = 4;
@@ -43,7 +43,7 @@ public sealed class TamperTests(ITestOutputHelper output)
         await using var load = new WriteLoad(store, Writers);
         load.Start();
         load.WaitForMore(200);
-        int node = cluster.Nodes.First(n => n != cluster.LeaderOf(Group));
+        int node = cluster.Follower();
 
         FindsAtStart(cluster, node, load);
         await FindsAtFirstTouchAsync(cluster, node);

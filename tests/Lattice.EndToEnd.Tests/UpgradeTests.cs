@@ -1,118 +1,105 @@
-using System.Text.Json;
 using Lattice.Core.Upgrade;
+using Lattice.EndToEnd.Tests.Applications;
 using Lattice.EndToEnd.Tests.Harness;
+using Lattice.EndToEnd.Tests.Released;
 using Xunit.Abstractions;
 
 namespace Lattice.EndToEnd.Tests;
 
-/// <summary>
-/// Two adjacent versions in one cluster, with real processes of both binaries: upgrade, downgrade and upgrade again, under load.
-/// </summary>
-[Trait("Share", "Full")]
+/// <summary>Two versions in one cluster, with real processes of both binaries: upgrade, downgrade and upgrade again, under load.</summary>
+[Full(Part.Upgrade)]
 public sealed class UpgradeTests(ITestOutputHelper output)
 {
-    private const int UnusableData = 65;
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public async Task A_cluster_can_be_upgraded_node_by_node_downgraded_and_finalized()
+    [Promise]
+    public Task The_last_release_is_upgraded_while_its_clients_and_applications_work() =>
+        UpgradeAsync(new FormerRelease("0.3.0"), level: 3);
+
+    [Theory]
+    [InlineData("0.1.0", 1)]
+    [InlineData("0.2.0", 2)]
+    public Task An_earlier_release_is_upgraded_while_its_clients_work(string version, int level) =>
+        UpgradeAsync(new FormerRelease(version), level);
+
+    /// <summary>Once this version is released, it is too late to mend how it treats its successor.</summary>
+    [Fact]
+    public async Task This_version_can_be_upgraded_to_one_with_a_higher_feature_level()
     {
-        string older = LatticeBinary.Path;
-        string newer = LatticeBinary.Next;
         using var cluster = new TestCluster();
+        var upgrade = new RollingUpgrade(cluster, LatticeBinary.Path, LatticeBinary.Next, output);
         cluster.StartAll();
         cluster.WaitUntilHealthy();
+
+        await UnderLoadAsync(cluster, works => upgrade.Run(FeatureLevels.Newest, FeatureLevels.Newest + 1, works));
+        await cluster.AssertStatesAreEqualAsync();
+    }
+
+    private async Task UpgradeAsync(FormerRelease release, int level)
+    {
+        using var cluster = new TestCluster();
+        var upgrade = new RollingUpgrade(cluster, release.Binary, LatticeBinary.Path, output);
+        Assert.Equal(release.Version, upgrade.OlderVersion);
+        cluster.StartAll(release.Binary);
+        cluster.WaitUntilHealthy();
+        using var client = NodeProcess.OfProgram("dotnet", [release.Client, cluster.Name, .. cluster.Gateways]);
+        await using ApplicationProcesses? application = release.Application is { } program ? new(cluster.ClientOptions(), program) : null;
+        await (application?.StartAsync() ?? Task.CompletedTask);
+        ApplicationLoad[] loads = application is { Client: var grains }
+            ? [new LedgerLoad(grains, writers: 2), new TransactionLoad(grains, writers: 1), new StreamLoad(grains, writers: 1)]
+            : [];
+        Array.ForEach(loads, load => load.Start());
+
+        await UnderLoadAsync(cluster, works => upgrade.Run(level, FeatureLevels.Newest, () =>
+            {
+                works();
+                WaitForMore(client, "client ");
+                WaitForMore(client, "grain ");
+                Array.ForEach(loads, load => load.WaitForEach(2));
+            }));
+
+        foreach (ApplicationLoad load in loads)
+        {
+            await load.StopAndVerifyAsync();
+            await load.DisposeAsync();
+        }
+
+        // The release's command line, and its client after a change that it may not know.
+        cluster.Run("admin", "split", "1").AssertSucceeded();
+        WaitForMore(client, "client ");
+        WaitForMore(client, "grain ");
+        cluster.RunBinary(release.Binary, [], "put", "former/command", "works").AssertSucceeded();
+        Assert.Equal("works", cluster.RunBinary(release.Binary, [], "get", "former/command").Output);
+        Eventually.Holds(() => cluster.RunBinary(release.Binary, [], "status"), status => status.ExitCode == 0, Timeout, cluster.Logs);
+        client.Kill();
+        await (application?.StopAsync() ?? Task.CompletedTask);
+        await cluster.AssertStatesAreEqualAsync();
+    }
+
+    /// <summary>Writes and reads with the present client. The action gets a wait for further writes.</summary>
+    private static async Task UnderLoadAsync(TestCluster cluster, Action<Action> action)
+    {
         await using TestStore store = await TestStore.ConnectAsync(cluster);
-        await using var writes = new WriteLoad(store, writers: 8);
-        await using var reads = new ReadLoad(store, writes, readers: 2);
+        await using var writes = new WriteLoad(store, writers: 4, pace: WriteLoad.Light);
+        await using var reads = new ReadLoad(store, writes, readers: 2, WriteLoad.Light);
         writes.Start();
         reads.Start();
-        writes.WaitForMore(100);
 
-        Replace(cluster, 1, newer, writes, reads);
-        Assert.Equal(["0.3.0", "0.3.0", "0.4.0"], Versions(cluster));
-        Replace(cluster, 2, newer, writes, reads);
-        Assert.Equal(["0.3.0", "0.4.0", "0.4.0"], Versions(cluster));
-        AssertRefused(cluster, "node 3");
-        Replace(cluster, 3, newer, writes, reads);
-
-        // All nodes run the newer version but still write the older format, so each can be downgraded.
-        Assert.Equal(3, Count(cluster, $"{FeatureLevels.Newest}, knows {FeatureLevels.Newest + 1}"));
-        foreach (int node in cluster.Nodes)
-        {
-            Replace(cluster, node, older, writes, reads);
-        }
-
-        Assert.Equal(["0.3.0", "0.3.0", "0.3.0"], Versions(cluster));
-        AssertRefused(cluster, "There is nothing to finalize");
-        foreach (int node in cluster.Nodes)
-        {
-            Replace(cluster, node, newer, writes, reads);
-        }
-
-        ProcessResult finalized = cluster.Run("admin", "finalize-upgrade", "--yes");
-        Assert.True(finalized.ExitCode == 0, $"{finalized}\n{cluster.Logs()}");
-        Assert.Contains($"feature level is {FeatureLevels.Newest + 1}", finalized.Output, StringComparison.Ordinal);
-        Assert.Equal(0, Count(cluster, $"{FeatureLevels.Newest}, knows {FeatureLevels.Newest + 1}"));
-        writes.WaitForMore(200);
-
-        // From here on no downgrade is possible: the older version refuses to start and changes nothing, and the newer one
-        // continues with the data.
-        cluster[2].Terminate();
-        NodeProcess refusing = cluster.Start(2, older);
-        Assert.True(refusing.WaitForExit(TimeSpan.FromSeconds(30)), "The older version runs at a level that it does not know.");
-        Assert.Equal(UnusableData, refusing.ExitCode);
-        Assert.Contains(
-            $"the cluster works at feature level {FeatureLevels.Newest + 1} and this version knows levels up to {FeatureLevels.Newest}",
-            refusing.Output,
-            StringComparison.Ordinal
-        );
-        cluster.Start(2, newer);
-        cluster.WaitUntilHealthy();
+        action(() => writes.WaitForMore(30));
 
         await writes.StopAsync();
         await reads.StopAsync();
         await writes.VerifyAsync(store);
-        await cluster.AssertStatesAreEqualAsync();
     }
 
-    /// <summary>Stops a node and starts it with another binary, like a service manager.</summary>
-    private void Replace(TestCluster cluster, int node, string binary, WriteLoad writes, ReadLoad reads)
+    /// <summary>Waits until the former client has printed further lines of a kind.</summary>
+    private static void WaitForMore(NodeProcess client, string kind)
     {
-        writes.ResetGap();
-        reads.ResetGap();
-        cluster[node].Terminate();
-        cluster.Start(node, binary);
-        cluster.WaitUntilHealthy(TimeSpan.FromSeconds(60));
-        writes.WaitForMore(100);
-        output.WriteLine(
-            FormattableString.Invariant($"node {node} with {Path.GetFileName(Path.GetDirectoryName(binary))}: longest pause of writes ")
-                + FormattableString.Invariant(
-                    $"{writes.LongestGap.TotalMilliseconds:0} ms, of reads {reads.LongestGap.TotalMilliseconds:0} ms"
-                )
-        );
-    }
+        int target = Count() + 3;
+        Eventually.Holds(Count, count => count >= target || !client.IsRunning, Timeout, () => client.Output, TimeSpan.FromMilliseconds(50));
+        Assert.True(client.IsRunning, client.Output);
 
-    private static void AssertRefused(TestCluster cluster, string why)
-    {
-        ProcessResult refused = cluster.Run("admin", "finalize-upgrade", "--yes");
-        Assert.NotEqual(0, refused.ExitCode);
-        Assert.Contains("There is nothing to finalize", refused.Errors, StringComparison.Ordinal);
-        Assert.Contains(why, refused.Errors, StringComparison.Ordinal);
-    }
-
-    private static int Count(TestCluster cluster, string text) =>
-        cluster.Run("status", "--verbose").Output.Split('\n').Count(l => l.Contains(text, StringComparison.Ordinal));
-
-    private static List<string> Versions(TestCluster cluster)
-    {
-        using JsonDocument status = JsonDocument.Parse(cluster.Run("status", "--json").Output);
-        return
-        [
-            .. status
-                .RootElement.GetProperty("nodes")
-                .EnumerateArray()
-                .Select(n => n.GetProperty("version").GetString()!.Split('+')[0])
-                .Order(StringComparer.Ordinal),
-        ];
+        int Count() => client.Output.Split('\n').Count(line => line.StartsWith(kind, StringComparison.Ordinal));
     }
 }

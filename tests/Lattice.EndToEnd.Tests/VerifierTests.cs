@@ -6,6 +6,7 @@ using Lattice.EndToEnd.Tests.Harness;
 namespace Lattice.EndToEnd.Tests;
 
 /// <summary>Differing replicas as operators see them, from the fault to the end of the incident.</summary>
+[Full(Part.Verification)]
 public sealed class VerifierTests
 {
     private const int Group = 1;

@@ -7,7 +7,7 @@ using Xunit.Abstractions;
 namespace Lattice.EndToEnd.Tests;
 
 /// <summary>Watches and backups of transactions over groups, compared with what the writers were told.</summary>
-[Trait("Share", "Full")]
+[Full(Part.Failover)]
 public sealed class WatchHistoryTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
@@ -32,8 +32,7 @@ public sealed class WatchHistoryTests(ITestOutputHelper output)
         cluster.Run("admin", "split", "1").AssertSucceeded();
         for (uint kill = 0; kill < 10; kill++)
         {
-            int leader = cluster.LeaderOf(1 + (kill % 2));
-            cluster[leader].Kill();
+            int leader = cluster.KillLeader(1 + (kill % 2));
             load.WaitForMore(600);
             cluster.Start(leader);
             cluster.WaitUntilHealthy(Timeout);

@@ -62,7 +62,7 @@ public sealed class ClusterTests
         Task WritesContinueAsync()
         {
             int before = acknowledged.Count;
-            return Eventually.Holds(() => acknowledged.Count > before + 50, Deadline, "writes continue");
+            return Eventually.HoldsAsync(() => acknowledged.Count > before + 50, Deadline, "writes continue");
         }
 
         async Task WriteAsync(int writer)

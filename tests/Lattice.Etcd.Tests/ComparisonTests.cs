@@ -6,12 +6,14 @@ using Grpc.Core;
 namespace Lattice.Etcd.Tests;
 
 /// <summary>Lattice and a real etcd get the same requests, and have to give the same answers.</summary>
+[Full(Part.Etcd)]
+[Promise]
 public sealed partial class ComparisonTests
 {
     private static readonly int Seed = int.Parse(Environment.GetEnvironmentVariable("LATTICE_ETCD_SEED") ?? "2", provider: null);
     private static readonly int Requests = int.Parse(Environment.GetEnvironmentVariable("LATTICE_ETCD_REQUESTS") ?? "2000", provider: null);
 
-    [SkippableFact]
+    [Fact]
     public async Task Random_requests_have_the_same_responses_and_events()
     {
         using var real = new RealEtcd();
@@ -54,7 +56,7 @@ public sealed partial class ComparisonTests
         }
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task The_JSON_gateway_sends_the_same_text()
     {
         using var real = new RealEtcd();
@@ -121,7 +123,7 @@ public sealed partial class ComparisonTests
         Assert.All(answers, answer => AssertSame(answer.Call, answer.Etcd, answer.Lattice));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Etcd_restores_a_snapshot_with_history_and_leases()
     {
         using var folder = new TestFolder();

@@ -32,7 +32,7 @@ public sealed class EndpointTests(OneNode node) : IClassFixture<OneNode>
     {
         var request = new LeaseTimeToLiveRequest { ID = await Etcd.GrantAsync(seconds: 1) };
 
-        await Eventually.Holds(
+        await Eventually.HoldsAsync(
             async () => await Etcd.Leases.LeaseTimeToLiveAsync(request),
             lease => lease.TTL == -1,
             Deadline,
@@ -47,7 +47,7 @@ public sealed class EndpointTests(OneNode node) : IClassFixture<OneNode>
         await locks.LockAsync(new() { Name = Bytes("l"), Lease = await Etcd.GrantAsync() });
         long lease = await Etcd.GrantAsync();
         using var waiter = locks.LockAsync(new() { Name = Bytes("l"), Lease = lease });
-        await Eventually.Holds(() => Etcd.GetAsync($"l/{lease:x}"), key => key is not null, Deadline, "the waiter has its key");
+        await Eventually.HoldsAsync(() => Etcd.GetAsync($"l/{lease:x}"), key => key is not null, Deadline, "the waiter has its key");
 
         await Etcd.Leases.LeaseRevokeAsync(new LeaseRevokeRequest { ID = lease });
 

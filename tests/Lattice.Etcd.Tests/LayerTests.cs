@@ -125,7 +125,7 @@ public sealed class LayerTests : IAsyncLifetime
         }
 
         GroupOf(b).Leads = false;
-        await Eventually.Holds(
+        await Eventually.HoldsAsync(
             () =>
             {
                 time.Seconds += 10;
@@ -163,7 +163,7 @@ public sealed class LayerTests : IAsyncLifetime
         }
 
         GroupOf(b).Leads = false;
-        await Eventually.Holds(
+        await Eventually.HoldsAsync(
             async () =>
             {
                 await a.ProposeAsync(new Proposal { Renew = 7 }, default);

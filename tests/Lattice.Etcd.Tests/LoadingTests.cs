@@ -3,14 +3,14 @@ using Lattice.Silo.Configuration;
 
 namespace Lattice.Etcd.Tests;
 
+[Full(Part.Etcd)]
 public sealed class LoadingTests
 {
-    [SkippableFact]
+    [Fact]
     public async Task A_node_without_the_endpoint_loads_the_layer_only_when_it_is_used()
     {
-        Skip.IfNot(OperatingSystem.IsLinux());
         using var folder = new TestFolder();
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         await File.WriteAllTextAsync(folder.File("node1.toml"), SettingsPrinter.Print(cluster.Settings(1)));
 
         // Not the single file, whose assemblies have no names in the memory map.
@@ -25,7 +25,7 @@ public sealed class LoadingTests
         try
         {
             node.BeginOutputReadLine();
-            await using Client.LatticeClient client = await Eventually.Holds(
+            await using Client.LatticeClient client = await Eventually.HoldsAsync(
                 () => cluster.ConnectAsync(),
                 _ => true,
                 Deadline,

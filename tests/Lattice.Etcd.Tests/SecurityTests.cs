@@ -7,9 +7,11 @@ using Lattice.Silo.Security;
 
 namespace Lattice.Etcd.Tests;
 
+[Full(Part.Etcd)]
+[Promise]
 public sealed class SecurityTests
 {
-    [SkippableFact]
+    [Fact]
     public async Task Tokens_are_passwords_and_a_revocation_ends_open_watches()
     {
         using var folder = new TestFolder();
@@ -59,7 +61,7 @@ public sealed class SecurityTests
         Assert.Equal("etcdserver: invalid auth token", await ErrorOfAsync(watch.ResponseStream.NextAsync));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task With_TLS_both_protocols_need_a_certificate()
     {
         using var certificates = new TestCertificates();

@@ -10,7 +10,7 @@ public sealed class ToolTests(OneNode node) : IClassFixture<OneNode>
 {
     private string Url => node.Etcd.Url;
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("put k/1 one; put k/2 two; get --prefix k/ --order DESCEND", "k/2\ntwo\nk/1\none")]
     [InlineData("put d gone; del d --prev-kv", "1\nd\ngone")]
     [InlineData("compaction 1", "compacted revision 1")]
@@ -21,6 +21,8 @@ public sealed class ToolTests(OneNode node) : IClassFixture<OneNode>
     [InlineData("alarm list; alarm disarm; defrag", "Finished defragmenting")]
     [InlineData("user list; role list; role get read", "KV Read")]
     [InlineData("auth disable", "Authentication Disabled")]
+    [Full(Part.Etcd)]
+    [Promise]
     public async Task Etcdctl_runs(string commands, string expected)
     {
         string output = "";
@@ -32,15 +34,19 @@ public sealed class ToolTests(OneNode node) : IClassFixture<OneNode>
         Assert.Contains(expected, output, StringComparison.Ordinal);
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("member remove 1", "lattice admin remove-node")]
     [InlineData("user add name:password", "lattice token")]
     [InlineData("role add name", "lattice token")]
     [InlineData("auth enable", "tokens_file")]
+    [Full(Part.Etcd)]
+    [Promise]
     public async Task Etcdctl_names_the_replacement_of(string command, string expected) =>
         Assert.Contains(expected, await Tool.EtcdctlAsync(Url, command, succeeds: false), StringComparison.Ordinal);
 
-    [SkippableFact]
+    [Fact]
+    [Full(Part.Etcd)]
+    [Promise]
     public async Task Etcdctl_watches_transactions_and_leases()
     {
         using Tool watch = Tool.Etcdctl(Url, $"watch w --rev {await node.Etcd.PutAsync("w", "1")}");
@@ -53,7 +59,9 @@ public sealed class ToolTests(OneNode node) : IClassFixture<OneNode>
         await watch.PrintsAsync("PUT\nw\n1\nPUT\nw\n2\nPUT\nw\n3\nDELETE\nw");
     }
 
-    [SkippableFact]
+    [Fact]
+    [Full(Part.Etcd)]
+    [Promise]
     public async Task Etcdctl_is_elected_after_a_leader_of_the_election_service()
     {
         var election = new V3Electionpb.Election.ElectionClient(node.Etcd.Channel);
@@ -117,10 +125,12 @@ public sealed class ToolTests(OneNode node) : IClassFixture<OneNode>
 
         Assert.Equal("20", (await client.GetRangeValAsync("net/"))["net/count"]);
         Assert.Equal(1, (await client.DeleteRangeAsync("net/")).Deleted);
-        await Eventually.Holds(() => seen.Count == 22, Deadline, "the watcher has all events");
+        await Eventually.HoldsAsync(() => seen.Count == 22, Deadline, "the watcher has all events");
     }
 
-    [SkippableFact]
+    [Fact]
+    [Full(Part.Etcd)]
+    [Promise]
     public async Task Etcd3gw_reads_writes_watches_and_locks()
     {
         Tool.Require("/usr/lib/python3/dist-packages/etcd3gw");

@@ -1,6 +1,5 @@
 using System.Net;
 using Lattice.Client;
-using Lattice.Cluster.Tests.Harness;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

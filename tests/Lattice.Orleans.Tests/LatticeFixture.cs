@@ -1,5 +1,4 @@
 using Lattice.Client;
-using Lattice.Cluster.Tests.Harness;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -10,7 +9,7 @@ namespace Lattice.Orleans.Tests;
 /// <summary>A Lattice cluster for all tests. Each test has its own service id, and so its own records.</summary>
 public sealed class LatticeFixture : IAsyncLifetime, IAsyncDisposable
 {
-    private readonly TestCluster _cluster = new(nodes: 1);
+    private readonly InProcessCluster _cluster = new(nodes: 1);
 
     public LatticeClient Client { get; private set; } = null!;
 

@@ -1,15 +1,12 @@
-using System.Net;
-using Lattice.Cluster.Tests.Harness;
-using Lattice.Cluster.Tests.Membership;
 using Lattice.Silo.Configuration;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Npgsql;
+using Orleans.TestingHost;
 
 namespace Lattice.Orleans.Tests;
 
 /// <summary>An application moves the state of its grains from PostgreSQL to Lattice.</summary>
 [Collection(LatticeCluster.Name)]
+[Full(Part.Applications)]
 public sealed class MoveStorageTests(LatticeFixture lattice) : IDisposable
 {
     private readonly PrivatePostgreSql _server = new();
@@ -17,19 +14,19 @@ public sealed class MoveStorageTests(LatticeFixture lattice) : IDisposable
 
     public void Dispose() => _server.Dispose();
 
-    [SkippableFact]
+    [Fact]
     public async Task States_are_copied_when_their_grains_are_used()
     {
         string database = await CreateDatabaseAsync();
-        using (IHost before = await StartAsync(silo => AddPostgreSql(silo, "carts", database)))
+        await using (TestCluster before = await StartAsync(silo => AddPostgreSql(silo, "carts", database)))
         {
             await CartOf(before, "1").PutAsync("milk");
             await CartOf(before, "2").PutAsync("tea");
-            await before.StopAsync();
+            await before.StopAllSilosAsync();
         }
 
-        using (
-            IHost moving = await StartAsync(silo =>
+        await using (
+            TestCluster moving = await StartAsync(silo =>
                 AddPostgreSql(silo, "former", database)
                     .AddLatticeGrainStorage("carts", options =>
                     {
@@ -44,39 +41,24 @@ public sealed class MoveStorageTests(LatticeFixture lattice) : IDisposable
             Assert.Equal("", (await CartOf(moving, "3").GetAsync()).Item);
             await CartOf(moving, "1").PutAsync("coffee");
             await CartOf(moving, "2").ClearAsync();
-            await moving.StopAsync();
+            await moving.StopAllSilosAsync();
         }
 
         // The former storage still has the old states.
-        using IHost after = await StartAsync(silo =>
+        await using TestCluster after = await StartAsync(silo =>
             AddPostgreSql(silo, "former", database).AddLatticeGrainStorage("carts", options => options.MoveFrom = "former")
         );
         Assert.Equal("coffee", (await CartOf(after, "1").GetAsync()).Item);
         Assert.Equal("", (await CartOf(after, "2").GetAsync()).Item);
-        await after.StopAsync();
     }
 
-    private static ICartGrain CartOf(IHost silo, string cart) =>
-        silo.Services.GetRequiredService<IGrainFactory>().GetGrain<ICartGrain>(cart);
+    private static ICartGrain CartOf(TestCluster application, string cart) => application.Client.GetGrain<ICartGrain>(cart);
 
     private static ISiloBuilder AddPostgreSql(ISiloBuilder silo, string name, string database) =>
         silo.AddAdoNetGrainStorage(name, options => (options.Invariant, options.ConnectionString) = ("Npgsql", database));
 
-    private async Task<IHost> StartAsync(Action<ISiloBuilder> addStorage)
-    {
-        IHost silo = lattice.BuildSilo(
-            silo =>
-            {
-                silo.ConfigureEndpoints(IPAddress.Loopback, Ports.Free(), Ports.Free())
-                    .UseLatticeReminderService()
-                    .AddLatticeGrainDirectory("durable");
-                addStorage(silo);
-            },
-            _service
-        );
-        await silo.StartAsync();
-        return silo;
-    }
+    private Task<TestCluster> StartAsync(Action<ISiloBuilder> addStorage) =>
+        TestSilos.StartAsync(lattice, _service, silo => addStorage(silo.UseLatticeReminderService().AddLatticeGrainDirectory("durable")));
 
     /// <summary>Creates a database with Orleans' tables.</summary>
     private async Task<string> CreateDatabaseAsync()

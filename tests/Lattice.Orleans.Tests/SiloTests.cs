@@ -1,11 +1,8 @@
 using System.Collections.Concurrent;
-using System.Net;
 using Lattice.Client;
-using Lattice.Cluster.Tests.Harness;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
-using Orleans.Configuration;
 using Orleans.Streams;
+using Orleans.TestingHost;
 
 namespace Lattice.Orleans.Tests;
 
@@ -21,51 +18,53 @@ public sealed class SiloTests(LatticeFixture lattice)
     public async Task State_and_reminders_survive_a_restart_of_the_application()
     {
         Cart before;
-        using (IHost first = await StartSiloAsync())
+        await using (TestCluster first = await StartAsync())
         {
             ICartGrain cart = CartOf(first);
             await cart.PutAsync("milk");
             await cart.RemindAsync();
-            before = await Eventually.Holds(cart.GetAsync, state => state.Reminders > 0, Timeout, "the grain is reminded");
-            await first.StopAsync();
+            before = await Eventually.HoldsAsync(cart.GetAsync, state => state.Reminders > 0, Timeout, "the grain is reminded");
+            await first.StopAllSilosAsync();
         }
 
-        using IHost second = await StartSiloAsync();
-        Cart after = await Eventually.Holds(
+        await using TestCluster second = await StartAsync();
+        Cart after = await Eventually.HoldsAsync(
             CartOf(second).GetAsync,
             state => state.Reminders > before.Reminders + 2,
             Timeout,
             "the grain is reminded again"
         );
         Assert.Equal("milk", after.Item);
-        await second.StopAsync();
     }
 
     [Fact]
     public async Task Silos_and_clients_find_each_other()
     {
-        using IHost one = await StartSiloAsync();
-        using IHost two = await StartSiloAsync();
-        using IHost client = await StartClientAsync();
-        IGrainFactory grains = client.Services.GetRequiredService<IClusterClient>();
+        await using TestCluster application = await StartAsync(silos: 2);
+        IGrainFactory grains = application.Client;
 
         IManagementGrain management = grains.GetGrain<IManagementGrain>(0);
-        await Eventually.Holds(() => management.GetHosts(onlyActive: true), hosts => hosts.Count == 2, Timeout, "both silos are active");
+        await Eventually.HoldsAsync(
+            () => management.GetHosts(onlyActive: true),
+            hosts => hosts.Count == 2,
+            Timeout,
+            "both silos are active"
+        );
         await grains.GetGrain<ICartGrain>("42").PutAsync("milk");
 
-        Assert.Equal("milk", (await CartOf(one).GetAsync()).Item);
-        Assert.Equal("milk", (await CartOf(two).GetAsync()).Item);
-        await client.StopAsync();
-        await Task.WhenAll(one.StopAsync(), two.StopAsync());
+        foreach (SiloHandle silo in application.Silos)
+        {
+            IGrainFactory inSilo = application.GetSiloServiceProvider(silo.SiloAddress).GetRequiredService<IGrainFactory>();
+            Assert.Equal("milk", (await inSilo.GetGrain<ICartGrain>("42").GetAsync()).Item);
+        }
     }
 
     [Fact]
     public async Task A_client_receives_the_events_of_a_stream_until_it_unsubscribes()
     {
-        using IHost silo = await StartSiloAsync();
-        using IHost client = await StartClientAsync();
+        await using TestCluster application = await StartAsync();
         var received = new ConcurrentQueue<string>();
-        IAsyncStream<string> stream = client.Services.GetRequiredKeyedService<IStreamProvider>("events").GetStream<string>("orders", "42");
+        IAsyncStream<string> stream = application.Client.GetStreamProvider("events").GetStream<string>("orders", "42");
         StreamSubscriptionHandle<string> subscription = await stream.SubscribeAsync(
             (item, _) =>
             {
@@ -76,20 +75,18 @@ public sealed class SiloTests(LatticeFixture lattice)
 
         await stream.OnNextAsync("placed");
         await stream.OnNextBatchAsync(["paid", "shipped"]);
-        await Eventually.Holds(() => Task.FromResult(received.Count), count => count == 3, Timeout, "all events are delivered");
+        await Eventually.HoldsAsync(() => Task.FromResult(received.Count), count => count == 3, Timeout, "all events are delivered");
         await subscription.UnsubscribeAsync();
 
         Assert.Equal(["placed", "paid", "shipped"], received);
         Assert.Empty(await stream.GetAllSubscriptionHandles());
-        await client.StopAsync();
-        await silo.StopAsync();
     }
 
     [Fact]
     public async Task A_silo_that_is_a_Lattice_node_stores_the_state_of_its_grains_in_itself()
     {
-        await using var cluster = new TestCluster(nodes: 1);
-        await using TestNode node = await TestNode.StartAsync(cluster.Settings(1), silo =>
+        await using var cluster = new InProcessCluster(nodes: 1);
+        await using InProcessNode node = await InProcessNode.StartAsync(cluster.Settings(1), silo =>
         {
             silo.AddLatticeGrainStorage("carts").UseLatticeReminderService().AddLatticeGrainDirectory("durable");
             silo.Services.AddLatticeClient(options =>
@@ -105,39 +102,28 @@ public sealed class SiloTests(LatticeFixture lattice)
         Assert.Equal("milk", (await cart.GetAsync()).Item);
     }
 
-    private static ICartGrain CartOf(IHost silo) => silo.Services.GetRequiredService<IGrainFactory>().GetGrain<ICartGrain>("42");
-
-    private async Task<IHost> StartClientAsync()
+    [Fact]
+    public void The_manuals_test_of_grains_is_the_one_that_runs()
     {
-        HostApplicationBuilder builder = LatticeFixture.NewApplication();
-        builder.Services.AddSingleton(lattice.Client);
-        builder.UseOrleansClient(client =>
-            client
-                .Configure<ClusterOptions>(o => (o.ClusterId, o.ServiceId) = ("blue", _service))
-                .UseLatticeClustering()
-                .AddLatticeStreams("events")
-        );
-        IHost client = builder.Build();
-        await client.StartAsync();
-        return client;
+        string page = File.ReadAllText(Path.Combine(Repository.Root, "docs/orleans.md"));
+        string test = File.ReadAllText(Path.Combine(Repository.Root, "tests/Lattice.Orleans.Tests/CartTests.cs"));
+
+        Assert.Contains(test[test.IndexOf("public sealed class", StringComparison.Ordinal)..], page, StringComparison.Ordinal);
     }
 
-    private async Task<IHost> StartSiloAsync()
-    {
-        IHost silo = lattice.BuildSilo(
+    private static ICartGrain CartOf(TestCluster application) => application.Client.GetGrain<ICartGrain>("42");
+
+    private Task<TestCluster> StartAsync(short silos = 1) =>
+        TestSilos.StartAsync(
+            lattice,
+            _service,
             silo =>
-            {
-                silo.ConfigureEndpoints(IPAddress.Loopback, Ports.Free(), Ports.Free())
-                    .AddLatticeGrainStorage("carts")
+                silo.AddLatticeGrainStorage("carts")
                     .UseLatticeReminderService()
                     .AddLatticeGrainDirectory("durable")
                     .AddLatticeGrainStorage("PubSubStore")
-                    .AddLatticeStreams("events");
-                silo.Configure<ReminderOptions>(o => o.MinimumReminderPeriod = TimeSpan.FromSeconds(1));
-            },
-            _service
+                    .AddLatticeStreams("events"),
+            client => client.AddLatticeStreams("events"),
+            silos
         );
-        await silo.StartAsync();
-        return silo;
-    }
 }

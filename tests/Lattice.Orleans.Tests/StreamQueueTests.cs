@@ -1,5 +1,4 @@
 using Lattice.Client;
-using Lattice.Cluster.Tests.Harness;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Streams;
@@ -130,7 +129,7 @@ public sealed class StreamQueueTests(LatticeFixture lattice) : IDisposable
     public async Task Events_expire_and_later_ones_are_delivered()
     {
         await PublishAsync(Open(options => options.Retention = TimeSpan.FromMilliseconds(1)), 1, 3);
-        await Eventually.Holds(CountStoredAsync, count => count == 0, Timeout, "the events expire");
+        await Eventually.HoldsAsync(CountStoredAsync, count => count == 0, Timeout, "the events expire");
         await PublishAsync(Open(), 4);
 
         Assert.Equal([4], await new Owner(Open()).ReadAsync());

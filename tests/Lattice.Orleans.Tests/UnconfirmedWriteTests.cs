@@ -1,5 +1,4 @@
 using Lattice.Client;
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Grains.Requests;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -108,7 +107,7 @@ public sealed class UnconfirmedWriteTests : IDisposable
         _link.LosesAnswers = false;
 
         Assert.Equal(known, state.ETag);
-        await Eventually.Holds(StoredAsync, stored => stored?.Text.Contains(item) == true, Timeout, "the write is applied");
+        await Eventually.HoldsAsync(StoredAsync, stored => stored?.Text.Contains(item) == true, Timeout, "the write is applied");
     }
 
     /// <summary>Repeats a call like a grain, while the client connects again.</summary>

@@ -1,7 +1,6 @@
 using Lattice.Simulation.Clients;
 using Lattice.Simulation.History;
 using Lattice.Simulation.Runtime;
-using Xunit;
 
 namespace Lattice.Simulation.Tests;
 

@@ -8,7 +8,6 @@ using Lattice.Simulation.Breaks;
 using Lattice.Simulation.Cluster;
 using Lattice.Simulation.Library;
 using Lattice.Simulation.Runtime;
-using Xunit;
 
 namespace Lattice.Simulation.Tests;
 

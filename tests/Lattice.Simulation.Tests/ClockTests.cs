@@ -1,9 +1,7 @@
 using Lattice.Core.Commands;
 using Lattice.Core.State;
-using Lattice.Core.Tests;
 using Lattice.Simulation.Cluster;
 using Lattice.Simulation.Runtime;
-using Xunit;
 
 namespace Lattice.Simulation.Tests;
 

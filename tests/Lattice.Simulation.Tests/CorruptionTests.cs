@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Lattice.Simulation.Faults;
 using Lattice.Simulation.Runtime;
-using Xunit;
 using Xunit.Abstractions;
 
 namespace Lattice.Simulation.Tests;
@@ -13,6 +12,11 @@ namespace Lattice.Simulation.Tests;
 public sealed class CorruptionTests(ITestOutputHelper output)
 {
     [Fact]
+    public void Corruptions_in_a_few_seeds_are_detected_before_they_do_harm() =>
+        Assert.Contains(CorruptionSummary.Of(Run(first: 501, count: 10, corrupts: true)), c => c.Noticed > 0);
+
+    [Fact]
+    [Full(Part.Simulator)]
     public void Every_corruption_is_detected_before_it_does_harm()
     {
         Coverage coverage = Run(first: 1, count: 120, corrupts: true);
@@ -27,6 +31,7 @@ public sealed class CorruptionTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Full(Part.Simulator)]
     public void An_applied_index_ahead_of_the_data_is_detected_before_any_read()
     {
         Coverage coverage = Run(first: 2_001, count: 40, corrupts: true, CorruptionKinds.AppliedIndex);
@@ -39,6 +44,7 @@ public sealed class CorruptionTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Full(Part.Simulator)]
     public void An_entry_corrupted_in_memory_is_detected_before_it_is_written_sent_or_applied()
     {
         Coverage coverage = Run(first: 4_001, count: 60, corrupts: true, CorruptionKinds.EntryBit);
@@ -48,6 +54,7 @@ public sealed class CorruptionTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Full(Part.Simulator)]
     public void A_command_with_another_effect_on_one_node_is_detected_by_the_others()
     {
         Coverage coverage = Run(first: 3_001, count: 40, corrupts: true, CorruptionKinds.Command);
@@ -65,6 +72,7 @@ public sealed class CorruptionTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Full(Part.Simulator)]
     public void There_is_no_false_alarm() =>
         Assert.All(CorruptionSummary.Of(Run(first: 1_001, count: 100, corrupts: false)), c => Assert.Equal(0, c.Injected + c.Noticed));
 

@@ -1,12 +1,10 @@
 using Lattice.Core.Replication;
-using Lattice.Core.Tests;
 using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
 using Lattice.Simulation.Clients;
 using Lattice.Simulation.Cluster;
 using Lattice.Simulation.Network;
 using Lattice.Simulation.Runtime;
-using Xunit;
 
 namespace Lattice.Simulation.Tests;
 

@@ -7,7 +7,6 @@ using Lattice.Grains.Requests;
 using Lattice.Simulation.Clients;
 using Lattice.Simulation.Cluster;
 using Lattice.Simulation.Runtime;
-using Xunit;
 using Command = Lattice.Grains.Requests.Command;
 using Operation = Lattice.Grains.Requests.Operation;
 

@@ -2,7 +2,6 @@ using Lattice.Grains.Requests;
 using Lattice.Simulation.Cluster;
 using Lattice.Simulation.Disk;
 using Lattice.Simulation.Runtime;
-using Xunit;
 
 namespace Lattice.Simulation.Tests;
 

@@ -5,7 +5,6 @@ using Lattice.Grains.Requests;
 using Lattice.Simulation.Clients;
 using Lattice.Simulation.Cluster;
 using Lattice.Simulation.Runtime;
-using Xunit;
 
 namespace Lattice.Simulation.Tests;
 

@@ -1,6 +1,5 @@
 using Lattice.Simulation.History;
 using Lattice.Simulation.Runtime;
-using Xunit;
 using static Lattice.Simulation.History.RegisterOperation;
 
 namespace Lattice.Simulation.Tests;

@@ -1,10 +1,8 @@
 using System.Text;
-using Lattice.Core.Tests;
 using Lattice.Core.Upgrade;
 using Lattice.Simulation.Cluster;
 using Lattice.Simulation.History;
 using Lattice.Simulation.Runtime;
-using Xunit;
 
 namespace Lattice.Simulation.Tests;
 

@@ -1,7 +1,6 @@
 using Lattice.Simulation.CommandLine;
 using Lattice.Simulation.Faults;
 using Lattice.Simulation.Runtime;
-using Xunit;
 
 namespace Lattice.Simulation.Tests;
 

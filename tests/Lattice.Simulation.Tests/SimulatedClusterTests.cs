@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using Lattice.Simulation.Runtime;
-using Xunit;
 using Xunit.Abstractions;
 
 namespace Lattice.Simulation.Tests;
@@ -17,11 +16,18 @@ public sealed class SimulatedClusterTests(ITestOutputHelper output)
     // Between the fixed seeds and those of other tests.
     private const ulong DefaultSeed = 1_000_000;
 
+    [Fact]
+    public void Clusters_keep_every_guarantee_with_a_few_seeds() =>
+        RunAll(first: 501, count: 20, breakRule: null, report =>
+            Assert.True(report.Failure is null, $"seed {report.Seed}: {report.Failure}")
+        );
+
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [Full(Part.Simulator)]
     public void Clusters_keep_every_guarantee_under_all_faults(int block)
     {
         ConcurrentBag<RunReport> reports = [];
@@ -39,6 +45,8 @@ public sealed class SimulatedClusterTests(ITestOutputHelper output)
 
     /// <summary>CI gives the first seed (<c>LATTICE_SIMULATION_SEED</c>), another one for each commit.</summary>
     [Fact]
+    [Full(Part.Simulator)]
+    [Promise]
     public void Clusters_keep_every_guarantee_with_the_seeds_of_this_commit()
     {
         string? given = Environment.GetEnvironmentVariable("LATTICE_SIMULATION_SEED");
@@ -64,6 +72,7 @@ public sealed class SimulatedClusterTests(ITestOutputHelper output)
     [InlineData("read-without-lock")]
     [InlineData("abort-after-commit")]
     [InlineData("watch-late-after-move")]
+    [Full(Part.Simulator)]
     public void A_deliberate_defect_is_detected_within_200_seeds(string rule)
     {
         for (ulong seed = 1; seed <= 200; seed++)

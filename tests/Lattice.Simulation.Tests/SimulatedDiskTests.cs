@@ -1,7 +1,6 @@
 using Lattice.Core.Disk;
 using Lattice.Simulation.Disk;
 using Lattice.Simulation.Runtime;
-using Xunit;
 
 namespace Lattice.Simulation.Tests;
 

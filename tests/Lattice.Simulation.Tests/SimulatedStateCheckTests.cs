@@ -1,5 +1,4 @@
 using Lattice.Core.Storage;
-using Lattice.Core.Tests.Verification;
 using Lattice.Simulation.Runtime;
 using Lattice.Simulation.State;
 

@@ -2,7 +2,6 @@ using System.Text;
 using Lattice.Core.Storage;
 using Lattice.Simulation.Runtime;
 using Lattice.Simulation.State;
-using Xunit;
 
 namespace Lattice.Simulation.Tests;
 

@@ -7,7 +7,6 @@ using Lattice.Grains.Requests;
 using Lattice.Simulation.Breaks;
 using Lattice.Simulation.Cluster;
 using Lattice.Simulation.Runtime;
-using Xunit;
 
 namespace Lattice.Simulation.Tests;
 

@@ -4,7 +4,6 @@ using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
 using Lattice.Simulation.Library;
 using Lattice.Simulation.Runtime;
-using Xunit;
 
 namespace Lattice.Simulation.Tests;
 

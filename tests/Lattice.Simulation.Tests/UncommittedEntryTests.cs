@@ -1,12 +1,10 @@
 using Lattice.Core.Consensus;
 using Lattice.Core.Replication;
-using Lattice.Core.Tests;
 using Lattice.Core.Tracing;
 using Lattice.Simulation.Clients;
 using Lattice.Simulation.Cluster;
 using Lattice.Simulation.Faults;
 using Lattice.Simulation.Runtime;
-using Xunit;
 
 namespace Lattice.Simulation.Tests;
 

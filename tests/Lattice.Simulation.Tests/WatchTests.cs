@@ -2,7 +2,6 @@ using Lattice.Client;
 using Lattice.Core.Catalog;
 using Lattice.Grains.Requests;
 using Lattice.Simulation.Cluster;
-using Xunit;
 
 namespace Lattice.Simulation.Tests;
 

@@ -5,7 +5,6 @@ using Lattice.Core.Consensus;
 using Lattice.Core.Log;
 using Lattice.Simulation.Disk;
 using Lattice.Simulation.Runtime;
-using Xunit;
 
 namespace Lattice.Simulation.Tests;
 

@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json.Nodes;
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Core.Consensus;
 using Lattice.Core.Divergences;
 using Lattice.Core.Reports;
@@ -388,7 +387,7 @@ public sealed class DivergenceAnalystTests
         using var cancellation = new CancellationTokenSource();
         Task<ReportedAnalysis> analysis = Analyst(Settings(AiProvider.OpenAi, server), redact: false)
             .AnalyzeAsync(Report(), cancellation.Token);
-        await Eventually.Holds(() => server.Requests.Count == 1, TimeSpan.FromSeconds(30), "the model is asked");
+        await Eventually.HoldsAsync(() => server.Requests.Count == 1, TimeSpan.FromSeconds(30), "the model is asked");
 
         await cancellation.CancelAsync();
 

@@ -14,15 +14,15 @@ public sealed class HaltedNodeAnalysisTests : IDisposable
           "candidates": [ { "class": "memory-corruption", "score": 0.9, "evidenceFor": ["It is."], "evidenceAgainst": [] } ] }
         """;
 
-    private readonly string _root = Directory.CreateTempSubdirectory("lattice-halted-").FullName;
+    private readonly TestFolder _root = new();
     private readonly PhysicalDisk _disk = new();
     private readonly StringWriter _output = new();
 
-    private string Data => Path.Combine(_root, "data");
+    private string Data => Path.Combine(_root.Path, "data");
 
     private string ReportPath => Path.Combine(Data, DivergenceReportFile.FileName);
 
-    public void Dispose() => Directory.Delete(_root, recursive: true);
+    public void Dispose() => _root.Dispose();
 
     [Fact]
     public async Task The_models_analysis_is_added_to_the_report_and_logged()
@@ -128,7 +128,7 @@ public sealed class HaltedNodeAnalysisTests : IDisposable
             endpoint = "{server.Address}v1"
             model = "m"
             """;
-        SettingsResult read = SettingsFile.Parse(text, "node1.toml", 1, new LatticePaths(_root));
+        SettingsResult read = SettingsFile.Parse(text, "node1.toml", 1, new LatticePaths(_root.Path));
         Assert.Empty(read.Errors);
         return read.Settings!;
     }

@@ -5,9 +5,9 @@ namespace Lattice.Cluster.Tests.Analysis;
 
 public sealed class MachineFactsTests : IDisposable
 {
-    private readonly string _root = Directory.CreateTempSubdirectory("lattice-machine-").FullName;
+    private readonly TestFolder _root = new();
 
-    public void Dispose() => Directory.Delete(_root, recursive: true);
+    public void Dispose() => _root.Dispose();
 
     [Fact]
     public void Processor_memory_and_the_counters_that_the_kernel_shows_are_read()
@@ -22,7 +22,7 @@ public sealed class MachineFactsTests : IDisposable
         Put("sys/block/nvme0n1/size", "100\n");
         Put("sys/fs/ext4/sda1/errors_count", "2\n");
 
-        ReportedMachine machine = MachineFacts.Read(_root);
+        ReportedMachine machine = MachineFacts.Read(_root.Path);
 
         Assert.Equal("An x86 processor @ 3 GHz", machine.Processor);
         Assert.Equal(16303000L << 10, machine.MemoryBytes);
@@ -37,7 +37,7 @@ public sealed class MachineFactsTests : IDisposable
         Put("sys/devices/system/edac/mc/mc0/ce_count", "many\n");
         Put("sys/devices/system/edac/mc/mc0/ue_count", "0\n");
 
-        ReportedMachine machine = MachineFacts.Read(_root);
+        ReportedMachine machine = MachineFacts.Read(_root.Path);
 
         Assert.Equal((null, null), (machine.Processor, machine.MemoryBytes));
         Assert.Empty(machine.MemoryErrors);
@@ -55,7 +55,7 @@ public sealed class MachineFactsTests : IDisposable
 
     private void Put(string path, string content)
     {
-        string file = Path.Combine(_root, path);
+        string file = Path.Combine(_root.Path, path);
         Directory.CreateDirectory(Path.GetDirectoryName(file)!);
         File.WriteAllText(file, content);
     }

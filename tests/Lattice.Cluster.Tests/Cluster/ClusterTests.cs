@@ -4,7 +4,6 @@ using Lattice.Cluster.Tests.Harness;
 using Lattice.Core.Disk;
 using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
-using Lattice.Core.Tests;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
 using Lattice.Silo.Requests;
@@ -19,7 +18,7 @@ public sealed class ClusterTests
     [InlineData("lease")]
     public async Task A_write_through_one_node_is_visible_through_every_other(string readMode)
     {
-        await using var cluster = new TestCluster { ReadMode = readMode };
+        await using var cluster = new InProcessCluster { ReadMode = readMode };
         await cluster.StartAsync();
         await using LatticeClient writer = await cluster.ConnectAsync(1);
         for (int i = 0; i < 50; i++)
@@ -40,7 +39,7 @@ public sealed class ClusterTests
     [Fact]
     public async Task A_cluster_of_one_node_serves()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         await cluster.StartAsync();
         await using LatticeClient client = await cluster.ConnectAsync();
 
@@ -52,7 +51,7 @@ public sealed class ClusterTests
     [Fact]
     public async Task A_record_that_never_expires_is_readable_and_so_are_others()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         await using LatticeClient client = await cluster.ConnectAsync();
@@ -85,12 +84,12 @@ public sealed class ClusterTests
     [Fact]
     public async Task A_client_with_one_configured_node_survives_the_loss_of_that_node()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new InProcessCluster();
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         await using LatticeClient client = await cluster.ConnectAsync(1);
         await client.PutAsync("key", "value");
-        await Eventually.Holds(
+        await Eventually.HoldsAsync(
             () => cluster.Nodes.All(node => cluster[node].Services.GetRequiredService<RequestReceiver>().Open == 1),
             TimeSpan.FromSeconds(30),
             "the client is connected to all members"
@@ -106,7 +105,7 @@ public sealed class ClusterTests
     [Fact]
     public async Task Writes_continue_while_a_leader_answers_many_reads()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         ReplicaHost leader = cluster[1].Host;
@@ -129,7 +128,7 @@ public sealed class ClusterTests
     [Fact]
     public async Task A_leader_that_shuts_down_transfers_its_leadership_and_no_write_is_lost()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new InProcessCluster();
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         int leader = cluster.LeaderOf(1);
@@ -151,7 +150,7 @@ public sealed class ClusterTests
     [Fact]
     public async Task A_call_to_a_stopped_replica_fails_at_once()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         ReplicaHost host = cluster[1].Host;
@@ -170,7 +169,7 @@ public sealed class ClusterTests
     [Fact]
     public async Task All_data_is_there_when_two_of_three_stopped_nodes_restart()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new InProcessCluster();
         await cluster.StartAsync();
         Dictionary<string, string> written;
         await using (LatticeClient client = await cluster.ConnectAsync())
@@ -198,7 +197,7 @@ public sealed class ClusterTests
     [Fact]
     public async Task A_returning_node_catches_up_with_small_writes_that_had_large_results()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new InProcessCluster();
         await cluster.StartAsync();
         await using LatticeClient client = await cluster.ConnectAsync(1, 2);
         await client.PutAsync("large", new string('l', 1_000_000));
@@ -211,7 +210,7 @@ public sealed class ClusterTests
 
         await cluster.StartAsync(3);
 
-        await TestCluster.WaitForStatusAsync(
+        await InProcessCluster.WaitForStatusAsync(
             client,
             s =>
                 s.Nodes.All(n => n.Reachable && n.Groups.Count == 3)
@@ -223,12 +222,12 @@ public sealed class ClusterTests
     [Fact]
     public async Task Status_shows_every_node_and_which_cannot_be_reached()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new InProcessCluster();
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         await using LatticeClient client = await cluster.ConnectAsync(1, 2);
 
-        ClusterStatus all = await TestCluster.WaitForStatusAsync(
+        ClusterStatus all = await InProcessCluster.WaitForStatusAsync(
             client,
             s => s.Nodes.All(n => n.Reachable && n.Groups.Count == 3),
             "every node answers with its groups"
@@ -239,14 +238,14 @@ public sealed class ClusterTests
             Assert.Equal([1, 2, 3], node.Groups[0].Voters);
             Assert.True(node.DataBytes > 0 && node.FreeBytes > 0 && node.UptimeSeconds > 0 && node.SyncOnWrite);
         });
-        await TestCluster.WaitForStatusAsync(
+        await InProcessCluster.WaitForStatusAsync(
             client,
             s => s.Nodes.All(n => n.Peers.All(p => p is { Alive: true, RoundTripUs: > 0 })),
             "round trips are measured"
         );
 
         await cluster.StopAsync(3);
-        await TestCluster.WaitForStatusAsync(
+        await InProcessCluster.WaitForStatusAsync(
             client,
             s => s.Nodes.Select(n => (n.Node, n.Reachable)).SequenceEqual([(1, true), (2, true), (3, false)]),
             "only the stopped node cannot be reached"
@@ -256,7 +255,7 @@ public sealed class ClusterTests
     [Fact]
     public async Task Reads_writes_and_node_starts_work_after_the_membership_file_is_deleted()
     {
-        await using var cluster = new TestCluster(database: TestCluster.Sqlite);
+        await using var cluster = new InProcessCluster(database: InProcessCluster.Sqlite);
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         await using LatticeClient client = await cluster.ConnectAsync();
@@ -276,7 +275,7 @@ public sealed class ClusterTests
 
         await load.VerifyAsync();
         await using LatticeClient through3 = await cluster.ConnectAsync(3);
-        ClusterStatus status = await TestCluster.WaitForStatusAsync(
+        ClusterStatus status = await InProcessCluster.WaitForStatusAsync(
             through3,
             s => s.Nodes.All(n => n.Reachable),
             "the node that started sees all others"
@@ -287,7 +286,7 @@ public sealed class ClusterTests
     [Fact]
     public async Task Two_nodes_cannot_use_one_data_directory()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new InProcessCluster();
         await cluster.StartAsync(1);
 
         DataDirectoryInUseException refused = await Assert.ThrowsAsync<DataDirectoryInUseException>(() => cluster.StartAsync(1));
@@ -298,17 +297,17 @@ public sealed class ClusterTests
     [Fact]
     public async Task A_data_directory_of_another_node_or_cluster_is_refused_and_unchanged()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new InProcessCluster();
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         await cluster.StopAsync(3);
         string[] before = DescribeFiles(cluster.DataOf(3));
 
         NodeStartException otherNode = await Assert.ThrowsAsync<NodeStartException>(() =>
-            TestNode.StartAsync(cluster.Settings(2) with { Storage = cluster.Settings(3).Storage })
+            InProcessNode.StartAsync(cluster.Settings(2) with { Storage = cluster.Settings(3).Storage })
         );
         NodeStartException otherCluster = await Assert.ThrowsAsync<NodeStartException>(() =>
-            TestNode.StartAsync(cluster.Settings(3) with { Cluster = cluster.Settings(3).Cluster with { Name = "another" } })
+            InProcessNode.StartAsync(cluster.Settings(3) with { Cluster = cluster.Settings(3).Cluster with { Name = "another" } })
         );
 
         Assert.Contains("belongs to node 3", otherNode.Message, StringComparison.Ordinal);

@@ -1,5 +1,4 @@
 using Lattice.Client;
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Grains;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -14,7 +13,7 @@ public sealed class GatewayListTests
     [Fact]
     public async Task An_Orleans_client_with_one_configured_node_survives_the_loss_of_that_node()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new InProcessCluster();
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
@@ -32,11 +31,16 @@ public sealed class GatewayListTests
 
         // All calls of a client to one grain use the same gateway, so each call uses another grain.
         int key = 0;
-        await Eventually.Holds(() => IdAsync(key++), id => id is 2 or 3, Timeout, "calls go through a node that the client was not given");
+        await Eventually.HoldsAsync(
+            () => IdAsync(key++),
+            id => id is 2 or 3,
+            Timeout,
+            "calls go through a node that the client was not given"
+        );
 
         await cluster.StopAsync(1);
 
-        await Eventually.Holds(() => IdAsync(0), id => id is 2 or 3, Timeout, "calls go on through the others");
+        await Eventually.HoldsAsync(() => IdAsync(0), id => id is 2 or 3, Timeout, "calls go on through the others");
         await host.StopAsync();
 
         async Task<int> IdAsync(int key)

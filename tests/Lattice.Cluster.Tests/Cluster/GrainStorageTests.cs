@@ -19,7 +19,7 @@ public sealed class GrainStorageTests
     [Fact]
     public async Task State_stored_by_one_node_is_read_by_another_and_is_JSON_in_the_database()
     {
-        await using var cluster = new TestCluster(nodes: 2, TestCluster.Sqlite);
+        await using var cluster = new InProcessCluster(nodes: 2, InProcessCluster.Sqlite);
         await cluster.StartAsync();
 
         await StorageOf(cluster[1]).WriteStateAsync("note", Id, new GrainState<Note>(new Note { Text = "kept" }));
@@ -37,7 +37,7 @@ public sealed class GrainStorageTests
     [Fact]
     public async Task Without_a_database_state_is_kept_in_the_system_group()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         await cluster.StartAsync();
 
         Assert.IsType<SystemGrainStorage>(StorageOf(cluster[1]));
@@ -46,7 +46,7 @@ public sealed class GrainStorageTests
     [Fact]
     public async Task Reads_and_writes_continue_while_grain_storage_is_unavailable()
     {
-        await using var cluster = new TestCluster(database: TestCluster.Sqlite);
+        await using var cluster = new InProcessCluster(database: InProcessCluster.Sqlite);
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         await using LatticeClient client = await cluster.ConnectAsync();
@@ -71,7 +71,7 @@ public sealed class GrainStorageTests
     [Fact]
     public async Task State_is_kept_in_the_system_group_for_all_nodes()
     {
-        await using var cluster = new TestCluster(nodes: 2);
+        await using var cluster = new InProcessCluster(nodes: 2);
         await cluster.StartAsync();
         SystemGrainStorage one = ActivatorUtilities.CreateInstance<SystemGrainStorage>(cluster[1].Services);
         SystemGrainStorage two = ActivatorUtilities.CreateInstance<SystemGrainStorage>(cluster[2].Services);
@@ -94,7 +94,7 @@ public sealed class GrainStorageTests
     [Fact]
     public async Task Writes_to_the_system_group_succeed_while_its_leader_changes()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new InProcessCluster();
         await cluster.StartAsync();
         IGrainStorage storage = ActivatorUtilities.CreateInstance<SystemGrainStorage>(cluster[1].Services);
         using var end = new CancellationTokenSource();
@@ -106,8 +106,8 @@ public sealed class GrainStorageTests
         for (int changes = 0; changes < 10; changes++)
         {
             int leader = 0;
-            await Eventually.Holds(() => (leader = cluster.LeaderOf(SystemCatalog.Group)) != 0, Timeout, "the group has a leader");
-            await Eventually.Holds(() => HasLeft(leader), Timeout, "the leader has changed");
+            await Eventually.HoldsAsync(() => (leader = cluster.LeaderOf(SystemCatalog.Group)) != 0, Timeout, "the group has a leader");
+            await Eventually.HoldsAsync(() => HasLeft(leader), Timeout, "the leader has changed");
         }
 
         await end.CancelAsync();
@@ -135,11 +135,12 @@ public sealed class GrainStorageTests
         }
     }
 
-    [SkippableFact]
+    [Fact]
+    [Full(Part.Membership)]
     public async Task State_is_kept_in_PostgreSQL()
     {
         using var server = new PrivatePostgreSql();
-        await using var cluster = new TestCluster(
+        await using var cluster = new InProcessCluster(
             nodes: 1,
             database: new MembershipSettings(MembershipProvider.PostgreSql, server.NewDatabase())
         );
@@ -152,5 +153,5 @@ public sealed class GrainStorageTests
         Assert.Equal("kept", read.State!.Text);
     }
 
-    private static IGrainStorage StorageOf(TestNode node) => node.Services.GetRequiredKeyedService<IGrainStorage>(LatticeStorage.Name);
+    private static IGrainStorage StorageOf(InProcessNode node) => node.Services.GetRequiredKeyedService<IGrainStorage>(LatticeStorage.Name);
 }

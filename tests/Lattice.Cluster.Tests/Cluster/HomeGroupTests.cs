@@ -1,6 +1,5 @@
 using System.Text;
 using Lattice.Client;
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Core.Upgrade;
 using Lattice.Grains;
 using Lattice.Grains.HomeGroups;
@@ -20,7 +19,7 @@ public sealed class HomeGroupTests
     [Fact]
     public async Task A_batch_for_several_groups_is_executed_once_although_it_is_repeated_through_another_node()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new InProcessCluster();
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         await using LatticeClient client = await cluster.ConnectAsync();
@@ -50,7 +49,7 @@ public sealed class HomeGroupTests
     [Fact]
     public async Task Slots_do_not_return_to_their_former_group_while_a_forwarded_write_may_be_repeated()
     {
-        await using var cluster = new TestCluster(nodes: 1) { Configure = settings => settings with { Shards = 1 } };
+        await using var cluster = new InProcessCluster(nodes: 1) { Configure = settings => settings with { Shards = 1 } };
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         await using LatticeClient client = await cluster.ConnectAsync();
@@ -63,7 +62,7 @@ public sealed class HomeGroupTests
             Into = Home,
             Who = "test",
         };
-        await Eventually.Holds(
+        await Eventually.HoldsAsync(
             () => client.Administration.PlanOperationAsync(merge),
             plan => plan.Refusal is null,
             Timeout,
@@ -78,9 +77,9 @@ public sealed class HomeGroupTests
     [Fact]
     public async Task Requests_wait_for_a_key_that_an_abandoned_transaction_has_locked()
     {
-        await using var cluster = new TestCluster(nodes: 1) { Configure = settings => settings with { Shards = 1 } };
+        await using var cluster = new InProcessCluster(nodes: 1) { Configure = settings => settings with { Shards = 1 } };
         await cluster.StartAsync();
-        await Eventually.Holds(() => cluster[1].Host.Level == FeatureLevels.Newest, Timeout, "the cluster has transactions");
+        await Eventually.HoldsAsync(() => cluster[1].Host.Level == FeatureLevels.Newest, Timeout, "the cluster has transactions");
         byte[] key = "key"u8.ToArray();
         var prepare = new Command([], [Operation.Delete(key)]) { Step = new TransactionStep(TransactionPhase.Prepare, 1, []) };
 
@@ -101,10 +100,10 @@ public sealed class HomeGroupTests
             [.. keys.Select((key, i) => (sequence + (ulong)i, new Command([Condition.IsAbsent(key)], [Operation.Put(key, key)])))]
         );
 
-    private static async Task<CommandResult[]> WriteAsync(TestCluster cluster, int node, byte[] batch)
+    private static async Task<CommandResult[]> WriteAsync(InProcessCluster cluster, int node, byte[] batch)
     {
         // Like a client, repeats the batch if a leader was lost.
-        ShardReply reply = await Eventually.Holds(
+        ShardReply reply = await Eventually.HoldsAsync(
             () => RouterOf(cluster, node).WriteAsync(Home, new ShardRequest { Payload = batch, TimeoutMs = 20_000 }).AsTask(),
             answer => answer.Status == ShardStatus.Ok,
             Timeout,
@@ -113,11 +112,12 @@ public sealed class HomeGroupTests
         return WriteBatch.DecodeResults(reply.Payload);
     }
 
-    private static HomeGroupRouter RouterOf(TestCluster cluster, int node) => cluster[node].Services.GetRequiredService<HomeGroupRouter>();
+    private static HomeGroupRouter RouterOf(InProcessCluster cluster, int node) =>
+        cluster[node].Services.GetRequiredService<HomeGroupRouter>();
 
-    private static async Task SplitAsync(TestCluster cluster, LatticeClient client)
+    private static async Task SplitAsync(InProcessCluster cluster, LatticeClient client)
     {
-        await Eventually.Holds(
+        await Eventually.HoldsAsync(
             () => cluster.Nodes.All(node => cluster[node].Host.Status().Level == FeatureLevels.Newest),
             Timeout,
             "the new cluster uses its newest features"
@@ -130,7 +130,7 @@ public sealed class HomeGroupTests
             Who = "test",
         };
         Assert.Null((await client.Administration.StartOperationAsync(split)).Refusal);
-        await Eventually.Holds(
+        await Eventually.HoldsAsync(
             () => cluster.Nodes.All(node => cluster[node].Host.Catalog is { Moved.IsEmpty: false, Moves.IsEmpty: true }),
             Timeout,
             "the group is split"

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Lattice.Client;
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Grains;
 using Lattice.Grains.Operations;
 using Microsoft.Extensions.DependencyInjection;
@@ -18,7 +17,7 @@ public sealed class OperationTests
     [Fact]
     public async Task A_wrong_add_node_can_be_corrected_cancelled_and_removed_while_the_node_is_unreachable()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         await cluster.StartAsync();
         await using LatticeClient client = await cluster.ConnectAsync();
         OperationReport wrong = await BeginAsync(client, OperationKind.AddNode, Wrong);
@@ -46,13 +45,13 @@ public sealed class OperationTests
     [Fact]
     public async Task A_cancelled_backup_sends_no_more_data()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         await cluster.StartAsync();
         await using LatticeClient client = await cluster.ConnectAsync();
         var id = Guid.NewGuid();
         Assert.Null((await client.Administration.OpenBackupAsync(1, id, "anna")).Refusal);
         OperationReport backup = (
-            await Eventually.Holds(
+            await Eventually.HoldsAsync(
                 () => client.Administration.FindOperationAsync(id),
                 o => o is not null,
                 Timeout,
@@ -75,7 +74,7 @@ public sealed class OperationTests
     [Fact]
     public async Task An_add_node_that_replaces_a_pending_remove_node_is_accepted_for_a_member()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         IOperation adding = cluster[1]
@@ -103,7 +102,7 @@ public sealed class OperationTests
     [Trait("Share", "Full")]
     public async Task Cancelled_operations_leave_a_node_in_all_groups_or_in_none()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new InProcessCluster();
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         await using LatticeClient client = await cluster.ConnectAsync(1, 2);
@@ -134,7 +133,7 @@ public sealed class OperationTests
         await cluster.StopAsync(3);
         await cluster.StartAsync(3);
         OperationReport adding = await BeginAsync(client, OperationKind.AddNode, cluster.Settings(3).Self.Address, node: 3);
-        await Eventually.Holds(
+        await Eventually.HoldsAsync(
             () => client.Administration.FindOperationAsync(adding.Request.Id),
             o => o!.Steps[3].State != OperationState.Waiting,
             Timeout,
@@ -167,7 +166,7 @@ public sealed class OperationTests
     }
 
     private static Task<OperationReport?> WaitingAsync(LatticeClient client, OperationReport begun) =>
-        Eventually.Holds(
+        Eventually.HoldsAsync(
             () => client.Administration.FindOperationAsync(begun.Request.Id),
             o => o!.Steps[2].State == OperationState.Running,
             Timeout,
@@ -176,7 +175,7 @@ public sealed class OperationTests
 
     private static async Task<OperationReport> EndAsync(LatticeClient client, OperationReport begun) =>
         (
-            await Eventually.Holds(
+            await Eventually.HoldsAsync(
                 () => client.Administration.FindOperationAsync(begun.Request.Id),
                 o => o!.HasEnded,
                 Timeout,

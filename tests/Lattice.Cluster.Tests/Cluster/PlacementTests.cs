@@ -17,7 +17,7 @@ public sealed class PlacementTests
     [Fact]
     public async Task Groups_move_by_hand_and_every_node_answers_for_them()
     {
-        await using var cluster = new TestCluster(nodes: 4) { Configure = c => c with { Shards = 1 } };
+        await using var cluster = new InProcessCluster(nodes: 4) { Configure = c => c with { Shards = 1 } };
         await using LatticeClient client = await StartAsync(cluster);
         await using var writers = new Writers(client, 2);
         await AssertRefusedAsync(client, Request(OperationKind.Rebalance), "--replicas 3");
@@ -51,7 +51,7 @@ public sealed class PlacementTests
     [Fact]
     public async Task The_groups_of_a_lost_node_get_three_replicas_again_even_while_balancing_is_paused()
     {
-        await using var cluster = new TestCluster(nodes: 4)
+        await using var cluster = new InProcessCluster(nodes: 4)
         {
             Configure = c => c with { Replicas = 3, ReplaceAfter = TimeSpan.FromSeconds(3) },
         };
@@ -62,7 +62,7 @@ public sealed class PlacementTests
 
         await cluster.StopAsync(lost);
 
-        await TestCluster.WaitForStatusAsync(
+        await InProcessCluster.WaitForStatusAsync(
             client,
             status => ClusterView.Of(status).Placement!.Groups.All(g => g.Nodes.SequenceEqual(cluster.Nodes.Except([lost]))),
             "all groups are on the other nodes"
@@ -78,19 +78,19 @@ public sealed class PlacementTests
     [Fact]
     public async Task A_large_group_is_split_automatically_and_frees_the_space_of_the_moved_records()
     {
-        await using var cluster = new TestCluster(nodes: 1) { Configure = c => c with { Shards = 1, SplitBytes = 16 << 20 } };
+        await using var cluster = new InProcessCluster(nodes: 1) { Configure = c => c with { Shards = 1, SplitBytes = 16 << 20 } };
         await using LatticeClient client = await StartAsync(cluster);
         await RunAsync(client, Request(OperationKind.PauseBalancing));
         await Task.WhenAll(
             Enumerable.Range(0, 3_000).Select(i => client.PutAsync(BitConverter.GetBytes(i), RandomNumberGenerator.GetBytes(8_000)))
         );
         cluster[1].Host.Administration.CompactLog(0);
-        await Eventually.Holds(() => cluster[1].Host.Placement.UsageOf(1).Bytes > 20 << 20, Timeout, "the group is large");
+        await Eventually.HoldsAsync(() => cluster[1].Host.Placement.UsageOf(1).Bytes > 20 << 20, Timeout, "the group is large");
         Assert.Single(cluster[1].Host.Catalog.Groups);
 
         await RunAsync(client, Request(OperationKind.ResumeBalancing));
 
-        await Eventually.Holds(
+        await Eventually.HoldsAsync(
             () => cluster[1].Host.Placement.UsageOf(1) is { Bytes: < 14 << 20, IsShrinking: false },
             Timeout,
             "it is smaller"
@@ -99,9 +99,9 @@ public sealed class PlacementTests
         Assert.EndsWith("split_mb is 16", split.Request.Reason, StringComparison.Ordinal);
     }
 
-    private static async Task AssertAnswersWithoutReplicaAsync(TestNode node)
+    private static async Task AssertAnswersWithoutReplicaAsync(InProcessNode node)
     {
-        await Eventually.Holds(() => node.Host.StatusOf(1) is null, Timeout, "the node has deleted its replica");
+        await Eventually.HoldsAsync(() => node.Host.StatusOf(1) is null, Timeout, "the node has deleted its replica");
         IShardGrain shard = node.Services.GetRequiredService<IGrainFactory>().GetGrain<IShardGrain>(1);
         byte[] key = Guid.NewGuid().ToByteArray();
         ShardReply written = await shard.Write(new ShardRequest { Payload = SystemRecordBatch.Write(key, [7]), TimeoutMs = 20_000 });
@@ -110,11 +110,11 @@ public sealed class PlacementTests
         Assert.Equal([7], SystemRecordBatch.DecodeRead(read.Payload).Value.ToArray());
     }
 
-    private static async Task<LatticeClient> StartAsync(TestCluster cluster)
+    private static async Task<LatticeClient> StartAsync(InProcessCluster cluster)
     {
         await cluster.StartAsync();
         LatticeClient client = await cluster.ConnectAsync();
-        await TestCluster.WaitForStatusAsync(
+        await InProcessCluster.WaitForStatusAsync(
             client,
             status => ClusterView.Of(status).Health == ClusterHealth.Healthy && status.Nodes.All(n => n.Level == FeatureLevels.Newest),
             "the cluster is healthy"
@@ -126,7 +126,7 @@ public sealed class PlacementTests
     {
         static bool IsSettled(ClusterView view) =>
             view.Health == ClusterHealth.Healthy && view.Placement!.Groups.All(g => g is { Nodes.Count: 3, MovesTo: [] });
-        ClusterStatus status = await TestCluster.WaitForStatusAsync(
+        ClusterStatus status = await InProcessCluster.WaitForStatusAsync(
             client,
             s => IsSettled(ClusterView.Of(s)),
             "all groups have three replicas"
@@ -148,7 +148,7 @@ public sealed class PlacementTests
     private static async Task RunAsync(LatticeClient client, OperationRequest request)
     {
         Assert.Null((await client.Administration.StartOperationAsync(request)).Refusal);
-        OperationReport? report = await Eventually.Holds(
+        OperationReport? report = await Eventually.HoldsAsync(
             () => client.Administration.FindOperationAsync(request.Id),
             found => found?.HasEnded == true,
             Timeout,

@@ -1,19 +1,21 @@
 using Lattice.Client;
 using Lattice.Cluster.Tests.Harness;
-using Lattice.Cluster.Tests.Membership;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Membership;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Cluster.Tests.Cluster;
 
+[Full(Part.Membership)]
 public sealed class PostgreSqlClusterTests
 {
-    [SkippableFact]
+    [Fact]
     public async Task Reads_and_writes_continue_without_PostgreSQL_and_a_node_starts_when_it_returns()
     {
         using var server = new PrivatePostgreSql();
-        await using var cluster = new TestCluster(database: new MembershipSettings(MembershipProvider.PostgreSql, server.NewDatabase()));
+        await using var cluster = new InProcessCluster(
+            database: new MembershipSettings(MembershipProvider.PostgreSql, server.NewDatabase())
+        );
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         await using LatticeClient client = await cluster.ConnectAsync();
@@ -21,7 +23,7 @@ public sealed class PostgreSqlClusterTests
         await load.UntilMoreAsync(100);
 
         server.Stop();
-        await Eventually.Holds(
+        await Eventually.HoldsAsync(
             () =>
                 cluster.Nodes.All(node =>
                     !((MovableMembershipTable)cluster[node].Services.GetRequiredService<IMembershipTable>()).IsReachable
@@ -39,7 +41,7 @@ public sealed class PostgreSqlClusterTests
 
         await load.VerifyAsync();
         await using LatticeClient through3 = await cluster.ConnectAsync(3);
-        await TestCluster.WaitForStatusAsync(
+        await InProcessCluster.WaitForStatusAsync(
             through3,
             s => s.Nodes.Count == 3 && s.Nodes.All(n => n.Reachable),
             "the node that started sees all others"

@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using Lattice.Client;
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Cluster.Tests.Membership;
 using Lattice.Silo;
 using Lattice.Silo.Configuration;
@@ -20,15 +19,25 @@ public sealed class ServerTests
     [Fact]
     public async Task It_reports_liveness_and_readiness_and_stops_on_request()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         NodeSettings settings = cluster.Settings(1);
         using var stop = new CancellationTokenSource();
         var errors = new StringWriter();
         Task<int> running = LatticeServer.RunAsync(settings, errors, stop.Token);
         using var http = new HttpClient { BaseAddress = new Uri($"http://{settings.MetricsAddress}") };
 
-        await Eventually.Holds(() => AskAsync(http, "/health/live"), status => status == HttpStatusCode.OK, Timeout, "the node is alive");
-        await Eventually.Holds(() => AskAsync(http, "/health/ready"), status => status == HttpStatusCode.OK, Timeout, "the node is ready");
+        await Eventually.HoldsAsync(
+            () => AskAsync(http, "/health/live"),
+            status => status == HttpStatusCode.OK,
+            Timeout,
+            "the node is alive"
+        );
+        await Eventually.HoldsAsync(
+            () => AskAsync(http, "/health/ready"),
+            status => status == HttpStatusCode.OK,
+            Timeout,
+            "the node is ready"
+        );
         long asked = Stopwatch.GetTimestamp();
         await stop.CancelAsync();
 
@@ -40,12 +49,14 @@ public sealed class ServerTests
     [Fact]
     public async Task A_late_startup_failure_leaves_no_port_open()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         NodeSettings settings = cluster.Settings(1);
 
         // The same happens when the other nodes are unreachable.
         InvalidOperationException failure = await Assert.ThrowsAsync<InvalidOperationException>(() =>
-            TestNode.StartAsync(settings, silo => silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(new FailingStart()))
+            InProcessNode.StartAsync(settings, silo =>
+                silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(new FailingStart())
+            )
         );
         Assert.Equal(nameof(FailingStart), failure.Message);
 
@@ -58,7 +69,7 @@ public sealed class ServerTests
     public async Task Health_probes_are_answered_when_other_clients_use_up_the_metrics_connections()
     {
         const int MostOfOneAddress = 100;
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         NodeSettings settings = cluster.Settings(1) with
         {
             HealthAddress = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{Ports.Free()}"),
@@ -69,7 +80,7 @@ public sealed class ServerTests
         {
             BaseAddress = new Uri($"http://{settings.HealthAddress}"),
         };
-        await Eventually.Holds(
+        await Eventually.HoldsAsync(
             () => AskAsync(health, "/health/ready"),
             status => status == HttpStatusCode.OK,
             Timeout,
@@ -83,7 +94,12 @@ public sealed class ServerTests
         };
 
         // Each probe is a connection, too, and may take the last free place, which evicts another idle connection.
-        await Eventually.Holds(AskBehindOthersAsync, status => status is null, Timeout, "the port for metrics takes no more connections");
+        await Eventually.HoldsAsync(
+            AskBehindOthersAsync,
+            status => status is null,
+            Timeout,
+            "the port for metrics takes no more connections"
+        );
         Assert.Equal(HttpStatusCode.OK, await AskAsync(health, "/health/live"));
         Assert.Equal(HttpStatusCode.NotFound, await AskAsync(health, "/metrics"));
 
@@ -106,12 +122,12 @@ public sealed class ServerTests
     [Fact]
     public async Task A_node_stopped_during_startup_leaves_nothing_that_others_wait_for()
     {
-        await using var cluster = new TestCluster(nodes: 1, TestCluster.Sqlite);
+        await using var cluster = new InProcessCluster(nodes: 1, InProcessCluster.Sqlite);
         NodeSettings settings = cluster.Settings(1);
         using var stop = new CancellationTokenSource();
         var errors = new StringWriter();
         Task<int> running = LatticeServer.RunAsync(settings, errors, stop.Token);
-        await Eventually.Holds(
+        await Eventually.HoldsAsync(
             () => Task.FromResult(File.Exists($"{cluster.MembershipFile}.turn")),
             exists => exists,
             Timeout,
@@ -129,7 +145,7 @@ public sealed class ServerTests
     [Fact]
     public async Task A_client_can_stop_a_node()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         Task<int> running = LatticeServer.RunAsync(cluster.Settings(1), TextWriter.Null, CancellationToken.None);
         await using (LatticeClient client = await ConnectAsync(cluster))
         {
@@ -142,7 +158,7 @@ public sealed class ServerTests
     [Fact]
     public async Task A_node_that_was_declared_dead_recovers_automatically()
     {
-        await using var cluster = new TestCluster(nodes: 1, TestCluster.Sqlite);
+        await using var cluster = new InProcessCluster(nodes: 1, InProcessCluster.Sqlite);
         NodeSettings settings = cluster.Settings(1);
         using var stop = new CancellationTokenSource();
         var errors = new StringWriter();
@@ -155,7 +171,7 @@ public sealed class ServerTests
         taken.Status = SiloStatus.Dead;
         Assert.True(await table.UpdateAsync(taken));
 
-        await Eventually.Holds(
+        await Eventually.HoldsAsync(
             async () => running.IsCompleted || (await table.ReadAllAsync()).Members.Any(m => m.Item1.Status == SiloStatus.Active),
             holds => holds,
             Timeout,
@@ -170,7 +186,7 @@ public sealed class ServerTests
     [Fact]
     public async Task A_port_in_use_is_reported_and_nothing_is_changed()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         NodeSettings settings = cluster.Settings(1);
         using var other = new TcpListener(IPAddress.Loopback, HostPort.Parse(settings.Self.Gateway).Port);
         other.Start();
@@ -186,7 +202,7 @@ public sealed class ServerTests
     [Fact]
     public async Task An_address_of_another_host_is_reported()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         NodeSettings settings = cluster.Settings(1);
         string address = string.Create(CultureInfo.InvariantCulture, $"192.0.2.7:{Ports.Free()}");
 
@@ -204,7 +220,7 @@ public sealed class ServerTests
     [Fact]
     public async Task A_membership_database_that_is_unreachable_is_reported()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         var unreachable = new MembershipSettings(
             MembershipProvider.PostgreSql,
             string.Create(CultureInfo.InvariantCulture, $"Host=127.0.0.1;Port={Ports.Free()};Database=x;Username=x;Timeout=2")
@@ -219,7 +235,7 @@ public sealed class ServerTests
     [Fact]
     public async Task A_data_directory_in_use_is_reported()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         await cluster.StartAsync();
         NodeSettings settings = cluster.Settings(1);
         var elsewhere = new PeerSettings(1, Address(), Address());
@@ -232,7 +248,7 @@ public sealed class ServerTests
     [Fact]
     public async Task A_file_in_place_of_the_data_directory_is_reported()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         NodeSettings settings = cluster.Settings(1);
         Directory.CreateDirectory(Path.GetDirectoryName(settings.Storage.DataDirectory)!);
         await File.WriteAllTextAsync(settings.Storage.DataDirectory, "");
@@ -250,7 +266,7 @@ public sealed class ServerTests
     [Fact]
     public async Task An_error_while_saving_the_state_at_shutdown_is_reported()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         NodeSettings settings = cluster.Settings(1);
         var errors = new StringWriter();
         Task<int> running = LatticeServer.RunAsync(settings, errors, CancellationToken.None);
@@ -269,7 +285,7 @@ public sealed class ServerTests
 
     private static string Address() => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{Ports.Free()}");
 
-    private static Task<LatticeClient> ConnectAsync(TestCluster cluster) => cluster.ConnectAsync();
+    private static Task<LatticeClient> ConnectAsync(InProcessCluster cluster) => cluster.ConnectAsync();
 
     /// <summary>Returns the error, a single paragraph, with which the node refuses to start.</summary>
     private static async Task<string> RefusedAsync(NodeSettings settings)

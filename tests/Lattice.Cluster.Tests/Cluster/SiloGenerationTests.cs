@@ -1,6 +1,5 @@
 using System.Reflection;
 using Lattice.Client;
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Core.Disk;
 using Lattice.Silo.Hosting;
 
@@ -18,7 +17,7 @@ public sealed class SiloGenerationTests
     [Fact]
     public async Task A_node_whose_clock_was_ahead_can_restart()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new InProcessCluster();
         await cluster.StartAsync(1, 2);
         long now = SiloAddress.AllocateNewGeneration();
         Latest.SetValue(null, now + 600);
@@ -30,7 +29,7 @@ public sealed class SiloGenerationTests
 
         await using LatticeClient client = await cluster.ConnectAsync(3);
         await client.PutAsync("key", "value");
-        await TestCluster.WaitForStatusAsync(
+        await InProcessCluster.WaitForStatusAsync(
             client,
             s => s.Nodes.Count == 3 && s.Nodes.All(n => n.Reachable),
             "all nodes reach each other"
@@ -41,7 +40,7 @@ public sealed class SiloGenerationTests
     [Fact]
     public async Task A_node_whose_clock_was_ahead_under_the_previous_version_can_start()
     {
-        await using var cluster = new TestCluster(nodes: 1, TestCluster.Sqlite);
+        await using var cluster = new InProcessCluster(nodes: 1, InProcessCluster.Sqlite);
         long now = SiloAddress.AllocateNewGeneration();
         Latest.SetValue(null, now + 600);
         await cluster.StartAsync();

@@ -1,4 +1,3 @@
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Silo;
 using Lattice.Silo.Hosting;
 

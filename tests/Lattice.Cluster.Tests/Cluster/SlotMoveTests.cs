@@ -26,7 +26,7 @@ public sealed class SlotMoveTests(ITestOutputHelper output)
     [Fact]
     public async Task A_group_is_split_and_merged_while_clients_write_and_scan()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new InProcessCluster();
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         await using LatticeClient client = await cluster.ConnectAsync();
@@ -36,7 +36,7 @@ public sealed class SlotMoveTests(ITestOutputHelper output)
     [Fact]
     public async Task Clients_of_earlier_versions_write_and_scan_while_a_group_is_split_and_merged()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new InProcessCluster();
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         using GreetingLink link = GreetingLink.FromEarlierClient(cluster.Settings(1).Self.Gateway);
@@ -49,7 +49,7 @@ public sealed class SlotMoveTests(ITestOutputHelper output)
     [Fact]
     public async Task A_node_without_clients_moves_slots_of_the_groups_that_it_leads()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new InProcessCluster();
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         int leader = cluster.LeaderOf(1);
@@ -67,7 +67,7 @@ public sealed class SlotMoveTests(ITestOutputHelper output)
     [InlineData(false)]
     public async Task A_client_opens_connections_for_the_new_map_only_if_the_node_has_no_request_for_it(bool hasRequest)
     {
-        await using var cluster = new TestCluster(nodes: 1) { Configure = c => c with { Shards = 1 } };
+        await using var cluster = new InProcessCluster(nodes: 1) { Configure = c => c with { Shards = 1 } };
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         await WaitForNewestFeaturesAsync(cluster);
@@ -88,7 +88,7 @@ public sealed class SlotMoveTests(ITestOutputHelper output)
     [Fact]
     public async Task A_split_ends_the_wait_for_another_map_and_other_changes_of_the_catalog_do_not()
     {
-        await using var cluster = new TestCluster(nodes: 1) { Configure = c => c with { Shards = 1 } };
+        await using var cluster = new InProcessCluster(nodes: 1) { Configure = c => c with { Shards = 1 } };
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         await WaitForNewestFeaturesAsync(cluster);
@@ -105,7 +105,7 @@ public sealed class SlotMoveTests(ITestOutputHelper output)
 
     /// <param name="cluster">The cluster.</param>
     /// <param name="client">Writes and scans.</param>
-    private async Task SplitAndMergeAsync(TestCluster cluster, LatticeClient client)
+    private async Task SplitAndMergeAsync(InProcessCluster cluster, LatticeClient client)
     {
         await Task.WhenAll(Keys.Select(key => client.PutAsync(key, "0")));
         Task<int>[] counts = [.. Keys.Take(Counters).Select(key => CountAsync(client, key))];
@@ -132,12 +132,12 @@ public sealed class SlotMoveTests(ITestOutputHelper output)
     }
 
     /// <summary>Makes clients repeat writes whose outcome is unknown.</summary>
-    private static async Task ChangeLeadersAsync(TestCluster cluster)
+    private static async Task ChangeLeadersAsync(InProcessCluster cluster)
     {
         for (uint group = 1; group <= cluster[1].Host.Catalog.Groups.Length; group++)
         {
             int former = cluster.LeaderOf(group);
-            await Eventually.Holds(() => HasLeft(group, former), Timeout, $"group {group} has another leader");
+            await Eventually.HoldsAsync(() => HasLeft(group, former), Timeout, $"group {group} has another leader");
         }
 
         bool HasLeft(uint group, int former)
@@ -147,8 +147,8 @@ public sealed class SlotMoveTests(ITestOutputHelper output)
         }
     }
 
-    private static Task WaitForNewestFeaturesAsync(TestCluster cluster) =>
-        Eventually.Holds(
+    private static Task WaitForNewestFeaturesAsync(InProcessCluster cluster) =>
+        Eventually.HoldsAsync(
             () => cluster.Nodes.All(node => cluster[node].Host.Status().Level == FeatureLevels.Newest),
             Timeout,
             "the new cluster uses its newest features"
@@ -166,7 +166,7 @@ public sealed class SlotMoveTests(ITestOutputHelper output)
         };
         OperationReport started = await client.Administration.StartOperationAsync(request);
         Assert.Null(started.Refusal);
-        OperationReport? ended = await Eventually.Holds(
+        OperationReport? ended = await Eventually.HoldsAsync(
             () => client.Administration.FindOperationAsync(request.Id),
             report => report!.HasEnded,
             Timeout,

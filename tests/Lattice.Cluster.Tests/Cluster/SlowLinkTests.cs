@@ -18,7 +18,7 @@ public sealed class SlowLinkTests
     [Fact]
     public async Task A_megabyte_is_written_over_a_slow_link()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         using var link = new SlowLink(cluster.Settings(1).Self.Gateway, BytesPerSecond);

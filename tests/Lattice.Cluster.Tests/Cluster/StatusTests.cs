@@ -1,5 +1,4 @@
 using Lattice.Client;
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Grains;
 using Lattice.Silo.Status;
 
@@ -10,14 +9,14 @@ public sealed class StatusTests
     [Fact]
     public async Task A_running_node_that_was_never_added_is_reported()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         int outside = cluster.AddNode();
         await cluster.StartAsync(outside);
 
         await using LatticeClient client = await cluster.ConnectAsync(1);
-        ClusterStatus status = await TestCluster.WaitForStatusAsync(
+        ClusterStatus status = await InProcessCluster.WaitForStatusAsync(
             client,
             s => s.Nodes.Any(n => n.Node == outside && n.Reachable),
             "the node outside answers"
@@ -31,11 +30,11 @@ public sealed class StatusTests
     [Fact]
     public async Task A_stalled_replica_is_reported_however_small_its_lag()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new InProcessCluster();
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         await using LatticeClient client = await cluster.ConnectAsync();
-        await TestCluster.WaitForStatusAsync(
+        await InProcessCluster.WaitForStatusAsync(
             client,
             s => ClusterView.Of(s).Nodes.All(n => n.Condition == NodeCondition.Ready),
             "all nodes are ready"
@@ -49,7 +48,7 @@ public sealed class StatusTests
             await Task.WhenAll(Enumerable.Range(0, 10).Select(i => client.PutAsync($"key{i}", "value")));
 
             // Other nodes are not ready for a moment while the leaders are spread, or if they answer late.
-            ClusterStatus status = await TestCluster.WaitForStatusAsync(
+            ClusterStatus status = await InProcessCluster.WaitForStatusAsync(
                 client,
                 s =>
                     ClusterView.Of(s) is { Health: ClusterHealth.Degraded } view

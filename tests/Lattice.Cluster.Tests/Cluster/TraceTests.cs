@@ -1,5 +1,4 @@
 using Lattice.Client;
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Core.Consensus;
 using Lattice.Grains;
 
@@ -14,7 +13,7 @@ public sealed class TraceTests
     [Fact]
     public async Task The_merged_trace_covers_a_leader_change_from_the_votes_to_the_applied_write()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new InProcessCluster();
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         await using LatticeClient client = await cluster.ConnectAsync();
@@ -22,13 +21,13 @@ public sealed class TraceTests
         int former = cluster.LeaderOf(Group);
         int next = cluster.Nodes.First(node => node != former);
         cluster[former].Host.Administration.TransferLeadership(Group, next);
-        await Eventually.Holds(() => TermOf(cluster) > before, Timeout, "another term begins");
+        await Eventually.HoldsAsync(() => TermOf(cluster) > before, Timeout, "another term begins");
         for (int i = 0; i < 20; i++)
         {
             await client.PutAsync($"key-{i}", "value");
         }
 
-        TraceStory story = await Eventually.Holds(
+        TraceStory story = await Eventually.HoldsAsync(
             () => client.Administration.TraceAsync(group: Group, last: 5000),
             s => cluster.Nodes.All(node => s.Events.Any(e => e.Kind == "Applied" && e.Node == node && e.Term > before)),
             Timeout,
@@ -67,20 +66,20 @@ public sealed class TraceTests
     [Fact]
     public async Task An_unreachable_node_is_reported_and_the_others_send_their_traces()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new InProcessCluster();
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         await cluster.StopAsync(3);
         await using LatticeClient client = await cluster.ConnectAsync(1, 2);
 
         // On a busy machine, a running node may miss the first deadlines.
-        TraceStory all = await Eventually.Holds(
+        TraceStory all = await Eventually.HoldsAsync(
             () => client.Administration.TraceAsync(last: 500),
             s => s.Nodes.Select(n => (n.Node, n.Reachable)).SequenceEqual([(1, true), (2, true), (3, false)]),
             Timeout,
             "only the stopped node cannot be reached"
         );
-        TraceStory alone = await Eventually.Holds(
+        TraceStory alone = await Eventually.HoldsAsync(
             () => client.Administration.TraceAsync(node: 2, last: 5),
             s => s.Nodes[0].Reachable,
             Timeout,
@@ -99,7 +98,7 @@ public sealed class TraceTests
     [Fact]
     public async Task A_damaged_frame_is_counted_reported_and_ignored()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         await cluster.StartAsync();
         await using LatticeClient client = await cluster.ConnectAsync();
 
@@ -112,7 +111,7 @@ public sealed class TraceTests
         await client.PutAsync("key", "value");
     }
 
-    private static ulong TermOf(TestCluster cluster) =>
+    private static ulong TermOf(InProcessCluster cluster) =>
         cluster
             .Nodes.Select(node => cluster[node].Host.Status().Replicas.Single(r => r.Group == Group))
             .Where(r => r.Role == RaftRole.Leader)

@@ -1,4 +1,3 @@
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Grains;
 using Lattice.Protocol.Changes;
 using Microsoft.Extensions.DependencyInjection;
@@ -13,13 +12,13 @@ public sealed class UnknownGroupTests
     [Fact]
     public async Task A_watch_expires_only_if_a_majority_confirms_that_its_group_does_not_exist()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new InProcessCluster();
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         ShardRouter router = cluster[1].Services.GetRequiredService<ShardRouter>();
         var request = new ShardRequest { Payload = new ChangeQuery("k"u8.ToArray(), From: 100).Encode(), TimeoutMs = 1000 };
 
-        ShardReply reply = await Eventually.Holds(
+        ShardReply reply = await Eventually.HoldsAsync(
             () => router.QueryAsync(Unknown, request),
             answer => answer.Status == ShardStatus.Ok,
             TimeSpan.FromSeconds(60),

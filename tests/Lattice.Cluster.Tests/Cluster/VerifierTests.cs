@@ -17,14 +17,14 @@ public sealed class VerifierTests
     [Fact]
     public async Task The_verifiers_compare_all_replicas_under_load()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new InProcessCluster();
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         await using LatticeClient client = await cluster.ConnectAsync();
         await using var load = new Writers(client, 4);
         await load.UntilMoreAsync(50);
 
-        ClusterStatus first = await TestCluster.WaitForStatusAsync(
+        ClusterStatus first = await InProcessCluster.WaitForStatusAsync(
             client,
             status => Reports(status).Where(AllAgree).Select(r => r.Group).Distinct().Count() == 3,
             "every group's replicas are seen to agree"
@@ -33,7 +33,7 @@ public sealed class VerifierTests
 
         // A former leader of the group has a report, too.
         ulong before = Reports(first).Where(r => r.Group == 1).Max(r => r.AgreedIndex);
-        await TestCluster.WaitForStatusAsync(
+        await InProcessCluster.WaitForStatusAsync(
             client,
             status => Reports(status).Any(r => r.Group == 1 && AllAgree(r) && r.AgreedIndex > before),
             "they are seen to agree at a later entry"
@@ -49,7 +49,7 @@ public sealed class VerifierTests
     [Fact]
     public async Task A_node_with_verification_enabled_again_is_confirmed_by_nodes_without_it()
     {
-        await using var cluster = new TestCluster { Verifies = false };
+        await using var cluster = new InProcessCluster { Verifies = false };
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         await using LatticeClient client = await cluster.ConnectAsync(2, 3);
@@ -59,7 +59,7 @@ public sealed class VerifierTests
         cluster.Verifies = true;
         await cluster.StopAsync(1);
         await cluster.StartAsync(1);
-        await Eventually.Holds(
+        await Eventually.HoldsAsync(
             () => cluster[1].Host.Status().Replicas.All(r => r.Verification == VerificationState.Agrees),
             TimeSpan.FromSeconds(60),
             "all replicas of node 1 are confirmed"
@@ -70,7 +70,7 @@ public sealed class VerifierTests
     [Fact]
     public async Task A_read_on_an_isolated_node_fails_without_waiting_for_the_others()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new InProcessCluster();
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         await Task.WhenAll(cluster.Nodes.Select(cluster.StopAsync));
@@ -84,7 +84,7 @@ public sealed class VerifierTests
     [Fact]
     public async Task An_incident_survives_the_node_that_recorded_it_and_ends_when_the_halted_one_returns()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new InProcessCluster();
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         await using LatticeClient client = await cluster.ConnectAsync();
@@ -105,13 +105,13 @@ public sealed class VerifierTests
                 }
             );
         await IncidentAsync(client, open: true);
-        await TestCluster.WaitForStatusAsync(
+        await InProcessCluster.WaitForStatusAsync(
             client,
             status => Reports(status).Any(r => r.OpenIncidents.Any(i => i.Nodes.Contains(3))),
             "the status names the halted node"
         );
         SystemRecordStore records = cluster[2].Services.GetRequiredService<SystemRecordStore>();
-        await Eventually.Holds(
+        await Eventually.HoldsAsync(
             () => records.ReadAsync("grains/incidents/verifier/1", Timeout),
             record => record is { Revision: > 0 },
             Timeout,
@@ -133,7 +133,7 @@ public sealed class VerifierTests
     [Fact]
     public async Task A_refused_drill_is_in_the_audit_log()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         await using LatticeClient client = await cluster.ConnectAsync();
@@ -141,7 +141,7 @@ public sealed class VerifierTests
         DrillReply reply = await client.Administration.DrillAsync(1, "memory", 1, "tester@here");
 
         Assert.False(reply.IsDone);
-        OperationHistory history = await Eventually.Holds(
+        OperationHistory history = await Eventually.HoldsAsync(
             () => client.Administration.OperationsAsync(),
             h => h.Events.Count > 0,
             Timeout,
@@ -158,7 +158,7 @@ public sealed class VerifierTests
 
     private static async Task<Incident> IncidentAsync(LatticeClient client, bool open) =>
         (
-            await Eventually.Holds(
+            await Eventually.HoldsAsync(
                 () => client.Administration.IncidentsAsync(),
                 history => history.Incidents is [{ Id: "report-of-node3" } incident] && incident.IsOpen == open,
                 Timeout,

@@ -1,4 +1,3 @@
-using Lattice.Cluster.Tests.Harness;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -49,7 +48,7 @@ internal sealed class Application : IAsyncDisposable
 
     /// <summary>Waits until this silo knows the grains of all silos. Orleans reads them after the start.</summary>
     public Task WaitForSilosAsync(int count) =>
-        Eventually.Holds(
+        Eventually.HoldsAsync(
             () => Services.GetRequiredService<IClusterManifestProvider>().Current.Silos.Count == count,
             TimeSpan.FromSeconds(60),
             $"the silo knows the grains of {count} silos"
@@ -57,7 +56,7 @@ internal sealed class Application : IAsyncDisposable
 
     /// <summary>Waits until the cluster has leaders.</summary>
     public Task WaitUntilLedAsync() =>
-        Eventually.Holds(
+        Eventually.HoldsAsync(
             () =>
                 Services.GetRequiredService<Lattice.Core.Hosting.ReplicaHost>() is { Catalog.IsFounded: true } host
                 && Enumerable.Range(0, host.Catalog.Groups.Length + 1).All(group => host.LeaderOf((uint)group) != 0),

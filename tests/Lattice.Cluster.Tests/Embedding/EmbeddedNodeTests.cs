@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Net;
 using Lattice.Client;
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
 using Lattice.Silo;
@@ -154,10 +153,10 @@ public sealed class EmbeddedNodeTests
     [Fact]
     public async Task The_released_storage_name_finds_existing_states_unless_the_application_uses_it()
     {
-        await using var cluster = new TestCluster(nodes: 1, TestCluster.Sqlite);
+        await using var cluster = new InProcessCluster(nodes: 1, InProcessCluster.Sqlite);
         NodeSettings settings = cluster.Settings(1);
         var id = GrainId.Create("cart", "42");
-        await using (TestNode node = await TestNode.StartAsync(settings))
+        await using (InProcessNode node = await InProcessNode.StartAsync(settings))
         {
             await node
                 .Services.GetRequiredKeyedService<IGrainStorage>("lattice")
@@ -168,7 +167,7 @@ public sealed class EmbeddedNodeTests
             Assert.Equal("milk", read.State!.Item);
         }
 
-        await using TestNode other = await TestNode.StartAsync(settings, silo => silo.AddMemoryGrainStorage("lattice"));
+        await using InProcessNode other = await InProcessNode.StartAsync(settings, silo => silo.AddMemoryGrainStorage("lattice"));
         Assert.IsType<MemoryGrainStorage>(other.Services.GetRequiredKeyedService<IGrainStorage>("lattice"));
     }
 

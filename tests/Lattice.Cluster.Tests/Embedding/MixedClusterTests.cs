@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Net;
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
 using Lattice.Silo;
@@ -48,7 +47,7 @@ public sealed class MixedClusterTests
 
         await Task.WhenAll(node.WaitForSilosAsync(2), plain.WaitForSilosAsync(2));
         HashSet<SiloAddress> places = [];
-        await Eventually.Holds(
+        await Eventually.HoldsAsync(
             async () =>
             {
                 places.Add(await node.Grains.GetGrain<IPlaceGrain>(Random.Shared.NextInt64()).SiloAsync());
@@ -70,7 +69,7 @@ public sealed class MixedClusterTests
     [Fact]
     public async Task Silos_without_Lattice_join_by_a_membership_database()
     {
-        await using var cluster = new TestCluster(nodes: 2, TestCluster.Sqlite);
+        await using var cluster = new InProcessCluster(nodes: 2, InProcessCluster.Sqlite);
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         await using Application plain = await Application.StartAsync(silo =>
@@ -156,7 +155,7 @@ public sealed class MixedClusterTests
     {
         byte[] key = "key"u8.ToArray();
         int slot = SlotHash.SlotOf(key);
-        ClusterTopology topology = await Eventually.Holds(
+        ClusterTopology topology = await Eventually.HoldsAsync(
             () => grains.GetGrain<INodeGrain>(0).Topology().AsTask(),
             topology => topology.Slots.Count > 0,
             Timeout,

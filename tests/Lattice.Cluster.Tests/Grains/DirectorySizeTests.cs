@@ -1,4 +1,3 @@
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Grains;
 
 namespace Lattice.Cluster.Tests.Grains;

@@ -1,4 +1,3 @@
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Grains;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -32,7 +31,7 @@ public sealed class GrainStateStoreTests
         storage.IsBack.SetResult();
         Assert.False(await store.WriteAsync(() => []), "Nobody knows yet what that would replace.");
 
-        List<int>? read = await Eventually.Holds(store.ReadAsync, found => found is not null, Timeout, "the journal is read again");
+        List<int>? read = await Eventually.HoldsAsync(store.ReadAsync, found => found is not null, Timeout, "the journal is read again");
         Assert.Equal([1, 2, 3], read);
         Assert.Null(await store.ReadAsync());
         Assert.True(await store.WriteAsync(() => [4]));

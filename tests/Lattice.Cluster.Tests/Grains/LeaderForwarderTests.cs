@@ -1,7 +1,5 @@
 using System.Text;
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Core.Commands;
-using Lattice.Core.Tests;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
 using Lattice.Protocol;
@@ -75,7 +73,7 @@ public sealed class LeaderForwarderTests
         _shards.SetLeader(2);
         _shards.OnForward = to => to == 2 ? Unanswered() : Task.FromResult(Ok("next"));
         Task<ShardReply> write = WriteAsync(Repeatable, Long);
-        await Eventually.Holds(() => _shards.Forwarded.Count == 1, Long, "the write is under way");
+        await Eventually.HoldsAsync(() => _shards.Forwarded.Count == 1, Long, "the write is under way");
 
         _shards.SetLeader(0);
         _shards.SetLeader(3);
@@ -90,7 +88,7 @@ public sealed class LeaderForwarderTests
         _shards.SetLeader(2);
         _shards.OnForward = _ => Unanswered();
         Task<ShardReply> write = WriteAsync(Plain, Long);
-        await Eventually.Holds(() => _shards.Forwarded.Count == 1, Long, "the write is under way");
+        await Eventually.HoldsAsync(() => _shards.Forwarded.Count == 1, Long, "the write is under way");
 
         _shards.SetLeader(3);
 

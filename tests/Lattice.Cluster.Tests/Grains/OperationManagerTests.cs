@@ -1,4 +1,3 @@
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Grains;
 using Lattice.Grains.Operations;
 using Microsoft.Extensions.DependencyInjection;
@@ -44,7 +43,7 @@ public sealed class OperationManagerTests : IAsyncDisposable
     {
         using OperationManager manager = Book();
         OperationReport mistaken = await manager.StartAsync(Request("add"));
-        await Eventually.Holds(() => _operations[mistaken.Request.Id].Begun == 1, Timeout, "its step begins");
+        await Eventually.HoldsAsync(() => _operations[mistaken.Request.Id].Begun == 1, Timeout, "its step begins");
         OperationReport refused = await manager.StartAsync(Request("move"));
         OperationReport right = await manager.StartAsync(Request("correct add"));
 
@@ -66,7 +65,7 @@ public sealed class OperationManagerTests : IAsyncDisposable
         OperationReport begun = await lost.StartAsync(Request("add"));
         _operations[begun.Request.Id].MayTakeBack = new TaskCompletionSource();
         await lost.CancelAsync(begun.Request.Id, "anna");
-        await Eventually.Holds(
+        await Eventually.HoldsAsync(
             () => Task.FromResult(_operations[begun.Request.Id].TakenBack),
             times => times == 1,
             Timeout,
@@ -118,7 +117,7 @@ public sealed class OperationManagerTests : IAsyncDisposable
 
     private static async Task<OperationReport> EndAsync(OperationManager manager, OperationReport begun) =>
         (
-            await Eventually.Holds(
+            await Eventually.HoldsAsync(
                 () => manager.FindAsync(begun.Request.Id),
                 found => found is { HasEnded: true },
                 Timeout,

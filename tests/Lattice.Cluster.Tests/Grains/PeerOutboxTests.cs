@@ -1,4 +1,3 @@
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Core.Consensus;
 using Lattice.Core.Replication;
 using Lattice.Core.Tracing;
@@ -29,7 +28,7 @@ public sealed class PeerOutboxTests
             Send(outbox, (uint)(i % 5), Message(i, bytes: 10));
         }
 
-        await Eventually.Holds(() => _route.Received.Count == 5000, Timeout, "all messages arrived");
+        await Eventually.HoldsAsync(() => _route.Received.Count == 5000, Timeout, "all messages arrived");
         Assert.Equal(Enumerable.Range(1, 5000).Select(i => ((uint)(i % 5), (ulong)i)), _route.Received);
         Assert.Equal(0, _lost);
     }
@@ -40,7 +39,7 @@ public sealed class PeerOutboxTests
         PeerOutbox outbox = Outbox();
         _route.Block();
         Send(outbox, 0, Message(1, bytes: 10));
-        await Eventually.Holds(() => _route.Calls == 1, Timeout, "the first call is under way");
+        await Eventually.HoldsAsync(() => _route.Calls == 1, Timeout, "the first call is under way");
         for (ulong i = 2; i <= 1000; i++)
         {
             Send(outbox, 0, Message(i, bytes: 10));
@@ -48,7 +47,7 @@ public sealed class PeerOutboxTests
 
         _route.Unblock();
 
-        await Eventually.Holds(() => _route.Received.Count == 1000, Timeout, "all messages arrived");
+        await Eventually.HoldsAsync(() => _route.Received.Count == 1000, Timeout, "all messages arrived");
         Assert.Equal(2, _route.Calls);
     }
 
@@ -62,14 +61,14 @@ public sealed class PeerOutboxTests
             Send(outbox, 0, Message(i, bytes: 100_000));
         }
 
-        await Eventually.Holds(() => _route.Unanswered == 4, Timeout, "as many answers as may be are outstanding");
+        await Eventually.HoldsAsync(() => _route.Unanswered == 4, Timeout, "as many answers as may be are outstanding");
         Assert.InRange(_route.Bytes, 1 << 20, 8 << 20);
         Assert.InRange(outbox.Dropped, 1200, 1500);
         Assert.True(_lost > 0, "Raft has to be told.");
 
         _route.AnswerAll();
         long arrive = 2000 - outbox.Dropped;
-        await Eventually.Holds(() => _route.Received.Count == arrive, Timeout, "what waited arrives once the peer reads");
+        await Eventually.HoldsAsync(() => _route.Received.Count == arrive, Timeout, "what waited arrives once the peer reads");
     }
 
     [Fact]
@@ -83,7 +82,7 @@ public sealed class PeerOutboxTests
             Send(outbox, 0, Message(i, bytes: 100_000));
         }
 
-        await Eventually.Holds(() => _route.Unanswered == 2, Timeout, "two frames are on their way");
+        await Eventually.HoldsAsync(() => _route.Unanswered == 2, Timeout, "two frames are on their way");
         Assert.All(_route.OnTheirWay, frame => FrameCodec.Open(frame, out _));
     }
 
@@ -97,12 +96,12 @@ public sealed class PeerOutboxTests
             Send(outbox, 0, Message(i, bytes: 100_000));
         }
 
-        await Eventually.Holds(() => _route.Unanswered == 4, Timeout, "the former life does not answer");
+        await Eventually.HoldsAsync(() => _route.Unanswered == 4, Timeout, "the former life does not answer");
         var next = new ScriptedRoute();
         Volatile.Write(ref _way, next);
         Send(outbox, 0, Message(1000, bytes: 10));
 
-        await Eventually.Holds(() => next.Received.Contains((0u, 1000ul)), Timeout, "the new life gets messages");
+        await Eventually.HoldsAsync(() => next.Received.Contains((0u, 1000ul)), Timeout, "the new life gets messages");
     }
 
     [Fact]
@@ -111,10 +110,10 @@ public sealed class PeerOutboxTests
         PeerOutbox outbox = Outbox();
         _route.FailNext();
         Send(outbox, 0, Message(1, bytes: 10));
-        await Eventually.Holds(() => Volatile.Read(ref _lost) == 1, Timeout, "the loss is told");
+        await Eventually.HoldsAsync(() => Volatile.Read(ref _lost) == 1, Timeout, "the loss is told");
         Send(outbox, 0, Message(2, bytes: 10));
 
-        await Eventually.Holds(() => _route.Received.Count == 1, Timeout, "the next message arrives");
+        await Eventually.HoldsAsync(() => _route.Received.Count == 1, Timeout, "the next message arrives");
         Assert.Equal([(0u, 2ul)], _route.Received);
     }
 
@@ -124,11 +123,11 @@ public sealed class PeerOutboxTests
         PeerOutbox outbox = Outbox();
         _way = null;
         Send(outbox, 0, Message(1, bytes: 10));
-        await Eventually.Holds(() => Volatile.Read(ref _lost) == 1, Timeout, "the loss is told");
+        await Eventually.HoldsAsync(() => Volatile.Read(ref _lost) == 1, Timeout, "the loss is told");
         Volatile.Write(ref _way, _route);
         Send(outbox, 0, Message(2, bytes: 10));
 
-        await Eventually.Holds(() => _route.Received.Count == 1, Timeout, "the next message arrives");
+        await Eventually.HoldsAsync(() => _route.Received.Count == 1, Timeout, "the next message arrives");
         Assert.Equal([(0u, 2ul)], _route.Received);
     }
 
@@ -140,7 +139,7 @@ public sealed class PeerOutboxTests
         Assert.Equal(0, _route.Calls);
         Send(outbox, 2, Message(2, bytes: 10));
 
-        await Eventually.Holds(() => _route.Received.Count == 2, Timeout, "both messages arrive");
+        await Eventually.HoldsAsync(() => _route.Received.Count == 2, Timeout, "both messages arrive");
         Assert.Equal([(1u, 1ul), (2u, 2ul)], _route.Received);
         Assert.Equal(1, _route.Calls);
     }
@@ -152,7 +151,7 @@ public sealed class PeerOutboxTests
         Send(outbox, 1, Message(1, bytes: 10) with { IsDeferrable = true });
         outbox.Flush(all: true);
 
-        await Eventually.Holds(() => _route.Received.Count == 1, Timeout, "the message arrives");
+        await Eventually.HoldsAsync(() => _route.Received.Count == 1, Timeout, "the message arrives");
     }
 
     private static void Send(PeerOutbox outbox, uint group, Message message)

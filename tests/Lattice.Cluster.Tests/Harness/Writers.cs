@@ -25,7 +25,7 @@ internal sealed class Writers : IAsyncDisposable
     public Task UntilMoreAsync(int more)
     {
         int wanted = Volatile.Read(ref _count) + more;
-        return Eventually.Holds(
+        return Eventually.HoldsAsync(
             () => Volatile.Read(ref _count) >= wanted || Array.Exists(_writers, w => w.IsFaulted),
             Timeout,
             $"{more} more writes are acknowledged"

@@ -13,7 +13,7 @@ public abstract class GrainStorageSpecification
 
     protected abstract MembershipSettings NewDatabase();
 
-    [SkippableFact]
+    [Fact]
     public async Task State_is_written_read_changed_and_cleared()
     {
         await using Storage storage = await OpenAsync();
@@ -35,7 +35,7 @@ public abstract class GrainStorageSpecification
         await storage.Grains.WriteStateAsync("note", id, cleared);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Grains_do_not_share_state()
     {
         await using Storage storage = await OpenAsync();
@@ -53,7 +53,7 @@ public abstract class GrainStorageSpecification
         }
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task A_write_based_on_an_outdated_version_is_refused()
     {
         await using Storage storage = await OpenAsync();
@@ -85,7 +85,7 @@ public abstract class GrainStorageSpecification
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder.UseOrleans(silo =>
         {
-            silo.UseLocalhostClustering(Harness.Ports.Free(), Harness.Ports.Free());
+            silo.UseLocalhostClustering(Ports.Free(), Ports.Free());
             silo.AddAdoNetGrainStorage(Name, o =>
             {
                 o.Invariant = MembershipDatabase.Invariant(settings.Provider);
@@ -118,7 +118,7 @@ public sealed class Note
 
 public sealed class SqliteGrainStorageTests : GrainStorageSpecification, IDisposable
 {
-    private readonly Harness.TestFolder _folder = new();
+    private readonly TestFolder _folder = new();
 
     public void Dispose() => _folder.Dispose();
 
@@ -126,6 +126,8 @@ public sealed class SqliteGrainStorageTests : GrainStorageSpecification, IDispos
 }
 
 [Collection(PostgreSqlTests.Name)]
+[Full(Part.Membership)]
+[Promise]
 public sealed class PostgreSqlGrainStorageTests(PrivatePostgreSql server) : GrainStorageSpecification
 {
     protected override MembershipSettings NewDatabase() => new(MembershipProvider.PostgreSql, server.NewDatabase());

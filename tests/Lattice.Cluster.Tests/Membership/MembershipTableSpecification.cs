@@ -11,7 +11,7 @@ public abstract class MembershipTableSpecification
 {
     protected abstract MembershipSettings NewDatabase();
 
-    [SkippableFact]
+    [Fact]
     public async Task A_new_table_is_empty_and_has_version_0()
     {
         IMembershipTable table = await NewTableAsync();
@@ -22,7 +22,7 @@ public abstract class MembershipTableSpecification
         Assert.Equal(0, read.Version.Version);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task A_silo_entry_is_read_as_it_was_written()
     {
         IMembershipTable table = await NewTableAsync();
@@ -42,7 +42,7 @@ public abstract class MembershipTableSpecification
         Assert.Equal(written.SuspectTimes, read.SuspectTimes);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Every_change_raises_the_version_by_one()
     {
         IMembershipTable table = await NewTableAsync();
@@ -52,7 +52,7 @@ public abstract class MembershipTableSpecification
         Assert.Equal(2, (await table.ReadAllAsync()).Version.Version);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task A_change_based_on_an_outdated_version_is_refused_and_changes_nothing()
     {
         IMembershipTable table = await NewTableAsync();
@@ -67,7 +67,7 @@ public abstract class MembershipTableSpecification
         Assert.Equal(SiloStatus.Active, Assert.Single(read.Members).Item1.Status);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task A_silo_cannot_be_inserted_twice_or_updated_if_it_is_missing()
     {
         IMembershipTable table = await NewTableAsync();
@@ -78,7 +78,7 @@ public abstract class MembershipTableSpecification
         Assert.Equal(1, (await table.ReadAllAsync()).Version.Version);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Exactly_one_of_many_concurrent_changes_to_a_version_succeeds()
     {
         MembershipSettings settings = NewDatabase();
@@ -96,7 +96,7 @@ public abstract class MembershipTableSpecification
         Assert.Equal(1, read.Version.Version);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task An_I_am_alive_update_changes_the_time_and_not_the_version()
     {
         IMembershipTable table = await NewTableAsync();
@@ -112,7 +112,7 @@ public abstract class MembershipTableSpecification
         Assert.Empty((await table.ReadRowAsync(Address(2))).Members);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Old_entries_of_inactive_silos_are_removed()
     {
         IMembershipTable table = await NewTableAsync();
@@ -130,7 +130,7 @@ public abstract class MembershipTableSpecification
         );
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task A_cluster_can_be_deleted()
     {
         IMembershipTable table = await NewTableAsync();
@@ -144,7 +144,7 @@ public abstract class MembershipTableSpecification
         Assert.Equal(0, read.Version.Version);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Nodes_that_start_concurrently_can_all_initialize_the_database()
     {
         MembershipSettings settings = NewDatabase();
@@ -159,7 +159,7 @@ public abstract class MembershipTableSpecification
         Assert.Single((await table.ReadAllAsync()).Members);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Running_silos_restore_an_emptied_table()
     {
         MembershipSettings settings = NewDatabase();
@@ -189,7 +189,7 @@ public abstract class MembershipTableSpecification
         Assert.True(await silos[0].UpdateAsync(Entry(1, SiloStatus.ShuttingDown)));
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Restoring_an_older_table_never_revives_a_dead_silo()
     {
         MembershipSettings settings = NewDatabase();
@@ -211,7 +211,7 @@ public abstract class MembershipTableSpecification
         Assert.True(read.Version.Version > 3);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Membership_changes_gossiped_since_the_last_read_are_restored_too()
     {
         MembershipSettings settings = NewDatabase();
@@ -234,7 +234,7 @@ public abstract class MembershipTableSpecification
         Assert.True(read.Version.Version > 20);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task A_silo_that_the_table_lists_as_dead_is_not_restored()
     {
         MembershipSettings settings = NewDatabase();

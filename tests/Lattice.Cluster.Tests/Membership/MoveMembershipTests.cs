@@ -14,9 +14,10 @@ public sealed class MoveMembershipTests
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public Task A_cluster_moves_away_from_SQLite_and_back_under_load() => MoveAndReturnAsync(TestCluster.Sqlite);
+    public Task A_cluster_moves_away_from_SQLite_and_back_under_load() => MoveAndReturnAsync(InProcessCluster.Sqlite);
 
-    [SkippableFact]
+    [Fact]
+    [Full(Part.Membership)]
     public async Task A_cluster_moves_away_from_PostgreSQL_and_back_under_load()
     {
         using var server = new PrivatePostgreSql();
@@ -26,7 +27,7 @@ public sealed class MoveMembershipTests
     [Fact]
     public async Task After_a_move_nodes_can_be_restarted_one_by_one_without_the_database()
     {
-        await using var cluster = new TestCluster(database: TestCluster.Sqlite);
+        await using var cluster = new InProcessCluster(database: InProcessCluster.Sqlite);
         await cluster.StartAsync();
         await UntilReadyAsync(cluster);
         Guid before;
@@ -60,7 +61,7 @@ public sealed class MoveMembershipTests
     [Fact]
     public async Task An_interrupted_move_is_completed_by_any_node()
     {
-        await using var cluster = new TestCluster(nodes: 2, TestCluster.Sqlite);
+        await using var cluster = new InProcessCluster(nodes: 2, InProcessCluster.Sqlite);
         await cluster.StartAsync();
         await UntilReadyAsync(cluster);
         await cluster[1].Services.GetRequiredService<MembershipRestorer>().LeaveAsync(default);
@@ -73,7 +74,7 @@ public sealed class MoveMembershipTests
 
     private static async Task MoveAndReturnAsync(MembershipSettings database)
     {
-        await using var cluster = new TestCluster(database: database);
+        await using var cluster = new InProcessCluster(database: database);
         await cluster.StartAsync();
         await UntilReadyAsync(cluster);
         await using LatticeClient client = await cluster.ConnectAsync();
@@ -115,7 +116,7 @@ public sealed class MoveMembershipTests
     {
         OperationReport begun = await client.Administration.StartOperationAsync(Request(kind, node));
         Assert.Null(begun.Refusal);
-        OperationReport? ended = await Eventually.Holds(
+        OperationReport? ended = await Eventually.HoldsAsync(
             () => client.Administration.FindOperationAsync(begun.Request.Id),
             report => report?.HasEnded == true,
             Timeout,
@@ -126,18 +127,18 @@ public sealed class MoveMembershipTests
     }
 
     /// <summary>Waits until a new cluster has its nodes' feature level.</summary>
-    private static async Task UntilReadyAsync(TestCluster cluster)
+    private static async Task UntilReadyAsync(InProcessCluster cluster)
     {
         await cluster.WaitUntilLedAsync();
-        await Eventually.Holds(
+        await Eventually.HoldsAsync(
             () => cluster.Nodes.All(node => cluster[node].Host.Status().Level == FeatureLevels.Newest),
             Timeout,
             "all nodes work at the newest feature level"
         );
     }
 
-    private static Task UntilInUseAsync(TestCluster cluster, bool isInUse) =>
-        Eventually.Holds(
+    private static Task UntilInUseAsync(InProcessCluster cluster, bool isInUse) =>
+        Eventually.HoldsAsync(
             () =>
                 cluster.Nodes.All(node =>
                     ((IMembershipDatabase)cluster[node].Services.GetRequiredService<IMembershipTable>()).IsInUse == isInUse
@@ -147,10 +148,10 @@ public sealed class MoveMembershipTests
         );
 
     /// <summary>Waits until every node sees all nodes, each exactly once.</summary>
-    private static Task UntilAllKnowAsync(TestCluster cluster)
+    private static Task UntilAllKnowAsync(InProcessCluster cluster)
     {
         string wanted = string.Join(' ', cluster.Nodes.Select(NodeInfo.SiloName));
-        return Eventually.Holds(
+        return Eventually.HoldsAsync(
             () =>
                 cluster.Nodes.All(node =>
                     string.Join(

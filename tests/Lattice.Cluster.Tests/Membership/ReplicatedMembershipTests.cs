@@ -1,5 +1,4 @@
 using Lattice.Client;
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Grains;
 using Lattice.Silo.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -14,7 +13,7 @@ public sealed class ReplicatedMembershipTests
     [Fact]
     public async Task Nodes_that_start_together_find_each_other_and_ignore_their_earlier_processes()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new InProcessCluster();
         await cluster.StartAsync();
         await UntilAllKnowAsync(cluster, 1, 2, 3);
         for (int i = 0; i < 2; i++)
@@ -31,11 +30,15 @@ public sealed class ReplicatedMembershipTests
     [Trait("Share", "Full")]
     public async Task A_node_without_a_majority_reports_its_status_and_serves_once_there_is_one()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new InProcessCluster();
         await cluster.StartAsync(1);
 
         await using LatticeClient client = await cluster.ConnectAsync(1);
-        await TestCluster.WaitForStatusAsync(client, status => status.Nodes.Count(n => n.Reachable) == 1, "the node tells about itself");
+        await InProcessCluster.WaitForStatusAsync(
+            client,
+            status => status.Nodes.Count(n => n.Reachable) == 1,
+            "the node tells about itself"
+        );
         await cluster.StartAsync(2);
         await client.PutAsync("key", "value");
 
@@ -46,7 +49,7 @@ public sealed class ReplicatedMembershipTests
     [Fact]
     public async Task Nodes_that_return_without_a_majority_report_each_others_status()
     {
-        await using var cluster = new TestCluster(nodes: 5);
+        await using var cluster = new InProcessCluster(nodes: 5);
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         await Task.WhenAll(cluster.Nodes.Select(cluster.StopAsync));
@@ -54,7 +57,7 @@ public sealed class ReplicatedMembershipTests
         await cluster.StartAsync(1, 2);
 
         await using LatticeClient client = await cluster.ConnectAsync(1);
-        await TestCluster.WaitForStatusAsync(
+        await InProcessCluster.WaitForStatusAsync(
             client,
             status => status.Nodes.Where(n => n.Reachable).Select(n => n.Node).SequenceEqual([1, 2]),
             "both nodes are reachable"
@@ -64,7 +67,7 @@ public sealed class ReplicatedMembershipTests
     [Fact]
     public async Task A_node_that_returns_without_a_majority_is_joined_by_the_next_ones()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new InProcessCluster();
         await cluster.StartAsync();
         await UntilAllKnowAsync(cluster, 1, 2, 3);
         await using (LatticeClient client = await cluster.ConnectAsync())
@@ -85,7 +88,7 @@ public sealed class ReplicatedMembershipTests
     [Fact]
     public async Task A_nonmember_is_a_silo_and_stays_one_after_it_is_added_and_removed()
     {
-        await using var cluster = new TestCluster();
+        await using var cluster = new InProcessCluster();
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         int added = cluster.AddNode();
@@ -107,9 +110,9 @@ public sealed class ReplicatedMembershipTests
     [Fact]
     public async Task A_stopped_cluster_is_moved_away_from_its_database_and_back()
     {
-        await using var cluster = new TestCluster(nodes: 2, TestCluster.Sqlite);
+        await using var cluster = new InProcessCluster(nodes: 2, InProcessCluster.Sqlite);
         string written = "";
-        foreach (MembershipSettings? database in new[] { TestCluster.Sqlite, null, TestCluster.Sqlite })
+        foreach (MembershipSettings? database in new[] { InProcessCluster.Sqlite, null, InProcessCluster.Sqlite })
         {
             cluster.KeepMembershipIn(database);
             await cluster.StartAsync();
@@ -136,7 +139,7 @@ public sealed class ReplicatedMembershipTests
                 Who = "test",
             }
         );
-        await Eventually.Holds(
+        await Eventually.HoldsAsync(
             () => client.Administration.FindOperationAsync(begun.Request.Id),
             report => report?.State == OperationState.Done,
             Timeout,
@@ -145,12 +148,12 @@ public sealed class ReplicatedMembershipTests
     }
 
     /// <summary>Waits until all these nodes see exactly each other as alive.</summary>
-    private static async Task UntilAllKnowAsync(TestCluster cluster, params int[] nodes)
+    private static async Task UntilAllKnowAsync(InProcessCluster cluster, params int[] nodes)
     {
         string[] wanted = [.. nodes.Select(NodeInfo.SiloName)];
         foreach (int node in nodes)
         {
-            await Eventually.Holds(
+            await Eventually.HoldsAsync(
                 () =>
                     Task.FromResult(
                         string.Join(
@@ -165,6 +168,6 @@ public sealed class ReplicatedMembershipTests
         }
     }
 
-    private static ClusterMembershipSnapshot ViewOf(TestNode node) =>
+    private static ClusterMembershipSnapshot ViewOf(InProcessNode node) =>
         node.Services.GetRequiredService<IClusterMembershipService>().CurrentSnapshot;
 }

@@ -1,4 +1,3 @@
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Membership;
 using Microsoft.Extensions.Hosting.Internal;

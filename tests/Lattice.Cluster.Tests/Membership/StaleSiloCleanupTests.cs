@@ -1,5 +1,4 @@
 using System.Net;
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Membership;
 using Orleans.Configuration;
@@ -17,7 +16,7 @@ public sealed class StaleSiloCleanupTests
     [Fact]
     public async Task A_silo_with_I_am_alive_updates_counts_as_alive_even_if_it_refuses_connections()
     {
-        await using var cluster = new TestCluster(database: TestCluster.Sqlite);
+        await using var cluster = new InProcessCluster(database: InProcessCluster.Sqlite);
         NodeSettings settings = cluster.Settings(1);
         await MembershipDatabase.SetUpAsync(settings.Membership, CancellationToken.None);
         IMembershipTable table = await MembershipTables.OpenAsync(settings.Membership);
@@ -34,13 +33,13 @@ public sealed class StaleSiloCleanupTests
             SuspectTimes = [],
         };
         Assert.True(await table.InsertAsync(refusing));
-        Task<TestNode> starting = TestNode.StartAsync(settings, silo =>
+        Task<InProcessNode> starting = InProcessNode.StartAsync(settings, silo =>
             silo.Configure<ClusterMembershipOptions>(o => o.IAmAliveTablePublishTimeout = SignInterval)
         );
 
         // The silo keeps updating its entry while the other one watches, for longer than the timeout of a silent silo.
         int signed = 0;
-        await Eventually.Holds(
+        await Eventually.HoldsAsync(
             SignAsync,
             isEnough => isEnough,
             Timeout,
@@ -48,7 +47,7 @@ public sealed class StaleSiloCleanupTests
         );
         Assert.Equal(SiloStatus.Active, await StatusAsync());
 
-        await Eventually.Holds(
+        await Eventually.HoldsAsync(
             StatusAsync,
             status => status == SiloStatus.Dead,
             Timeout,

@@ -1,4 +1,3 @@
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Silo.Page;
 
 namespace Lattice.Cluster.Tests.Page;

@@ -1,5 +1,4 @@
 using System.Net;
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Grains.Access;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Page;
@@ -26,7 +25,7 @@ public sealed class DataAccessTests
         bool mayRead
     )
     {
-        await using var cluster = new TestCluster(1);
+        await using var cluster = new InProcessCluster(1);
         NodeSettings settings = cluster.Settings(1) with
         {
             Security = new SecuritySettings(

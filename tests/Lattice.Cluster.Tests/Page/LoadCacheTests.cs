@@ -1,4 +1,3 @@
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Core.Telemetry;
 using Lattice.Grains;
 using Lattice.Silo.Page;

@@ -1,6 +1,5 @@
 using System.Text;
 using Lattice.Client;
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Grains.Requests;
 
 namespace Lattice.Cluster.Tests.Recipes;
@@ -290,7 +289,7 @@ public abstract class ClientSpecification(ILatticeClient client)
         (await client.Transaction().If(held.Guard).Put(Key("a"), "1").CommitAsync()).Succeeded;
 
     private Task<ScannedRecord[]> QueueHasAsync(int count) =>
-        Eventually.Holds(
+        Eventually.HoldsAsync(
             () => client.ScanPrefixAsync($"locks/{{{_own}}}/").ToArrayAsync().AsTask(),
             queue => queue.Length == count,
             TimeSpan.FromMilliseconds(Limit),

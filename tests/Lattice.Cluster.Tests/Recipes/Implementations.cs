@@ -1,5 +1,4 @@
 using Lattice.Client;
-using Lattice.Cluster.Tests.Harness;
 
 namespace Lattice.Cluster.Tests.Recipes;
 
@@ -8,7 +7,7 @@ public sealed class RecipeCluster : IAsyncLifetime
 {
     public const string Shared = "recipes";
 
-    internal TestCluster Nodes { get; } = new();
+    internal InProcessCluster Nodes { get; } = new();
 
     public LatticeClient Client { get; private set; } = null!;
 

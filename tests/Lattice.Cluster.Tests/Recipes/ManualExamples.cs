@@ -16,7 +16,7 @@ public sealed class ManualExamples(RecipeCluster cluster)
     [Fact]
     public void Every_example_of_the_manual_is_in_a_test()
     {
-        string root = ArchitectureTests.Root();
+        string root = Repository.Root;
         string tests = Dense(string.Concat(Texts("tests/Lattice.Cluster.Tests/Recipes")));
         string[] examples = [.. Texts("docs/client").SelectMany(page => page.Split("```csharp").Skip(1)).Select(s => s.Split("```")[0])];
 

@@ -1,5 +1,4 @@
 using Lattice.Client;
-using Lattice.Cluster.Tests.Harness;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Lattice.Cluster.Tests.Recipes;
@@ -53,7 +52,7 @@ public sealed class RenewalTests
         Task running = new LeaderElection(_client, "job").RunAsync("a", (_, leading) =>
             ++terms == 1 ? Task.Delay(-1, leading) : Task.CompletedTask
         );
-        await Eventually.Holds(() => terms == 1, Timeout, "the first term");
+        await Eventually.HoldsAsync(() => terms == 1, Timeout, "the first term");
 
         await _client.DeletePrefixAsync("elections/");
         _time.Advance(TimeToLive / 2);

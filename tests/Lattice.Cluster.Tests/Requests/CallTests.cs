@@ -16,7 +16,7 @@ public sealed class CallTests
     [Fact]
     public async Task Administration_works_through_a_forwarded_port_and_without_an_Orleans_connection()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         using var link = new SlowLink(cluster.Settings(1).Self.Gateway, bytesPerSecond: 1 << 30, hasOtherPort: true);
@@ -46,7 +46,7 @@ public sealed class CallTests
     [InlineData("0.2.0")]
     public async Task A_node_of_an_earlier_version_is_called_over_an_Orleans_connection(string version)
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         using var link = GreetingLink.ToEarlierNode(cluster.Settings(1).Self.Gateway, version);
@@ -68,9 +68,9 @@ public sealed class CallTests
         string reader = file.Create("reader", LatticeRole.Read, expires: null, now);
         string writer = file.Create("writer", LatticeRole.Write, expires: null, now);
         string operators = file.Create("operator", LatticeRole.Admin, expires: null, now);
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         NodeSettings settings = cluster.Settings(1);
-        await using TestNode node = await TestNode.StartAsync(
+        await using InProcessNode node = await InProcessNode.StartAsync(
             settings with
             {
                 Security = new SecuritySettings(file.Path, "", "", null, HttpSecurity.Plain),
@@ -102,7 +102,7 @@ public sealed class CallTests
             }
         );
         Assert.Null(begun.Refusal);
-        await Eventually.Holds(
+        await Eventually.HoldsAsync(
             () => admin.Administration.OperationsAsync(),
             history =>
                 history.Events.Any(e => e.Who == "anna (token 'operator')" && e.Event == "began")
@@ -115,7 +115,7 @@ public sealed class CallTests
     [Fact]
     public async Task An_oversized_call_is_rejected_at_once_and_the_connection_stays_open()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         await cluster.StartAsync();
         await using LatticeClient client = await cluster.ConnectAsync();
 

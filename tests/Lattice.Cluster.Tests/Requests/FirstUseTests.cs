@@ -18,7 +18,7 @@ public sealed class FirstUseTests
     [Fact]
     public async Task Concurrent_first_calls_share_one_connection()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         using var link = new SlowLink(cluster.Settings(1).Self.Gateway, Fast, hasOtherPort: true);
@@ -34,7 +34,7 @@ public sealed class FirstUseTests
     [Fact]
     public async Task After_a_failed_call_the_next_one_connects()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         await using ServiceProvider services = Services(options =>
         {
             options.Gateways.Add(cluster.Settings(1).Self.Gateway);
@@ -45,7 +45,7 @@ public sealed class FirstUseTests
 
         await cluster.StartAsync();
 
-        await Eventually.Holds(() => client.PutAsync("key", "value"), revision => revision > 0, Timeout, "the client writes");
+        await Eventually.HoldsAsync(() => client.PutAsync("key", "value"), revision => revision > 0, Timeout, "the client writes");
     }
 
     [Fact]
@@ -53,10 +53,10 @@ public sealed class FirstUseTests
     {
         using var certificates = new TestCertificates();
         using var folder = new TestFolder();
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         TlsSettings issued = certificates.Issue("client", TimeSpan.FromDays(90));
         var security = new SecuritySettings("", "", "", certificates.Issue("node", TimeSpan.FromDays(90)), HttpSecurity.Plain);
-        await using TestNode node = await TestNode.StartAsync(cluster.Settings(1) with { Security = security });
+        await using InProcessNode node = await InProcessNode.StartAsync(cluster.Settings(1) with { Security = security });
         await using ServiceProvider services = Services(options =>
         {
             options.Gateways.Add(cluster.Settings(1).Self.Gateway);
@@ -75,7 +75,7 @@ public sealed class FirstUseTests
     [Fact]
     public async Task A_silo_with_a_client_of_itself_starts_in_any_order_of_registration()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         NodeSettings settings = cluster.Settings(1);
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder.Logging.SetMinimumLevel(LogLevel.Critical);

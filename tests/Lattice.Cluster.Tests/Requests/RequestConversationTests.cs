@@ -27,7 +27,7 @@ public sealed class RequestConversationTests
     [Fact]
     public async Task Client_requests_do_not_use_Orleans_calls()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         RequestReceiver receiver = cluster[1].Services.GetRequiredService<RequestReceiver>();
@@ -45,13 +45,13 @@ public sealed class RequestConversationTests
             Assert.DoesNotContain(grains, g => g.GrainType.Contains(nameof(ShardGrain), StringComparison.Ordinal));
         }
 
-        await Eventually.Holds(() => receiver.Open == 0, Timeout, "the node sees that the client is gone");
+        await Eventually.HoldsAsync(() => receiver.Open == 0, Timeout, "the node sees that the client is gone");
     }
 
     [Fact]
     public async Task A_data_client_needs_no_Orleans_connection_and_works_through_another_port()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         using var link = new SlowLink(cluster.Settings(1).Self.Gateway, bytesPerSecond: 1 << 30, hasOtherPort: true);
@@ -68,7 +68,7 @@ public sealed class RequestConversationTests
     [Fact]
     public async Task Clients_can_neither_read_nor_write_the_system_group()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         IShardGrain system = cluster[1].Services.GetRequiredService<IGrainFactory>().GetGrain<IShardGrain>(0);
@@ -85,7 +85,7 @@ public sealed class RequestConversationTests
     [Fact]
     public async Task A_client_refuses_to_connect_to_another_cluster()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         await cluster.StartAsync();
         var options = new LatticeClientOptions { ClusterName = "another", RequestTimeout = TimeSpan.FromSeconds(1) };
         options.Gateways.Add(cluster.Settings(1).Self.Gateway);
@@ -96,7 +96,7 @@ public sealed class RequestConversationTests
     [Fact]
     public async Task An_oversized_request_is_refused_and_the_connection_stays_open()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         await using LatticeClient client = await cluster.ConnectAsync();
@@ -110,7 +110,7 @@ public sealed class RequestConversationTests
     [Fact]
     public async Task Requests_are_answered_and_an_invalid_one_closes_the_connection()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         IPEndPoint gateway = IPEndPoint.Parse(cluster.Settings(1).Self.Gateway);
@@ -180,7 +180,7 @@ public sealed class RequestConversationTests
     [Fact]
     public async Task Invalid_calls_are_rejected_and_the_connection_stays_open()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         await cluster.StartAsync();
         using var raw = new RawConversation(IPEndPoint.Parse(cluster.Settings(1).Self.Gateway));
         raw.Send(RequestFrame.Greeting(token: null));
@@ -211,7 +211,7 @@ public sealed class RequestConversationTests
     [Fact]
     public async Task A_request_for_the_topology_waits_only_while_the_client_has_the_current_map()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         using var raw = new RawConversation(IPEndPoint.Parse(cluster.Settings(1).Self.Gateway));
@@ -238,7 +238,7 @@ public sealed class RequestConversationTests
         using var folder = new TestFolder();
         var tokens = new TokenFile(folder.File("tokens.json"));
         string token = tokens.Create("shop", LatticeRole.Write, expires: null, DateTimeOffset.UtcNow);
-        await using var cluster = new TestCluster(nodes: 1)
+        await using var cluster = new InProcessCluster(nodes: 1)
         {
             ConfigureNode = node => node with { Security = new SecuritySettings(tokens.Path, "", "", null, HttpSecurity.Plain) },
         };
@@ -249,7 +249,7 @@ public sealed class RequestConversationTests
 
         tokens.Revoke("shop", DateTimeOffset.UtcNow);
         var store = cluster[1].Services.GetRequiredService<TokenStore>();
-        await Eventually.Holds(() => store.Find(token)?.RevokedAt is not null, Timeout, "the node knows of the revocation");
+        await Eventually.HoldsAsync(() => store.Find(token)?.RevokedAt is not null, Timeout, "the node knows of the revocation");
 
         byte[] call = new CallRequest("INodeGrain.Status", """{"TimeoutMs":500}"""u8.ToArray()).Encode();
         foreach (RequestKind kind in Enum.GetValues<RequestKind>().Except([RequestKind.Greeting]))
@@ -262,7 +262,7 @@ public sealed class RequestConversationTests
     [Fact]
     public async Task Few_replies_are_computed_for_a_client_that_does_not_read_them()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         byte[] key = "large"u8.ToArray();
@@ -296,7 +296,7 @@ public sealed class RequestConversationTests
 
         Assert.NotEqual(0U, holder);
         // Four were answered before. How many more fit until the connection is full depends on how fast each is answered.
-        await Eventually.Holds(() => Task.FromResult(ReadsOf(tally) - before), made => made > 4, Timeout, "the first are answered");
+        await Eventually.HoldsAsync(() => Task.FromResult(ReadsOf(tally) - before), made => made > 4, Timeout, "the first are answered");
 
         // The group answers in order: once it has answered later requests of another client, it has answered all that it accepted.
         const int Later = 20;

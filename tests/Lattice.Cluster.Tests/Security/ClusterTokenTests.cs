@@ -1,5 +1,4 @@
 using Lattice.Client;
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Grains.Access;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Security;
@@ -13,8 +12,8 @@ public sealed class ClusterTokenTests : IAsyncDisposable
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     private readonly TestFolder _folder = new();
-    private readonly TestCluster _cluster = new();
-    private readonly Dictionary<int, TestNode> _nodes = [];
+    private readonly InProcessCluster _cluster = new();
+    private readonly Dictionary<int, InProcessNode> _nodes = [];
 
     public async ValueTask DisposeAsync()
     {
@@ -64,7 +63,7 @@ public sealed class ClusterTokenTests : IAsyncDisposable
 
         // Its tokens file still lists 'former' as valid.
         await StartAsync(3);
-        await Eventually.Holds(
+        await Eventually.HoldsAsync(
             () => (RefusalBy(3, shop), RefusalBy(3, former)) == (AccessRefusal.TokenRevoked, AccessRefusal.TokenRevoked),
             Timeout,
             "the node that was off refuses both"
@@ -81,7 +80,7 @@ public sealed class ClusterTokenTests : IAsyncDisposable
 
         await StartAsync(1, 2, 3);
 
-        await Eventually.Holds(
+        await Eventually.HoldsAsync(
             () => RefusalBy(2, token) == AccessRefusal.TokenRevoked,
             Timeout,
             "the node whose file lists the token as valid refuses it"
@@ -97,9 +96,9 @@ public sealed class ClusterTokenTests : IAsyncDisposable
 
     private async Task StartAsync(params int[] ids)
     {
-        TestNode[] started = await Task.WhenAll(
+        InProcessNode[] started = await Task.WhenAll(
             ids.Select(id =>
-                TestNode.StartAsync(
+                InProcessNode.StartAsync(
                     _cluster.Settings(id) with
                     {
                         Security = new SecuritySettings(FileOf(id).Path, "", "", null, HttpSecurity.Plain),
@@ -107,7 +106,7 @@ public sealed class ClusterTokenTests : IAsyncDisposable
                 )
             )
         );
-        foreach (TestNode node in started)
+        foreach (InProcessNode node in started)
         {
             _nodes[node.Id] = node;
         }

@@ -1,6 +1,5 @@
 using System.IO.Pipelines;
 using Lattice.Client;
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Grains;
 using Lattice.Grains.Access;
 using Lattice.Silo;
@@ -25,7 +24,7 @@ public sealed class CredentialTests : IDisposable
     [Fact]
     public async Task A_node_with_an_expired_certificate_exits_with_the_code_of_a_configuration_error()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         TlsSettings expired = _certificates.Issue("node1", TimeSpan.FromDays(-2));
         var errors = new StringWriter();
 
@@ -46,11 +45,11 @@ public sealed class CredentialTests : IDisposable
     [Fact]
     public async Task An_application_cannot_start_its_node_with_an_expired_certificate()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         SecuritySettings security = Secured(tls: _certificates.Issue("node1", TimeSpan.FromDays(-2)));
 
         TlsFilesException refused = await Assert.ThrowsAsync<TlsFilesException>(() =>
-            TestNode.StartAsync(cluster.Settings(1) with { Security = security })
+            InProcessNode.StartAsync(cluster.Settings(1) with { Security = security })
         );
 
         Assert.Contains("'CN=node1' expired on", refused.Message, StringComparison.Ordinal);
@@ -82,9 +81,14 @@ public sealed class CredentialTests : IDisposable
         string token = first.Create("operator", LatticeRole.Admin, DateTimeOffset.UtcNow.AddDays(3), DateTimeOffset.UtcNow);
         File.Copy(first.Path, _folder.File("2.json"));
         TlsSettings tls = _certificates.Issue("node", TimeSpan.FromDays(2));
-        await using var cluster = new TestCluster(nodes: 2);
-        await using TestNode one = await TestNode.StartAsync(cluster.Settings(1) with { Security = Secured(first.Path, tls) });
-        await using TestNode two = await TestNode.StartAsync(cluster.Settings(2) with { Security = Secured(_folder.File("2.json"), tls) });
+        await using var cluster = new InProcessCluster(nodes: 2);
+        await using InProcessNode one = await InProcessNode.StartAsync(cluster.Settings(1) with { Security = Secured(first.Path, tls) });
+        await using InProcessNode two = await InProcessNode.StartAsync(
+            cluster.Settings(2) with
+            {
+                Security = Secured(_folder.File("2.json"), tls),
+            }
+        );
         var options = new LatticeClientOptions
         {
             ClusterName = "test",
@@ -94,7 +98,11 @@ public sealed class CredentialTests : IDisposable
         options.Gateways.Add(cluster.Settings(1).Self.Gateway);
         await using LatticeClient client = await LatticeClient.ConnectAsync(options);
 
-        ClusterStatus status = await TestCluster.WaitForStatusAsync(client, s => s.Nodes.Count(n => n.Reachable) == 2, "both nodes answer");
+        ClusterStatus status = await InProcessCluster.WaitForStatusAsync(
+            client,
+            s => s.Nodes.Count(n => n.Reachable) == 2,
+            "both nodes answer"
+        );
         Assert.Equal(
             ["certificate 'CN=node'", "token 'operator'"],
             status.Nodes[0].ExpiringCredentials.Select(c => $"{c.Kind} '{c.Name}'")
@@ -102,7 +110,7 @@ public sealed class CredentialTests : IDisposable
         Assert.Equal(status.Nodes[0].TokensFingerprint, status.Nodes[1].TokensFingerprint);
 
         new TokenFile(_folder.File("2.json")).Create("stray", LatticeRole.Read, expires: null, DateTimeOffset.UtcNow);
-        await TestCluster.WaitForStatusAsync(
+        await InProcessCluster.WaitForStatusAsync(
             client,
             s => s.Nodes.Select(n => n.TokensFingerprint).Distinct(StringComparer.Ordinal).Count() == 2,
             "the fingerprints differ"

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using Lattice.Cluster.Tests.Harness;
 using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;
 
@@ -12,7 +11,7 @@ public sealed class GatewayTests
     [Fact]
     public async Task A_node_does_not_connect_to_an_address_that_only_a_client_names()
     {
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
 

@@ -14,7 +14,7 @@ public sealed partial class LogWordsTests
     [Fact]
     public void No_product_text_except_rejections_contains_them()
     {
-        string root = Root();
+        string root = Repository.Root;
         IEnumerable<string> sources = Directory
             .GetDirectories(root, "Lattice.*")
             .SelectMany(p => Directory.GetFiles(p, "*.cs", SearchOption.AllDirectories))
@@ -41,17 +41,6 @@ public sealed partial class LogWordsTests
             AccessMessages.ForLog("Lattice.Replicas", "System.UnauthorizedAccessException: Access to the path '/x' is denied.")
         );
         Assert.Equal("Access denied: x", AccessMessages.ForLog(typeof(AccessLog).FullName!, "Access denied: x"));
-    }
-
-    private static string Root()
-    {
-        DirectoryInfo directory = new(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(directory.FullName, "Lattice.sln")))
-        {
-            directory = directory.Parent!;
-        }
-
-        return directory.FullName;
     }
 
     [GeneratedRegex(@"""[^""]*(denied|unauthorized)[^""]*""", RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 1000)]

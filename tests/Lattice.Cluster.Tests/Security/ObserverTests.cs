@@ -1,5 +1,4 @@
 using System.Net;
-using Lattice.Cluster.Tests.Harness;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;
@@ -12,7 +11,7 @@ public sealed class ObserverTests
     [Fact]
     public async Task Grains_on_every_node_can_call_an_observer_of_an_Orleans_client()
     {
-        await using var cluster = new TestCluster(nodes: 2);
+        await using var cluster = new InProcessCluster(nodes: 2);
         await cluster.StartAsync();
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder.UseOrleansClient(client =>

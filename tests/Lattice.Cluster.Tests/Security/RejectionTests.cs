@@ -1,5 +1,4 @@
 using Lattice.Client;
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Grains.Access;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Security;
@@ -31,9 +30,9 @@ public sealed class RejectionTests : IDisposable
         string reader = tokens.Create("reader", LatticeRole.Read, expires: null, DateTimeOffset.UtcNow);
         TlsSettings known = _certificates.Issue("client", Validity);
         TlsSettings unknown = _otherAuthority.Issue("stranger", Validity) with { AuthorityFile = known.AuthorityFile };
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         var security = new SecuritySettings(tokens.Path, "", "", _certificates.Issue("node", Validity), HttpSecurity.Plain);
-        await using TestNode node = await TestNode.StartAsync(cluster.Settings(1) with { Security = security });
+        await using InProcessNode node = await InProcessNode.StartAsync(cluster.Settings(1) with { Security = security });
 
         await using (LatticeClient client = await ConnectAsync(writer, known))
         {

@@ -1,5 +1,4 @@
 using Lattice.Client;
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Grains.Access;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Security;
@@ -23,10 +22,10 @@ public sealed class RequiredRolesTests : IDisposable
         string writer = tokens.Create("writer", LatticeRole.Write, expires: null, DateTimeOffset.UtcNow);
         string reader = tokens.Create("reader", LatticeRole.Read, expires: null, DateTimeOffset.UtcNow);
         await File.WriteAllTextAsync(_folder.File("secret"), "a secret of a whole cluster");
-        await using var cluster = new TestCluster(nodes: 1);
+        await using var cluster = new InProcessCluster(nodes: 1);
         var security = new SecuritySettings(tokens.Path, OperatorTokenFile: "", _folder.File("secret"), Tls: null, HttpSecurity.Plain);
         NodeSettings settings = cluster.Settings(1) with { Security = security };
-        await using TestNode node = await TestNode.StartAsync(settings);
+        await using InProcessNode node = await InProcessNode.StartAsync(settings);
         using IHost asWriter = await ConnectAsync(settings, writer);
         using IHost asReader = await ConnectAsync(settings, reader);
 

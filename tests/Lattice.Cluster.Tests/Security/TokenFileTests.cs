@@ -1,4 +1,3 @@
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Grains.Access;
 using Lattice.Silo.Security;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,4 +1,3 @@
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Core.Catalog;
 using Lattice.Grains.Access;
 using Lattice.Silo.Security;

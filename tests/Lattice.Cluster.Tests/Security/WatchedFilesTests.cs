@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Grains.Access;
 using Lattice.Silo.Security;
 using Microsoft.Extensions.Logging.Abstractions;

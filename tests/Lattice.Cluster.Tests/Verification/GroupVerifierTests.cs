@@ -1,4 +1,3 @@
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Grains;
 using Lattice.Grains.Verification;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,5 +1,4 @@
 using Lattice.Core.Balancing;
-using Xunit;
 
 namespace Lattice.Core.Tests.Balancing;
 

@@ -1,5 +1,4 @@
 using Lattice.Core.Balancing;
-using Xunit;
 using static Lattice.Core.Tests.Balancing.PlannedCluster;
 
 namespace Lattice.Core.Tests.Balancing;

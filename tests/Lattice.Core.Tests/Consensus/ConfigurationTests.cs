@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using CsCheck;
 using Lattice.Core.Consensus;
-using Xunit;
 
 namespace Lattice.Core.Tests.Consensus;
 

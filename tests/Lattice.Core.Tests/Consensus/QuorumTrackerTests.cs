@@ -1,6 +1,5 @@
 using CsCheck;
 using Lattice.Core.Consensus;
-using Xunit;
 
 namespace Lattice.Core.Tests.Consensus;
 

@@ -1,6 +1,5 @@
 using Lattice.Core.Consensus;
 using Lattice.Core.Tests.Consensus.Cluster;
-using Xunit;
 
 namespace Lattice.Core.Tests.Consensus;
 

@@ -1,5 +1,4 @@
 using Lattice.Core.Tests.Consensus.Cluster;
-using Xunit;
 
 namespace Lattice.Core.Tests.Consensus;
 

@@ -1,5 +1,4 @@
 using Lattice.Core.Tests.Consensus.Cluster;
-using Xunit;
 
 namespace Lattice.Core.Tests.Consensus;
 
@@ -28,16 +27,5 @@ public sealed class ScenarioTests
         Assert.Equal(expected, actual);
     }
 
-    private static string Folder()
-    {
-        for (DirectoryInfo? folder = new(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
-        {
-            if (File.Exists(Path.Combine(folder.FullName, "Lattice.sln")))
-            {
-                return Path.Combine(folder.FullName, "tests", "Lattice.Core.Tests", "Consensus", "Scenarios");
-            }
-        }
-
-        throw new DirectoryNotFoundException($"No Lattice.sln above {AppContext.BaseDirectory}: the scenarios are read from the sources.");
-    }
+    private static string Folder() => Path.Combine(Repository.Root, "tests", "Lattice.Core.Tests", "Consensus", "Scenarios");
 }

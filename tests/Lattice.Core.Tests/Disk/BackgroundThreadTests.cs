@@ -1,6 +1,5 @@
 using Lattice.Core.Disk;
 using Lattice.Core.Threading;
-using Xunit;
 
 namespace Lattice.Core.Tests.Disk;
 

@@ -1,12 +1,11 @@
 using System.Globalization;
 using Lattice.Core.Disk;
-using Xunit;
 
 namespace Lattice.Core.Tests.Disk;
 
 public sealed class DataDirectoryLockTests : IDisposable
 {
-    private readonly TemporaryDirectory _directory = new();
+    private readonly TestFolder _directory = new();
 
     public void Dispose() => _directory.Dispose();
 

@@ -1,12 +1,11 @@
 using Lattice.Core.Disk;
-using Xunit;
 
 namespace Lattice.Core.Tests.Disk;
 
 /// <summary>Swapping two directories loses no data, whichever method is used.</summary>
 public sealed class DirectorySwapTests : IDisposable
 {
-    private readonly TemporaryDirectory _root = new();
+    private readonly TestFolder _root = new();
 
     private string Prepared => _root.File("prepared");
 

@@ -2,13 +2,12 @@ using Lattice.Core.Consensus;
 using Lattice.Core.Disk;
 using Lattice.Core.Log;
 using Lattice.Core.Tests.Log;
-using Xunit;
 
 namespace Lattice.Core.Tests.Disk;
 
 public sealed class PhysicalDiskTests : IDisposable
 {
-    private readonly TemporaryDirectory _directory = new();
+    private readonly TestFolder _directory = new();
     private readonly PhysicalDisk _disk = new();
 
     public void Dispose() => _directory.Dispose();

@@ -1,5 +1,3 @@
-using Xunit;
-
 namespace Lattice.Core.Tests.Disk;
 
 /// <summary>Runs only on Linux.</summary>

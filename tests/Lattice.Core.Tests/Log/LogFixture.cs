@@ -3,7 +3,6 @@ using System.Text;
 using Lattice.Core.Consensus;
 using Lattice.Core.Log;
 using Lattice.Core.Tests.Disk;
-using Xunit;
 
 namespace Lattice.Core.Tests.Log;
 

@@ -1,7 +1,6 @@
 using Lattice.Core.Consensus;
 using Lattice.Core.Log;
 using Lattice.Core.Tests.Disk;
-using Xunit;
 
 namespace Lattice.Core.Tests.Log;
 

@@ -3,7 +3,6 @@ using Lattice.Core.Consensus;
 using Lattice.Core.Disk;
 using Lattice.Core.Log;
 using Lattice.Core.Tests.Disk;
-using Xunit;
 using static Lattice.Core.Tests.Log.LogFixture;
 
 namespace Lattice.Core.Tests.Log;

@@ -2,7 +2,6 @@ using Lattice.Core.Consensus;
 using Lattice.Core.Replication;
 using Lattice.Core.Tracing;
 using Lattice.Core.Upgrade;
-using Xunit;
 
 namespace Lattice.Core.Tests.Replication;
 

@@ -1,5 +1,4 @@
 using Lattice.Core.Replication;
-using Xunit;
 
 namespace Lattice.Core.Tests.Replication;
 

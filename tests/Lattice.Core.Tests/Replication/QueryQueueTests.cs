@@ -1,6 +1,5 @@
 using Lattice.Core.Replication;
 using Lattice.Core.Tests.State;
-using Xunit;
 
 namespace Lattice.Core.Tests.Replication;
 

@@ -1,7 +1,6 @@
 using Lattice.Core.Consensus;
 using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
-using Xunit;
 
 namespace Lattice.Core.Tests.Replication;
 

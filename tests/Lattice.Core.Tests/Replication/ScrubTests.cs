@@ -5,10 +5,8 @@ using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
 using Lattice.Core.Storage;
 using Lattice.Core.Telemetry;
-using Lattice.Core.Tests.Disk;
 using Lattice.Core.Tracing;
 using Microsoft.Extensions.Logging.Abstractions;
-using Xunit;
 
 namespace Lattice.Core.Tests.Replication;
 
@@ -17,7 +15,7 @@ public sealed class ScrubTests : IAsyncDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
-    private readonly TemporaryDirectory _folder = new();
+    private readonly TestFolder _folder = new();
     private readonly NoDescriptorsDisk _disk = new();
     private readonly RocksDbEngine _engine;
     private readonly LatticeMeter _meter = new();

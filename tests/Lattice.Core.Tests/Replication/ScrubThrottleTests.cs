@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Lattice.Core.Hosting;
-using Xunit;
 
 namespace Lattice.Core.Tests.Replication;
 

@@ -1,5 +1,4 @@
 using Lattice.Core.Hosting;
-using Xunit;
 
 namespace Lattice.Core.Tests.Replication;
 

@@ -2,7 +2,6 @@ using Lattice.Core.Consensus;
 using Lattice.Core.Replication;
 using Lattice.Core.State;
 using Lattice.Core.Tests.State;
-using Xunit;
 
 namespace Lattice.Core.Tests.Replication;
 

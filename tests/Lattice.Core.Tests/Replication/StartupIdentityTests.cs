@@ -4,7 +4,6 @@ using Lattice.Core.Storage;
 using Lattice.Core.Tests.Disk;
 using Lattice.Core.Tests.Verification;
 using Lattice.Core.Tracing;
-using Xunit;
 
 namespace Lattice.Core.Tests.Replication;
 

@@ -1,7 +1,6 @@
 using Lattice.Core.Catalog;
 using Lattice.Core.Divergences;
 using Lattice.Core.Tests.State;
-using Xunit;
 using static Lattice.Core.Tests.State.StateFixture;
 
 namespace Lattice.Core.Tests.Replication;

@@ -2,7 +2,6 @@ using Lattice.Core.Commands;
 using Lattice.Core.Replication;
 using Lattice.Core.Tests.Consensus.Cluster;
 using Lattice.Core.Wire;
-using Xunit;
 
 namespace Lattice.Core.Tests.Replication;
 

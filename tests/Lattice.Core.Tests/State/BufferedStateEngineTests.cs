@@ -4,7 +4,6 @@ using System.Text;
 using Lattice.Core.Disk;
 using Lattice.Core.Storage;
 using Lattice.Core.Tests.Verification;
-using Xunit;
 
 namespace Lattice.Core.Tests.State;
 
@@ -139,7 +138,7 @@ public sealed class BufferedStateEngineTests
     [Fact]
     public async Task Groups_read_and_write_during_flushes()
     {
-        using var folder = new TemporaryFolder();
+        using var folder = new TestFolder();
         using var inner = RocksDbEngine.Open(folder.Path, new RocksDbOptions());
         using var engine = new BufferedStateEngine(inner, memTableBytes: 10_000, () => { });
         using var over = new CancellationTokenSource();

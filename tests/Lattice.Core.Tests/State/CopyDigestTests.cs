@@ -2,7 +2,6 @@ using Lattice.Core.Commands;
 using Lattice.Core.State;
 using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
-using Xunit;
 
 namespace Lattice.Core.Tests.State;
 

@@ -3,7 +3,6 @@ using Lattice.Core.Consensus;
 using Lattice.Core.Snapshots;
 using Lattice.Core.State;
 using Lattice.Core.Storage;
-using Xunit;
 using static Lattice.Core.Tests.State.StateFixture;
 
 namespace Lattice.Core.Tests.State;
@@ -139,7 +138,7 @@ public sealed class DigestTests
         SnapshotTests.Install(byLog.Machine, byStream.Machine);
         Assert.Equal(byLog.Machine.Digest, byStream.Machine.Digest);
 
-        using var folder = new TemporaryFolder();
+        using var folder = new TestFolder();
         var disk = new FolderDisk();
         string path;
         using (GroupSnapshot snapshot = byStream.Machine.OpenSnapshot())

@@ -5,7 +5,6 @@ using Lattice.Core.State;
 using Lattice.Core.Storage;
 using Lattice.Core.Wire;
 using Lattice.Grains.Requests;
-using Xunit;
 using static Lattice.Core.Tests.State.StateFixture;
 
 namespace Lattice.Core.Tests.State;
@@ -15,7 +14,7 @@ public class DurabilityTests
     [Fact]
     public void After_a_crash_the_state_matches_its_applied_index()
     {
-        using var folder = new TemporaryFolder();
+        using var folder = new TestFolder();
         var small = new RocksDbOptions { MemtableBytes = 64 << 10 };
         byte[] value = new byte[300];
         int reached = 0;
@@ -96,7 +95,7 @@ public class DurabilityTests
     public void Large_values_are_stored_in_blob_files_and_replaced_ones_are_removed()
     {
         const int Rounds = 64;
-        using var folder = new TemporaryFolder();
+        using var folder = new TestFolder();
         var random = new Random(1);
         byte[][] values = [.. Enumerable.Range(0, 8).Select(_ => new byte[64 << 10])];
         using (var engine = RocksDbEngine.Open(folder.Path, new RocksDbOptions()))
@@ -199,7 +198,7 @@ public class DurabilityTests
     [Fact]
     public void A_second_process_on_the_same_directory_gets_a_clear_error()
     {
-        using var folder = new TemporaryFolder();
+        using var folder = new TestFolder();
         using var engine = RocksDbEngine.Open(folder.Path, new RocksDbOptions());
         StateEngineException e = Assert.Throws<StateEngineException>(() => RocksDbEngine.Open(folder.Path, new RocksDbOptions()));
         Assert.Contains("in use by another process", e.Message, StringComparison.Ordinal);
@@ -208,7 +207,7 @@ public class DurabilityTests
     [Fact]
     public void Open_snapshots_keep_a_closed_engine_alive_until_the_last_one_is_disposed()
     {
-        using var folder = new TemporaryFolder();
+        using var folder = new TestFolder();
         RocksDbEngine engine = RocksDbEngine.Open(folder.Path, new RocksDbOptions());
         using (StateBatch batch = engine.CreateBatch())
         {
@@ -242,7 +241,7 @@ public class DurabilityTests
     [Fact]
     public void A_batch_can_be_cleared_and_reused_and_can_delete_a_range()
     {
-        using var folder = new TemporaryFolder();
+        using var folder = new TestFolder();
         using var engine = RocksDbEngine.Open(folder.Path, new RocksDbOptions());
         using StateBatch batch = engine.CreateBatch();
         batch.Put("lost"u8, "1"u8);

@@ -1,7 +1,6 @@
 using Lattice.Core.Commands;
 using Lattice.Core.Consensus;
 using Lattice.Grains.Requests;
-using Xunit;
 using static Lattice.Core.Tests.State.StateFixture;
 
 namespace Lattice.Core.Tests.State;

@@ -1,6 +1,5 @@
 using System.Text;
 using Lattice.Core.Storage;
-using Xunit;
 
 namespace Lattice.Core.Tests.State;
 
@@ -10,7 +9,7 @@ public sealed class GroupSizeTests
     public void Each_group_has_the_size_of_its_own_small_and_large_records()
     {
         (int Records, int ValueBytes)[] groups = [(5_000, 1_000), (10, 1_000_000), (100, 20_000), (6_000, 17_000), (0, 0)];
-        using var folder = new TemporaryFolder();
+        using var folder = new TestFolder();
         using var inner = RocksDbEngine.Open(folder.Path, new RocksDbOptions());
         using var engine = new BufferedStateEngine(inner, 1 << 20, () => { });
         for (uint group = 0; group < groups.Length; group++)
@@ -29,7 +28,7 @@ public sealed class GroupSizeTests
     [Fact]
     public void Records_count_before_they_are_flushed()
     {
-        using var folder = new TemporaryFolder();
+        using var folder = new TestFolder();
         using var engine = RocksDbEngine.Open(folder.Path, new RocksDbOptions());
         Write(engine, 1, 5_000, 1_000);
 
@@ -40,7 +39,7 @@ public sealed class GroupSizeTests
     [Fact]
     public void A_group_shrinks_without_further_writes_after_its_records_were_deleted()
     {
-        using var folder = new TemporaryFolder();
+        using var folder = new TestFolder();
         using var engine = RocksDbEngine.Open(folder.Path, new RocksDbOptions());
         Write(engine, 1, 5_000, 1_000);
         engine.Flush();
@@ -60,7 +59,7 @@ public sealed class GroupSizeTests
     [Fact]
     public void A_closed_engine_reports_no_size()
     {
-        using var folder = new TemporaryFolder();
+        using var folder = new TestFolder();
         var engine = RocksDbEngine.Open(folder.Path, new RocksDbOptions());
         Write(engine, 1, 100, 1_000);
         engine.Dispose();

@@ -3,7 +3,6 @@ using Lattice.Core.State;
 using Lattice.Core.Storage;
 using Lattice.Core.Verification;
 using Lattice.Grains.Requests;
-using Xunit;
 using static Lattice.Core.Tests.State.StateFixture;
 
 namespace Lattice.Core.Tests.State;

@@ -4,7 +4,6 @@ using Lattice.Core.Consensus;
 using Lattice.Core.Upgrade;
 using Lattice.Core.Wire;
 using Lattice.Grains.Requests;
-using Xunit;
 using static Lattice.Core.Tests.State.StateFixture;
 
 namespace Lattice.Core.Tests.State;

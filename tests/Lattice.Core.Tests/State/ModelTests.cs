@@ -5,7 +5,6 @@ using Lattice.Core.State;
 using Lattice.Core.Storage;
 using Lattice.Core.Wire;
 using Lattice.Grains.Requests;
-using Xunit;
 using static Lattice.Core.Tests.State.StateFixture;
 
 namespace Lattice.Core.Tests.State;

@@ -2,7 +2,6 @@ using Lattice.Core.Commands;
 using Lattice.Core.State;
 using Lattice.Grains.Requests;
 using Lattice.Protocol;
-using Xunit;
 using static Lattice.Core.Tests.State.StateFixture;
 
 namespace Lattice.Core.Tests.State;

@@ -1,5 +1,4 @@
 using Lattice.Core.State;
-using Xunit;
 
 namespace Lattice.Core.Tests.State;
 

@@ -1,5 +1,4 @@
 using Lattice.Core.Commands;
-using Xunit;
 
 namespace Lattice.Core.Tests.State;
 

@@ -2,7 +2,6 @@ using System.Text;
 using Lattice.Core.Disk;
 using Lattice.Core.Divergences;
 using Lattice.Core.Storage;
-using Xunit;
 
 namespace Lattice.Core.Tests.State;
 
@@ -44,7 +43,7 @@ public sealed class RocksDbEngineTests
     [Fact]
     public void An_open_directory_is_reported_as_in_use()
     {
-        using var folder = new TemporaryFolder();
+        using var folder = new TestFolder();
         using var engine = RocksDbEngine.Open(folder.Path, new RocksDbOptions());
         Assert.Contains(
             "in use by another process",
@@ -58,7 +57,7 @@ public sealed class RocksDbEngineTests
     {
         const int ValueBytes = 100_000;
         const int Rounds = 60;
-        using var folder = new TemporaryFolder();
+        using var folder = new TestFolder();
         using var engine = RocksDbEngine.Open(folder.Path, new RocksDbOptions());
         var random = new Random(1);
         byte[] value = new byte[ValueBytes];
@@ -97,7 +96,7 @@ public sealed class RocksDbEngineTests
     [Fact]
     public void A_corrupt_block_is_not_reported_as_a_lock()
     {
-        using var folder = new TemporaryFolder();
+        using var folder = new TestFolder();
         using (var engine = RocksDbEngine.Open(folder.Path, new RocksDbOptions()))
         {
             using StateBatch batch = engine.CreateBatch();

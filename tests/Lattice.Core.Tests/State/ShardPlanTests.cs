@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Lattice.Core.Catalog;
 using Lattice.Core.Commands;
 using Lattice.Core.Consensus;
-using Xunit;
 
 namespace Lattice.Core.Tests.State;
 

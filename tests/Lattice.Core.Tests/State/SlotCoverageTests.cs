@@ -7,7 +7,6 @@ using Lattice.Core.Hosting;
 using Lattice.Core.State;
 using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
-using Xunit;
 
 namespace Lattice.Core.Tests.State;
 

@@ -1,5 +1,4 @@
 using Lattice.Grains.Requests;
-using Xunit;
 
 namespace Lattice.Core.Tests.State;
 

@@ -1,14 +1,13 @@
 using Lattice.Core.Disk;
 using Lattice.Core.Snapshots;
 using Lattice.Core.State;
-using Xunit;
 
 namespace Lattice.Core.Tests.State;
 
 public sealed class SnapshotFileTests : IDisposable
 {
     private static readonly SnapshotFileInfo Info = new(123, 1_700_000_000_000, 2, 42, "lattice");
-    private readonly TemporaryFolder _folder = new();
+    private readonly TestFolder _folder = new();
     private readonly FolderDisk _disk = new();
 
     public void Dispose() => _folder.Dispose();

@@ -1,6 +1,5 @@
 using Lattice.Core.State;
 using Lattice.Core.Storage;
-using Xunit;
 using static Lattice.Core.Tests.State.StateFixture;
 
 namespace Lattice.Core.Tests.State;

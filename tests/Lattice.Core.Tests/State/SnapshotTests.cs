@@ -1,7 +1,6 @@
 using Lattice.Core.Consensus;
 using Lattice.Core.State;
 using Lattice.Core.Storage;
-using Xunit;
 using static Lattice.Core.Tests.State.StateFixture;
 
 namespace Lattice.Core.Tests.State;

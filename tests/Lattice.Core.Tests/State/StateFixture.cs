@@ -6,14 +6,13 @@ using Lattice.Core.Storage;
 using Lattice.Core.Upgrade;
 using Lattice.Core.Wire;
 using Lattice.Grains.Requests;
-using Xunit;
 
 namespace Lattice.Core.Tests.State;
 
 /// <summary>One group on a real RocksDB in a temporary folder; creates entries as a leader would.</summary>
 internal sealed class StateFixture : IDisposable
 {
-    private readonly TemporaryFolder _folder = new();
+    private readonly TestFolder _folder = new();
     private readonly Func<int, bool>? _ownsSlot;
 
     public StateFixture(StateLimits? limits = null, int cache = 1000, Func<int, bool>? ownsSlot = null, uint group = 7)

@@ -1,5 +1,4 @@
 using Lattice.Core.Telemetry;
-using Xunit;
 
 namespace Lattice.Core.Tests.Telemetry;
 

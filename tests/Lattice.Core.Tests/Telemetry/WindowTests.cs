@@ -1,6 +1,5 @@
 using Lattice.Core.Commands;
 using Lattice.Core.Telemetry;
-using Xunit;
 
 namespace Lattice.Core.Tests.Telemetry;
 
@@ -66,16 +65,5 @@ public sealed class WindowTests
         Assert.Equal(2, RequestCount.OfWrites(batch));
         Assert.Equal(1, RequestCount.OfWrites("short"u8));
         Assert.Equal(40, RequestCount.OfQueries(Enumerable.Repeat((byte)255, 40).ToArray()));
-    }
-
-    private sealed class ManualTime : TimeProvider
-    {
-        private long _now;
-
-        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-        public override long GetTimestamp() => _now;
-
-        public void Pass(TimeSpan span) => _now += span.Ticks;
     }
 }

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Lattice.Core.Threading;
-using Xunit;
 
 namespace Lattice.Core.Tests.Threading;
 

@@ -1,5 +1,4 @@
 using Lattice.Core.Threading;
-using Xunit;
 
 namespace Lattice.Core.Tests.Threading;
 

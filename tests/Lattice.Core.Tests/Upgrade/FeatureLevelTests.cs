@@ -5,7 +5,6 @@ using Lattice.Core.Tests.Disk;
 using Lattice.Core.Tracing;
 using Lattice.Core.Upgrade;
 using Lattice.Core.Wire;
-using Xunit;
 
 namespace Lattice.Core.Tests.Upgrade;
 

@@ -1,6 +1,5 @@
 using Lattice.Core.Divergences;
 using Lattice.Core.Reports;
-using Xunit;
 using static Lattice.Core.Divergences.DivergenceKind;
 using static Lattice.Core.Divergences.DivergencePhase;
 

@@ -3,7 +3,6 @@ using Lattice.Core.Reports;
 using Lattice.Core.State;
 using Lattice.Core.Storage;
 using Lattice.Core.Tests.State;
-using Xunit;
 using static Lattice.Core.Tests.State.StateFixture;
 
 namespace Lattice.Core.Tests.Verification;

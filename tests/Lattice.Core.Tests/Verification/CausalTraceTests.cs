@@ -1,5 +1,4 @@
 using Lattice.Core.Tracing;
-using Xunit;
 
 namespace Lattice.Core.Tests.Verification;
 

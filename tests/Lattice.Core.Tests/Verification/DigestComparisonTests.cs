@@ -1,6 +1,5 @@
 using Lattice.Core.Consensus;
 using Lattice.Core.Verification;
-using Xunit;
 
 namespace Lattice.Core.Tests.Verification;
 

@@ -1,7 +1,6 @@
 using Lattice.Core.Consensus;
 using Lattice.Core.Divergences;
 using Lattice.Core.Verification;
-using Xunit;
 
 namespace Lattice.Core.Tests.Verification;
 

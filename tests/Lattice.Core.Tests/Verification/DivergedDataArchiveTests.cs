@@ -1,5 +1,4 @@
 using Lattice.Core.Reports;
-using Xunit;
 
 namespace Lattice.Core.Tests.Verification;
 
@@ -10,15 +9,15 @@ public sealed class DivergedDataArchiveTests : IDisposable
 
     private static readonly DateTimeOffset Now = new(2031, 3, 4, 5, 6, 7, TimeSpan.Zero);
 
-    private readonly string _data = Directory.CreateTempSubdirectory("lattice-divergent-").FullName;
+    private readonly TestFolder _data = new();
 
-    public void Dispose() => Directory.Delete(_data, recursive: true);
+    public void Dispose() => _data.Dispose();
 
     [Fact]
     public void All_data_is_archived_until_the_node_is_rebuilt()
     {
         Fill();
-        string folder = DivergedDataArchive.MoveToArchive(_data, Now);
+        string folder = DivergedDataArchive.MoveToArchive(_data.Path, Now);
         Assert.Equal(6, Directory.GetFiles(folder, "*", SearchOption.AllDirectories).Length - 1);
     }
 
@@ -30,7 +29,7 @@ public sealed class DivergedDataArchiveTests : IDisposable
         Assert.Empty(retained.Dropped);
         Assert.Equal(6 * Size, retained.Bytes - ReportBytes(retained));
         Assert.Equal(["state/1.sst", "state/2.sst"], Files(retained, "state"));
-        Assert.False(File.Exists(Path.Combine(_data, DivergenceReportFile.FileName)));
+        Assert.False(File.Exists(Path.Combine(_data.Path, DivergenceReportFile.FileName)));
     }
 
     [Theory]
@@ -52,19 +51,19 @@ public sealed class DivergedDataArchiveTests : IDisposable
     public void A_later_incident_replaces_the_earlier_one()
     {
         Fill();
-        DivergedDataArchive.MoveToArchive(_data, Now);
+        DivergedDataArchive.MoveToArchive(_data.Path, Now);
         Fill();
-        string kept = DivergedDataArchive.MoveToArchive(_data, Now.AddHours(1));
-        Assert.Equal([kept], Directory.GetDirectories(Path.Combine(_data, DivergedDataArchive.FolderName)));
+        string kept = DivergedDataArchive.MoveToArchive(_data.Path, Now.AddHours(1));
+        Assert.Equal([kept], Directory.GetDirectories(Path.Combine(_data.Path, DivergedDataArchive.FolderName)));
     }
 
     [Fact]
     public void An_interrupted_archive_is_completed()
     {
         Fill();
-        string begun = Path.Combine(_data, DivergedDataArchive.FolderName, "20310304T050600");
+        string begun = Path.Combine(_data.Path, DivergedDataArchive.FolderName, "20310304T050600");
         Directory.CreateDirectory(begun);
-        Directory.Move(Path.Combine(_data, "wal"), Path.Combine(begun, "wal"));
+        Directory.Move(Path.Combine(_data.Path, "wal"), Path.Combine(begun, "wal"));
         RetainedData retained = Keep(6 * Size);
         Assert.Equal(begun, retained.Folder);
         Assert.Equal(6 * Size, retained.Bytes - ReportBytes(retained));
@@ -72,8 +71,8 @@ public sealed class DivergedDataArchiveTests : IDisposable
 
     private RetainedData Keep(long mostBytes)
     {
-        DivergedDataArchive.MoveToArchive(_data, Now);
-        return DivergedDataArchive.Trim(_data, mostBytes)!;
+        DivergedDataArchive.MoveToArchive(_data.Path, Now);
+        return DivergedDataArchive.Trim(_data.Path, mostBytes)!;
     }
 
     private void Fill()
@@ -84,13 +83,13 @@ public sealed class DivergedDataArchiveTests : IDisposable
                 ["state/1.sst", "state/2.sst", "snapshots/snapshot-1.snap", "snapshots/snapshot-2.snap", "wal/1.wal", "wal/2.wal"]
         )
         {
-            string path = Path.Combine(_data, file);
+            string path = Path.Combine(_data.Path, file);
             Directory.CreateDirectory(Path.GetDirectoryName(path)!);
             File.WriteAllBytes(path, new byte[Size]);
             File.SetLastWriteTimeUtc(path, written = written.AddSeconds(1));
         }
 
-        File.WriteAllText(Path.Combine(_data, DivergenceReportFile.FileName), "the report");
+        File.WriteAllText(Path.Combine(_data.Path, DivergenceReportFile.FileName), "the report");
     }
 
     private static long ReportBytes(RetainedData retained) =>

@@ -2,7 +2,6 @@ using System.Text;
 using Lattice.Core.Disk;
 using Lattice.Core.Reports;
 using Lattice.Core.Tests.Disk;
-using Xunit;
 
 namespace Lattice.Core.Tests.Verification;
 

@@ -2,7 +2,6 @@ using System.IO.Hashing;
 using Lattice.Core.Divergences;
 using Lattice.Core.Reports;
 using Lattice.Core.Verification;
-using Xunit;
 
 namespace Lattice.Core.Tests.Verification;
 

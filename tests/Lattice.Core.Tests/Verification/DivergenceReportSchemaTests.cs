@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using Lattice.Core.Divergences;
 using Lattice.Core.Reports;
-using Xunit;
 
 namespace Lattice.Core.Tests.Verification;
 

@@ -1,5 +1,4 @@
 using Lattice.Core.Reports;
-using Xunit;
 
 namespace Lattice.Core.Tests.Verification;
 

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Lattice.Core.Consensus;
 using Lattice.Core.Tracing;
 using Lattice.Core.Verification;
-using Xunit;
 
 namespace Lattice.Core.Tests.Verification;
 

@@ -7,7 +7,6 @@ using Lattice.Core.Storage;
 using Lattice.Core.Verification;
 using Lattice.Core.Wire;
 using Lattice.Grains.Requests;
-using Xunit;
 
 namespace Lattice.Core.Tests.Verification;
 

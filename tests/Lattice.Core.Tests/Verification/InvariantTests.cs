@@ -1,7 +1,6 @@
 using Lattice.Core.Consensus;
 using Lattice.Core.Tests.Consensus.Cluster;
 using Lattice.Core.Wire;
-using Xunit;
 
 namespace Lattice.Core.Tests.Verification;
 

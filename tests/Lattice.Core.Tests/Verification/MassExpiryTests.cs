@@ -2,7 +2,6 @@ using Lattice.Core.Consensus;
 using Lattice.Core.State;
 using Lattice.Core.Tests.State;
 using Lattice.Core.Verification;
-using Xunit;
 
 namespace Lattice.Core.Tests.Verification;
 

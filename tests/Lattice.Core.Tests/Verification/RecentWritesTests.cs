@@ -4,7 +4,6 @@ using Lattice.Core.State;
 using Lattice.Core.Storage;
 using Lattice.Core.Tests.State;
 using Lattice.Core.Verification;
-using Xunit;
 using static Lattice.Core.Tests.State.StateFixture;
 
 namespace Lattice.Core.Tests.Verification;

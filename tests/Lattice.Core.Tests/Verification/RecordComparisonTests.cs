@@ -3,7 +3,6 @@ using Lattice.Core.Divergences;
 using Lattice.Core.Reports;
 using Lattice.Core.Storage;
 using Lattice.Core.Verification;
-using Xunit;
 
 namespace Lattice.Core.Tests.Verification;
 

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using CsCheck;
 using Lattice.Grains.Requests;
-using Xunit;
 
 namespace Lattice.Core.Tests.Verification;
 

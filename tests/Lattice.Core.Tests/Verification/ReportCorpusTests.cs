@@ -1,7 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Lattice.Core.Reports;
-using Xunit;
 using Xunit.Abstractions;
 
 namespace Lattice.Core.Tests.Verification;

@@ -1,11 +1,10 @@
 using Lattice.Core.Storage;
-using Lattice.Core.Tests.State;
 
 namespace Lattice.Core.Tests.Verification;
 
 public sealed class RocksDbStateCheckTests : StateCheckSpecification, IDisposable
 {
-    private readonly TemporaryFolder _folder = new();
+    private readonly TestFolder _folder = new();
     private readonly RocksDbEngine _engine;
 
     public RocksDbStateCheckTests() => _engine = RocksDbEngine.Open(_folder.Path, new RocksDbOptions());

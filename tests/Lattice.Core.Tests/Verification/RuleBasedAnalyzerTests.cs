@@ -1,5 +1,4 @@
 using Lattice.Core.Reports;
-using Xunit;
 using Xunit.Abstractions;
 
 namespace Lattice.Core.Tests.Verification;

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Lattice.EndToEnd.Tests.Harness;
 using Orleans.Storage;
 
 namespace Lattice.EndToEnd.Tests.Applications;

@@ -1,4 +1,3 @@
-using Lattice.EndToEnd.Tests.Harness;
 using Lattice.TestApplication;
 using App = Lattice.TestApplication.TestApplication;
 

@@ -7,6 +7,7 @@ using Xunit.Abstractions;
 namespace Lattice.EndToEnd.Tests.Applications;
 
 /// <summary>Silos of an application and nodes of the cluster that stores its state are killed under load.</summary>
+[Full(Part.Applications)]
 public sealed class ApplicationLossTests(ITestOutputHelper output)
 {
     private const int Calls = 10;
@@ -19,17 +20,11 @@ public sealed class ApplicationLossTests(ITestOutputHelper output)
         using var cluster = new TestCluster();
         cluster.StartAll();
         cluster.WaitUntilHealthy();
-        var options = new LatticeClientOptions { ClusterName = cluster.Name };
-        foreach (string gateway in cluster.Gateways)
-        {
-            options.Gateways.Add(gateway);
-        }
 
-        await SurviveAsync(cluster, options);
+        await SurviveAsync(cluster, cluster.ClientOptions());
     }
 
     [Fact]
-    [Trait("Share", "Full")]
     public async Task Applications_survive_kills_with_tokens_and_certificates()
     {
         using var secured = new SecuredCluster();
@@ -65,10 +60,12 @@ public sealed class ApplicationLossTests(ITestOutputHelper output)
         Array.ForEach(loads, load => load.WaitForEach(Calls));
 
         // Both at the same time: what the silo has sent may arrive after another one has activated its grains.
-        int leader = cluster.LeaderOf(1);
         SiloAddress dead = await application.AddressOfAsync(0);
-        cluster[leader].Kill();
-        application.Kill(0);
+        int leader = cluster.LoseLeader(node =>
+        {
+            node.Kill();
+            application.Kill(0);
+        });
         Array.ForEach(loads, load => load.WaitForEach(Calls));
         int before = Eventually.Holds(() => RemindersAsync(reminded).Result, count => count > 0, Timeout);
         Eventually.Holds(() => RemindersAsync(reminded).Result, count => count > before, Timeout);

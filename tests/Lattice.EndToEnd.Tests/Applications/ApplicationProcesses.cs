@@ -1,6 +1,5 @@
 using System.Globalization;
 using Lattice.Client;
-using Lattice.Cluster.Tests.Harness;
 using Lattice.EndToEnd.Tests.Harness;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -18,13 +17,16 @@ internal sealed class ApplicationProcesses : IAsyncDisposable
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     private readonly LatticeClientOptions _lattice;
+    private readonly string _program;
     private readonly (int Silo, int Gateway)[] _ports = [.. Enumerable.Range(0, Silos).Select(_ => (Ports.Free(), Ports.Free()))];
     private readonly NodeProcess?[] _running = new NodeProcess?[Silos];
     private readonly List<string> _outputs = [];
     private IHost? _client;
 
     /// <param name="lattice">Connection of silos and clients to the cluster.</param>
-    public ApplicationProcesses(LatticeClientOptions lattice) => _lattice = lattice;
+    /// <param name="program">The application as a former release has built it; null: this one.</param>
+    public ApplicationProcesses(LatticeClientOptions lattice, string? program = null) =>
+        (_lattice, _program) = (lattice, program ?? Path.Combine(AppContext.BaseDirectory, "Lattice.TestApplication.dll"));
 
     public IClusterClient Client => _client!.Services.GetRequiredService<IClusterClient>();
 
@@ -51,7 +53,7 @@ internal sealed class ApplicationProcesses : IAsyncDisposable
         _running[silo] = NodeProcess.OfProgram(
             "dotnet",
             [
-                Path.Combine(AppContext.BaseDirectory, "Lattice.TestApplication.dll"),
+                _program,
                 string.Create(CultureInfo.InvariantCulture, $"--SiloPort={port}"),
                 string.Create(CultureInfo.InvariantCulture, $"--GatewayPort={gateway}"),
                 $"--Lattice:ClusterName={_lattice.ClusterName}",
@@ -115,9 +117,11 @@ internal sealed class ApplicationProcesses : IAsyncDisposable
         }
     }
 
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync() => new(StopAsync());
+
+    public async Task StopAsync()
     {
-        if (_client is { } client)
+        if (Interlocked.Exchange(ref _client, null) is { } client)
         {
             await client.StopAsync();
             await ((IAsyncDisposable)client).DisposeAsync();
@@ -127,6 +131,8 @@ internal sealed class ApplicationProcesses : IAsyncDisposable
         {
             silo?.Dispose();
         }
+
+        Array.Clear(_running);
     }
 
     private async Task ConnectAsync()

@@ -1,6 +1,5 @@
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
-using Lattice.Cluster.Tests.Harness;
 using Lattice.EndToEnd.Tests.Harness;
 
 namespace Lattice.EndToEnd.Tests.Etcd;

@@ -5,7 +5,7 @@ using static Lattice.EndToEnd.Tests.Etcd.EtcdNodes;
 
 namespace Lattice.EndToEnd.Tests.Etcd;
 
-[Trait("Share", "Full")]
+[Full(Part.Etcd)]
 public sealed class EtcdTests
 {
     [Fact]
@@ -22,12 +22,9 @@ public sealed class EtcdTests
         for (int round = 0; round < 6; round++)
         {
             cluster.WaitUntilHealthy();
-            int leader = cluster.LeaderOf(1);
-            (Action fail, Action heal) =
-                round % 3 == 2
-                    ? ((Action)cluster[leader].Pause, (Action)cluster[leader].Resume)
-                    : (cluster[leader].Kill, () => cluster.Start(leader));
-            fail();
+            bool pauses = round % 3 == 2;
+            int leader = pauses ? cluster.LoseLeader(node => node.Pause()) : cluster.KillLeader();
+            Action heal = pauses ? cluster[leader].Resume : () => cluster.Start(leader);
             int before = acknowledged.Count;
             Eventually.Holds(() => acknowledged.Count, count => count > before + 200, Deadline, cluster.Logs);
             heal();
@@ -89,10 +86,9 @@ public sealed class EtcdTests
     {
         using var nodes = new EtcdNodes(nodes: 4, replicas: 3);
         nodes.Cluster.WaitUntilHealthy();
-        int leader = nodes.Cluster.LeaderOf(1);
         Assert.All(nodes.Cluster.Nodes, node => nodes.Prints("put k before", "OK", node));
 
-        nodes.Cluster[leader].Kill();
+        int leader = nodes.Cluster.KillLeader();
 
         foreach (int node in nodes.Cluster.Nodes.Except([leader]))
         {
@@ -104,6 +100,7 @@ public sealed class EtcdTests
     }
 
     [Fact]
+    [Promise]
     public void A_backup_has_keys_history_and_leases()
     {
         using var nodes = new EtcdNodes(nodes: 1);

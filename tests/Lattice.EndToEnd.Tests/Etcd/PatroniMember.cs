@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Lattice.Cluster.Tests.Harness;
 using Lattice.EndToEnd.Tests.Harness;
 
 namespace Lattice.EndToEnd.Tests.Etcd;
@@ -8,7 +7,7 @@ namespace Lattice.EndToEnd.Tests.Etcd;
 internal sealed class PatroniMember : IDisposable
 {
     private readonly string _binaries = Path.Combine(Directory.GetDirectories("/usr/lib/postgresql").Max()!, "bin");
-    private readonly string _folder = Directory.CreateTempSubdirectory("lattice-patroni-").FullName;
+    private readonly TestFolder _folder = new();
     private readonly int _port = Ports.Free();
     private NodeProcess? _patroni;
 
@@ -33,19 +32,19 @@ internal sealed class PatroniMember : IDisposable
             postgresql:
               listen: 127.0.0.1:{{_port}}
               connect_address: 127.0.0.1:{{_port}}
-              data_dir: {{_folder}}/data
+              data_dir: {{_folder.Path}}/data
               bin_dir: {{_binaries}}
-              pgpass: {{_folder}}/pgpass
+              pgpass: {{_folder.Path}}/pgpass
               basebackup: { checkpoint: fast }
-              parameters: { unix_socket_directories: "{{_folder}}" }
+              parameters: { unix_socket_directories: "{{_folder.Path}}" }
               authentication:
                 superuser: { username: postgres }
                 replication: { username: replicator }
             """;
-        File.WriteAllText($"{_folder}/patroni.yml", configuration);
+        File.WriteAllText($"{_folder.Path}/patroni.yml", configuration);
         if (Environment.IsPrivilegedProcess)
         {
-            ProcessResult.OfTool("chown", "-R", "postgres", _folder).AssertSucceeded();
+            ProcessResult.OfTool("chown", "-R", "postgres", _folder.Path).AssertSucceeded();
         }
     }
 
@@ -57,7 +56,7 @@ internal sealed class PatroniMember : IDisposable
     public void Start()
     {
         string[] user = Environment.IsPrivilegedProcess ? ["setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"] : [];
-        _patroni = NodeProcess.OfProgram("env", [$"HOME={_folder}", .. user, "patroni", $"{_folder}/patroni.yml"]);
+        _patroni = NodeProcess.OfProgram("env", [$"HOME={_folder.Path}", .. user, "patroni", $"{_folder.Path}/patroni.yml"]);
     }
 
     /// <summary>Returns null after an error, or a warning such as that of a commit that was not replicated.</summary>
@@ -72,19 +71,19 @@ internal sealed class PatroniMember : IDisposable
     {
         _patroni?.Dispose();
         _patroni = null;
-        string file = $"{_folder}/data/postmaster.pid";
+        string file = $"{_folder.Path}/data/postmaster.pid";
         if (File.Exists(file) && int.TryParse(File.ReadLines(file).First(), out int id) && Directory.Exists($"/proc/{id}"))
         {
             using Process server = Process.GetProcessById(id);
             server.Kill(entireProcessTree: true);
             File.Delete(file);
-            File.Delete($"{_folder}/.s.PGSQL.{_port}.lock");
+            File.Delete($"{_folder.Path}/.s.PGSQL.{_port}.lock");
         }
     }
 
     public void Dispose()
     {
         Kill();
-        Directory.Delete(_folder, recursive: true);
+        _folder.Dispose();
     }
 }

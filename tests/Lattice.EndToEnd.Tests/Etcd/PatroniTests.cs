@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 
 namespace Lattice.EndToEnd.Tests.Etcd;
 
-[Trait("Share", "Full")]
+[Full(Part.Etcd)]
 public sealed class PatroniTests(ITestOutputHelper output)
 {
     [Fact]
@@ -18,8 +18,7 @@ public sealed class PatroniTests(ITestOutputHelper output)
         pair.Start(nodes.Endpoints);
 
         // The primary keeps its role when Lattice's leader is killed.
-        int leader = cluster.LeaderOf(1);
-        cluster[leader].Kill();
+        int leader = cluster.KillLeader();
         pair.WaitForWrites();
         Assert.True(pair.A.IsPrimary, pair.A.Log);
         pair.FailOver(pair.B, pair.A.Kill, pair.A.Start);
@@ -28,8 +27,7 @@ public sealed class PatroniTests(ITestOutputHelper output)
         pair.WaitForStandby(nodes.Endpoints, "a");
 
         // A paused node answers neither nodes nor clients, and later continues with its old deadlines of the leases.
-        leader = cluster.LeaderOf(1);
-        cluster[leader].Pause();
+        leader = cluster.LoseLeader(node => node.Pause());
         pair.FailOver(pair.A, pair.B.Kill, pair.B.Start);
         cluster[leader].Resume();
         pair.WaitForWrites();
@@ -37,7 +35,7 @@ public sealed class PatroniTests(ITestOutputHelper output)
         await pair.VerifyAsync(pair.A);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task A_primary_whose_only_node_is_cut_off_steps_down_before_the_standby_takes_over()
     {
         await using ManualCluster cluster = await ManualCluster.StartAsync(output, apart: 3, pace: TimeSpan.FromSeconds(1));

@@ -26,20 +26,16 @@ internal sealed class Browser : IAsyncDisposable
     /// <summary>An event of a page: session, name and parameters.</summary>
     public event Action<string, string, JsonNode>? EventReceived;
 
-    /// <summary>Starts a browser. Skips the test if none is installed and none is required.</summary>
+    /// <summary>Starts a browser.</summary>
     public static async Task<Browser> StartAsync()
     {
         string? program = Names
             .SelectMany(name => (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Select(folder => Path.Combine(folder, name)))
             .FirstOrDefault(File.Exists);
-        Assert.False(
-            program is null && Environment.GetEnvironmentVariable("LATTICE_REQUIRE_CHROMIUM") == "1",
-            "Chromium is required and not installed."
-        );
-        Skip.If(program is null, "Chromium is not installed");
+        Assert.True(program is not null, "Chromium is not installed. .ci/run installs it.");
         DirectoryInfo own = Directory.CreateTempSubdirectory("lattice-browser-");
         var start = new ProcessStartInfo(
-            program!,
+            program,
             [
                 "--headless",
                 "--no-sandbox",

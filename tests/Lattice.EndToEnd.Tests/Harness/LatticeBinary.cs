@@ -2,71 +2,32 @@ using System.Diagnostics;
 
 namespace Lattice.EndToEnd.Tests.Harness;
 
-/// <summary>
-/// The published binary, one self-contained file as operators run it. It is published from the sources once per test run, or
-/// given by <c>LATTICE_BINARY</c>. The next version is built from the same sources with a higher version and feature level. It is
-/// not compiled ahead of time, because its startup time does not matter.
-/// </summary>
+/// <summary>The binaries under test. <c>tests/build-binary.sh</c> describes and builds them.</summary>
 internal static class LatticeBinary
 {
-    private static readonly Lazy<string> Published = new(() => Given("LATTICE_BINARY") ?? Publish("lattice"));
+    private static readonly Lock Building = new();
 
-    private static readonly Lazy<string> PublishedNext = new(() =>
-        Given("LATTICE_NEXT_BINARY")
-        ?? Publish(
-            "lattice-next",
-            "--artifacts-path",
-            "artifacts/lattice-next-build",
-            "-p:LatticeNext=true",
-            "-p:PublishReadyToRun=false",
-            "-p:EnableCompressionInSingleFile=false",
-            "-p:RunAnalyzers=false"
-        )
+    private static readonly Lazy<string> Present = new(() =>
+        Environment.GetEnvironmentVariable("LATTICE_BINARY") is { Length: > 0 } given ? given : Build("test")
     );
 
-    public static string Path => Published.Value;
+    private static readonly Lazy<string> Following = new(() => Build("next"));
 
-    /// <summary>The next version.</summary>
-    public static string Next => PublishedNext.Value;
+    /// <summary>This version, or the file that <c>LATTICE_BINARY</c> names.</summary>
+    public static string Path => Present.Value;
 
-    private static string? Given(string variable) => Environment.GetEnvironmentVariable(variable) is { Length: > 0 } given ? given : null;
+    /// <summary>The same sources with a higher version and feature level.</summary>
+    public static string Next => Following.Value;
 
-    private static string Publish(string folder, params string[] more)
+    /// <summary>Builds a binary if it is missing or outdated, and returns its path.</summary>
+    public static string Build(string kind)
     {
-        string output = System.IO.Path.Combine(Repository.Root, "artifacts", folder);
-        var start = new ProcessStartInfo("dotnet")
+        var start = new ProcessStartInfo(System.IO.Path.Combine(Repository.Root, "tests/build-binary.sh"), [kind]);
+        lock (Building)
         {
-            WorkingDirectory = Repository.Root,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        foreach (
-            string argument in (string[])
-                ["publish", "Lattice.Cli", "-c", "Release", "-r", "linux-x64", "-o", output, "-m:2", "-clp:ErrorsOnly", .. more]
-        )
-        {
-            start.ArgumentList.Add(argument);
+            ProcessResult built = ProcessResult.Of(start, []);
+            built.AssertSucceeded();
+            return built.Output.TrimEnd();
         }
-
-        // MSBuild settings of the test host must not affect the build.
-        foreach (
-            string name in start
-                .Environment.Keys.Where(k =>
-                    k.StartsWith("MSBUILD", StringComparison.OrdinalIgnoreCase)
-                    || k.StartsWith("VSTEST", StringComparison.OrdinalIgnoreCase)
-                )
-                .ToList()
-        )
-        {
-            start.Environment.Remove(name);
-        }
-
-        using Process process = Process.Start(start)!;
-        Task<string> errors = process.StandardError.ReadToEndAsync();
-        string printed = process.StandardOutput.ReadToEnd();
-        process.WaitForExit();
-        return process.ExitCode == 0
-            ? System.IO.Path.Combine(output, "lattice")
-            : throw new InvalidOperationException($"dotnet publish failed with {process.ExitCode}:\n{printed}\n{errors.Result}");
     }
 }

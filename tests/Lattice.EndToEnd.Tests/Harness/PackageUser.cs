@@ -9,7 +9,7 @@ namespace Lattice.EndToEnd.Tests.Harness;
 /// </summary>
 internal sealed class PackageUser : IDisposable
 {
-    private readonly string _root = Directory.CreateTempSubdirectory("lattice-packages-").FullName;
+    private readonly TestFolder _root = new();
 
     public PackageUser()
     {
@@ -17,7 +17,7 @@ internal sealed class PackageUser : IDisposable
 
         // NuGet adds the sources of the machine.
         File.WriteAllText(
-            Path.Combine(_root, "NuGet.config"),
+            Path.Combine(_root.Path, "NuGet.config"),
             $"""<configuration><packageSources><add key="lattice" value="{Feed}" /></packageSources></configuration>"""
         );
     }
@@ -26,7 +26,7 @@ internal sealed class PackageUser : IDisposable
     public string Feed { get; }
 
     /// <summary>Creates a folder.</summary>
-    public string Folder(string name) => Directory.CreateDirectory(Path.Combine(_root, name)).FullName;
+    public string Folder(string name) => Directory.CreateDirectory(Path.Combine(_root.Path, name)).FullName;
 
     /// <summary>Creates the packages of a checkout. They replace earlier ones.</summary>
     public void Pack(string checkout, params string[] options) =>
@@ -47,7 +47,7 @@ internal sealed class PackageUser : IDisposable
     /// <returns>Its folder.</returns>
     public string NewApplication(string name, string program, params string[] packages)
     {
-        string folder = Path.Combine(_root, name);
+        string folder = Path.Combine(_root.Path, name);
         Run("dotnet", "new", "console", "--no-restore", "--output", folder).AssertSucceeded();
         File.WriteAllText(Path.Combine(folder, "Program.cs"), program);
         foreach (string package in packages)
@@ -65,14 +65,14 @@ internal sealed class PackageUser : IDisposable
     public LongProcess Start(string file, params string[] arguments) => new(AsUser(file, arguments));
 
     /// <inheritdoc/>
-    public void Dispose() => Directory.Delete(_root, recursive: true);
+    public void Dispose() => _root.Dispose();
 
     private ProcessStartInfo AsUser(string file, string[] arguments)
     {
-        ProcessStartInfo start = Prepare(_root, file, arguments);
-        start.Environment["NUGET_PACKAGES"] = Path.Combine(_root, "cache");
-        start.Environment["XDG_CACHE_HOME"] = Path.Combine(_root, "home");
-        start.Environment["XDG_RUNTIME_DIR"] = Path.Combine(_root, "home");
+        ProcessStartInfo start = Prepare(_root.Path, file, arguments);
+        start.Environment["NUGET_PACKAGES"] = Path.Combine(_root.Path, "cache");
+        start.Environment["XDG_CACHE_HOME"] = Path.Combine(_root.Path, "home");
+        start.Environment["XDG_RUNTIME_DIR"] = Path.Combine(_root.Path, "home");
         return start;
     }
 

@@ -11,7 +11,7 @@ internal sealed class SecurityFiles : IDisposable
     private const string ServerPurpose = "1.3.6.1.5.5.7.3.1";
     private const string ClientPurpose = "1.3.6.1.5.5.7.3.2";
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("lattice-security-").FullName;
+    private readonly TestFolder _folder = new();
     private readonly X509Certificate2 _authority = Authority("CN=cluster authority");
     private readonly X509Certificate2 _otherAuthority = Authority("CN=somebody else");
 
@@ -52,7 +52,7 @@ internal sealed class SecurityFiles : IDisposable
 
             """;
 
-    public string PathOf(string name) => Path.Combine(_folder, name);
+    public string PathOf(string name) => Path.Combine(_folder.Path, name);
 
     public X509Certificate2 Load(string name) => X509Certificate2.CreateFromPemFile(PathOf($"{name}.pem"), PathOf($"{name}.key"));
 
@@ -63,7 +63,7 @@ internal sealed class SecurityFiles : IDisposable
     {
         _authority.Dispose();
         _otherAuthority.Dispose();
-        Directory.Delete(_folder, recursive: true);
+        _folder.Dispose();
     }
 
     private static X509Certificate2 Authority(string name)

@@ -1,8 +1,8 @@
 using System.Diagnostics;
+using System.Net;
 using System.Text;
 using System.Text.Json;
 using Lattice.Client;
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
 
@@ -13,6 +13,19 @@ internal sealed class TestCluster : IDisposable
 {
     // Generous, because no test measures it.
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan CommandPause = TimeSpan.FromMilliseconds(200);
+
+    // Keeps no connection, because tests count the sockets of nodes.
+    private static readonly HttpClient Probes = new(
+        new SocketsHttpHandler
+        {
+            PooledConnectionLifetime = TimeSpan.Zero,
+            SslOptions = { RemoteCertificateValidationCallback = (_, _, _, _) => true },
+        }
+    )
+    {
+        Timeout = TimeSpan.FromSeconds(2),
+    };
 
     private readonly Dictionary<int, NodeProcess> _running = [];
     private readonly Dictionary<int, (int Silo, int Gateway, int Metrics)> _ports = [];
@@ -52,6 +65,13 @@ internal sealed class TestCluster : IDisposable
     public bool IsRunning(int node) => _running.TryGetValue(node, out NodeProcess? process) && process.IsRunning;
 
     public string GatewayOf(int node) => $"127.0.0.1:{_ports[node].Gateway}";
+
+    public LatticeClientOptions ClientOptions()
+    {
+        var options = new LatticeClientOptions { ClusterName = Name };
+        Gateways.ToList().ForEach(options.Gateways.Add);
+        return options;
+    }
 
     public string MetricsOf(int node) => $"127.0.0.1:{_ports[node].Metrics}";
 
@@ -107,11 +127,11 @@ internal sealed class TestCluster : IDisposable
         return _running[node] = new NodeProcess(node, ConfigurationOf(node), Root, binary);
     }
 
-    public void StartAll()
+    public void StartAll(string? binary = null)
     {
         foreach (int node in Nodes)
         {
-            Start(node);
+            Start(node, binary);
         }
     }
 
@@ -130,16 +150,30 @@ internal sealed class TestCluster : IDisposable
     public ProcessResult Run(params string[] arguments) => RunWithInput([], arguments);
 
     /// <summary>Runs the binary with this cluster's root and the given standard input.</summary>
-    public ProcessResult RunWithInput(byte[] input, params string[] arguments)
+    public ProcessResult RunWithInput(byte[] input, params string[] arguments) => RunBinary(LatticeBinary.Path, input, arguments);
+
+    /// <summary>Runs a command of another version.</summary>
+    public ProcessResult RunBinary(string binary, byte[] input, params string[] arguments)
     {
-        var start = new ProcessStartInfo(LatticeBinary.Path, arguments);
+        var start = new ProcessStartInfo(binary, arguments);
         start.Environment["LATTICE_ROOT"] = Root;
         return ProcessResult.Of(start, input);
     }
 
     /// <summary>Waits until <c>lattice status</c> reports a healthy cluster.</summary>
-    public ProcessResult WaitUntilHealthy(TimeSpan? within = null) =>
-        Eventually.Holds(() => Run("status"), r => r.Output.Contains("Healthy", StringComparison.Ordinal), within ?? Timeout, Logs);
+    public ProcessResult WaitUntilHealthy(TimeSpan? within = null, params string[] options)
+    {
+        // Each command takes half a second of the processor from the nodes that start.
+        long began = Stopwatch.GetTimestamp();
+        Eventually.Holds(IsStarting, starts => !starts || Stopwatch.GetElapsedTime(began) > Timeout / 4, Timeout, Logs, CommandPause / 2);
+        return Eventually.Holds(
+            () => Run(["status", .. options]),
+            r => r.Output.Contains("Healthy", StringComparison.Ordinal),
+            within ?? Timeout,
+            Logs,
+            CommandPause
+        );
+    }
 
     /// <summary>Waits until every node has applied all entries, and checks that all have the same records.</summary>
     public async Task AssertStatesAreEqualAsync()
@@ -159,21 +193,37 @@ internal sealed class TestCluster : IDisposable
         }
     }
 
-    /// <summary>The leader of the system group.</summary>
-    public int LeaderNode()
+    /// <summary>The leader of a group; by default of the first data group, which is the only one of a default cluster.</summary>
+    public int LeaderOf(uint group = 1) => Leadership(group).Node;
+
+    /// <summary>The node that the text of <c>lattice status</c> calls the leader; 0: none.</summary>
+    public int StatusLeader()
     {
-        ProcessResult status = Eventually.Holds(
-            () => Run("status"),
-            r => r.Output.Contains(" Leader ", StringComparison.Ordinal),
-            Timeout,
-            Logs
-        );
-        string line = status.Output.Split('\n').First(l => l.Contains(" Leader ", StringComparison.Ordinal));
-        return int.Parse(line.AsSpan("Node ".Length, 1), provider: null);
+        string text = Run("status").Output;
+        return Nodes.SingleOrDefault(node => text.Contains($"Node {node}: ✅ Leader ", StringComparison.Ordinal));
     }
 
-    public int LeaderOf(uint group) =>
-        LeaderIn(Eventually.Holds(() => Run("status", "--json"), status => LeaderIn(status, group) != 0, Timeout, Logs), group);
+    /// <summary>A node that does not lead the first data group.</summary>
+    public int Follower()
+    {
+        int leader = LeaderOf();
+        return Nodes.First(node => node != leader);
+    }
+
+    /// <summary>
+    /// Applies a fault to the leader of a group, and waits until another node has been elected. That proves that the fault hit the
+    /// leader: after the loss of a follower, the group keeps its leader and term.
+    /// </summary>
+    /// <returns>The former leader.</returns>
+    public int LoseLeader(Action<NodeProcess> fault, uint group = 1)
+    {
+        (int leader, long term) = Leadership(group);
+        fault(this[leader]);
+        Eventually.Holds(() => Leadership(group), now => now.Term > term && now.Node != leader, Timeout, Logs);
+        return leader;
+    }
+
+    public int KillLeader(uint group = 1) => LoseLeader(node => node.Kill(), group);
 
     /// <summary>Changes a setting of one node, which reads it at its next start.</summary>
     public void Set(int node, string from, string to)
@@ -223,11 +273,33 @@ internal sealed class TestCluster : IDisposable
         return records;
     }
 
-    private static int LeaderIn(ProcessResult status, uint group)
+    /// <summary>Whether a running node does not listen yet, or says that it is not ready.</summary>
+    private bool IsStarting() =>
+        Nodes
+            .Where(IsRunning)
+            .Any(node =>
+            {
+                string scheme = _extra.Contains("http = \"tls\"", StringComparison.Ordinal) ? "https" : "http";
+                using var request = new HttpRequestMessage(HttpMethod.Get, $"{scheme}://{MetricsOf(node)}/health/ready");
+                try
+                {
+                    using HttpResponseMessage response = Probes.Send(request);
+                    return response.StatusCode == HttpStatusCode.ServiceUnavailable;
+                }
+                catch (Exception e) when (e is HttpRequestException or TaskCanceledException)
+                {
+                    return true;
+                }
+            });
+
+    private (int Node, long Term) Leadership(uint group) =>
+        Eventually.Holds(() => LeaderIn(Run("status", "--json"), group), leader => leader.Node != 0, Timeout, Logs, CommandPause);
+
+    private static (int Node, long Term) LeaderIn(ProcessResult status, uint group)
     {
         if (!status.Output.StartsWith('{'))
         {
-            return 0;
+            return default;
         }
 
         using JsonDocument document = JsonDocument.Parse(status.Output);
@@ -237,7 +309,7 @@ internal sealed class TestCluster : IDisposable
             .SelectMany(n => n.GetProperty("groups").EnumerateArray())
             .Where(g => g.GetProperty("group").GetUInt32() == group && g.GetProperty("role").GetString() == "Leader")
             .OrderByDescending(g => g.GetProperty("term").GetInt64())
-            .Select(g => g.GetProperty("leader").GetInt32())
+            .Select(g => (g.GetProperty("leader").GetInt32(), g.GetProperty("term").GetInt64()))
             .FirstOrDefault();
     }
 

@@ -15,6 +15,9 @@ namespace Lattice.EndToEnd.Tests.Harness;
 /// <param name="pace">Pause of a writer after three writes.</param>
 internal sealed class WriteLoad(ITestStore store, int writers, string name = "", TimeSpan pace = default) : IAsyncDisposable
 {
+    /// <summary>A pace that leaves most of the processor to other tests.</summary>
+    public static readonly TimeSpan Light = TimeSpan.FromMilliseconds(50);
+
     private const int SharedCounters = 8;
 
     private readonly ConcurrentDictionary<string, string> _acknowledged = new(StringComparer.Ordinal);

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Lattice.EndToEnd.Tests.Harness;
 using YamlDotNet.Serialization;
 
 namespace Lattice.EndToEnd.Tests.Kubernetes;

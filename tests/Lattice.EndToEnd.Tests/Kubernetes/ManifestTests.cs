@@ -9,6 +9,8 @@ namespace Lattice.EndToEnd.Tests.Kubernetes;
 /// The checks of the manifest that need no Kubernetes: its names resolve, ports are restricted, and a pod's configuration is
 /// valid.
 /// </summary>
+[Full(Part.Procedures)]
+[Promise]
 public sealed class ManifestTests
 {
     // Replaces 'lattice' in the entrypoint: prints the configuration instead of starting the node.
@@ -104,10 +106,9 @@ public sealed class ManifestTests
         );
     }
 
-    [SkippableFact]
+    [Fact]
     public void A_pods_configuration_is_valid_requires_tokens_and_uses_the_ports_of_the_manifest()
     {
-        NamespacedMachine.SkipWhereImpossible();
         using var machine = new NamespacedMachine();
         File.WriteAllText(machine.PathOf("/var/operator/lattice"), InsteadOfTheNode + "\n");
         File.Copy(Path.Combine(Repository.Root, "deploy/container/entrypoint.sh"), machine.PathOf("/var/operator/entrypoint.sh"));

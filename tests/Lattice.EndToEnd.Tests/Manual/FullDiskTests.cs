@@ -7,10 +7,10 @@ namespace Lattice.EndToEnd.Tests.Manual;
 /// Nodes on small volumes that fill up under load. There is an early warning, nodes with free space lead, the documented ways to
 /// free space work, and no acknowledged write is lost.
 /// </summary>
-[Trait("Share", "Full")]
+[Full(Part.Incidents)]
 public sealed class FullDiskTests(ITestOutputHelper output)
 {
-    [SkippableFact]
+    [Fact]
     public async Task A_leader_with_a_full_disk_transfers_its_leadership_and_recovers_by_the_manuals_procedure()
     {
         await using ManualCluster cluster = await StartOnSmallVolumesAsync(1);
@@ -19,7 +19,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
         await cluster.VerifyAsync();
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task When_all_disks_are_full_writes_are_refused_and_resume_automatically()
     {
         await using ManualCluster cluster = await StartOnSmallVolumesAsync(1, 2, 3);

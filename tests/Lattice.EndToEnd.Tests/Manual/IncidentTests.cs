@@ -1,13 +1,12 @@
-using Lattice.EndToEnd.Tests.Harness;
 using Xunit.Abstractions;
 
 namespace Lattice.EndToEnd.Tests.Manual;
 
 /// <summary>The incident procedures of the operations manual, run literally, restore the cluster with all acknowledged writes.</summary>
-[Trait("Share", "Full")]
+[Full(Part.Incidents)]
 public sealed class IncidentTests(ITestOutputHelper output)
 {
-    [SkippableFact]
+    [Fact]
     public async Task A_node_whose_log_is_damaged_is_restored_from_its_backup()
     {
         await using ManualCluster cluster = await ManualCluster.StartAsync(output);
@@ -15,7 +14,7 @@ public sealed class IncidentTests(ITestOutputHelper output)
         await cluster.VerifyAsync();
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task A_network_partition_leaves_one_side_that_writes_and_heals()
     {
         await using ManualCluster cluster = await ManualCluster.StartAsync(output, apart: 3, pace: default);
@@ -23,7 +22,7 @@ public sealed class IncidentTests(ITestOutputHelper output)
         await cluster.VerifyAsync();
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task A_node_that_hangs_is_restarted()
     {
         await using ManualCluster cluster = await ManualCluster.StartAsync(output);
@@ -38,7 +37,7 @@ public sealed class IncidentTests(ITestOutputHelper output)
         await cluster.VerifyAsync();
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task A_slow_node_is_diagnosed_and_tuned()
     {
         await using ManualCluster cluster = await ManualCluster.StartAsync(output);
@@ -46,7 +45,7 @@ public sealed class IncidentTests(ITestOutputHelper output)
         await cluster.VerifyAsync();
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task A_node_that_diverged_stays_down_until_it_is_restored()
     {
         await using ManualCluster cluster = await ManualCluster.StartAsync(output, "verification.allow_drills=true");
@@ -54,7 +53,7 @@ public sealed class IncidentTests(ITestOutputHelper output)
         await cluster.VerifyAsync();
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task A_node_with_corrupted_state_is_restored_from_a_healthy_ones_snapshot()
     {
         await using ManualCluster cluster = await ManualCluster.StartAsync(output);
@@ -62,7 +61,7 @@ public sealed class IncidentTests(ITestOutputHelper output)
         await cluster.VerifyAsync();
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task A_completely_lost_cluster_is_restored_from_its_backups()
     {
         await using ManualCluster cluster = await ManualCluster.StartAsync(output);

@@ -55,7 +55,6 @@ internal sealed class ManualCluster : IAsyncDisposable
     /// </summary>
     public static async Task<ManualCluster> StartAsync(ITestOutputHelper output, int apart, TimeSpan pace, params string[] settings)
     {
-        NamespacedMachine.SkipWhereImpossible();
         var machine = new NamespacedMachine(apart);
         var services = new ServiceManager(machine);
         string[] peers = [.. Enumerable.Range(1, 3).SelectMany(n => (string[])["--peer", $"{n}={machine.AddressOf(n)}:5001"])];
@@ -162,7 +161,8 @@ internal sealed class ManualCluster : IAsyncDisposable
             () => Machine.Run("lattice", "status"),
             r => r.Output.Contains("Healthy", StringComparison.Ordinal) && r.Output.Contains(contains, StringComparison.Ordinal),
             TimeSpan.FromSeconds(60),
-            Journals
+            Journals,
+            TimeSpan.FromMilliseconds(500)
         );
 
     /// <summary>Starts a new load; the writes of earlier ones are still checked at the end.</summary>

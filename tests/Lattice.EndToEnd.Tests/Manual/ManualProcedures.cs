@@ -98,8 +98,13 @@ internal static partial class ManualProcedures
         cluster.WaitUntilHealthy("Quorum: 3/3");
     }
 
-    public static void MoveLeadershipToNode2(this ManualCluster cluster) =>
+    public static void MoveLeadershipToNode2(this ManualCluster cluster)
+    {
+        // Node 2 leads a new cluster anyway.
+        string before = cluster.Shell("lattice admin transfer-leadership 1; lattice status");
+        Assert.Contains("Node 1: ✅ Leader", before, StringComparison.Ordinal);
         Assert.Contains("Node 2: ✅ Leader", cluster.FollowAsPlanned("leadership-transfer"), StringComparison.Ordinal);
+    }
 
     public static void RestoreNode2WhoseLogIsDamaged(this ManualCluster cluster)
     {
@@ -333,7 +338,7 @@ internal static partial class ManualProcedures
             cluster
                 .Shell("lattice status --verbose")
                 .Split('\n')
-                .Count(l => l.Contains(" 0.4.0", StringComparison.Ordinal) && l.Contains("3, knows 4", StringComparison.Ordinal))
+                .Count(l => l.Contains(" 0.5.0", StringComparison.Ordinal) && l.Contains("3, knows 4", StringComparison.Ordinal))
         );
     }
 

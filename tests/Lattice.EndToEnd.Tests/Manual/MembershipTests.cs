@@ -6,10 +6,10 @@ namespace Lattice.EndToEnd.Tests.Manual;
 /// The common procedures of the operations manual: adding, removing and restarting nodes and moving leaders, hardly noticed by
 /// clients.
 /// </summary>
-[Trait("Share", "Full")]
+[Full(Part.Procedures)]
 public sealed class MembershipTests(ITestOutputHelper output)
 {
-    [SkippableFact]
+    [Fact]
     public async Task A_fourth_node_is_added_by_the_configuration_files_alone()
     {
         await using ManualCluster cluster = await ManualCluster.StartAsync(output);
@@ -17,7 +17,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
         await cluster.VerifyAsync();
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task A_node_is_removed()
     {
         await using ManualCluster cluster = await ManualCluster.StartAsync(output);
@@ -25,7 +25,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
         await cluster.VerifyAsync();
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task All_nodes_are_restarted_one_after_the_other()
     {
         await using ManualCluster cluster = await ManualCluster.StartAsync(output);
@@ -33,7 +33,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
         await cluster.VerifyAsync();
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task Leadership_is_transferred_to_node_2()
     {
         await using ManualCluster cluster = await ManualCluster.StartAsync(output);
@@ -41,7 +41,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
         await cluster.VerifyAsync();
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task A_configuration_is_changed_and_rolled_back()
     {
         await using ManualCluster cluster = await ManualCluster.StartAsync(output);
@@ -49,7 +49,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
         await cluster.VerifyAsync();
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task The_binary_is_replaced_node_by_node()
     {
         await using ManualCluster cluster = await ManualCluster.StartAsync(output);
@@ -57,7 +57,7 @@ public sealed class MembershipTests(ITestOutputHelper output)
         await cluster.VerifyAsync();
     }
 
-    [SkippableTheory]
+    [Theory]
     [InlineData("throughput")]
     [InlineData("latency")]
     [InlineData("memory")]

@@ -81,6 +81,7 @@ internal sealed class NamespacedMachine : IDisposable
     /// <param name="apart">The node with its own network; 0: none.</param>
     public NamespacedMachine(int apart = 0)
     {
+        Assert.True(Environment.IsPrivilegedProcess, "Namespaces of mounts, network and processes need root.");
         _apart = apart;
         Root = Directory.CreateTempSubdirectory("lattice-manual-").FullName;
         foreach (
@@ -144,18 +145,11 @@ internal sealed class NamespacedMachine : IDisposable
         }
     }
 
-    /// <summary>Why this host does not support it; null: it does.</summary>
-    private static string? Obstacle { get; } = FindObstacle();
-
     /// <summary>The machine's <c>/</c> as seen from outside.</summary>
     public string Root { get; }
 
     /// <summary>Process 1 of the machine, by its id outside.</summary>
     public int Init { get; }
-
-    /// <summary>Skips the test on hosts without support, unless LATTICE_REQUIRE_NAMESPACES=1 requires it.</summary>
-    public static void SkipWhereImpossible() =>
-        Skip.If(Obstacle is not null && Environment.GetEnvironmentVariable("LATTICE_REQUIRE_NAMESPACES") is not "1", Obstacle);
 
     /// <summary>The address of a node, which is valid inside and outside.</summary>
     public IPAddress AddressOf(int node) => IPAddress.Parse(string.Create(CultureInfo.InvariantCulture, $"{_network}{node}"));
@@ -235,26 +229,6 @@ internal sealed class NamespacedMachine : IDisposable
 
         _holder.Dispose();
         Directory.Delete(Root, recursive: true);
-    }
-
-    private static string? FindObstacle()
-    {
-        if (!OperatingSystem.IsLinux() || !Environment.IsPrivilegedProcess)
-        {
-            return "needs root on Linux, for namespaces of mounts, network and processes";
-        }
-
-        ProcessResult probe = ProcessResult.OfTool(
-            "unshare",
-            "--mount",
-            "--net",
-            "--pid",
-            "--fork",
-            "sh",
-            "-c",
-            "mount --make-rprivate / && mount -t proc proc /proc && ip link set lo up"
-        );
-        return probe.ExitCode == 0 ? null : $"namespaces cannot be made here: {probe.Errors}";
     }
 
     private void Wish(string wish)

@@ -3,10 +3,10 @@ using Xunit.Abstractions;
 namespace Lattice.EndToEnd.Tests.Manual;
 
 /// <summary>The daily, weekly and monthly tasks of the operations manual.</summary>
-[Trait("Share", "Full")]
+[Full(Part.Procedures)]
 public sealed class RoutineTests(ITestOutputHelper output)
 {
-    [SkippableFact]
+    [Fact]
     public async Task The_daily_weekly_and_monthly_tasks_run_as_documented()
     {
         await using ManualCluster cluster = await ManualCluster.StartAsync(output);
@@ -16,7 +16,7 @@ public sealed class RoutineTests(ITestOutputHelper output)
         await cluster.VerifyAsync();
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task The_health_check_fails_when_a_node_is_missing_and_when_nothing_answers()
     {
         await using ManualCluster cluster = await ManualCluster.StartAsync(output);
@@ -28,10 +28,10 @@ public sealed class RoutineTests(ITestOutputHelper output)
         Assert.Equal(2, File.ReadAllLines(cluster.Machine.PathOf("/var/sent")).Length);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task A_node_reports_readiness_and_liveness_to_the_service_manager()
     {
         await using ManualCluster cluster = await ManualCluster.StartAsync(output);
-        Harness.Eventually.Holds(() => cluster.Services[1].Heartbeats, n => n > 2, TimeSpan.FromMinutes(1));
+        Eventually.Holds(() => cluster.Services[1].Heartbeats, n => n > 2, TimeSpan.FromMinutes(1));
     }
 }

@@ -5,12 +5,13 @@ using Xunit.Abstractions;
 namespace Lattice.EndToEnd.Tests.Manual;
 
 /// <summary>The scripts of <c>deploy/</c>. The full share runs them on a real cluster.</summary>
+[Full(Part.Procedures)]
 public sealed class ScriptTests(ITestOutputHelper output)
 {
     private static readonly string Deploy = Path.Combine(Repository.Root, "deploy");
+    private static readonly string[] OtherScripts = [".ci/run", "tests/build-binary.sh", "packaging/notices.sh"];
 
-    [SkippableFact]
-    [Trait("Share", "Full")]
+    [Fact]
     public async Task Maintenance_health_check_and_rolling_restart_work_as_documented()
     {
         await using ManualCluster cluster = await ManualCluster.StartAsync(output);
@@ -103,11 +104,9 @@ public sealed class ScriptTests(ITestOutputHelper output)
         }
     }
 
-    [SkippableFact]
-    [Trait("Share", "Full")]
+    [Fact]
     public void The_integration_tests_of_a_binary_run_beside_an_installation()
     {
-        NamespacedMachine.SkipWhereImpossible();
         using var machine = new NamespacedMachine();
         File.Copy(Path.Combine(Deploy, "scripts/run-integration-tests.sh"), machine.PathOf("/var/operator/run-integration-tests.sh"));
         ProcessResult passed = machine.Run("./run-integration-tests.sh");
@@ -118,11 +117,9 @@ public sealed class ScriptTests(ITestOutputHelper output)
         Assert.NotEqual(0, machine.Run("./run-integration-tests.sh", "--binary", "/bin/false").ExitCode);
     }
 
-    [SkippableFact]
-    [Trait("Share", "Full")]
+    [Fact]
     public void A_container_creates_its_configuration_from_its_environment()
     {
-        NamespacedMachine.SkipWhereImpossible();
         using var machine = new NamespacedMachine();
         File.Copy(Path.Combine(Deploy, "container/entrypoint.sh"), machine.PathOf("/var/operator/entrypoint.sh"));
         using Process node = Process.Start(
@@ -144,12 +141,10 @@ public sealed class ScriptTests(ITestOutputHelper output)
         Assert.Equal("-rw-------", machine.Run("stat", "--format=%A", "/etc/lattice/node1.toml").Output.Trim());
     }
 
-    [SkippableFact]
-    [Trait("Share", "Full")]
+    [Fact]
     public void A_container_with_TLS_but_without_a_health_endpoint_prints_the_missing_setting()
     {
         const string Health = "health_address = \"127.0.0.1:9101\"";
-        NamespacedMachine.SkipWhereImpossible();
         using var machine = new NamespacedMachine();
         foreach (string script in (string[])["entrypoint.sh", "healthcheck.sh"])
         {
@@ -226,22 +221,23 @@ public sealed class ScriptTests(ITestOutputHelper output)
         }
     }
 
-    [SkippableFact]
+    [Fact]
+    [Promise]
     public void ShellCheck_finds_nothing()
     {
-        Skip.IfNot(IsInstalled("shellcheck"), "shellcheck is not installed");
         string[] scripts =
         [
             .. Directory.GetFiles(Deploy, "*.sh", SearchOption.AllDirectories),
+            .. OtherScripts.Select(script => Path.Combine(Repository.Root, script)),
             .. Directory.GetFiles(Path.Combine(Repository.Root, "tests/Lattice.EndToEnd.Tests/Manual/Shims")),
         ];
         ProcessResult.OfTool("shellcheck", scripts).AssertSucceeded();
     }
 
-    [SkippableFact]
+    [Fact]
+    [Promise]
     public void The_systemd_units_are_valid()
     {
-        Skip.IfNot(IsInstalled("systemd-analyze"), "systemd is not installed");
         foreach (string unit in Directory.GetFiles(Path.Combine(Deploy, "systemd")))
         {
             // The only accepted message is that the binary is not installed on this machine.
@@ -262,8 +258,6 @@ public sealed class ScriptTests(ITestOutputHelper output)
             Assert.Equal(64, ProcessResult.OfTool("bash", script, "--no-such-option").ExitCode);
         }
     }
-
-    private static bool IsInstalled(string tool) => ProcessResult.OfTool("sh", "-c", $"command -v {tool}").ExitCode == 0;
 
     private static void Install(string root, params string[] options)
     {

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Lattice.EndToEnd.Tests.Harness;
-using Lattice.EndToEnd.Tests.Telemetry;
 
 namespace Lattice.EndToEnd.Tests.Manual;
 
@@ -10,7 +9,7 @@ namespace Lattice.EndToEnd.Tests.Manual;
 /// The secured setup of <c>docs/operations/security.md</c>: runs the commands of the page on three hosts prepared by
 /// <c>deploy/install.sh</c>.
 /// </summary>
-[Trait("Share", "Full")]
+[Full(Part.Procedures)]
 public sealed partial class SecuredSetupTests : IDisposable
 {
     private const string Page = "docs/operations/security.md";
@@ -22,7 +21,6 @@ public sealed partial class SecuredSetupTests : IDisposable
 
     public SecuredSetupTests()
     {
-        NamespacedMachine.SkipWhereImpossible();
         _machine = new NamespacedMachine();
         _machine.SeparateHosts();
         _services = new ServiceManager(_machine);
@@ -38,7 +36,7 @@ public sealed partial class SecuredSetupTests : IDisposable
         }
     }
 
-    [SkippableFact]
+    [Fact]
     public void The_documented_secured_setup_serves_operators_applications_and_monitoring_and_rejects_others()
     {
         if (MarkdownPage.CodeBelow(Page, "## Set up") is not [var authority, var settings, var tokens, var check])
@@ -151,7 +149,6 @@ public sealed partial class SecuredSetupTests : IDisposable
     /// <summary>Uses the configuration of <c>deploy/prometheus</c> with its lines for TLS.</summary>
     private void AssertPrometheusReadsAllNodes()
     {
-        PrometheusServer.SkipWhereMissing();
         string configuration = File.ReadAllText(Path.Combine(Repository.Root, "deploy/prometheus/prometheus.yml"))
             .Replace("scrape_interval: 5s", "scrape_interval: 1s", StringComparison.Ordinal);
         configuration = LinesForTls().Replace(configuration, "    ${line}");

@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 namespace Lattice.EndToEnd.Tests.Manual;
 
 /// <summary>Three hosts, each with only the binary and a configuration file.</summary>
-[Trait("Share", "Full")]
+[Full(Part.Procedures)]
 public sealed class ThreeHostsTests : IDisposable
 {
     private static readonly int[] Nodes = [1, 2, 3];
@@ -18,7 +18,6 @@ public sealed class ThreeHostsTests : IDisposable
     public ThreeHostsTests(ITestOutputHelper output)
     {
         _output = output;
-        NamespacedMachine.SkipWhereImpossible();
         _machine = new NamespacedMachine();
         _machine.SeparateHosts();
         _services = new ServiceManager(_machine);
@@ -35,7 +34,7 @@ public sealed class ThreeHostsTests : IDisposable
         }
     }
 
-    [SkippableFact]
+    [Fact]
     public void They_start_restart_one_by_one_and_return_after_a_complete_stop()
     {
         Measure("first start", () => Start(Nodes));

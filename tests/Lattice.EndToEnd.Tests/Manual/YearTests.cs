@@ -3,12 +3,12 @@ using Xunit.Abstractions;
 namespace Lattice.EndToEnd.Tests.Manual;
 
 /// <summary>Simulates a year of operation with the procedures of the manual only.</summary>
-[Trait("Share", "Full")]
+[Full(Part.Incidents)]
 public sealed class YearTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(50);
 
-    [SkippableFact]
+    [Fact]
     public async Task All_procedures_of_the_manual_in_order_lose_nothing_and_planned_ones_are_hardly_noticed()
     {
         await using ManualCluster cluster = await ManualCluster.StartAsync(

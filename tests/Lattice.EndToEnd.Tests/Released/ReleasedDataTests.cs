@@ -1,33 +1,51 @@
-using System.Formats.Tar;
-using System.IO.Compression;
 using System.Text.Json;
+using Lattice.Client;
+using Lattice.EndToEnd.Tests.Applications;
 using Lattice.EndToEnd.Tests.Harness;
+using Lattice.TestApplication;
 
 namespace Lattice.EndToEnd.Tests.Released;
 
-/// <summary>Data and JSON output of a released version (<c>make.sh</c>) must work with this one.</summary>
+/// <summary>Data and JSON output of a released version must work with this one.</summary>
+[Full(Part.Upgrade)]
 public sealed class ReleasedDataTests
 {
-    private static readonly string Folder = Path.Combine(Repository.Root, "tests/Lattice.EndToEnd.Tests/Released");
-
     [Theory]
     [InlineData("0.1.0")]
-    public void Data_and_backups_of_a_release_can_be_opened_and_restored(string version)
+    public Task Data_and_backups_of_an_earlier_release_can_be_opened_and_restored(string version) => OpenAndRestoreAsync(version);
+
+    [Fact]
+    [Promise]
+    public Task Data_and_backups_of_the_last_release_can_be_opened_and_restored() => OpenAndRestoreAsync("0.3.0");
+
+    private static async Task OpenAndRestoreAsync(string version)
     {
-        using var cluster = new TestCluster(name: "released");
-        string data = Path.GetDirectoryName(cluster.DataOf(1))!;
-        using (var packed = new GZipStream(File.OpenRead(Path.Combine(Folder, $"{version}.tar.gz")), CompressionMode.Decompress))
+        var released = new ReleasedData(version);
+        if (!released.Exists)
         {
-            Directory.CreateDirectory(data);
-            TarFile.ExtractToDirectory(packed, data, overwriteFiles: false);
+            await released.CreateAsync();
+            Assert.Fail($"The files of version {version} were missing, and have been created. Commit them.");
         }
 
+        using var cluster = new TestCluster(name: ReleasedData.ClusterName);
+        string data = Path.GetDirectoryName(cluster.DataOf(1))!;
+        released.Unpack(data);
         cluster.StartAll();
         cluster.WaitUntilHealthy();
-        AssertHolds(cluster, version);
-        AssertPrintsAllOf(cluster, version);
-        cluster.Run("put", "text", "another value").AssertSucceeded();
+        await AssertHoldsAsync(cluster, released);
+        AssertPrintsAllOf(cluster, released);
+        if (released.Facts is { } facts)
+        {
+            // A restore ends all watches, so only the opened data has this history.
+            ProcessResult watch = cluster.Run("watch", "watched/", "--after", facts.WatchToken, "--limit", "4");
+            watch.AssertSucceeded();
+            Assert.Equal(
+                ["put watched/a 1", "put watched/a 2", "put watched/b 1", "delete watched/b"],
+                watch.Output.TrimEnd().Split('\n').OrderBy(line => line.Split('\t')[1]).Select(line => line.Replace('\t', ' ').TrimEnd())
+            );
+        }
 
+        cluster.Run("put", "text", "another value").AssertSucceeded();
         foreach (int node in cluster.Nodes)
         {
             cluster[node].Terminate();
@@ -40,15 +58,55 @@ public sealed class ReleasedDataTests
 
         cluster.StartAll();
         cluster.WaitUntilHealthy();
-        AssertHolds(cluster, version);
+        await AssertHoldsAsync(cluster, released);
+        if (released.Facts is not null)
+        {
+            await AssertGrainsHaveTheirStateAsync(cluster);
+        }
     }
 
-    private static void AssertHolds(TestCluster cluster, string version)
+    private static async Task AssertGrainsHaveTheirStateAsync(TestCluster cluster)
     {
+        await using var application = new ApplicationProcesses(cluster.ClientOptions());
+        await application.StartAsync();
+        Assert.Equal(1, await application.Client.GetGrain<ILedgerGrain>(1).LastAsync());
+        Assert.Equal((0, 1), await application.Client.GetGrain<IAccountGrain>(2).UnitsAsync());
+        ILedgerGrain reminded = application.Client.GetGrain<ILedgerGrain>(2);
+        int before = await reminded.RemindersAsync();
+        await Eventually.HoldsAsync(reminded.RemindersAsync, now => now > before, TimeSpan.FromSeconds(60), "the stored reminder fires");
+    }
+
+    private static async Task AssertHoldsAsync(TestCluster cluster, ReleasedData released)
+    {
+        if (released.Facts is { } facts)
+        {
+            await using LatticeClient client = await LatticeClient.ConnectAsync(cluster.ClientOptions());
+            Assert.True(
+                await client.Etcd.GetAsync("registry/pod") is { Text: "running", Version: 2 } pod && pod.ModRevision == facts.EtcdRevision
+            );
+            if (DateTimeOffset.UtcNow < facts.LeaseEnds.AddHours(-1))
+            {
+                Assert.NotNull(await client.GetAsync("leased"));
+                cluster.Run("lease", "revoke", facts.Lease).AssertSucceeded();
+            }
+            else
+            {
+                // It may have ended.
+                cluster.Run("lease", "revoke", facts.Lease);
+            }
+
+            await Eventually.HoldsAsync(
+                () => client.GetAsync("leased"),
+                record => record is null,
+                TimeSpan.FromSeconds(60),
+                "the lease ends"
+            );
+        }
+
         ProcessResult scan = cluster.Run("scan", "", "--json");
         scan.AssertSucceeded();
-        Dictionary<string, JsonElement> held = Parse(scan.Output);
-        Dictionary<string, JsonElement> written = Parse(File.ReadAllText(Path.Combine(Folder, $"{version}.jsonl")));
+        Dictionary<string, JsonElement> held = Parse(ReleasedData.Lasting(scan.Output));
+        Dictionary<string, JsonElement> written = Parse(released.Records);
         Assert.Equal(written.Keys.Order(StringComparer.Ordinal), held.Keys.Order(StringComparer.Ordinal));
         foreach ((string key, JsonElement record) in written)
         {
@@ -59,9 +117,9 @@ public sealed class ReleasedDataTests
     }
 
     /// <summary>Every field of the released JSON output must still exist.</summary>
-    private static void AssertPrintsAllOf(TestCluster cluster, string version)
+    private static void AssertPrintsAllOf(TestCluster cluster, ReleasedData released)
     {
-        foreach (string[] line in File.ReadLines(Path.Combine(Folder, $"{version}-json.txt")).Select(l => l.Split('\t')))
+        foreach (string[] line in released.JsonOutputs)
         {
             string command = line[0];
             string Differences()

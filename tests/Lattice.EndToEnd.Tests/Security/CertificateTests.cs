@@ -6,8 +6,8 @@ using Lattice.EndToEnd.Tests.Harness;
 
 namespace Lattice.EndToEnd.Tests.Security;
 
-[Trait("Share", "Full")]
 [Collection(SecuredCluster.Shared)]
+[Full(Part.Security)]
 public sealed class CertificateTests(SecuredCluster secured)
 {
     private const int NotPermitted = 77;
@@ -17,6 +17,7 @@ public sealed class CertificateTests(SecuredCluster secured)
     [Theory]
     [InlineData("expired", "'CN=expired' expired on")]
     [InlineData("foreign", "'CN=foreign' is not signed by the authority in tls_ca")]
+    [Promise]
     public async Task An_invalid_certificate_is_rejected_logged_and_counted(string certificate, string why)
     {
         long before = await secured.DeniedAsync("certificate");

@@ -1,12 +1,13 @@
 using System.Net.Security;
 using System.Net.Sockets;
 using Lattice.Client;
-using Lattice.EndToEnd.Tests.Harness;
 
 namespace Lattice.EndToEnd.Tests.Security;
 
 /// <summary>A node with TLS releases the socket of a connection, however the connection ends.</summary>
 [Collection(SecuredCluster.Shared)]
+[Full(Part.Security)]
+[Promise]
 public sealed class ClosedConnectionTests(SecuredCluster secured)
 {
     private const int Connections = 30;

@@ -17,7 +17,7 @@ namespace Lattice.EndToEnd.Tests.Security;
 /// Sends random and nearly valid bytes to every port of a node. The node must neither crash nor use much memory, and must serve
 /// other clients. The seed makes runs reproducible; <c>LATTICE_FUZZ_ROUNDS</c> sets the number of connections per port.
 /// </summary>
-[Trait("Share", "Full")]
+[Full(Part.Security)]
 public sealed class FuzzTests
 {
     private const int Seed = 20260101;

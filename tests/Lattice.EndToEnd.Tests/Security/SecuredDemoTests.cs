@@ -3,7 +3,7 @@ using Lattice.EndToEnd.Tests.Harness;
 namespace Lattice.EndToEnd.Tests.Security;
 
 /// <summary>The demo in a cluster that requires tokens and certificates.</summary>
-[Trait("Share", "Full")]
+[Full(Part.Release)]
 public sealed class SecuredDemoTests
 {
     [Fact]

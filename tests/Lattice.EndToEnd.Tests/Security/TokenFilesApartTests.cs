@@ -5,7 +5,7 @@ using Lattice.Grains.Access;
 namespace Lattice.EndToEnd.Tests.Security;
 
 /// <summary>Three nodes with separate tokens files, as on three hosts: the files are copied once, before the first start.</summary>
-[Trait("Share", "Full")]
+[Full(Part.Security)]
 public sealed class TokenFilesApartTests : IDisposable
 {
     private readonly SecurityFiles _files = new();

@@ -11,8 +11,8 @@ using Microsoft.Extensions.Hosting;
 namespace Lattice.EndToEnd.Tests.Security;
 
 /// <summary>Authorization by tokens, as operators and applications see it.</summary>
-[Trait("Share", "Full")]
 [Collection(SecuredCluster.Shared)]
+[Full(Part.Security)]
 public sealed class TokenTests(SecuredCluster secured)
 {
     private const int NotPermitted = 77;
@@ -20,6 +20,7 @@ public sealed class TokenTests(SecuredCluster secured)
     private static readonly TimeSpan TakenUp = TimeSpan.FromSeconds(10);
 
     [Fact]
+    [Promise]
     public void Everything_works_with_the_operators_token()
     {
         secured.Cluster.Run("put", "greeting", "hello").AssertSucceeded();
@@ -38,6 +39,7 @@ public sealed class TokenTests(SecuredCluster secured)
     }
 
     [Fact]
+    [Promise]
     public async Task A_call_without_a_token_is_rejected_logged_and_counted_and_the_advice_in_the_message_works()
     {
         long before = await secured.DeniedAsync("token-missing");
@@ -71,6 +73,7 @@ public sealed class TokenTests(SecuredCluster secured)
     }
 
     [Fact]
+    [Promise]
     public async Task A_revoked_token_is_rejected_without_a_restart_and_another_one_still_works()
     {
         string token = secured.CreateToken("leaver", "write");
@@ -116,6 +119,7 @@ public sealed class TokenTests(SecuredCluster secured)
     }
 
     [Fact]
+    [Promise]
     public async Task An_insufficient_role_is_rejected_logged_and_counted_and_the_role_in_the_message_works()
     {
         string reader = secured.CreateToken("reader", "read");

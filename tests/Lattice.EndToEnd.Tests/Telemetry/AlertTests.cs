@@ -6,16 +6,17 @@ namespace Lattice.EndToEnd.Tests.Telemetry;
 /// <summary>
 /// The alerts of <c>deploy/prometheus</c> fire exactly when they should, use existing metrics, and have a documented procedure.
 /// </summary>
+[Full(Part.Monitoring)]
 public sealed partial class AlertTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(3);
 
     private static string Alerts => File.ReadAllText(Path.Combine(Repository.Root, "deploy/prometheus/prometheus-alerts.yml"));
 
-    [SkippableFact]
+    [Fact]
+    [Promise]
     public void Each_alert_fires_exactly_when_it_should()
     {
-        PrometheusServer.SkipWhereMissing();
         string tests = Path.Combine(Repository.Root, "tests/Lattice.EndToEnd.Tests/Telemetry/alert-rules-test.yml");
         string text = File.ReadAllText(tests);
 
@@ -29,6 +30,7 @@ public sealed partial class AlertTests
     }
 
     [Fact]
+    [Promise]
     public void Each_alert_has_a_documented_procedure()
     {
         string page = File.ReadAllText(Path.Combine(Repository.Root, "docs/operations/alerts.md"));
@@ -41,6 +43,7 @@ public sealed partial class AlertTests
     }
 
     [Fact]
+    [Promise]
     public void Alerts_and_dashboard_use_only_existing_metrics()
     {
         Dictionary<string, string> known = MetricsDocument.Kinds();
@@ -48,14 +51,14 @@ public sealed partial class AlertTests
         List<string> used = [.. Metric().Matches(Alerts + dashboard).Select(m => m.Value).Distinct(StringComparer.Ordinal)];
 
         Assert.InRange(used.Count, 20, 200);
-        Assert.DoesNotContain(used, name => !known.ContainsKey(name) && known.GetValueOrDefault(Part().Replace(name, "")) != "histogram");
+        Assert.DoesNotContain(used, name =>
+            !known.ContainsKey(name) && known.GetValueOrDefault(HistogramSuffix().Replace(name, "")) != "histogram"
+        );
     }
 
-    [SkippableFact]
-    [Trait("Share", "Full")]
+    [Fact]
     public void A_real_Prometheus_detects_lost_nodes_a_lost_majority_a_diverged_replica_and_their_recovery()
     {
-        PrometheusServer.SkipWhereMissing();
         using var cluster = new TestCluster(extra: "[verification]\nallow_drills = true\n");
         cluster.StartAll();
         cluster.WaitUntilHealthy();
@@ -104,5 +107,5 @@ public sealed partial class AlertTests
     private static partial Regex Metric();
 
     [GeneratedRegex("_(bucket|sum|count)$", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex Part();
+    private static partial Regex HistogramSuffix();
 }

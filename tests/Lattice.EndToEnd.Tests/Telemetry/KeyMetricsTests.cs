@@ -3,7 +3,7 @@ using Lattice.EndToEnd.Tests.Harness;
 namespace Lattice.EndToEnd.Tests.Telemetry;
 
 /// <summary>Each of the manual's "Key Metrics" must change under the corresponding fault.</summary>
-[Trait("Share", "Full")]
+[Full(Part.Monitoring)]
 public sealed class KeyMetricsTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Lattice.EndToEnd.Tests.Harness;
 
 namespace Lattice.EndToEnd.Tests.Telemetry;
 

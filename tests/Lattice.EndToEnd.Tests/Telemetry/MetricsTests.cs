@@ -6,7 +6,7 @@ using Lattice.EndToEnd.Tests.Harness;
 namespace Lattice.EndToEnd.Tests.Telemetry;
 
 /// <summary>The metrics at <c>/metrics</c> match <c>docs/metrics.md</c>, and Prometheus can read them.</summary>
-[Trait("Share", "Full")]
+[Full(Part.Monitoring)]
 public sealed class MetricsTests(MeasuredCluster measured) : IClassFixture<MeasuredCluster>
 {
     // The Accept header of Prometheus. Its newer format adds a suffix to counters that the operators' alerts do not have.
@@ -100,10 +100,9 @@ public sealed class MetricsTests(MeasuredCluster measured) : IClassFixture<Measu
         }
     }
 
-    [SkippableFact]
+    [Fact]
     public void Promtool_reports_only_the_names_that_the_manual_requires()
     {
-        PrometheusServer.SkipWhereMissing();
         var start = new ProcessStartInfo("promtool", ["check", "metrics"]);
         ProcessResult result = ProcessResult.Of(start, Encoding.UTF8.GetBytes(MetricsPage.Of(measured.Cluster.MetricsOf(1)).Text));
 

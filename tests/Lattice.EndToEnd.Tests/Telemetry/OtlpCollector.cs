@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Net;
-using Lattice.Cluster.Tests.Harness;
 
 namespace Lattice.EndToEnd.Tests.Telemetry;
 

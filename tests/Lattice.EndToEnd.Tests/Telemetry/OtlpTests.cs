@@ -5,7 +5,7 @@ using Lattice.EndToEnd.Tests.Harness;
 namespace Lattice.EndToEnd.Tests.Telemetry;
 
 /// <summary>Traces, metrics and logs that nodes send through OTLP.</summary>
-[Trait("Share", "Full")]
+[Full(Part.Monitoring)]
 public sealed class OtlpTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text.Json;
-using Lattice.Cluster.Tests.Harness;
 using Lattice.EndToEnd.Tests.Harness;
 
 namespace Lattice.EndToEnd.Tests.Telemetry;
@@ -12,7 +11,7 @@ namespace Lattice.EndToEnd.Tests.Telemetry;
 internal sealed class PrometheusServer : IDisposable
 {
     private readonly HttpClient _http = new();
-    private readonly string _folder = Directory.CreateTempSubdirectory("lattice-prometheus-").FullName;
+    private readonly TestFolder _folder = new();
     private readonly Process _process;
     private readonly string _address;
 
@@ -27,13 +26,13 @@ internal sealed class PrometheusServer : IDisposable
             text = text.Replace($"127.0.0.1:900{node}", cluster.MetricsOf(node), StringComparison.Ordinal);
         }
 
-        File.WriteAllText(Path.Combine(_folder, "prometheus.yml"), text);
-        File.Copy(Path.Combine(sources, "prometheus-alerts.yml"), Path.Combine(_folder, "prometheus-alerts.yml"));
+        File.WriteAllText(Path.Combine(_folder.Path, "prometheus.yml"), text);
+        File.Copy(Path.Combine(sources, "prometheus-alerts.yml"), Path.Combine(_folder.Path, "prometheus-alerts.yml"));
         var start = new ProcessStartInfo(
             "prometheus",
             [
-                $"--config.file={_folder}/prometheus.yml",
-                $"--storage.tsdb.path={_folder}/data",
+                $"--config.file={_folder.Path}/prometheus.yml",
+                $"--storage.tsdb.path={_folder.Path}/data",
                 $"--web.listen-address={_address}",
                 "--log.level=warn",
             ]
@@ -45,13 +44,6 @@ internal sealed class PrometheusServer : IDisposable
         _process.BeginErrorReadLine();
         Eventually.Holds(IsReady, ready => ready, TimeSpan.FromSeconds(30));
     }
-
-    /// <summary>Skips the test if Prometheus is not installed, unless <c>LATTICE_REQUIRE_PROMETHEUS=1</c>.</summary>
-    public static void SkipWhereMissing() =>
-        Skip.If(
-            !File.Exists("/usr/bin/promtool") && Environment.GetEnvironmentVariable("LATTICE_REQUIRE_PROMETHEUS") != "1",
-            "Prometheus (Debian package prometheus) is not installed."
-        );
 
     /// <summary>The result of a query: the value of each series, by its label <c>instance</c>.</summary>
     public Dictionary<string, double> Query(string expression)
@@ -110,7 +102,7 @@ internal sealed class PrometheusServer : IDisposable
         _process.WaitForExit();
         _process.Dispose();
         _http.Dispose();
-        Directory.Delete(_folder, recursive: true);
+        _folder.Dispose();
     }
 
     private bool IsReady()

@@ -12,7 +12,7 @@ internal sealed class EtcdCluster : IAsyncDisposable
     private EtcdCluster(int nodes, Func<NodeSettings, NodeSettings> configure)
     {
         _connections = [.. Enumerable.Range(0, nodes).Select(_ => new Connection($"http://127.0.0.1:{Ports.Free()}"))];
-        Nodes = new TestCluster(nodes)
+        Nodes = new InProcessCluster(nodes)
         {
             Configure = cluster => cluster with { SplitBytes = 0 },
             ConfigureNode = s =>
@@ -20,7 +20,7 @@ internal sealed class EtcdCluster : IAsyncDisposable
         };
     }
 
-    public TestCluster Nodes { get; }
+    public InProcessCluster Nodes { get; }
 
     public uint Group => Nodes[1].Host.Catalog.GroupOf(Journal.Slot)!.Value;
 
@@ -30,7 +30,7 @@ internal sealed class EtcdCluster : IAsyncDisposable
     {
         var cluster = new EtcdCluster(nodes, configure ?? (static settings => settings));
         await cluster.Nodes.StartAsync();
-        await Eventually.Holds(() => cluster.Nodes[1].Host.Catalog.IsFounded, Deadline, "the cluster is bootstrapped");
+        await Eventually.HoldsAsync(() => cluster.Nodes[1].Host.Catalog.IsFounded, Deadline, "the cluster is bootstrapped");
         return cluster;
     }
 
@@ -38,7 +38,7 @@ internal sealed class EtcdCluster : IAsyncDisposable
     public async Task OperateAsync(OperationKind kind, Func<OperationRequest, OperationRequest> describe, Func<bool> isDone)
     {
         await using Client.LatticeClient client = await Nodes.ConnectAsync();
-        await Eventually.Holds(RunAsync, _ => isDone(), Deadline, $"{kind} has its effect");
+        await Eventually.HoldsAsync(RunAsync, _ => isDone(), Deadline, $"{kind} has its effect");
 
         async Task<OperationReport?> RunAsync()
         {
@@ -52,7 +52,7 @@ internal sealed class EtcdCluster : IAsyncDisposable
             );
             return await client.Administration.StartOperationAsync(request) is { Refusal: not null } rejected
                 ? rejected
-                : await Eventually.Holds(
+                : await Eventually.HoldsAsync(
                     () => client.Administration.FindOperationAsync(request.Id),
                     r => r?.HasEnded != false,
                     Deadline,

@@ -28,8 +28,7 @@ internal sealed class Tool : IDisposable
 
     public string Output => string.Join('\n', _lines.Where(line => line.Length > 0));
 
-    public static void Require(string path) =>
-        Skip.IfNot(Path.Exists(path) || Environment.GetEnvironmentVariable("LATTICE_REQUIRE_ETCD") == "1", $"{path} is not installed.");
+    public static void Require(string path) => Assert.True(Path.Exists(path), $"{path} is not installed. .ci/run installs it.");
 
     public static Tool Etcdctl(string url, string command) =>
         new(
@@ -53,7 +52,7 @@ internal sealed class Tool : IDisposable
     }
 
     public Task PrintsAsync(string text) =>
-        Eventually.Holds(() => Task.FromResult(Output), output => output.Contains(text, StringComparison.Ordinal), Deadline, text);
+        Eventually.HoldsAsync(() => Task.FromResult(Output), output => output.Contains(text, StringComparison.Ordinal), Deadline, text);
 
     public void Dispose()
     {

@@ -14,7 +14,7 @@ internal sealed class RandomRun
     private const int MaxInFlight = 400;
 
     private readonly Random _random;
-    private readonly TestCluster _cluster = new();
+    private readonly InProcessCluster _cluster = new();
     private readonly ProtocolChecker _checker = new();
     private readonly int[] _nodes;
     private readonly bool _founding;

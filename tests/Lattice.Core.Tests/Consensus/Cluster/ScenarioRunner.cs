@@ -11,7 +11,7 @@ namespace Lattice.Core.Tests.Consensus.Cluster;
 /// </summary>
 internal sealed class ScenarioRunner
 {
-    private readonly TestCluster _cluster = new();
+    private readonly InProcessCluster _cluster = new();
     private readonly Dictionary<int, (RaftRole Role, ulong Term)> _known = [];
     private readonly HashSet<int> _stalled = [];
     private readonly StringBuilder _output = new();

@@ -3,7 +3,7 @@ using Lattice.Core.Consensus;
 namespace Lattice.Core.Tests.Consensus.Cluster;
 
 /// <summary>Replicas and the network between them; messages wait until a test delivers them.</summary>
-internal sealed class TestCluster
+internal sealed class InProcessCluster
 {
     private readonly Dictionary<ulong, SnapshotMetadata> _streams = [];
     private ulong _lastStream;

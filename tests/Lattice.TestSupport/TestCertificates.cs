@@ -2,10 +2,10 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Lattice.Silo.Configuration;
 
-namespace Lattice.Cluster.Tests.Harness;
+namespace Lattice.TestSupport;
 
 /// <summary>A certificate authority and the node certificates that it signed, as PEM files.</summary>
-internal sealed class TestCertificates : IDisposable
+public sealed class TestCertificates : IDisposable
 {
     private static readonly OidCollection Purposes = [new("1.3.6.1.5.5.7.3.1"), new("1.3.6.1.5.5.7.3.2")];
 

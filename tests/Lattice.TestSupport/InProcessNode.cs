@@ -5,14 +5,14 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-namespace Lattice.Cluster.Tests.Harness;
+namespace Lattice.TestSupport;
 
 /// <summary>A node in this process, hosted like an application.</summary>
-internal sealed class TestNode : IAsyncDisposable
+public sealed class InProcessNode : IAsyncDisposable
 {
     private readonly IHost _host;
 
-    private TestNode(int id, IHost host) => (Id, _host) = (id, host);
+    private InProcessNode(int id, IHost host) => (Id, _host) = (id, host);
 
     public int Id { get; }
 
@@ -20,7 +20,7 @@ internal sealed class TestNode : IAsyncDisposable
 
     public IServiceProvider Services => _host.Services;
 
-    public static async Task<TestNode> StartAsync(NodeSettings settings, Action<ISiloBuilder>? configure = null)
+    public static async Task<InProcessNode> StartAsync(NodeSettings settings, Action<ISiloBuilder>? configure = null)
     {
         HostApplicationBuilder builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(settings: null);
         builder.Services.Configure<HostOptions>(o => o.ShutdownTimeout = TimeSpan.FromSeconds(5));
@@ -34,7 +34,7 @@ internal sealed class TestNode : IAsyncDisposable
         try
         {
             await built.StartAsync();
-            return new TestNode(settings.Node, built);
+            return new InProcessNode(settings.Node, built);
         }
         catch
         {

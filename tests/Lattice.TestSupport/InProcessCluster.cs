@@ -3,19 +3,19 @@ using Lattice.Client;
 using Lattice.Grains;
 using Lattice.Silo.Configuration;
 
-namespace Lattice.Cluster.Tests.Harness;
+namespace Lattice.TestSupport;
 
 /// <summary>Nodes of one cluster in this process, with real loopback ports and folders.</summary>
-internal sealed class TestCluster : IAsyncDisposable
+public sealed class InProcessCluster : IAsyncDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     private readonly TestFolder _folder = new();
-    private readonly Dictionary<int, TestNode> _running = [];
+    private readonly Dictionary<int, InProcessNode> _running = [];
     private string _membership = "";
     private readonly List<PeerSettings> _peers = [];
 
-    public TestCluster(int nodes = 3, MembershipSettings? database = null)
+    public InProcessCluster(int nodes = 3, MembershipSettings? database = null)
     {
         for (int id = 1; id <= nodes; id++)
         {
@@ -32,7 +32,7 @@ internal sealed class TestCluster : IAsyncDisposable
 
     public IReadOnlyList<int> Nodes => [.. _peers.Select(p => p.Id)];
 
-    public TestNode this[int node] => _running[node];
+    public InProcessNode this[int node] => _running[node];
 
     /// <summary>Whether nodes started from now on verify their execution.</summary>
     public bool Verifies { get; set; } = true;
@@ -91,10 +91,10 @@ internal sealed class TestCluster : IAsyncDisposable
 
     public async Task StartAsync(params int[] nodes)
     {
-        TestNode[] started = await Task.WhenAll(
-            (nodes.Length > 0 ? nodes : [.. Nodes]).Select(node => TestNode.StartAsync(Settings(node)))
+        InProcessNode[] started = await Task.WhenAll(
+            (nodes.Length > 0 ? nodes : [.. Nodes]).Select(node => InProcessNode.StartAsync(Settings(node)))
         );
-        foreach (TestNode node in started)
+        foreach (InProcessNode node in started)
         {
             _running[node.Id] = node;
         }
@@ -102,7 +102,7 @@ internal sealed class TestCluster : IAsyncDisposable
 
     public async Task StopAsync(int node)
     {
-        _running.Remove(node, out TestNode? stopped);
+        _running.Remove(node, out InProcessNode? stopped);
         await stopped!.DisposeAsync();
     }
 
@@ -128,7 +128,7 @@ internal sealed class TestCluster : IAsyncDisposable
 
     /// <summary>Waits until all running nodes agree on the leader of every group.</summary>
     public Task WaitUntilLedAsync() =>
-        Eventually.Holds(
+        Eventually.HoldsAsync(
             () =>
                 _running.Values.All(node =>
                     node.Host.Catalog.IsFounded
@@ -146,7 +146,7 @@ internal sealed class TestCluster : IAsyncDisposable
     public int LeaderOf(uint group) => _running.Values.First().Host.LeaderOf(group);
 
     public static Task<ClusterStatus> WaitForStatusAsync(LatticeClient client, Func<ClusterStatus, bool> wanted, string what) =>
-        Eventually.Holds(() => client.Administration.StatusAsync(), wanted, Timeout, what);
+        Eventually.HoldsAsync(() => client.Administration.StatusAsync(), wanted, Timeout, what);
 
     public async ValueTask DisposeAsync()
     {

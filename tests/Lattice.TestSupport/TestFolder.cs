@@ -1,7 +1,7 @@
-namespace Lattice.Cluster.Tests.Harness;
+namespace Lattice.TestSupport;
 
 /// <summary>A temporary folder, deleted when disposed.</summary>
-internal sealed class TestFolder : IDisposable
+public sealed class TestFolder : IDisposable
 {
     public string Path { get; } = Directory.CreateTempSubdirectory("lattice-test-").FullName;
 

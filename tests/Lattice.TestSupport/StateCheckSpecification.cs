@@ -6,9 +6,8 @@ using Lattice.Core.State;
 using Lattice.Core.Storage;
 using Lattice.Core.Verification;
 using Lattice.Core.Wire;
-using Xunit;
 
-namespace Lattice.Core.Tests.Verification;
+namespace Lattice.TestSupport;
 
 /// <summary>The errors that a check of a stored state must find, on any engine.</summary>
 public abstract class StateCheckSpecification

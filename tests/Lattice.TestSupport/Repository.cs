@@ -1,6 +1,6 @@
-namespace Lattice.EndToEnd.Tests.Harness;
+namespace Lattice.TestSupport;
 
-internal static class Repository
+public static class Repository
 {
     public static string Root { get; } = Find();
 

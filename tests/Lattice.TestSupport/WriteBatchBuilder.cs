@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Lattice.Grains.Requests;
 
-namespace Lattice.Core.Tests;
+namespace Lattice.TestSupport;
 
 /// <summary>
 /// Builds a write batch. <see cref="Command"/> begins a command; the calls after it add its conditions and operations.

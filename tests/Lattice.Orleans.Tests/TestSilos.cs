@@ -1,0 +1,53 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.TestingHost;
+
+namespace Lattice.Orleans.Tests;
+
+/// <summary>Runs an application on Orleans' <see cref="TestCluster"/>, with its membership and its providers in Lattice.</summary>
+internal sealed class TestSilos : ISiloConfigurator, IClientBuilderConfigurator
+{
+    private const string Key = "TestSilos";
+
+    // TestCluster creates its configurators itself, and passes them only text.
+    private static readonly ConcurrentDictionary<string, Setup> Setups = new();
+
+    public static async Task<TestCluster> StartAsync(
+        LatticeFixture lattice,
+        string service,
+        Action<ISiloBuilder> silo,
+        Action<IClientBuilder>? client = null,
+        short silos = 1
+    )
+    {
+        var builder = new TestClusterBuilder(silos);
+        (builder.Options.ServiceId, builder.Options.UseTestClusterMembership, builder.Options.ConfigureFileLogging) = (
+            service,
+            false,
+            false
+        );
+        Setups[builder.Properties[Key] = builder.Options.ClusterId] = new Setup(lattice, silo, client);
+        TestCluster cluster = builder.AddSiloBuilderConfigurator<TestSilos>().AddClientBuilderConfigurator<TestSilos>().Build();
+        await cluster.DeployAsync();
+        return cluster;
+    }
+
+    public void Configure(ISiloBuilder siloBuilder)
+    {
+        Setup setup = Setups[siloBuilder.Configuration[Key]!];
+        siloBuilder.Services.AddSingleton(setup.Lattice.Client);
+        siloBuilder.Configure<ReminderOptions>(o => o.MinimumReminderPeriod = TimeSpan.FromSeconds(1));
+        setup.Silo(siloBuilder.UseLatticeClustering());
+    }
+
+    public void Configure(IConfiguration configuration, IClientBuilder clientBuilder)
+    {
+        Setup setup = Setups[configuration[Key]!];
+        clientBuilder.Services.AddSingleton(setup.Lattice.Client);
+        clientBuilder.UseLatticeClustering();
+        setup.Client?.Invoke(clientBuilder);
+    }
+
+    private sealed record Setup(LatticeFixture Lattice, Action<ISiloBuilder> Silo, Action<IClientBuilder>? Client);
+}

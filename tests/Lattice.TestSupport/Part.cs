@@ -1,0 +1,50 @@
+namespace Lattice.TestSupport;
+
+/// <summary>The parts of the full tier. <c>.ci/run</c> reads their names from this file, and runs one with <c>full restore</c>.</summary>
+public enum Part
+{
+    /// <summary>Many seeds, and the defects that the simulator has to find.</summary>
+    Simulator,
+
+    /// <summary>The command line on a running node, bad input, logs and host names.</summary>
+    Commands,
+
+    /// <summary>Killed and paused nodes under writes, locks and watches.</summary>
+    Failover,
+
+    /// <summary>Added and removed nodes, leadership, lost majorities, membership databases.</summary>
+    Membership,
+
+    /// <summary>Splits, merges and moves.</summary>
+    Scaling,
+
+    /// <summary>Backups and restores.</summary>
+    Restore,
+
+    /// <summary>Drills, tampered data and scrubs.</summary>
+    Verification,
+
+    /// <summary>Tokens, TLS, fuzzed bytes and misbehaving clients.</summary>
+    Security,
+
+    /// <summary>Metrics, alerts, traces and the status page.</summary>
+    Monitoring,
+
+    /// <summary>etcd's own server and clients.</summary>
+    Etcd,
+
+    /// <summary>Orleans applications, embedded nodes and Aspire.</summary>
+    Applications,
+
+    /// <summary>The planned procedures of the manual, and the files of <c>deploy</c>.</summary>
+    Procedures,
+
+    /// <summary>The manual's responses to incidents, and full disks.</summary>
+    Incidents,
+
+    /// <summary>Binaries, clients and data of former releases.</summary>
+    Upgrade,
+
+    /// <summary>The packages, and the binary as a release has it.</summary>
+    Release,
+}

@@ -1,0 +1,64 @@
+#!/usr/bin/env bash
+# Builds a binary for the end-to-end tests unless it is up to date, and prints its path.
+#
+#   test      this version as one file, without ahead-of-time compilation. That saves minutes, and costs half a second at each start
+#   release   this version as it is released
+#   next      this version with a higher version number and feature level
+#   0.3.0     a former release, from its commit. It is built once, into the user's cache, with a client and an Orleans application
+set -euo pipefail
+cd "$(dirname "$0")/.."
+kind=${1:?Usage: build-binary.sh test|release|next|VERSION}
+
+declare -A releases=([0.1.0]=934faa1 [0.2.0]=35f3d2f [0.3.0]=a1c6c58)
+
+# Settings of a test host or of .ci/run must not affect the build.
+unset "${!MSBUILD@}" "${!MSBuild@}" "${!VSTEST@}" RestoreLockedMode NuGetAudit
+
+# Without node reuse: a node that stays would keep the caller's pipes open.
+publish() { dotnet publish -c Release -clp:ErrorsOnly -nodeReuse:false "$@" >&2; }
+
+build_release() {
+    local commit=$1 into=$2 options=(-p:RunAnalyzers=false -p:TreatWarningsAsErrors=false -p:SourceRevisionId="$1")
+    git cat-file -e "$commit" 2>/dev/null || git fetch --quiet --unshallow \
+        || { echo "The checkout lacks commit $commit. Clone the repository with its history." >&2; exit 1; }
+    mkdir -p "$(dirname "$into")"
+    work=$(mktemp -d "$into.XXXXXX")
+    trap 'rm -rf "$work"' EXIT
+    git clone --quiet --shared --no-checkout . "$work/source"
+    git -C "$work/source" checkout --quiet --detach "$commit"
+    rm -rf "$work/source/tests/Lattice.FormerClient"
+    mkdir "$work/source/tests/Lattice.FormerClient"
+    cp tests/Lattice.FormerClient/*.{cs,csproj} "$work/source/tests/Lattice.FormerClient"
+    (
+        cd "$work/source"
+        publish Lattice.Cli "${options[@]}" -r "$platform" -p:PublishReadyToRun=false -o ../built/lattice
+        publish tests/Lattice.FormerClient "${options[@]}" -o ../built/client
+        [ ! -d tests/Lattice.TestApplication ] || publish tests/Lattice.TestApplication "${options[@]}" -o ../built/application
+    )
+    # Another run may have been faster.
+    mv -T "$work/built" "$into" || [ -d "$into" ]
+}
+
+platform=linux-$([ "$(uname -m)" = aarch64 ] && echo arm64 || echo x64)
+case $kind in
+    test)
+        folder=$PWD/artifacts/lattice-test
+        publish Lattice.Cli -r "$platform" -o "$folder" -p:PublishReadyToRun=false
+        ;;
+    release)
+        folder=$PWD/artifacts/lattice
+        publish Lattice.Cli -r "$platform" -o "$folder"
+        ;;
+    next)
+        folder=$PWD/artifacts/lattice-next
+        publish Lattice.Cli -r "$platform" -o "$folder" -p:PublishReadyToRun=false -p:LatticeNext=true -p:RunAnalyzers=false \
+            --artifacts-path "$folder-build"
+        ;;
+    *)
+        commit=${releases[$kind]:?is no release. Choose test, release, next or one of ${!releases[*]}}
+        cached=${XDG_CACHE_HOME:-$HOME/.cache}/lattice-tests/$commit-$(cat tests/Lattice.FormerClient/*.{cs,csproj} | cksum | cut -d' ' -f1)
+        [ -d "$cached" ] || build_release "$commit" "$cached"
+        folder=$cached/lattice
+        ;;
+esac
+echo "$folder/lattice"
