@@ -4,16 +4,26 @@ on:
     # Saturdays at 03:17 UTC.
     - cron: "17 3 * * 6"
   workflow_dispatch:
+  workflow_call:
 permissions:
   contents: read
 jobs:
-  end-to-end:
+  ci:
+    uses: ./.github/workflows/checks.yml
+  parts:
     runs-on: ubuntu-24.04
-    # The tests give each operating procedure a machine of its own: namespaces, mounts and quotas.
-    container:
-      image: mcr.microsoft.com/dotnet/sdk:10.0
-      options: --privileged
-    timeout-minutes: 300
+    outputs:
+      names: ${{ steps.list.outputs.names }}
     steps:
       - uses: actions/checkout@v4
-      - run: bash .ci/run full
+      - id: list
+        run: echo "names=$(.ci/run parts | jq -Rnc '[inputs]')" >>"$GITHUB_OUTPUT"
+  part:
+    needs: parts
+    strategy:
+      fail-fast: false
+      matrix:
+        name: ${{ fromJSON(needs.parts.outputs.names) }}
+    uses: ./.github/workflows/checks.yml
+    with:
+      arguments: full ${{ matrix.name }}

@@ -5,6 +5,8 @@ on:
 permissions:
   contents: read
 jobs:
+  tests:
+    uses: ./.github/workflows/full.yml
   publish:
     strategy:
       matrix:
@@ -24,7 +26,8 @@ jobs:
         run: |
           artifacts/lattice/lattice --version | grep -F "${GITHUB_REF_NAME#v}"
           artifacts/lattice/lattice dev --demo
-      - run: tar -czf lattice-${{ matrix.rid }}.tar.gz -C artifacts/lattice lattice -C "$PWD" deploy LICENSE
+      - run: packaging/notices.sh ${{ matrix.rid }} >artifacts/lattice/THIRD-PARTY-NOTICES.txt
+      - run: tar -czf lattice-${{ matrix.rid }}.tar.gz -C artifacts/lattice lattice THIRD-PARTY-NOTICES.txt -C "$PWD" deploy LICENSE
       - uses: actions/upload-artifact@v4
         with:
           name: lattice-${{ matrix.rid }}
@@ -38,6 +41,9 @@ jobs:
       - uses: actions/setup-dotnet@v4
         with:
           global-json-file: global.json
+      # The package of the tool contains the libraries, so it gets their notices.
+      - run: dotnet publish Lattice.Cli -c Release -r linux-x64 -p:PublishReadyToRun=false
+      - run: mkdir -p artifacts && packaging/notices.sh linux-x64 >artifacts/THIRD-PARTY-NOTICES.txt
       - run: dotnet pack -c Release -o artifacts/packages
       - name: Check that the tool has the version of the tag, and that a cluster of it works
         run: |
@@ -48,18 +54,42 @@ jobs:
           name: lattice-packages
           path: artifacts/packages/*
           if-no-files-found: error
+  image:
+    needs: [tests, publish, packages]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    permissions:
+      contents: read
+      packages: write
+    steps:
+      - uses: actions/checkout@v4
+      - uses: docker/setup-qemu-action@v3
+      - uses: docker/setup-buildx-action@v3
+      - uses: docker/login-action@v3
+        with:
+          registry: ghcr.io
+          username: ${{ github.actor }}
+          password: ${{ github.token }}
+      - run: >-
+          docker buildx build --push --platform linux/amd64,linux/arm64 -f deploy/container/Containerfile
+          -t "ghcr.io/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}" .
+        shell: bash
   release:
-    needs: [publish, packages]
+    needs: [tests, publish, packages, image]
     runs-on: ubuntu-24.04
     permissions:
       contents: write
     steps:
       - uses: actions/download-artifact@v4
         with:
+          pattern: lattice-*
           merge-multiple: true
+      - run: dotnet nuget push '*.nupkg' --source nuget.org --api-key "$NUGET_API_KEY" --skip-duplicate
+        env:
+          NUGET_API_KEY: ${{ secrets.NUGET_API_KEY }}
       - run: |
-          sha256sum lattice-*.tar.gz *.nupkg > SHA256SUMS
+          sha256sum -- lattice-*.tar.gz *.nupkg > SHA256SUMS
           gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --verify-tag --title "$GITHUB_REF_NAME" \
-              --notes "[Changelog](https://github.com/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/CHANGELOG.md)" lattice-*.tar.gz *.nupkg *.snupkg SHA256SUMS
+              --notes "[Changelog](https://github.com/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/CHANGELOG.md)" lattice-*.tar.gz ./*.nupkg ./*.snupkg SHA256SUMS
         env:
           GH_TOKEN: ${{ github.token }}

@@ -1,0 +1,43 @@
+name: Checks
+on:
+  workflow_call:
+    inputs:
+      arguments:
+        description: Arguments of .ci/run
+        type: string
+        default: ""
+permissions:
+  contents: read
+jobs:
+  run:
+    runs-on: ubuntu-24.04
+    # Debian, because the tests start its packages; Ubuntu's chromium is only a stub for a snap.
+    # Privileged, because the tests give each operating procedure a machine of its own: namespaces, mounts and quotas.
+    container:
+      image: debian:12
+      options: --privileged --init
+    timeout-minutes: 60
+    steps:
+      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates curl git libicu72
+      # With the history: the tests of upgrades build former releases.
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      - run: git config --global --add safe.directory '*'
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - uses: actions/cache@v4
+        with:
+          path: ~/.cache/lattice-tests
+          key: releases-${{ inputs.arguments }}-${{ hashFiles('tests/build-binary.sh', 'tests/Lattice.FormerClient/*.cs*') }}
+      - name: .ci/run ${{ inputs.arguments }}
+        shell: bash
+        run: read -ra arguments <<<"$ARGUMENTS"; .ci/run "${arguments[@]}"
+        env:
+          ARGUMENTS: ${{ inputs.arguments }}
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: test-results ${{ inputs.arguments }}
+          path: artifacts/test-results
