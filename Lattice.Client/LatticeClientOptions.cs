@@ -67,6 +67,9 @@ public sealed class LatticeClientOptions
 
     internal ClientRuntime Runtime { get; init; } = ClientRuntime.Default;
 
+    /// <summary>Whether the client also uses the members that <see cref="Gateways"/> lacks. Off in tests of one node.</summary>
+    internal bool DiscoversGateways { get; init; } = true;
+
     /// <summary>Sets the cluster's name from a gateway's greeting, unless it is already set.</summary>
     /// <param name="told">The reported name; empty if the node's version does not report it.</param>
     /// <returns>The cluster's name.</returns>

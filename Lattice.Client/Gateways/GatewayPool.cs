@@ -200,7 +200,7 @@ internal sealed class GatewayPool : IGatewayPool
     /// <returns>Whether the gateways changed.</returns>
     private async Task<bool> DiscoverAsync()
     {
-        if (Choose(0, not: null) is not NodeGateway asked)
+        if (!_options.DiscoversGateways || Choose(0, not: null) is not NodeGateway asked)
         {
             return false;
         }

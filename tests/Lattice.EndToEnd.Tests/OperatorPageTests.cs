@@ -9,10 +9,9 @@ namespace Lattice.EndToEnd.Tests;
 [Full(Part.Monitoring)]
 public sealed class OperatorPageTests(ITestOutputHelper output)
 {
-    // A new cluster distributes its leaders: node 1 leads the system group, whose leader the page shows, whichever node was
-    // elected first.
-    private const int Leader = 1;
-    private const int Asked = 2;
+    // A new cluster prefers node 2 as the leader of its data group.
+    private const int Leader = 2;
+    private const int Asked = 3;
 
     private const int Desktop = 1280;
     private const int Phone = 390;
@@ -60,6 +59,7 @@ public sealed class OperatorPageTests(ITestOutputHelper output)
             TimeSpan took = Stopwatch.GetElapsedTime(killed);
             output.WriteLine($"the page showed the loss of the leader and the next one after {took.TotalMilliseconds:0} ms");
             Assert.True(took < Change, $"The page showed the change only after {took.TotalMilliseconds:0} ms.");
+            Assert.NotEqual(Leader, cluster.LeaderOf());
             await SavePicturesAsync(browser, cluster, Asked, "leader-lost");
             await page.ShowAsync();
             await load.StopAsync();

@@ -42,6 +42,9 @@ public enum Part
     /// <summary>The manual's responses to incidents, and full disks.</summary>
     Incidents,
 
+    /// <summary>All procedures of the manual in turn, on one cluster.</summary>
+    Year,
+
     /// <summary>Binaries, clients and data of former releases.</summary>
     Upgrade,
 

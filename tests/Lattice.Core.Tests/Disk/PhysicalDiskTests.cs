@@ -63,11 +63,13 @@ public sealed class PhysicalDiskTests : IDisposable
         file.Dispose();
     }
 
-    [SkippableLinuxFact(NeedsDisk = true)]
+    [SkippableLinuxFact]
     public void Data_dropped_from_the_page_cache_is_read_from_the_disk()
     {
+        // Not in the temporary folder, which may be in memory.
+        using var folder = new TestFolder(below: AppContext.BaseDirectory);
         byte[] content = new byte[8 << 20];
-        using IDiskFile file = _disk.Open(_directory.File("a"), DiskFileMode.Create);
+        using IDiskFile file = _disk.Open(folder.File("a"), DiskFileMode.Create);
         file.Write(0, content);
         file.Sync();
         long before = ReadFromDisks();

@@ -4,15 +4,9 @@ namespace Lattice.Core.Tests.Disk;
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class SkippableLinuxFactAttribute : FactAttribute
 {
-    /// <summary>Whether the test is also skipped if temporary files are only in memory.</summary>
-    public bool NeedsDisk { get; set; }
-
     public override string? Skip
     {
-        get =>
-            !OperatingSystem.IsLinux() ? "Linux only"
-            : NeedsDisk && new DriveInfo(Path.GetTempPath()).DriveFormat == "tmpfs" ? "TMPDIR is a tmpfs: choose a folder on a disk"
-            : null;
+        get => OperatingSystem.IsLinux() ? null : "Linux only";
         set => throw new NotSupportedException();
     }
 }

@@ -58,9 +58,7 @@ internal static class Tampering
         {
             try
             {
-                var options = new LatticeClientOptions { ClusterName = cluster.Name, RequestTimeout = TimeSpan.FromSeconds(2) };
-                options.Gateways.Add(cluster.GatewayOf(node));
-                await using LatticeClient client = await LatticeClient.ConnectAsync(options);
+                await using LatticeClient client = await cluster.ConnectToOnlyAsync(node, TimeSpan.FromSeconds(2));
                 while (cluster[node].IsRunning)
                 {
                     answers.Add((await client.GetAsync(Key))?.Text);

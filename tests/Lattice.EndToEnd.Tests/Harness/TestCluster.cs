@@ -73,6 +73,18 @@ internal sealed class TestCluster : IDisposable
         return options;
     }
 
+    /// <summary>Connects a client that stays with one node. Others learn of all members, and read from the leader.</summary>
+    public Task<LatticeClient> ConnectToOnlyAsync(int node, TimeSpan requestTimeout) =>
+        LatticeClient.ConnectAsync(
+            new LatticeClientOptions
+            {
+                ClusterName = Name,
+                Gateways = { GatewayOf(node) },
+                RequestTimeout = requestTimeout,
+                DiscoversGateways = false,
+            }
+        );
+
     public string MetricsOf(int node) => $"127.0.0.1:{_ports[node].Metrics}";
 
     public async Task<string> MetricsOfAsync(int node)
@@ -259,9 +271,7 @@ internal sealed class TestCluster : IDisposable
     /// <summary>All records in the local state of this node, one line each with key, revision, expiry and value.</summary>
     private async Task<List<string>> LocalRecordsAsync(int node)
     {
-        var options = new LatticeClientOptions { ClusterName = Name };
-        options.Gateways.Add(GatewayOf(node));
-        await using LatticeClient client = await LatticeClient.ConnectAsync(options);
+        await using LatticeClient client = await ConnectToOnlyAsync(node, TimeSpan.FromSeconds(10));
         var records = new List<string>();
         await foreach (ScannedRecord record in client.ScanAsync(consistency: ReadConsistency.Local))
         {

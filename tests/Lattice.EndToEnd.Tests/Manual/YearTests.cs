@@ -3,7 +3,7 @@ using Xunit.Abstractions;
 namespace Lattice.EndToEnd.Tests.Manual;
 
 /// <summary>Simulates a year of operation with the procedures of the manual only.</summary>
-[Full(Part.Incidents)]
+[Full(Part.Year)]
 public sealed class YearTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(50);

@@ -1,3 +1,4 @@
+using Lattice.Client;
 using Lattice.EndToEnd.Tests.Harness;
 
 namespace Lattice.EndToEnd.Tests.Telemetry;
@@ -9,7 +10,7 @@ public sealed class KeyMetricsTests
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public void The_key_metrics_of_the_manual_change_under_the_corresponding_faults()
+    public async Task The_key_metrics_of_the_manual_change_under_the_corresponding_faults()
     {
         using var cluster = new TestCluster(extra: "[verification]\nallow_drills = true\n");
         cluster.StartAll();
@@ -43,6 +44,10 @@ public sealed class KeyMetricsTests
             $"The check of batches of a megabyte took {large} us at most, that of small ones {small} us in the middle."
         );
 
+        // A client without a session would fail at the read that begins one.
+        await using LatticeClient writer = await cluster.ConnectToOnlyAsync(1, TimeSpan.FromSeconds(3));
+        await writer.PutAsync("with", "a majority");
+
         // Stops one node, later another.
         double errors = Page(cluster, 1).Sum("lattice_network_errors_total", "peer=\"3\"");
         cluster[3].Kill();
@@ -53,7 +58,7 @@ public sealed class KeyMetricsTests
         cluster[2].Kill();
         Becomes(cluster, 1, "a majority is lost", p => p.Sum("lattice_cluster_quorum") == 0);
         Becomes(cluster, 1, "elections fail", p => p.Sum("lattice_elections_failed_total") > elections);
-        Assert.NotEqual(0, cluster.Run("put", "nobody", "decides", "--timeout", "2").ExitCode);
+        await Assert.ThrowsAnyAsync<LatticeException>(() => writer.PutAsync("without", "a majority"));
         Becomes(cluster, 1, "requests are not done", p =>
             p.Sum("lattice_request_errors_total", "write") > 0 && p.Sum("lattice_request_errors_ratio", "write") > 0
         );
