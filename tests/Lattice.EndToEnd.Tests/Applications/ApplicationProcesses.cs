@@ -16,6 +16,12 @@ internal sealed class ApplicationProcesses : IAsyncDisposable
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
+    // In its own output folder. The copy beside the tests lacks the libraries that they take from ASP.NET.
+    private static readonly string Present = Path.Combine(
+        AppContext.BaseDirectory.Replace("/Lattice.EndToEnd.Tests/", "/Lattice.TestApplication/", StringComparison.Ordinal),
+        "Lattice.TestApplication.dll"
+    );
+
     private readonly LatticeClientOptions _lattice;
     private readonly string _program;
     private readonly (int Silo, int Gateway)[] _ports = [.. Enumerable.Range(0, Silos).Select(_ => (Ports.Free(), Ports.Free()))];
@@ -26,7 +32,7 @@ internal sealed class ApplicationProcesses : IAsyncDisposable
     /// <param name="lattice">Connection of silos and clients to the cluster.</param>
     /// <param name="program">The application as a former release has built it; null: this one.</param>
     public ApplicationProcesses(LatticeClientOptions lattice, string? program = null) =>
-        (_lattice, _program) = (lattice, program ?? Path.Combine(AppContext.BaseDirectory, "Lattice.TestApplication.dll"));
+        (_lattice, _program) = (lattice, program ?? Present);
 
     public IClusterClient Client => _client!.Services.GetRequiredService<IClusterClient>();
 
@@ -164,6 +170,7 @@ internal sealed class ApplicationProcesses : IAsyncDisposable
     private async Task<bool> RetryAsync(Exception exception, CancellationToken cancellation)
     {
         await Task.Delay(TimeSpan.FromMilliseconds(100), cancellation);
-        return _running.All(silo => silo!.IsRunning);
+        Assert.True(_running.All(silo => silo!.IsRunning), $"A silo has ended.\n{Output}");
+        return true;
     }
 }
