@@ -68,53 +68,42 @@ public sealed class DrillTests(ITestOutputHelper output)
         load.Start();
         reads.Start();
         load.WaitForMore(500);
+        var pauses = new List<(string What, TimeSpan Pause)>();
+
         foreach ((string kind, DivergenceClass cause, DivergenceComponent component) in Kinds)
         {
-            DrillUnderLoad(cluster, load, kind, isLeader: false, cause, component);
-            if (kind != "command")
+            foreach (bool isLeader in (bool[])[false, true])
             {
-                DrillUnderLoad(cluster, load, kind, isLeader: true, cause, component);
+                int leader = cluster.LeaderOf(Group);
+                int node = isLeader ? leader : cluster.Nodes.First(n => n != leader);
+                string what = $"drill {kind} on {(isLeader ? "the leader" : "a follower")}";
+                load.WaitForMore(200);
+                load.ResetGap();
+                DivergenceReport report = RunDrill(cluster, node, kind, what, cause, component);
+                load.WaitForMore(200);
+                output.WriteLine(
+                    string.Create(
+                        CultureInfo.InvariantCulture,
+                        $"{what}, node {node}: {report.Detection.Kind} during {report.Detection.Phase}, "
+                            + $"writes paused for {load.LongestGap.TotalMilliseconds:0} ms"
+                    )
+                );
+                pauses.Add((what, load.LongestGap));
+                DivergedNode.Rebuild(cluster, node);
+                AssertOnlyTheReportIsKept(cluster, node);
             }
         }
 
+        Assert.All(pauses, p =>
+            Assert.True(
+                p.Pause <= LongestPause,
+                string.Create(CultureInfo.InvariantCulture, $"{p.What}: writes paused for {p.Pause.TotalMilliseconds:0} ms")
+            )
+        );
         await reads.StopAsync();
         await load.StopAsync();
-
-        // A leader whose two implementations are both wrong can serve the wrong value until a follower's digest arrives
-        // (docs/verification.md). So nothing is read during this drill. The wrong value must not outlast it.
-        await using var puts = new WriteLoad(store, Writers, name: "puts/") { OnlyPuts = true };
-        puts.Start();
-        DrillUnderLoad(cluster, puts, "command", isLeader: true, DivergenceClass.NondeterministicCommand, DivergenceComponent.StateMachine);
-        await puts.StopAsync();
-        await puts.VerifyAsync(store);
         await load.VerifyAsync(store);
         await cluster.AssertStatesAreEqualAsync();
-    }
-
-    private void DrillUnderLoad(
-        TestCluster cluster,
-        WriteLoad load,
-        string kind,
-        bool isLeader,
-        DivergenceClass cause,
-        DivergenceComponent component
-    )
-    {
-        int node = isLeader ? cluster.LeaderOf(Group) : cluster.Follower();
-        string what = $"drill {kind} on {(isLeader ? "the leader" : "a follower")}";
-        load.WaitForMore(200);
-        load.ResetGap();
-        DivergenceReport report = RunDrill(cluster, node, kind, what, cause, component);
-        load.WaitForMore(200);
-        TimeSpan pause = load.LongestGap;
-        string result = string.Create(
-            CultureInfo.InvariantCulture,
-            $"{what}, node {node}: {report.Detection.Kind} during {report.Detection.Phase}, paused for {pause.TotalMilliseconds:0} ms"
-        );
-        output.WriteLine(result);
-        Assert.True(pause <= LongestPause, result);
-        DivergedNode.Rebuild(cluster, node);
-        AssertOnlyTheReportIsKept(cluster, node);
     }
 
     private static DivergenceReport RunDrill(

@@ -31,9 +31,6 @@ internal sealed class WriteLoad(ITestStore store, int writers, string name = "",
     private long _longestGap;
     private long _longestPut;
 
-    /// <summary>Whether the writers leave out the counters, and so read nothing.</summary>
-    public bool OnlyPuts { get; init; }
-
     /// <summary>Number of acknowledged writes.</summary>
     public long Acknowledged => Interlocked.Read(ref _count);
 
@@ -121,10 +118,6 @@ internal sealed class WriteLoad(ITestStore store, int writers, string name = "",
                 Raise(ref _longestPut, Stopwatch.GetTimestamp() - sent);
                 _acknowledged[key] = value;
                 Note();
-                if (OnlyPuts)
-                {
-                    continue;
-                }
 
                 await store.SetIfUnchangedAsync(OwnCounter(writer), n == 0 ? null : Text(n), Text(n + 1));
                 _ownCounters[writer] = n + 1;
