@@ -69,19 +69,14 @@ public sealed class CausalTraceTests
         CausalTrace trace = Trace();
         trace.Record(TraceKind.Applied, group: 1);
 
-        // A garbage collection started by another thread discards the rest of this thread's allocation buffer, which counts as
-        // allocated. The minimum of several rounds avoids that.
-        Assert.Equal(0, Enumerable.Range(0, 10).Min(_ => AllocatedBy(1_000)));
+        Assert.Equal(0, Allocations.Of(Record));
 
-        long AllocatedBy(ulong records)
+        void Record()
         {
-            long before = GC.GetAllocatedBytesForCurrentThread();
-            for (ulong i = 0; i < records; i++)
+            for (ulong i = 0; i < 1_000; i++)
             {
                 trace.Record(TraceKind.Applied, group: 1, index: i);
             }
-
-            return GC.GetAllocatedBytesForCurrentThread() - before;
         }
     }
 

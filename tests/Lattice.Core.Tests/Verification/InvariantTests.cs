@@ -346,14 +346,17 @@ public sealed class InvariantTests
         var monitor = new InvariantMonitor(node: 1, term: 4, applied: 9);
         Message heartbeat = Heartbeat(from: 2, term: 4);
         monitor.Hear(heartbeat);
-        long before = GC.GetAllocatedBytesForCurrentThread();
-        for (int i = 0; i < 10_000; i++)
-        {
-            monitor.Hear(heartbeat);
-            monitor.Observe(termNow: 4, commitNow: 9, appliedNow: 9);
-        }
 
-        Assert.Equal(0, GC.GetAllocatedBytesForCurrentThread() - before);
+        Assert.Equal(0, Allocations.Of(Check));
+
+        void Check()
+        {
+            for (int i = 0; i < 10_000; i++)
+            {
+                monitor.Hear(heartbeat);
+                monitor.Observe(termNow: 4, commitNow: 9, appliedNow: 9);
+            }
+        }
     }
 
     private static InvariantViolationException Violated(Invariant rule, Action act)
