@@ -14,6 +14,9 @@ internal sealed class EtcdLayer : IAsyncDisposable
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromMilliseconds(300);
 
+    // Covers an election after a hung leader.
+    private static readonly TimeSpan LeaderWait = TimeSpan.FromSeconds(3);
+
     private readonly CancellationTokenSource _draining = new();
     private readonly CancellationTokenSource _stopping = new();
     private readonly Sequencer _sequencer;
@@ -54,6 +57,15 @@ internal sealed class EtcdLayer : IAsyncDisposable
 
     /// <summary>Whether the key space is loaded, and has all writes that this node has acknowledged.</summary>
     public bool HasOwnWrites => Space.Position is not null && Space.State.Revision >= Volatile.Read(ref _acknowledged);
+
+    private bool HasLeader => Group.Leader != 0 && !IsIsolated;
+
+    /// <summary>
+    /// Whether this node is in contact with a leader, or gets one soon. Clients end their watches otherwise. They arrive when the leader's
+    /// node has just died, and a process that was suspended has had no contact either.
+    /// </summary>
+    public async ValueTask<bool> HasLeaderAsync(CancellationToken cancellation) =>
+        HasLeader || await Barrier.TryPassAsync(LeaderWait, cancellation) || HasLeader;
 
     public ResponseHeader Header() => Header(Space.State.Revision);
 

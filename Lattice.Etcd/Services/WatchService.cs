@@ -34,7 +34,7 @@ internal sealed class WatchService(EtcdLayer layer)
             Task changed = session.Changed.Next;
             call.Cancellation.ThrowIfCancellationRequested();
             call.Demand(Role.Read);
-            if (call.RequiresLeader && layer.IsIsolated)
+            if (call.RequiresLeader && layer.IsIsolated && !await layer.HasLeaderAsync(call.Cancellation))
             {
                 throw Errors.NoLeader;
             }

@@ -19,7 +19,7 @@ internal sealed class CallRunner(EtcdLayer layer, IEtcdAdministration administra
     {
         try
         {
-            return await handle(request, Begin(route, http, cancellation));
+            return await handle(request, await BeginAsync(route, http, cancellation));
         }
         catch (Exception e) when (e is not RpcException)
         {
@@ -33,7 +33,7 @@ internal sealed class CallRunner(EtcdLayer layer, IEtcdAdministration administra
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation, stopping);
         try
         {
-            await handle(Begin(route, http, ending.Token));
+            await handle(await BeginAsync(route, http, ending.Token));
         }
         catch (Exception e) when (e is not RpcException)
         {
@@ -41,7 +41,7 @@ internal sealed class CallRunner(EtcdLayer layer, IEtcdAdministration administra
         }
     }
 
-    private Call Begin(Route route, HttpContext http, CancellationToken cancellation)
+    private async ValueTask<Call> BeginAsync(Route route, HttpContext http, CancellationToken cancellation)
     {
         IHeaderDictionary headers = http.Request.Headers;
         (string? token, string address) = (null, "");
@@ -55,7 +55,7 @@ internal sealed class CallRunner(EtcdLayer layer, IEtcdAdministration administra
         bool requiresLeader = headers["hasleader"] == "true" || headers["grpc-metadata-hasleader"] == "true";
         var call = new Call(administration, route.Name, token, address, requiresLeader, cancellation);
         call.Demand(route.Role);
-        return requiresLeader && (layer.Group.Leader == 0 || layer.IsIsolated) ? throw Errors.NoLeader : call;
+        return requiresLeader && !await layer.HasLeaderAsync(cancellation) ? throw Errors.NoLeader : call;
     }
 
     private RpcException Translate(Exception failure) =>

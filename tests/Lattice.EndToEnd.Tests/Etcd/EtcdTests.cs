@@ -36,7 +36,8 @@ public sealed class EtcdTests
         string[] values = Eventually.Holds(
             () => watch.Output.Split('\n').Where(line => line.StartsWith('#')).ToArray(),
             seen => seen.Length + 1 >= acknowledged.Keys.Max(),
-            Deadline
+            Deadline,
+            () => string.Join('\n', watch.Output.Split('\n').TakeLast(5))
         );
         Assert.Distinct(values);
         Assert.All(acknowledged, write => Assert.Equal(write.Value, values[write.Key - 2]));
