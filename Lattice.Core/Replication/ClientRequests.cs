@@ -145,7 +145,7 @@ internal sealed class ClientRequests
             Refused(_writes.Propose(_raft, Stamp(), _context.Level, IdleSince), RefusalCause.Overloaded);
         }
 
-        _queries.Ask(_raft);
+        _queries.Ask(_raft, _state.Applied, applier.ComparedIndex);
     }
 
     /// <summary>Entries are durable on this replica.</summary>
@@ -162,7 +162,8 @@ internal sealed class ClientRequests
     {
         if (applier.MayServe)
         {
-            _queries.Answer(_state, _raft.Leader);
+            _queries.Answer(_state, _raft.Leader, applier.ComparedIndex);
+            applier.Exchange?.Request(_queries.AwaitedIndex, _raft.Configuration);
         }
     }
 

@@ -7,12 +7,14 @@ namespace Lattice.Core.Replication;
 /// <summary>
 /// Linearizable reads of a group on one replica. Reads that arrive during a read index request share the next request. Once the
 /// read index is applied, this replica executes all reads of the request, as many at a time as a <see cref="TimeSlice"/> allows.
+/// The results leave when another replica has confirmed the state (<see cref="HeldResults"/>).
 /// </summary>
 internal sealed class QueryQueue(ReplicaSettings settings, ReplicaInbox inbox, TimeProvider time, WatchQueue? watches = null)
 {
     private readonly Dictionary<ulong, Round> _rounds = [];
     private readonly List<(ulong Index, Round Round)> _confirmed = [];
     private readonly Queue<Query> _ready = new();
+    private readonly HeldResults _held = new(settings, inbox);
     private readonly TimeSlice _slice = new(time);
     private List<Query> _waiting = [];
     private int _ticksWaited;
@@ -22,15 +24,19 @@ internal sealed class QueryQueue(ReplicaSettings settings, ReplicaInbox inbox, T
     // The first ready query, if it was started and interrupted.
     private SuspendedQuery? _suspended;
 
-    private readonly record struct Query(ReadOnlyMemory<byte> Batch, Action<Outcome> Completed);
+    /// <param name="Round">Null for a local read.</param>
+    private readonly record struct Query(ReadOnlyMemory<byte> Batch, Action<Outcome> Completed, ReadRound? Round = null);
 
-    private sealed record Round(List<Query> Queries)
+    private sealed record Round(List<Query> Queries, ReadRound Request)
     {
         public int Age { get; set; }
     }
 
     /// <summary>Whether queries could be executed immediately, if the turn had not ended.</summary>
-    public bool HasReady => _ready.Count > 0;
+    public bool HasReady => _ready.Count > 0 && !_held.IsFull;
+
+    /// <summary>The latest entry whose comparison a result waits for; 0: none.</summary>
+    public ulong AwaitedIndex => _held.LastIndex;
 
     public void Add(ReadOnlyMemory<byte> batch, Action<Outcome> completed) => _waiting.Add(new Query(batch, completed));
 
@@ -41,15 +47,26 @@ internal sealed class QueryQueue(ReplicaSettings settings, ReplicaInbox inbox, T
     public void BeginTurn() => _isNewTurn = true;
 
     /// <summary>Requests a read index for all waiting queries, unless a request is in progress.</summary>
-    public void Ask(RaftNode node)
+    /// <param name="applied">Last entry of the state.</param>
+    /// <param name="compared">Last entry whose results may leave without a further comparison.</param>
+    public void Ask(RaftNode node, LogPosition applied, ulong compared)
     {
         if (_waiting.Count == 0 || _rounds.Count > 0)
         {
             return;
         }
 
+        // The read index of a leader with a committed entry of its term will be its commit index. It executes the queries at once, so
+        // that one round trip confirms both the leadership and the state. Queries for changes send their own results.
+        var round = new Round(_waiting, new ReadRound());
+        if (node.Role == RaftRole.Leader && applied.Term == node.Term && compared < node.Commit && !_waiting.Exists(IsForChanges))
+        {
+            _confirmed.Add((node.Commit, round));
+            round = round with { Queries = [] };
+        }
+
         ulong context = ++_lastContext;
-        _rounds.Add(context, new Round(_waiting));
+        _rounds.Add(context, round);
         _waiting = [];
         _ticksWaited = 0;
         node.ReadIndex(context);
@@ -63,6 +80,7 @@ internal sealed class QueryQueue(ReplicaSettings settings, ReplicaInbox inbox, T
             return;
         }
 
+        round.Request.IsConfirmed = !state.Refused;
         if (state.Refused)
         {
             Refuse(round.Queries, OutcomeKind.NotLeader, leader);
@@ -74,7 +92,8 @@ internal sealed class QueryQueue(ReplicaSettings settings, ReplicaInbox inbox, T
     }
 
     /// <summary>Executes queries whose read index has been applied, until the end of the turn.</summary>
-    public void Answer(StateMachine state, int leader)
+    /// <param name="compared">Last entry whose results may leave without a further comparison.</param>
+    public void Answer(StateMachine state, int leader, ulong compared = ulong.MaxValue)
     {
         for (int i = 0; i < _confirmed.Count; i++)
         {
@@ -82,10 +101,14 @@ internal sealed class QueryQueue(ReplicaSettings settings, ReplicaInbox inbox, T
             if (index <= state.Applied.Index)
             {
                 _confirmed.RemoveAt(i--);
-                round.Queries.ForEach(_ready.Enqueue);
+                foreach (Query query in round.Queries)
+                {
+                    _ready.Enqueue(query with { Round = round.Request });
+                }
             }
         }
 
+        _held.Release(compared, leader);
         watches?.Answer(leader);
         if (_isNewTurn && _ready.Count > 0)
         {
@@ -93,9 +116,9 @@ internal sealed class QueryQueue(ReplicaSettings settings, ReplicaInbox inbox, T
             _slice.Renew();
         }
 
-        while (_ready.TryPeek(out Query next) && !_slice.IsSpent)
+        while (_ready.TryPeek(out Query next) && !_slice.IsSpent && !_held.IsFull)
         {
-            if (watches is not null && ChangeQuery.Is(next.Batch.Span))
+            if (watches is not null && IsForChanges(next))
             {
                 watches.Add(next.Batch, next.Completed, leader);
                 _ready.Dequeue();
@@ -107,8 +130,16 @@ internal sealed class QueryQueue(ReplicaSettings settings, ReplicaInbox inbox, T
             {
                 EndPause();
                 _ready.Dequeue();
-                inbox.QueryDone();
-                next.Completed(new Outcome(OutcomeKind.Done, answer, leader));
+                var outcome = new Outcome(OutcomeKind.Done, answer, leader);
+                if (next.Round is { } round && (round.IsConfirmed != true || compared < state.Applied.Index))
+                {
+                    _held.Add(round, state.Applied.Index, outcome, next.Completed);
+                }
+                else
+                {
+                    inbox.QueryDone();
+                    next.Completed(outcome);
+                }
             }
         }
     }
@@ -118,11 +149,13 @@ internal sealed class QueryQueue(ReplicaSettings settings, ReplicaInbox inbox, T
     /// </summary>
     public void Tick(int leader)
     {
+        _held.Tick(leader);
         foreach ((ulong context, Round round) in _rounds)
         {
             if (++round.Age > settings.ElectionTicks)
             {
                 _rounds.Remove(context);
+                round.Request.IsConfirmed = false;
                 Refuse(round.Queries, OutcomeKind.NotLeader, leader);
             }
         }
@@ -160,6 +193,7 @@ internal sealed class QueryQueue(ReplicaSettings settings, ReplicaInbox inbox, T
         }
 
         watches?.RefuseAll(kind);
+        _held.RefuseAll(kind);
         Refuse(_waiting, kind, 0);
         Refuse([.. _ready], kind, 0);
         EndPause();
@@ -168,6 +202,8 @@ internal sealed class QueryQueue(ReplicaSettings settings, ReplicaInbox inbox, T
         _confirmed.Clear();
         _waiting = [];
     }
+
+    private static bool IsForChanges(Query query) => ChangeQuery.Is(query.Batch.Span);
 
     private void EndPause()
     {

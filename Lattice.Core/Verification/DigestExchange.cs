@@ -30,6 +30,7 @@ internal sealed class DigestExchange(uint group, int node, ulong incarnation, in
     private int _ticksWithoutAgreement;
     private ulong _executedAtTick;
     private ulong _undecidableUpTo;
+    private ulong _requested;
     private DigestArbitration? _arbitration;
 
     /// <summary>Last entry after which another replica had the same digest.</summary>
@@ -64,6 +65,7 @@ internal sealed class DigestExchange(uint group, int node, ulong incarnation, in
         _beganWithState |= !isNew;
         _arbitration = null;
         _undecidableUpTo = 0;
+        _requested = 0;
         _incomparable.Clear();
     }
 
@@ -119,6 +121,16 @@ internal sealed class DigestExchange(uint group, int node, ulong incarnation, in
     }
 
     public void Answer() => _sender.AnswerPending();
+
+    /// <summary>Asks for the digests after an entry that reads wait for. <see cref="Tick"/> repeats a lost request.</summary>
+    public void Request(ulong index, Configuration members)
+    {
+        if (index > Math.Max(AgreedIndex, _requested))
+        {
+            _requested = index;
+            _sender.SendToAll(members, index, answerWanted: true);
+        }
+    }
 
     /// <summary>
     /// Sends the digest after each entry from <paramref name="from"/> on to the other members. The digest of the last entry is

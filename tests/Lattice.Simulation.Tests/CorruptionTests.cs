@@ -1,4 +1,7 @@
 using System.Collections.Concurrent;
+using Lattice.Core.Tracing;
+using Lattice.Grains.Requests;
+using Lattice.Simulation.Cluster;
 using Lattice.Simulation.Faults;
 using Lattice.Simulation.Runtime;
 using Xunit.Abstractions;
@@ -14,6 +17,41 @@ public sealed class CorruptionTests(ITestOutputHelper output)
     [Fact]
     public void Corruptions_in_a_few_seeds_are_detected_before_they_do_harm() =>
         Assert.Contains(CorruptionSummary.Of(Run(first: 501, count: 10, corrupts: true)), c => c.Noticed > 0);
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void A_linearizable_read_never_returns_a_value_that_only_the_leader_computed(int seed)
+    {
+        const uint Group = 1;
+        var clock = new VirtualClock();
+        SimulatedCluster cluster = QuietCluster.Start(seed, clock, p => p with { Replica = p.Replica with { LeaseReads = false } });
+        cluster.WriteUntilDone(clock, Group, new WriteBatchBuilder().Command().Put("key"u8, "first"u8).Build());
+        Machine leader = cluster[cluster.LeaderOf(clock, Group)];
+        leader.Corruption = new Corruption(CorruptionKinds.Command, () => false);
+        cluster.Do(leader.Id, Group, loop => loop.Faults.Inject(FaultKind.Command, new Random(seed)));
+        var seen = new HashSet<string>();
+        Read();
+        cluster.Call(leader.Id, Clients.CallKind.Write, Group, new WriteBatchBuilder().Command().Put("key"u8, "other"u8).Build(), _ => { });
+
+        Assert.True(clock.RunUntil(clock.Now + (10 * VirtualClock.Second), () => leader.Corruption is null), "the leader goes on");
+        Assert.Equal(["first"], seen);
+
+        void Read() =>
+            leader.Process?.Enter(() =>
+                leader
+                    .Process.Core.Find(Group)!
+                    .Query(QueryBatch.EncodeGets(["key"u8.ToArray()]), linearizable: true, outcome =>
+                    {
+                        if (!outcome.Result.IsEmpty)
+                        {
+                            seen.Add(System.Text.Encoding.UTF8.GetString(QueryBatch.DecodeGets(outcome.Result)[0]!.Value.Span));
+                            Read();
+                        }
+                    })
+            );
+    }
 
     [Fact]
     [Full(Part.Simulator)]
