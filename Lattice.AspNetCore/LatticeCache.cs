@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Security.Cryptography;
 using System.Text;
 using Lattice.Client;
+using Lattice.Client.Groups;
 using Lattice.Grains.Requests;
 using Microsoft.Extensions.Caching.Distributed;
 
@@ -13,32 +14,24 @@ internal sealed class LatticeCache(ILatticeClient client, TimeProvider time) : I
     // Leaves half of the default limit to the prefix.
     private const int LongestPlainKey = 512;
 
-    public byte[]? Get(string key) => GetAsync(key).GetAwaiter().GetResult();
+    public byte[]? Get(string key) => Wait(() => GetAsync(key));
 
     public async Task<byte[]?> GetAsync(string key, CancellationToken token = default) =>
         (await UseAsync(key, token).ConfigureAwait(false))?.ToArray();
 
-    public bool TryGet(string key, IBufferWriter<byte> destination) => TryGetAsync(key, destination).AsTask().GetAwaiter().GetResult();
+    public bool TryGet(string key, IBufferWriter<byte> destination) =>
+        TryWrite(Wait(() => UseAsync(key, CancellationToken.None)), destination);
 
-    public async ValueTask<bool> TryGetAsync(string key, IBufferWriter<byte> destination, CancellationToken token = default)
-    {
-        if (await UseAsync(key, token).ConfigureAwait(false) is not { } value)
-        {
-            return false;
-        }
+    public async ValueTask<bool> TryGetAsync(string key, IBufferWriter<byte> destination, CancellationToken token = default) =>
+        TryWrite(await UseAsync(key, token).ConfigureAwait(false), destination);
 
-        destination.Write(value.Span);
-        return true;
-    }
-
-    public void Set(string key, byte[] value, DistributedCacheEntryOptions options) =>
-        SetAsync(key, value, options).GetAwaiter().GetResult();
+    public void Set(string key, byte[] value, DistributedCacheEntryOptions options) => Wait(() => SetAsync(key, value, options));
 
     public Task SetAsync(string key, byte[] value, DistributedCacheEntryOptions options, CancellationToken token = default) =>
         SetAsync(key, new ReadOnlySequence<byte>(value), options, token).AsTask();
 
     public void Set(string key, ReadOnlySequence<byte> value, DistributedCacheEntryOptions options) =>
-        SetAsync(key, value, options).AsTask().GetAwaiter().GetResult();
+        Wait(() => SetAsync(key, value, options).AsTask());
 
     public ValueTask SetAsync(
         string key,
@@ -57,13 +50,24 @@ internal sealed class LatticeCache(ILatticeClient client, TimeProvider time) : I
         return new ValueTask(client.PutAsync(KeyOf(key), entry, expiry.TimeToLive(now), token));
     }
 
-    public void Refresh(string key) => RefreshAsync(key).GetAwaiter().GetResult();
+    public void Refresh(string key) => Wait(() => RefreshAsync(key));
 
     public Task RefreshAsync(string key, CancellationToken token = default) => UseAsync(key, token);
 
-    public void Remove(string key) => RemoveAsync(key).GetAwaiter().GetResult();
+    public void Remove(string key) => Wait(() => RemoveAsync(key));
 
     public Task RemoveAsync(string key, CancellationToken token = default) => client.DeleteAsync(KeyOf(key), token);
+
+    // ASP.NET calls the synchronous methods on the thread pool. Their replies must not wait for one of its threads.
+    private static T Wait<T>(Func<Task<T>> call) => UrgentCalls.Start(call).GetAwaiter().GetResult();
+
+    private static void Wait(Func<Task> call) => UrgentCalls.Start(call).GetAwaiter().GetResult();
+
+    private static bool TryWrite(ReadOnlyMemory<byte>? value, IBufferWriter<byte> destination)
+    {
+        destination.Write(value.GetValueOrDefault().Span);
+        return value is not null;
+    }
 
     // UTF-8 has no byte 0xFF, so a hashed key equals no plain one.
     private static byte[] KeyOf(string key)

@@ -55,5 +55,6 @@ internal sealed partial class CliJson : JsonSerializerContext
             DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
             Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
             WriteIndented = indented,
+            AllowDuplicateProperties = false,
         };
 }

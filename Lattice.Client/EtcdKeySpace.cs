@@ -60,6 +60,18 @@ public sealed class EtcdKeySpace
     public async Task<bool> DeleteAsync(string key, CancellationToken cancellation = default) =>
         (await WriteAsync(key, null, null, cancellation).ConfigureAwait(false)).HasChanged;
 
+    /// <summary>
+    /// Discards the history before a revision, and lets a key space that had reached its quota accept puts again. Needs nodes of version
+    /// 0.4.0.
+    /// </summary>
+    /// <param name="revision">Oldest revision that stays readable; 0: the current one.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
+    public async Task CompactAsync(long revision = 0, CancellationToken cancellation = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(revision);
+        Accepted(await _calls.CallAsync(GrainCalls.CompactEtcd, new EtcdCompaction(revision), cancellation).ConfigureAwait(false));
+    }
+
     private static EtcdResult Accepted(EtcdResult result) =>
         result.Rejection is { } reason ? throw new LatticeException($"The request was rejected ({reason}). Nothing was done.") : result;
 

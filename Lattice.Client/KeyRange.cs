@@ -27,16 +27,7 @@ public readonly record struct KeyRange(ReadOnlyMemory<byte> From, ReadOnlyMemory
     }
 
     /// <summary>The slot of all keys in the range; null if they may differ.</summary>
-    internal int? Slot
-    {
-        get
-        {
-            ReadOnlySpan<byte> prefix = CommonPrefix;
-            bool isOneKey = To.Span is [.. var key, 0] && key.SequenceEqual(From.Span);
-            bool hasTag = prefix.IndexOf((byte)'{') is >= 0 and int open && prefix[(open + 1)..].IndexOf((byte)'}') > 0;
-            return isOneKey || hasTag ? SlotHash.SlotOf(prefix) : null;
-        }
-    }
+    internal int? Slot => SlotHash.OfRange(From.Span, To.Span);
 
     /// <summary>The keys that begin with a prefix.</summary>
     public static KeyRange Prefix(ReadOnlyMemory<byte> prefix) => new(prefix, LatticeClient.EndOfPrefix(prefix.Span));

@@ -29,7 +29,7 @@ internal sealed class EtcdLayer : IAsyncDisposable
     {
         (Group, Options) = (group, options);
         var journal = new Journal(group, options.RequestTimeout, _stopping.Token);
-        Log = new FailureLog(logger, _stopping.Token);
+        Log = new FailureLog(group, logger, _stopping.Token);
         Space = new KeySpace(journal);
         Barrier = new ReadBarrier(Space, Log, options.RequestTimeout, _stopping.Token);
         _sequencer = new Sequencer(group, journal, Space, options, Log);
@@ -57,6 +57,9 @@ internal sealed class EtcdLayer : IAsyncDisposable
 
     /// <summary>Whether the key space is loaded, and has all writes that this node has acknowledged.</summary>
     public bool HasOwnWrites => Space.Position is not null && Space.State.Revision >= Volatile.Read(ref _acknowledged);
+
+    /// <summary>Whether the first attempt to load the key space is still running.</summary>
+    public bool IsLoading => Space.Position is null && Space.Damage is null;
 
     private bool HasLeader => Group.Leader != 0 && !IsIsolated;
 
@@ -87,6 +90,39 @@ internal sealed class EtcdLayer : IAsyncDisposable
 
         void Add(string name, Func<long> read, string description) => meter.CreateObservableGauge(name, read, description: description);
     }
+
+    /// <summary>Checks all keys in memory, and halts the node if one has changed. Returns the finding; null if there is none.</summary>
+    public async Task<string?> VerifyAsync()
+    {
+        try
+        {
+            await Space.CaptureAsync(_stopping.Token);
+            return null;
+        }
+        catch (DamagedMemoryException e)
+        {
+            Log.Report(e);
+            return e.Message;
+        }
+        catch (Exception e) when (e is RpcException or OperationCanceledException or ObjectDisposedException)
+        {
+            // The key space is not loaded, or no longer.
+            return null;
+        }
+    }
+
+    /// <summary>For a drill: changes a bit of a value in memory. Returns false if no key has a value.</summary>
+    public bool FlipBit() =>
+        Space.Read(store =>
+        {
+            if (store.Index.Range(new KeyRange(KeyRange.Zero, KeyRange.Zero)).FirstOrDefault(key => !key.Value.IsEmpty) is not { } version)
+            {
+                return false;
+            }
+
+            version.Value = ByteString.CopyFrom([(byte)(version.Value[0] ^ 1), .. version.Value.Span[1..]]);
+            return true;
+        });
 
     /// <summary>Executes a proposal on the sequencer. A write is repeated only if it is known to have had no effect.</summary>
     public async Task<Reply> ProposeAsync(Proposal proposal, CancellationToken cancellation)

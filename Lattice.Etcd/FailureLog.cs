@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 namespace Lattice.Etcd;
 
 /// <summary>Logs failures that need an operator, at most one in ten seconds.</summary>
-internal sealed class FailureLog(ILogger logger, CancellationToken stopping)
+internal sealed class FailureLog(IEtcdGroup group, ILogger logger, CancellationToken stopping)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
 
@@ -17,6 +17,14 @@ internal sealed class FailureLog(ILogger logger, CancellationToken stopping)
         if (failure is RpcException || stopping.IsCancellationRequested)
         {
             return failure as RpcException ?? Errors.Stopped;
+        }
+
+        if (failure is DamagedMemoryException)
+        {
+            group.Halt(failure.Message);
+
+            // Clients try another node.
+            return Errors.Stopped;
         }
 
         if (failure is InvalidDataException)

@@ -18,14 +18,20 @@ internal interface IEtcdGroup
 
     (int ValueBytes, int Operations) Limits { get; }
 
+    /// <summary>Identify the data directories of the group's nodes. After a restore of the cluster, all are new.</summary>
+    IEnumerable<ulong> Incarnations { get; }
+
+    /// <summary>Stops this node, because its memory has changed.</summary>
+    void Halt(string finding);
+
     /// <summary>Completes when the leader changes. It may not complete if the slot or the group moves.</summary>
     Task LeaderChange(int known);
 
     /// <summary>Reports that the presumed leader is silent, or does not lead.</summary>
     void ReportNotLeader(int node);
 
-    /// <summary>Executes a linearizable query batch. Returns an empty result if the group is unavailable.</summary>
-    Task<ReadOnlyMemory<byte>> QueryAsync(byte[] batch, TimeSpan timeout);
+    /// <summary>Executes a query batch, linearizably or on this node. Returns an empty result if the group is unavailable.</summary>
+    Task<ReadOnlyMemory<byte>> QueryAsync(byte[] batch, TimeSpan timeout, bool isLocal);
 
     /// <summary>Sends a command at most once.</summary>
     Task<(WriteStatus Status, CommandResult? Result)> WriteAsync(Command command, TimeSpan timeout);

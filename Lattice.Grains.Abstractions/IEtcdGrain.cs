@@ -14,7 +14,13 @@ internal interface IEtcdGrain : IGrainWithIntegerKey
     [Alias("write")]
     [RequiresRole(LatticeRole.Write)]
     ValueTask<EtcdResult> Write(EtcdWrite write);
+
+    [Alias("compact")]
+    [RequiresRole(LatticeRole.Write)]
+    ValueTask<EtcdResult> Compact(long revision);
 }
+
+internal sealed record EtcdCompaction(long Revision);
 
 /// <param name="Key">First key.</param>
 /// <param name="End">End of the range, as in etcd.</param>

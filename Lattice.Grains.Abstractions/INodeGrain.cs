@@ -29,7 +29,7 @@ public interface INodeGrain : IGrainWithIntegerKey
 
     /// <summary>Injects a fault into a node for a drill. Rejected unless the configuration of the node allows it.</summary>
     /// <param name="node">Node id.</param>
-    /// <param name="kind">Kind of fault: memory, cache, disk, command or protocol.</param>
+    /// <param name="kind">Kind of fault: memory, cache, disk, command, protocol or etcd.</param>
     /// <param name="group">Group id.</param>
     /// <param name="who">Caller, for the log.</param>
     [Alias("drill")]
@@ -268,6 +268,14 @@ public sealed record NodeStatus
     /// <summary>Bytes of the changes that the node's replicas keep for watches.</summary>
     [Id(81)]
     public long HistoryBytes { get; init; }
+
+    /// <summary>What needs an operator, each with its remedy; empty from earlier versions.</summary>
+    [Id(90)]
+    public IReadOnlyList<string> Problems
+    {
+        get => field ?? [];
+        init;
+    }
 }
 
 /// <summary>Status of a replica of a group.</summary>

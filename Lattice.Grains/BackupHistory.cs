@@ -58,12 +58,10 @@ public sealed partial class BackupHistory : IDisposable
                 _ended.Dequeue();
             }
         }
-
-        if (failure is null)
-        {
-            Succeeded(_time.GetUtcNow().ToUnixTimeSeconds());
-        }
     }
+
+    /// <summary>Sets the time of the last backup. One that is partial or outdated must not silence the alert.</summary>
+    public void RecordSuccess() => Succeeded(_time.GetUtcNow().ToUnixTimeSeconds());
 
     /// <summary>Returns the result of a backup; null if it is running or unknown.</summary>
     public NodeTask? Find(Guid id)

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Lattice.Core.Hosting;
+using Lattice.Core.Replication;
 using Lattice.Core.Verification;
 using Lattice.Grains.Requests;
 using Microsoft.Extensions.Logging;
@@ -22,6 +23,7 @@ public sealed partial class BackupService(
     private readonly Lock _gate = new();
     private Opening? _opening;
     private BackupStream? _current;
+    private bool _canRestoreCluster;
 
     // Logs and journals the start of the current backup; null once that is done.
     private Action? _recordStart;
@@ -68,10 +70,12 @@ public sealed partial class BackupService(
     private async Task<BackupTicket> BeginAsync(Guid id, string who, uint[]? groups, BackupStream? abandoned)
     {
         // Linearizable reads bring the replicas up to date. A node that is cut off is backed up as it is.
-        Task reads = Task.WhenAll(
-            host.Catalog.Groups.Select(group => host.QueryAsync(group.Id, QueryBatch.EncodeGets([]), linearizable: true))
+        Task<Outcome[]> reads = Task.WhenAll(
+            host.Catalog.Groups.Where(group => groups?.Contains(group.Id) != false)
+                .Select(group => host.QueryAsync(group.Id, QueryBatch.EncodeGets([]), linearizable: true))
         );
-        await reads.WaitAsync(LongestCatchUp, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)reads).WaitAsync(LongestCatchUp, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        bool isCurrent = reads.IsCompleted && (await reads).All(read => read.Kind is OutcomeKind.Done or OutcomeKind.NoSuchGroup);
 
         // Waits for the groups' loops, so it must not block a thread of the silo's scheduler.
         NodeSnapshot? snapshot = await Task.Factory.StartNew(
@@ -114,6 +118,7 @@ public sealed partial class BackupService(
         lock (_gate)
         {
             _current = new BackupStream(id, snapshot, time, host.ReportFatal);
+            _canRestoreCluster = isCurrent && (groups is not null || ticket.MissingGroups.Count == 0);
             _recordStart = () =>
             {
                 LogBegun(ticket.Number, who);
@@ -166,6 +171,11 @@ public sealed partial class BackupService(
             stream.Bytes,
             isWhole ? null : "The backup was cancelled, or its client disconnected. The target file is unchanged. Start a new backup."
         );
+        if (isWhole && _canRestoreCluster)
+        {
+            history.RecordSuccess();
+        }
+
         string who;
         lock (_gate)
         {

@@ -9,11 +9,14 @@ namespace Lattice.Grains;
 public sealed partial class FaultInjectionService(
     NodeInfo node,
     ReplicaHost host,
+    IEtcdHost etcd,
     AuditTrail audit,
     TimeProvider time,
     ILogger<FaultInjectionService> logger
 )
 {
+    private const string EtcdDrill = "etcd";
+
     /// <summary>Injects a fault.</summary>
     /// <param name="kind">Kind of fault.</param>
     /// <param name="group">Group id.</param>
@@ -30,7 +33,12 @@ public sealed partial class FaultInjectionService(
         // Recorded first because the fault may stop the node before it can record the result.
         _ = audit.NoteAsync(asked);
         LogDrill(kind, group, who);
-        if (await host.Administration.InjectFaultAsync(Enum.Parse<FaultKind>(kind, ignoreCase: true), group) is not { } done)
+        string? done =
+            !kind.Equals(EtcdDrill, StringComparison.OrdinalIgnoreCase)
+                ? await host.Administration.InjectFaultAsync(Enum.Parse<FaultKind>(kind, ignoreCase: true), group)
+            : etcd.FlipBit() ? "a bit of the first etcd key's value was flipped in memory"
+            : null;
+        if (done is null)
         {
             string nothing = $"Group {group} of node {node.Node} has no data for this fault yet: write some records first.";
             _ = audit.NoteAsync(asked with { At = time.GetUtcNow(), Event = "failed", Detail = nothing });
@@ -51,10 +59,10 @@ public sealed partial class FaultInjectionService(
                 + "On a test cluster, set [verification] allow_drills = true in its configuration and restart it.";
         }
 
-        if (!Enum.TryParse(kind, ignoreCase: true, out FaultKind parsed) || !Enum.IsDefined(parsed))
+        string[] kinds = [.. Enum.GetNames<FaultKind>().Select(name => name.ToLowerInvariant()), EtcdDrill];
+        if (!kinds.Contains(kind, StringComparer.OrdinalIgnoreCase))
         {
-            return $"There is no drill '{kind}'; valid kinds are {string.Join(", ", Enum.GetNames<FaultKind>()).ToLowerInvariant()}. "
-                + "Nothing was done.";
+            return $"There is no drill '{kind}'; valid kinds are {string.Join(", ", kinds)}. Nothing was done.";
         }
 
         if (host.StatusOf(group) is null)

@@ -46,6 +46,7 @@ public static class LatticeGrainServices
         silo.Services.AddSingleton<GatewayDirectory>();
         silo.Services.AddSingleton<TopologySource>();
         silo.Services.AddSingleton<NodeStatusSource>();
+        silo.Services.AddSingleton<NodeProblems>();
         silo.Services.AddSingleton<NodeDescription>();
         silo.Services.AddSingleton<NodeTraceSource>();
         silo.Services.AddSingleton<TraceCollector>();

@@ -37,7 +37,7 @@ internal sealed class LeaderForwarder(
     }
 
     // Runs outside of the calling grain's scheduler, which is single-threaded, because hundreds of writes can wait here.
-    public async Task<ShardReply> WriteAsync(uint group, ReadOnlyMemory<byte> batch, TimeSpan timeout)
+    public async Task<ShardReply> WriteAsync(uint group, ReadOnlyMemory<byte> batch, TimeSpan timeout, TimeSpan commitTimeout = default)
     {
         Counter counter = _waiting.GetOrAdd(group, static _ => new Counter());
         if (Interlocked.Increment(ref counter.Count) > MaxWaitingPerGroup)
@@ -48,7 +48,7 @@ internal sealed class LeaderForwarder(
 
         try
         {
-            return await UntilDeadlineAsync(group, batch, time.GetTimestamp(), timeout).ConfigureAwait(false);
+            return await UntilDeadlineAsync(group, batch, time.GetTimestamp(), timeout, commitTimeout).ConfigureAwait(false);
         }
         finally
         {
@@ -56,22 +56,32 @@ internal sealed class LeaderForwarder(
         }
     }
 
-    private async Task<ShardReply> UntilDeadlineAsync(uint group, ReadOnlyMemory<byte> batch, long began, TimeSpan timeout)
+    private async Task<ShardReply> UntilDeadlineAsync(
+        uint group,
+        ReadOnlyMemory<byte> batch,
+        long began,
+        TimeSpan timeout,
+        TimeSpan commitTimeout
+    )
     {
         // After an attempt with an unknown outcome, only a result is conclusive. A later "nothing was done" refers only to the
         // later attempt.
         bool mayBeDone = false;
+        ShardReply? reply = null;
         for (; ; )
         {
             TimeSpan left = timeout - time.GetElapsedTime(began);
             int leader = local.LeaderOf(group);
             if (left <= TimeSpan.Zero)
             {
-                return mayBeDone ? ShardReplies.Unknown(group, leader) : ShardReplies.Unavailable(group, leader);
+                return reply?.Status == ShardStatus.OutcomeUnknown ? reply
+                    : mayBeDone ? ShardReplies.Unknown(group, leader)
+                    : ShardReplies.Unavailable(group, leader);
             }
 
             Task change = local.LeaderChange(group, leader);
-            ShardReply? reply = leader == 0 ? null : await AskAsync(leader, group, batch, change, left).ConfigureAwait(false);
+            TimeSpan wait = left > commitTimeout ? left : commitTimeout;
+            reply = leader == 0 ? null : await AskAsync(leader, group, batch, change, wait).ConfigureAwait(false);
             local.Observe(group, leader, reply);
             switch (reply?.Status)
             {
@@ -143,7 +153,7 @@ internal sealed class LeaderForwarder(
         }
         catch (TimeoutException)
         {
-            // Abandoned, as after a leader change.
+            return ShardReplies.Slow(group, leader, left);
         }
 
         return answer.IsCompletedSuccessfully ? answer.Result : ShardReplies.Unknown(group, local.LeaderOf(group));

@@ -11,6 +11,7 @@ public sealed class NodeStatusSource(
     ReplicaHost host,
     MemberDirectory members,
     PeerLinks links,
+    NodeProblems problems,
     VerifierReports verifiers,
     INodeCredentials credentials,
     IMembershipTable membership,
@@ -47,6 +48,7 @@ public sealed class NodeStatusSource(
             ExpiringCredentials = credentials.Expiring,
             TokensFingerprint = credentials.TokensFingerprint,
             MembershipFailure = (membership as IMembershipDatabase)?.Failure ?? "",
+            Problems = problems.Find(status).ToArray(),
         };
     }
 

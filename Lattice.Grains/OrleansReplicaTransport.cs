@@ -17,10 +17,15 @@ public sealed class OrleansReplicaTransport : IReplicaTransport
     private volatile Func<int, IPeerRoute?>? _routes;
     private volatile Action<int>? _unreachable;
     private volatile int _level;
+    private ulong _clusterId;
 
     /// <summary>Creates a transport that drops all messages until it is connected.</summary>
     public OrleansReplicaTransport(PeerLinks links, NodeInfo node, LamportClock lamport, TimeProvider time) =>
-        (_links, _seal, _time) = (links, frame => frame.Seal(node.Node, lamport, levels: null, CalendarMs()), time);
+        (_links, _seal, _time) = (
+            links,
+            frame => frame.Seal(node.Node, lamport, levels: null, CalendarMs(), Volatile.Read(ref _clusterId)),
+            time
+        );
 
     /// <summary>
     /// Connects the transport to the silos in Orleans' membership. Replicas can start earlier; their messages are dropped until
@@ -45,6 +50,9 @@ public sealed class OrleansReplicaTransport : IReplicaTransport
 
     /// <inheritdoc/>
     public void UseLevel(int level) => _level = level;
+
+    /// <inheritdoc/>
+    public void UseCluster(ulong clusterId) => Volatile.Write(ref _clusterId, clusterId);
 
     private void Connect(Func<int, IPeerRoute?> to, Action<int> onUnreachable) => (_routes, _unreachable) = (to, onUnreachable);
 

@@ -29,7 +29,7 @@ internal static class ShardReplies
                 Leader = outcome.Leader,
                 Message =
                     $"{DescribeFullVolume(group, outcome.Leader, space)}; nothing was done. "
-                    + "Reads continue, and writes resume automatically when there is free space: try again later. "
+                    + "Reads and deletes continue, and writes resume automatically when there is free space: try again later. "
                     + "'lattice status --verbose' shows the free space of each node. To free some, run 'lattice admin compact-log N 1000', "
                     + "remove old snapshots or enlarge the volume.",
             },
@@ -78,6 +78,16 @@ internal static class ShardReplies
             Message =
                 $"Group {group} has no leader that this node can reach; nothing was done. "
                 + "Try again; if the error persists, 'lattice status' shows which nodes are missing for a majority.",
+        };
+
+    public static ShardReply Slow(uint group, int leader, TimeSpan waited) =>
+        new()
+        {
+            Status = ShardStatus.OutcomeUnknown,
+            Leader = leader,
+            Message =
+                $"Node {leader}, which leads group {group}, did not commit the write within {waited.TotalSeconds:0.#} s: its disk or its "
+                + "followers are slow, or it hangs. Check 'lattice status'.",
         };
 
     public static ShardReply Unknown(uint group, int leader) =>

@@ -20,6 +20,7 @@ public sealed class ShardRouter : IHostedService
     // Upper limit for the timeout that the caller requests.
     private static readonly TimeSpan LongestTimeout = TimeSpan.FromSeconds(25);
 
+    // A write of this node waits this long for a leader, and longer for a slow commit.
     private static readonly TimeSpan InternalTimeout = TimeSpan.FromSeconds(1);
 
     // Delay before a read is retried when the leader did not confirm the read index.
@@ -55,28 +56,35 @@ public sealed class ShardRouter : IHostedService
     /// <summary>Sends a write of this node to the group's leader.</summary>
     private async Task<Outcome> WriteInternallyAsync(uint group, ReadOnlyMemory<byte> batch)
     {
-        ShardReply reply = await _forwarder.WriteAsync(group, batch, InternalTimeout).ConfigureAwait(false);
+        ShardReply reply = await _forwarder.WriteAsync(group, batch, InternalTimeout, commitTimeout: LongestTimeout).ConfigureAwait(false);
         return reply.Status == ShardStatus.Ok
             ? new Outcome(OutcomeKind.Done, reply.Payload, reply.Leader)
             : Outcome.Failed(reply.Status == ShardStatus.Malformed ? OutcomeKind.Malformed : OutcomeKind.Unknown, reply.Leader);
     }
 
-    /// <summary>Executes a write batch on the group's leader.</summary>
+    /// <summary>Executes a client's write batch on the group's leader.</summary>
     /// <param name="group">Group id.</param>
     /// <param name="request">The batch.</param>
     /// <param name="caller">Trace context of the caller; the default value for the current activity.</param>
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    public async ValueTask<ShardReply> WriteAsync(uint group, ShardRequest request, ActivityContext caller = default)
-    {
-        if (group == SystemCatalog.Group || RequestCount.IsInternal(request.Payload.Span))
-        {
-            return new ShardReply
-            {
-                Status = ShardStatus.Malformed,
-                Message = "Only the cluster's own nodes can write this. Nothing was done.",
-            };
-        }
+    public ValueTask<ShardReply> WriteAsync(uint group, ShardRequest request, ActivityContext caller = default) =>
+        WriteAsync(group, request, caller, isAdministrator: null);
 
+    /// <inheritdoc cref="WriteAsync(uint, ShardRequest, ActivityContext)"/>
+    public ValueTask<ShardReply> WriteAsync(uint group, ShardRequest request, ActivityContext caller, Func<bool>? isAdministrator)
+    {
+        string? rejection =
+            group == SystemCatalog.Group || RequestCount.IsInternal(request.Payload.Span)
+                ? "Only the cluster's own nodes can write this. Nothing was done."
+                : ReservedRecords.Check(request.Payload, isAdministrator);
+        return rejection is null
+            ? WriteOwnAsync(group, request, caller)
+            : ValueTask.FromResult(new ShardReply { Status = ShardStatus.Malformed, Message = rejection });
+    }
+
+    /// <summary>Executes a write batch of this node, which may change reserved records.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<ShardReply> WriteOwnAsync(uint group, ShardRequest request, ActivityContext caller = default)
+    {
         if (!Exists(group))
         {
             return ShardReplies.From(group, Outcome.Failed(OutcomeKind.NoSuchGroup));

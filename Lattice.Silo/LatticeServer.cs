@@ -14,7 +14,6 @@ using Lattice.Silo.Page;
 using Lattice.Silo.Security;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
-using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Hosting.Systemd;
@@ -165,12 +164,7 @@ public static class LatticeServer
             }
         }
 
-        return fatal.Reason switch
-        {
-            null => Stopped,
-            StateDivergenceException => Diverged,
-            _ => Failed,
-        };
+        return fatal.ExitCode;
     }
 
     private static async Task RunToEndAsync(
@@ -328,7 +322,7 @@ public static class LatticeServer
             ReplicaHost host = app.Services.GetRequiredService<ReplicaHost>();
             HealthListener.Restrict(app);
             HttpGuard.Use(app);
-            MapHealth(app, host);
+            new NodeHealth(host).Map(app);
             MetricsEndpoint.Map(app);
             OperatorPage.Map(app, settings);
             OrleansDashboard.Map(app, settings);
@@ -379,16 +373,6 @@ public static class LatticeServer
                 divergence,
                 new MergedTrace([])
             )
-        );
-    }
-
-    private static void MapHealth(WebApplication app, ReplicaHost host)
-    {
-        app.MapGet("/health/live", () => Results.Text("live"));
-        app.MapGet("/health/ready", () =>
-            host.LeaderOf(0) != 0
-                ? Results.Text("ready")
-                : Results.Text("This node knows no leader of the system group.", statusCode: StatusCodes.Status503ServiceUnavailable)
         );
     }
 

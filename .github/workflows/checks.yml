@@ -31,6 +31,11 @@ jobs:
         with:
           path: ~/.cache/lattice-tests
           key: releases-${{ inputs.arguments }}-${{ hashFiles('tests/build-binary.sh', 'tests/Lattice.FormerClient/*.cs*') }}
+      # Installs kube-apiserver.
+      - uses: mamba-org/setup-micromamba@v2
+        if: inputs.arguments == 'full etcd'
+        with:
+          init-shell: none
       - name: .ci/run ${{ inputs.arguments }}
         shell: bash
         run: read -ra arguments <<<"$ARGUMENTS"; .ci/run "${arguments[@]}"

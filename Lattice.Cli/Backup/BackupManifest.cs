@@ -35,6 +35,28 @@ internal sealed record BackupManifest
     /// <summary>Groups of the cluster that a partial backup lacks; null if it has all.</summary>
     public IReadOnlyList<uint>? MissingGroups { get; init; }
 
+    /// <summary>True if the backup may lack writes that were acknowledged before <see cref="TakenAt"/>; otherwise null.</summary>
+    public bool? MayBeOutdated { get; init; }
+
+    /// <summary>True if the backup may contain transactions over groups in part; otherwise null.</summary>
+    public bool? MayHavePartialTransactions { get; init; }
+
+    /// <summary>What a reader of the backup has to know.</summary>
+    [JsonIgnore]
+    public IEnumerable<string> Notices => ((string?[])[PartialNotice, DoubtNotice]).OfType<string>();
+
+    /// <summary>Explains a backup that needs <c>--force</c>; null for others.</summary>
+    [JsonIgnore]
+    public string? DoubtNotice =>
+        (MayBeOutdated, MayHavePartialTransactions) switch
+        {
+            (true, true) =>
+                "The snapshots may lack acknowledged writes and have transactions in part: a group had no majority or was behind.",
+            (true, _) => "The snapshot may lack acknowledged writes: a group had no majority, or its replica was behind.",
+            (_, true) => "The snapshots may have transactions over groups in part: these could not be paused for long enough.",
+            _ => null,
+        };
+
     /// <summary>Whether <c>backup --cluster</c> wrote it.</summary>
     [JsonIgnore]
     public bool IsOfCluster => Node == 0;

@@ -32,7 +32,7 @@ internal sealed class BackupRecords : IDisposable
             throw new CommandFailedException(ExitCodes.Negative, e.Message, e);
         }
 
-        if (Manifest.PartialNotice is { } notice)
+        foreach (string notice in Manifest.Notices)
         {
             warnings.WriteLine($"lattice: {notice}");
         }
@@ -53,7 +53,7 @@ internal sealed class BackupRecords : IDisposable
         while (MoveNext(records))
         {
             (ReadOnlyMemory<byte> key, StateRecord record) = records.Current;
-            if (record.VisibleAt(clock).Exists)
+            if (record.VisibleAt(clock).Exists && !SystemKeys.IsReserved(key.Span))
             {
                 yield return new ScannedRecord(key, new LatticeRecord(record.Value, record.Revision, ExpiryOf(record)));
             }

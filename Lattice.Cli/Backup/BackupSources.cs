@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using Lattice.Client;
+using Lattice.Client.Groups;
 using Lattice.Core.Consensus;
 using Lattice.Core.Hosting;
 using Lattice.Core.Snapshots;
@@ -22,6 +23,8 @@ internal sealed class BackupSources(LatticeAdminClient client) : IAsyncDisposabl
     // 0: the backup is of the cluster.
     private int _node;
 
+    public BackupDoubts Doubts { get; set; }
+
     private BackupTicket First => _sources[0].Ticket;
 
     private ulong Number => _sources.SelectMany(s => s.Ticket.Groups).Aggregate(0UL, (sum, group) => sum + group.AppliedIndex);
@@ -31,6 +34,7 @@ internal sealed class BackupSources(LatticeAdminClient client) : IAsyncDisposabl
     /// <summary>Takes the snapshots of one node, or else of the cluster. Returns their positions.</summary>
     public async Task<IEnumerable<(uint Group, ulong Applied)>> OpenAsync(int? node, TimeSpan timeout, CancellationToken cancellation)
     {
+        await DisposeAsync().ConfigureAwait(false);
         _node = node ?? 0;
         await (node is null ? OpenClusterAsync(timeout, cancellation) : OpenAsync(_node, groups: null, cancellation)).ConfigureAwait(false);
         return _sources.SelectMany(source => source.Ticket.Groups).Select(group => (group.Group, group.AppliedIndex));
@@ -81,6 +85,8 @@ internal sealed class BackupSources(LatticeAdminClient client) : IAsyncDisposabl
             Snapshot = SnapshotFile.NameOf(Number),
             Groups = [.. _sources.SelectMany(GroupsOf).OrderBy(group => group.Group)],
             MissingGroups = _node != 0 && First.MissingGroups.Count > 0 ? First.MissingGroups : null,
+            MayBeOutdated = Doubts.HasFlag(BackupDoubts.Outdated) ? true : null,
+            MayHavePartialTransactions = Doubts.HasFlag(BackupDoubts.PartialTransactions) ? true : null,
         };
 
     /// <summary>Reads the nodes one after another, and writes their groups as one snapshot file.</summary>

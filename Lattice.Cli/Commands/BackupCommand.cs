@@ -5,6 +5,7 @@ using System.Text.Json;
 using Lattice.Cli.Backup;
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Output;
+using Lattice.Client.Groups;
 using Lattice.Core.State;
 
 namespace Lattice.Cli.Commands;
@@ -14,10 +15,6 @@ internal static class BackupCommand
 {
     // Bytes between two flushes. A single flush at the end of a large backup would delay the log of a node on the same disk.
     private const long FlushedTogether = 16 << 20;
-
-    private const string PartialTransactions =
-        "lattice: This backup may contain running transactions over several groups in part: a group was unavailable, behind or moving. "
-        + "If applications use such transactions, repeat the backup when the cluster is healthy.";
 
     public static Command Create(Shell shell)
     {
@@ -29,12 +26,17 @@ internal static class BackupCommand
         Option<string?> config = CommonOptions.Config();
         Option<bool> json = CommonOptions.Json();
         Option<double> timeout = CommonOptions.Timeout();
+        var force = new Option<bool>("--force")
+        {
+            Description = "Write the backup even if it may be outdated or have transactions in part, for example without a majority",
+        };
         var clusterFile = new Argument<string>("FILE") { Description = file.Description };
 
         // A subcommand, because it takes the place of the argument N.
         var cluster = new Command("--cluster", "Writes a backup of all groups to a file, each from one replica, and checks it.")
         {
             clusterFile,
+            force,
             config,
             json,
             timeout,
@@ -43,6 +45,7 @@ internal static class BackupCommand
         {
             node,
             file,
+            force,
             config,
             json,
             timeout,
@@ -58,7 +61,7 @@ internal static class BackupCommand
             RunAsync(
                 shell,
                 ClusterLocator.Of(shell).Locate(parsed.GetValue(config)),
-                (source, Path.GetFullPath(path)),
+                (source, Path.GetFullPath(path), parsed.GetValue(force)),
                 TimeSpan.FromSeconds(parsed.GetValue(timeout)),
                 parsed.GetValue(json),
                 cancellation
@@ -81,7 +84,7 @@ internal static class BackupCommand
     private static async Task<int> RunAsync(
         Shell shell,
         ClusterLocation location,
-        (int? Node, string File) what,
+        (int? Node, string File, bool IsForced) what,
         TimeSpan timeout,
         bool json,
         CancellationToken cancellation
@@ -93,14 +96,17 @@ internal static class BackupCommand
         await using (connection.ConfigureAwait(false))
         await using (sources.ConfigureAwait(false))
         {
-            if (
-                !await connection
-                    .Client.CreateBarrier()
-                    .RunAsync(() => sources.OpenAsync(what.Node, timeout, cancellation), cancellation)
-                    .ConfigureAwait(false)
-            )
+            sources.Doubts = await connection
+                .Client.CreateBarrier()
+                .RunAsync(() => sources.OpenAsync(what.Node, timeout, cancellation), timeout, cancellation)
+                .ConfigureAwait(false);
+            if (sources.Doubts != BackupDoubts.None && !what.IsForced)
             {
-                await shell.Error.WriteLineAsync(PartialTransactions).ConfigureAwait(false);
+                throw new CommandFailedException(
+                    ExitCodes.Unavailable,
+                    $"No backup was made. {sources.Describe().DoubtNotice} Check 'lattice status' and repeat the command, or add --force "
+                        + "to save what there is."
+                );
             }
 
             try
@@ -204,7 +210,7 @@ internal static class BackupCommand
 
     private static async Task PrintAsync(Shell shell, BackupReport report, bool json, string outcome)
     {
-        if (report.Backup.PartialNotice is { } notice)
+        foreach (string notice in report.Backup.Notices)
         {
             await shell.Error.WriteLineAsync($"lattice: {notice}").ConfigureAwait(false);
         }
@@ -220,7 +226,8 @@ internal static class BackupCommand
             .Out.WriteLineAsync(
                 string.Create(
                     CultureInfo.InvariantCulture,
-                    $"Backup {report.File} {outcome}: {backup.Source} of '{backup.Cluster}' as of "
+                    $"Backup {report.File} {outcome}: {backup.Source} of '{backup.Cluster}' "
+                        + $"{(backup.MayBeOutdated == true ? "taken at" : "as of")} "
                         + $"{backup.TakenAt:yyyy-MM-dd HH:mm:ss} UTC, {backup.Groups.Count} groups, "
                         + $"{HumanText.Bytes(report.Bytes)}, {report.Seconds:0.0} s."
                 )

@@ -11,6 +11,7 @@ namespace Lattice.Cli.Commands;
 internal static class ImportCommand
 {
     private const string StandardInput = "-";
+    private const string ReservedNotice = "records below {etcd}/ were skipped: they are internal. 'lattice backup' saves etcd's keys.";
 
     public static Command Create(Shell shell)
     {
@@ -70,9 +71,16 @@ internal static class ImportCommand
                     {
                         var run = new ImportRun(name, parsed.GetValue(from), new ImportProgress(shell, name));
                         var writer = new RecordWriter(record =>
-                            connection.Client.PutAsync(record.Key, record.Value, record.TimeToLive, CancellationToken.None)
+                            record.IsExpired
+                                ? connection.Client.DeleteAsync(record.Key, CancellationToken.None)
+                                : connection.Client.PutAsync(record.Key, record.Value, record.TimeToLive, CancellationToken.None)
                         );
                         ImportReport report = await run.RunAsync(reader, writer, cancellation).ConfigureAwait(false);
+                        if (run.Reserved > 0)
+                        {
+                            await shell.Error.WriteLineAsync($"lattice: {run.Reserved} {ReservedNotice}").ConfigureAwait(false);
+                        }
+
                         await PrintAsync(shell, report, parsed.GetValue(json), "imported").ConfigureAwait(false);
                         return run.Failure is { } failure
                             ? throw await ExplainAsync(shell, failure, report).ConfigureAwait(false)

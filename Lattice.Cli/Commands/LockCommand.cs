@@ -1,21 +1,15 @@
 using System.CommandLine;
 using System.ComponentModel;
 using System.Diagnostics;
-using System.Runtime.InteropServices;
 using Lattice.Client;
 
 namespace Lattice.Cli.Commands;
 
 /// <summary><c>lattice lock NAME -- COMMAND</c>: runs a program while it holds a lock.</summary>
-internal static partial class LockCommand
+internal static class LockCommand
 {
-    private const int SigTerm = 15;
-
     // As in shells.
     private const int NotStarted = 127;
-
-    // Shorter than the time after which TerminationSignals ends this process.
-    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
 
     public static Command Create(Shell shell)
     {
@@ -58,15 +52,22 @@ internal static partial class LockCommand
                     ?? throw new CommandFailedException(ExitCodes.Negative, $"The lock '{wanted}' is held. The command was not run.");
                 await using (held.ConfigureAwait(false))
                 {
-                    using Process child = Start(call.Parsed.GetRequiredValue(program), held);
-                    return await SuperviseAsync(child, held, cancellation).ConfigureAwait(false);
+                    using SupervisedCommand command = Start(call.Parsed.GetRequiredValue(program), held);
+                    int exitCode = await command.WaitAsync(cancellation, held.Lost).ConfigureAwait(false);
+                    return held.Lost.IsCancellationRequested
+                        ? throw new CommandFailedException(
+                            ExitCodes.Unavailable,
+                            "The lock was lost: it could not be renewed, or its record was deleted. "
+                                + "The command has ended and may be incomplete."
+                        )
+                        : exitCode;
                 }
             },
             DataOptions.None
         );
     }
 
-    private static Process Start(string[] command, LatticeLock held)
+    private static SupervisedCommand Start(string[] command, LatticeLock held)
     {
         // Unlike a shell, .NET prefers a program in the working directory to one on the PATH.
         ProcessStartInfo start = OperatingSystem.IsWindows() ? new(command[0], command[1..]) : new(Find(command[0]), command[1..]);
@@ -74,7 +75,7 @@ internal static partial class LockCommand
         start.Environment["LATTICE_FENCING_TOKEN"] = $"{held.FencingToken}";
         try
         {
-            return Process.Start(start)!;
+            return new SupervisedCommand(start);
         }
         catch (Win32Exception e)
         {
@@ -90,31 +91,4 @@ internal static partial class LockCommand
         return folders.Select(folder => Path.Combine(Environment.CurrentDirectory, folder, program)).FirstOrDefault(File.Exists)
             ?? throw new CommandFailedException(NotStarted, $"The program '{program}' was not found. Check its name and the PATH.");
     }
-
-    /// <summary>Returns only after the child has exited, so that the lock is never released under it.</summary>
-    private static async Task<int> SuperviseAsync(Process child, LatticeLock held, CancellationToken cancellation)
-    {
-        Task running = child.WaitForExitAsync(held.Lost);
-        await running.WaitAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!running.IsCompleted && !OperatingSystem.IsWindows() && SendSignal(child.Id, SigTerm) == 0)
-        {
-            await running.WaitAsync(Grace, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
-        if (!child.HasExited)
-        {
-            child.Kill(entireProcessTree: true);
-            await child.WaitForExitAsync(CancellationToken.None).ConfigureAwait(false);
-        }
-
-        return held.Lost.IsCancellationRequested
-            ? throw new CommandFailedException(
-                ExitCodes.Unavailable,
-                "The lock was lost: it could not be renewed, or its record was deleted. The command has ended and may be incomplete."
-            )
-            : child.ExitCode;
-    }
-
-    [LibraryImport("libc", EntryPoint = "kill")]
-    private static partial int SendSignal(int pid, int signal);
 }

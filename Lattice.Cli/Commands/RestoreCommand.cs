@@ -52,7 +52,7 @@ internal static class RestoreCommand
     {
         NodeSettings settings = LocalNode.Load(shell, node, options.Config);
         RestoreReport report = NodeRestore.Run(settings, Path.GetFullPath(archive), options.Restore, TimeProvider.System.GetUtcNow());
-        if (report.Backup.PartialNotice is { } notice)
+        foreach (string notice in report.Backup.Notices)
         {
             shell.Error.WriteLine($"lattice: {notice}");
         }

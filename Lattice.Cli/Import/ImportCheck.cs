@@ -1,4 +1,7 @@
 using System.Diagnostics;
+using Lattice.Cli.Output;
+using Lattice.Core.Commands;
+using Lattice.Silo.Configuration;
 
 namespace Lattice.Cli.Import;
 
@@ -6,6 +9,8 @@ namespace Lattice.Cli.Import;
 internal static class ImportCheck
 {
     private const int MaxMistakes = 20;
+
+    private static readonly StateLimits Defaults = new();
 
     /// <summary>Checks the file.</summary>
     /// <param name="shell">Mistakes are written to its standard error.</param>
@@ -24,15 +29,19 @@ internal static class ImportCheck
         long began = Stopwatch.GetTimestamp();
         (long records, long expired, int mistakes) = (0, 0, 0);
         long? firstMistake = null;
+        bool hasWarned = false;
         for (bool isMore = true; isMore && mistakes < MaxMistakes; )
         {
             try
             {
                 ImportRecord? record = await reader.ReadAsync(cancellation).ConfigureAwait(false);
                 isMore = record is not null;
-                bool isExpired = record?.TimeToLive is { TotalMilliseconds: < 1 };
-                records += record?.Line >= from && !isExpired ? 1 : 0;
-                expired += record?.Line >= from && isExpired ? 1 : 0;
+                if (record is { IsReserved: false } && record.Line >= from)
+                {
+                    hasWarned |= await CheckSizeAsync(record, hasWarned ? TextWriter.Null : shell.Error, file).ConfigureAwait(false);
+                    records += record.IsExpired ? 0 : 1;
+                    expired += record.IsExpired ? 1 : 0;
+                }
             }
             catch (ImportLineException e)
             {
@@ -47,5 +56,25 @@ internal static class ImportCheck
         }
 
         return new ImportReport(file, mistakes == 0, records, expired, firstMistake, Stopwatch.GetElapsedTime(began).TotalSeconds);
+    }
+
+    /// <summary>Returns whether the record only fits a cluster with raised limits.</summary>
+    /// <exception cref="ImportLineException">It fits no cluster.</exception>
+    private static async ValueTask<bool> CheckSizeAsync(ImportRecord record, TextWriter warnings, string file)
+    {
+        if (record.Key.Length <= Defaults.MaxKeyBytes && record.Value.Length <= Defaults.MaxValueBytes)
+        {
+            return false;
+        }
+
+        string sizes = $"The key has {HumanText.Bytes(record.Key.Length)} and the value {HumanText.Bytes(record.Value.Length)}";
+        if (record.Key.Length > SettingsSchema.LargestKey || record.Value.Length > SettingsSchema.LargestValue)
+        {
+            throw new ImportLineException($"{sizes}, more than any cluster accepts. Split the record.") { Line = record.Line };
+        }
+
+        var warning = new ImportLineException($"{sizes}, more than the default of [limits]. Check the cluster's.") { Line = record.Line };
+        await warnings.WriteLineAsync(warning.In(file)).ConfigureAwait(false);
+        return true;
     }
 }

@@ -5,4 +5,10 @@ namespace Lattice.Cli.Import;
 /// <param name="Key">The key.</param>
 /// <param name="Value">The value.</param>
 /// <param name="TimeToLive">Time until it expires; zero or negative if it has expired, null if it never expires.</param>
-internal sealed record ImportRecord(long Line, byte[] Key, byte[] Value, TimeSpan? TimeToLive);
+internal sealed record ImportRecord(long Line, byte[] Key, byte[] Value, TimeSpan? TimeToLive)
+{
+    public bool IsExpired => TimeToLive is { TotalMilliseconds: < 1 };
+
+    /// <summary>Exports of version 0.3.0 have the journal of the etcd endpoint. Writing it would take etcd's keys back in time.</summary>
+    public bool IsReserved => Grains.Requests.SystemKeys.IsOfEtcd(Key);
+}

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.IO.Hashing;
 
 namespace Lattice.Cli.Import;
 
@@ -9,11 +10,17 @@ namespace Lattice.Cli.Import;
 internal sealed class ImportRun(string file, long from, ImportProgress progress)
 {
     private readonly long _began = Stopwatch.GetTimestamp();
+
+    // Hashes of the keys so far. A line that has expired removes the record of an earlier line, and no other one.
+    private readonly HashSet<ulong> _keys = [];
     private long _expired;
     private long _nextLine;
 
     /// <summary>The cause of an incomplete import; null if it is complete.</summary>
     public Exception? Failure { get; private set; }
+
+    /// <summary>Number of skipped records of the etcd endpoint.</summary>
+    public long Reserved { get; private set; }
 
     /// <summary>Imports records until the end of the file, the first invalid line, the first failed write, or a cancellation.</summary>
     public async Task<ImportReport> RunAsync(IRecordReader reader, RecordWriter writer, CancellationToken cancellation)
@@ -23,11 +30,9 @@ internal sealed class ImportRun(string file, long from, ImportProgress progress)
             while (await NextAsync(reader, cancellation).ConfigureAwait(false) is { } record)
             {
                 _nextLine = record.Line;
-                if (record.TimeToLive is { TotalMilliseconds: < 1 })
-                {
-                    _expired++;
-                }
-                else
+                _expired += record.IsExpired ? 1 : 0;
+                Reserved += record.IsReserved ? 1 : 0;
+                if (!record.IsReserved && (!record.IsExpired || _keys.Contains(XxHash3.HashToUInt64(record.Key))))
                 {
                     await writer.AddAsync(record).ConfigureAwait(false);
                 }
@@ -76,6 +81,11 @@ internal sealed class ImportRun(string file, long from, ImportProgress progress)
             try
             {
                 ImportRecord? record = await reader.ReadAsync(cancellation).ConfigureAwait(false);
+                if (record is { IsExpired: false })
+                {
+                    _keys.Add(XxHash3.HashToUInt64(record.Key));
+                }
+
                 if (record is null || record.Line >= from)
                 {
                     return record;

@@ -13,6 +13,7 @@ internal sealed class JsonLineReader(PipeReader input, TimeProvider time) : IRec
 
     private long _lines;
     private long _searched;
+    private byte _terminator;
 
     /// <inheritdoc/>
     public async ValueTask<ImportRecord?> ReadAsync(CancellationToken cancellation)
@@ -21,7 +22,7 @@ internal sealed class JsonLineReader(PipeReader input, TimeProvider time) : IRec
         {
             ReadResult read = await ReadMoreAsync(cancellation).ConfigureAwait(false);
             ReadOnlySequence<byte> text = read.Buffer;
-            SequencePosition? end = text.Slice(_searched).PositionOf((byte)'\n');
+            SequencePosition? end = FindLineEnd(text.Slice(_searched));
             if (end is null && text.Length > ImportSource.MaxRecordBytes)
             {
                 input.AdvanceTo(text.Start);
@@ -48,7 +49,11 @@ internal sealed class JsonLineReader(PipeReader input, TimeProvider time) : IRec
             }
 
             _searched = 0;
-            _lines++;
+            byte terminator = end is { } at ? text.Slice(at).FirstSpan[0] : (byte)0;
+
+            // CR LF is one line end.
+            _lines += _terminator == '\r' && text.FirstSpan is [(byte)'\n', ..] ? 0 : 1;
+            _terminator = terminator;
             try
             {
                 if (Parse(text.Slice(text.Start, end ?? text.End)) is { } record)
@@ -65,6 +70,12 @@ internal sealed class JsonLineReader(PipeReader input, TimeProvider time) : IRec
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => input.CompleteAsync();
+
+    private static SequencePosition? FindLineEnd(ReadOnlySequence<byte> text)
+    {
+        var reader = new SequenceReader<byte>(text);
+        return reader.TryAdvanceToAny("\r\n"u8, advancePastDelimiter: false) ? reader.Position : null;
+    }
 
     private async ValueTask<ReadResult> ReadMoreAsync(CancellationToken cancellation)
     {
@@ -133,7 +144,7 @@ internal sealed class JsonLineReader(PipeReader input, TimeProvider time) : IRec
                 || name.StartsWith("value", StringComparison.Ordinal)
             )
             {
-                throw new FormatException($"'{name}' must be a string, as in {Example}.");
+                throw new FormatException($"'{ByteText.Excerpt(name)}' must be a string, as in {Example}.");
             }
         }
 

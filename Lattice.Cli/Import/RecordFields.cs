@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using System.Globalization;
 using System.Text;
 using Lattice.Cli.Commands;
+using Lattice.Cli.Output;
 
 namespace Lattice.Cli.Import;
 
@@ -10,6 +11,8 @@ internal sealed class RecordFields(long line, TimeProvider time)
 {
     /// <summary>The valid names, for messages.</summary>
     public const string Names = "key, value, ttl, expires, revision, keyBase64, valueBase64";
+
+    private static readonly string[] Known = Names.Split(", ");
 
     private byte[]? _key;
     private byte[]? _value;
@@ -20,7 +23,7 @@ internal sealed class RecordFields(long line, TimeProvider time)
 
     /// <summary>Returns the name in the spelling of <see cref="Set"/>; null if it is unknown.</summary>
     public static string? Find(string name) =>
-        Names.Split(", ").FirstOrDefault(known => known.Equals(name.Trim(), StringComparison.OrdinalIgnoreCase));
+        Array.Find(Known, known => name.AsSpan().Trim().Equals(known, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>Sets a field.</summary>
     /// <param name="name">Name of the field.</param>
@@ -43,16 +46,16 @@ internal sealed class RecordFields(long line, TimeProvider time)
                 _value = Once(_value, FromBase64(name, text), "value");
                 break;
             case "ttl":
-                _timeToLive = ParseTimeToLive(Encoding.UTF8.GetString(text).Trim());
+                SetExpiry(ParseTimeToLive(Encoding.UTF8.GetString(text).Trim()));
                 break;
             case "expires":
-                _timeToLive = ParseMoment(Encoding.UTF8.GetString(text).Trim()) - time.GetUtcNow();
+                SetExpiry(ParseMoment(Encoding.UTF8.GetString(text).Trim()) - time.GetUtcNow());
                 break;
             case "revision":
                 // Ignored: the cluster assigns new revisions.
                 break;
             default:
-                throw new FormatException($"'{name}' is not a field of a record. Use {Names}.");
+                throw new FormatException($"'{ByteText.Excerpt(name)}' is not a field of a record. Use {Names}.");
         }
     }
 
@@ -67,6 +70,12 @@ internal sealed class RecordFields(long line, TimeProvider time)
             ),
             ({ } bytes, { } content) => new ImportRecord(line, bytes, content, _timeToLive),
         };
+
+    private void SetExpiry(TimeSpan? timeToLive) =>
+        _timeToLive =
+            _timeToLive is null || timeToLive is null
+                ? _timeToLive ?? timeToLive
+                : throw new FormatException("The record has more than one ttl or expires. Remove the others.");
 
     private static byte[] Once(byte[]? former, byte[] now, string what) =>
         former is null ? now : throw new FormatException($"The record has more than one {what}. Remove the others.");
@@ -87,7 +96,8 @@ internal sealed class RecordFields(long line, TimeProvider time)
         text.Length == 0 ? null
         : !text.Contains('.', StringComparison.Ordinal) && DurationText.Parse(text, bareUnit: 's') is { TotalSeconds: >= 1 } time ? time
         : throw new FormatException(
-            $"'{text}' is not a valid time to live. Use whole seconds, or a whole number with a unit: {DurationText.Units}. "
+            $"'{ByteText.Excerpt(text)}' is not a valid time to live. "
+                + $"Use whole seconds, or a whole number with a unit: {DurationText.Units}. "
                 + "Leave it empty for a record that never expires."
         );
 
@@ -100,5 +110,7 @@ internal sealed class RecordFields(long line, TimeProvider time)
             out DateTimeOffset moment
         )
             ? moment
-            : throw new FormatException($"'{text}' is not a valid time. Write it as 2027-01-31T12:00:00Z, or use ttl instead.");
+            : throw new FormatException(
+                $"'{ByteText.Excerpt(text)}' is not a valid time. Write it as 2027-01-31T12:00:00Z, or use ttl instead."
+            );
 }

@@ -6,7 +6,7 @@ namespace Lattice.Cli.Import;
 /// Writes records concurrently, because each write waits for the disks of a majority. Two writes to the same key are never
 /// concurrent, so the later one wins.
 /// </summary>
-/// <param name="write">Writes one record.</param>
+/// <param name="write">Writes one record, or deletes its key if it has expired.</param>
 internal sealed class RecordWriter(Func<ImportRecord, Task> write)
 {
     private const int MaxRecords = 4096;
@@ -63,7 +63,7 @@ internal sealed class RecordWriter(Func<ImportRecord, Task> write)
         _pending.Dequeue();
         _keys.Remove(KeyOf(record));
         _pendingBytes -= SizeOf(record);
-        Written++;
+        Written += record.IsExpired ? 0 : 1;
     }
 
     // Maps each byte to one character, because byte arrays are compared by reference.

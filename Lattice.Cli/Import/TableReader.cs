@@ -7,21 +7,30 @@ namespace Lattice.Cli.Import;
 /// <summary>Reads a table with a header: TSV, or CSV with commas or semicolons, which spreadsheets use in many countries.</summary>
 internal sealed class TableReader : IRecordReader
 {
+    private const int LongestName = 20;
+
     private readonly CsvReader _table;
     private readonly TimeProvider _time;
+    private readonly TableInput _input;
     private string[]? _columns;
+
+    // The read of the next row, if it has begun.
+    private Task<bool>? _ahead;
+
+    // The mistake in the quotes of the row that was read last.
+    private CsvMalformedReason? _quoting;
 
     /// <summary>Starts at the first line.</summary>
     public TableReader(Stream input, TimeProvider time)
     {
-        _time = time;
+        (_time, _input) = (time, new TableInput(input));
         _table = CsvReader.Create(
-            input,
+            _input,
             new CsvReaderOptions
             {
                 HasHeader = false,
                 TrackLineNumbers = true,
-                MalformedData = CsvMalformedDataHandling.Throw,
+                OnMalformedRecord = row => _quoting = row.Reason,
                 MaxRecordSize = ImportSource.MaxRecordBytes,
             }
         );
@@ -32,8 +41,15 @@ internal sealed class TableReader : IRecordReader
     {
         try
         {
-            while (await _table.ReadAsync(cancellation).ConfigureAwait(false))
+            while (await (Interlocked.Exchange(ref _ahead, null) ?? _table.ReadAsync(cancellation).AsTask()).ConfigureAwait(false))
             {
+                // Tools that write TSV do not quote. So a quote within a field is text there, as in a JSON value.
+                if (_quoting is { } mistake && (mistake != CsvMalformedReason.StrayQuote || _table.Separator != '\t'))
+                {
+                    throw Misquoted(_table.LineNumber, null);
+                }
+
+                _quoting = null;
                 Utf8Check.Check(_table.RawRecord, _table.LineNumber);
                 if (_columns is null)
                 {
@@ -41,6 +57,7 @@ internal sealed class TableReader : IRecordReader
                 }
                 else if (ReadRecord(_columns) is { } record)
                 {
+                    await ThrowIfCutOffAsync(record, cancellation).ConfigureAwait(false);
                     return record;
                 }
             }
@@ -53,21 +70,72 @@ internal sealed class TableReader : IRecordReader
         }
         catch (CsvFormatException e)
         {
-            throw new ImportLineException(
-                "The record that begins here has an unclosed or misplaced quote, or more than "
-                    + $"{HumanText.Bytes(ImportSource.MaxRecordBytes)}. Quote the whole field and double each quote in "
-                    + "it: \"5\"\" pipe\".",
-                e
-            )
-            {
-                Line = e.LineNumber,
-                IsLast = true,
-            };
+            throw Misquoted(e.LineNumber, e);
         }
     }
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _table.DisposeAsync();
+
+    private static ImportLineException Misquoted(long line, Exception? inner) =>
+        new(
+            "The record that begins here has an unclosed or misplaced quote, or more than "
+                + $"{HumanText.Bytes(ImportSource.MaxRecordBytes)}. Quote the whole field and double each quote in "
+                + "it: \"5\"\" pipe\".",
+            inner
+        )
+        {
+            Line = line,
+            IsLast = true,
+        };
+
+    /// <summary>Spreadsheets omit empty fields at the end of a row. Only a last row that also lacks its line end is suspect.</summary>
+    private async ValueTask ThrowIfCutOffAsync(ImportRecord record, CancellationToken cancellation)
+    {
+        if (_table.FieldCount > Array.FindLastIndex(_columns!, name => name.Length > 0))
+        {
+            return;
+        }
+
+        _ahead = _table.ReadAsync(cancellation).AsTask();
+        await ((Task)_ahead).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (_ahead.IsCompletedSuccessfully && !await _ahead.ConfigureAwait(false) && !_input.EndsWithLineBreak)
+        {
+            throw new ImportLineException("The file ends within this record, so it may be cut off. If it is complete, add a line end.")
+            {
+                Line = record.Line,
+                IsLast = true,
+            };
+        }
+    }
+
+    // The second of two concatenated files may begin with a byte-order mark.
+    private bool IsHeader()
+    {
+        var names = new List<string>();
+        for (int i = 0; i < _table.FieldCount; i++)
+        {
+            int length = _table.GetSpan(i).Length;
+            if (
+                (
+                    length == 0 ? ""
+                    : length > LongestName ? null
+                    : RecordFields.Find(_table.GetString(i).Trim('\uFEFF', '"'))
+                )
+                is not { } name
+            )
+            {
+                return false;
+            }
+
+            names.Add(name);
+        }
+
+        return HasKeyAndValue([.. names]);
+    }
+
+    private static bool HasKeyAndValue(string[] names) =>
+        names.Any(n => n.StartsWith("key", StringComparison.Ordinal)) && names.Any(n => n.StartsWith("value", StringComparison.Ordinal));
 
     private string[] ReadHeader()
     {
@@ -80,7 +148,7 @@ internal sealed class TableReader : IRecordReader
                     ? ""
                     : RecordFields.Find(name)
                         ?? throw Header(
-                            $"'{name}' is none of {RecordFields.Names}. Remove lines above the header, and columns "
+                            $"'{ByteText.Excerpt(name)}' is none of {RecordFields.Names}. Remove lines above the header, and columns "
                                 + "that do not belong to a record."
                         );
             if (names[i].Length > 0 && char.IsWhiteSpace(name[0]))
@@ -92,10 +160,7 @@ internal sealed class TableReader : IRecordReader
             }
         }
 
-        return
-            names.Any(n => n.StartsWith("key", StringComparison.Ordinal)) && names.Any(n => n.StartsWith("value", StringComparison.Ordinal))
-            ? names
-            : throw Header("key or value is missing.");
+        return HasKeyAndValue(names) ? names : throw Header("key or value is missing.");
     }
 
     private ImportLineException Header(string what) =>
@@ -115,6 +180,11 @@ internal sealed class TableReader : IRecordReader
         string column = "";
         try
         {
+            if (IsHeader())
+            {
+                throw new FormatException("The line is another header. Remove it, or import the files one after the other.");
+            }
+
             var fields = new RecordFields(_table.LineNumber, _time);
             bool isEmpty = true;
             for (int i = 0; i < _table.FieldCount; i++)

@@ -6,6 +6,8 @@ namespace Lattice.Cli.Output;
 /// <summary>Formats keys and values, which are bytes, as one line of text without loss.</summary>
 internal static class ByteText
 {
+    private const int ExcerptLength = 60;
+
     private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     /// <summary>Returns the text; null if the bytes are not UTF-8.</summary>
@@ -48,6 +50,10 @@ internal static class ByteText
 
         return text.ToString();
     }
+
+    /// <summary>Returns the beginning of a user's text, escaped, for a message.</summary>
+    public static string Excerpt(string text) =>
+        Escape(Encoding.UTF8.GetBytes(text.Length > ExcerptLength ? $"{text.AsSpan(0, ExcerptLength)}…" : text));
 
     private static void Append(StringBuilder text, byte value) =>
         _ = value switch

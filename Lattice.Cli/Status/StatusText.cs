@@ -58,6 +58,11 @@ internal static class StatusText
             );
         }
 
+        foreach (string problem in view.Problems)
+        {
+            text.Append("Problem: ").Append(problem.ReplaceLineEndings(" ").Replace(". ", ".\n  ", StringComparison.Ordinal)).Append('\n');
+        }
+
         text.Append(PlacementText.Of(view.Placement));
         return text.Append("Verification: ").Append(VerificationText.Of(view)).Append('\n').Append(CredentialText.Of(view)).ToString();
     }

@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Lattice.Cli.Commands;
 using Lattice.Cli.Import;
+using Lattice.Cli.Output;
 using Lattice.Grains.Requests;
 
 namespace Lattice.Cli.Transactions;
@@ -35,8 +36,8 @@ internal sealed record TransactionInput
         catch (JsonException e)
         {
             throw new FormatException(
-                $"Line {(e.LineNumber ?? 0) + 1}{(e.Path is { Length: > 1 } path ? $", at {path}" : "")} is invalid. "
-                    + $"Write it as {Example}.",
+                $"Line {(e.LineNumber ?? 0) + 1}{(e.Path is { Length: > 1 } path ? $", at {ByteText.Excerpt(path)}" : "")} is invalid. "
+                    + $"Write it as {Example}, with no field twice in one object.",
                 e
             );
         }
@@ -68,13 +69,14 @@ internal sealed record ComparisonInput
         if (Found == false && (hasValue || Revision is not null))
         {
             throw new FormatException(
-                $"The comparison of '{Key ?? KeyBase64}' has 'found' false, but also a revision or value. Remove one of them."
+                $"The comparison of '{ByteText.Excerpt(Key ?? KeyBase64!)}' has 'found' false, but also a revision or value. "
+                    + "Remove one of them."
             );
         }
 
         if (Found is null && !hasValue && Revision is null)
         {
-            throw new FormatException($"The comparison of '{Key ?? KeyBase64}' is empty. Add revision, value or found.");
+            throw new FormatException($"The comparison of '{ByteText.Excerpt(Key ?? KeyBase64!)}' is empty. Add revision, value or found.");
         }
 
         if (hasValue)

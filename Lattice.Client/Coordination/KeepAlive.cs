@@ -1,3 +1,5 @@
+using Lattice.Client.Groups;
+
 namespace Lattice.Client.Coordination;
 
 /// <summary>
@@ -35,7 +37,10 @@ internal sealed class KeepAlive : IDisposable
         // Renewals are not part of the caller's trace.
         using AsyncFlowControl? flow = ExecutionContext.IsFlowSuppressed() ? null : ExecutionContext.SuppressFlow();
         _deadline = time.CreateTimer(_ => Dispose(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        _renewal = time.CreateTimer(_ => DetachedTask.Observe(RenewAsync()), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _renewal =
+            time == TimeProvider.System
+                ? new RenewalTimer(() => DetachedTask.Observe(UrgentCalls.Start(RenewAsync)))
+                : time.CreateTimer(_ => DetachedTask.Observe(RenewAsync()), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         Schedule(sent);
     }
 

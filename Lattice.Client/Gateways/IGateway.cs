@@ -32,6 +32,9 @@ internal interface IGateway
     /// <summary>Reports that the node is shutting down.</summary>
     void OnShutdown();
 
+    /// <summary>Reports that the node knows no leader of a group. It may be cut off from the other nodes.</summary>
+    void OnNoLeader() { }
+
     /// <summary>Reports that a call failed or timed out.</summary>
     void Failed();
 

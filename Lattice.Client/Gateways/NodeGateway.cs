@@ -21,6 +21,9 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
     // A node that is shutting down closes its connections within this time.
     private const long StoppingMs = 10_000;
 
+    // Interval at which the address of a node without a leader is tried for another node.
+    private const long ProbeIntervalMs = 2_000;
+
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
 
@@ -40,6 +43,8 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
     private long _failingSince;
     private long _silenceMs = SuspectMs;
     private int _attempts;
+    private Task _probing = Task.CompletedTask;
+    private long _nextProbe;
 
     /// <summary>The address, host:port.</summary>
     public string Address => address;
@@ -113,6 +118,20 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
         }
     }
 
+    /// <summary>Tries whether the address leads to another node, as that of a load balancer or a name with several nodes may.</summary>
+    public void OnNoLeader()
+    {
+        lock (_gate)
+        {
+            long now = Environment.TickCount64;
+            if (now >= _nextProbe && _probing.IsCompleted && _connection is { } current && !_disposed.IsCancellationRequested)
+            {
+                _nextProbe = now + ProbeIntervalMs;
+                _probing = DetachedTask.Run(() => ProbeAsync(current));
+            }
+        }
+    }
+
     /// <inheritdoc/>
     public void Failed()
     {
@@ -133,7 +152,7 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
     public async ValueTask DisposeAsync()
     {
         await _disposed.CancelAsync().ConfigureAwait(false);
-        await _connecting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(_connecting, _probing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (_connection is { } open)
         {
             await open.DisposeAsync().ConfigureAwait(false);
@@ -171,6 +190,35 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
         }
 
         lost?.Invoke();
+    }
+
+    /// <summary>Keeps the present connection unless a new one reaches another node, so that requests keep their outcomes.</summary>
+    private async Task ProbeAsync(NodeConnection current)
+    {
+        NodeConnection? unused;
+        try
+        {
+            unused = await TryConnectAsync(FirstConnectTimeout).ConfigureAwait(false);
+        }
+        catch (LatticeAccessException)
+        {
+            // Requests on the present connection report a rejection.
+            return;
+        }
+
+        lock (_gate)
+        {
+            if (unused is { } made && made.Node != current.Node && _connection == current && !_disposed.IsCancellationRequested)
+            {
+                (_connection, unused) = (made, current);
+                _ = DetachedTask.Run(() => DropWhenEndedAsync(made));
+            }
+        }
+
+        if (unused is not null)
+        {
+            await unused.DisposeAsync().ConfigureAwait(false);
+        }
     }
 
     private async Task ReconnectAsync(NodeConnection former)

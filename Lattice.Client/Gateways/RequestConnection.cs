@@ -181,7 +181,7 @@ internal sealed class RequestConnection(Socket socket, ConnectionActivity activi
     {
         try
         {
-            var connection = new SocketConnection(socket);
+            var connection = new SocketConnection(socket, new ReaderThreadStream(socket));
             await using (connection.ConfigureAwait(false))
             {
                 await (

@@ -41,12 +41,15 @@ internal sealed class AttemptTimeout(TimeSpan first, int bytes = 0, ClientRuntim
                 // Timers count whole milliseconds, so a shorter wait would end at once, again and again.
                 if (left.TotalMilliseconds < 1)
                 {
-                    Current = Bounded(2 * Current);
+                    Extend();
                     throw;
                 }
             }
         }
     }
+
+    /// <summary>Gives the next attempt twice the time.</summary>
+    public void Extend() => Current = Bounded(2 * Current);
 
     private static TimeSpan Bounded(TimeSpan time) => time < Longest ? time : Longest;
 }

@@ -13,12 +13,14 @@ internal sealed class BatchQueue<TRequest>
     private readonly LatticeClientOptions _options;
     private readonly Func<TRequest, int> _sizeOf;
     private readonly Func<List<TRequest>, Task> _send;
+    private readonly bool _yields;
     private readonly Lock _taking = new();
     private int _calls;
     private long _waitingBytes;
 
-    public BatchQueue(LatticeClientOptions options, Func<TRequest, int> sizeOf, Func<List<TRequest>, Task> send)
+    public BatchQueue(LatticeClientOptions options, Func<TRequest, int> sizeOf, Func<List<TRequest>, Task> send, bool yields = true)
     {
+        _yields = yields;
         _options = options;
         _sizeOf = sizeOf;
         _send = send;
@@ -100,7 +102,10 @@ internal sealed class BatchQueue<TRequest>
                 await _send(batch).ConfigureAwait(false);
 
                 // Let the answered callers run first, so that their next requests join the next batch.
-                await _options.Runtime.Yield();
+                if (_yields)
+                {
+                    await _options.Runtime.Yield();
+                }
             }
 
             Interlocked.Decrement(ref _calls);

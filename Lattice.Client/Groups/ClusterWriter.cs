@@ -9,6 +9,7 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
 {
     // A cluster of an earlier feature level rejects a whole batch with a newer command, so these have batches of their own.
     private readonly ConcurrentDictionary<(uint Group, bool IsExtended), GroupWriter> _writers = new();
+    private readonly KeyQueue _turns = new();
 
     public async Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancellation)
     {
@@ -18,8 +19,9 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
         {
             Topology known = await map.GetAsync(cancellation).ConfigureAwait(false);
             CommandResult result = isPlain
-                ? await Writer(known.GroupOf(slot), isExtended: false).WriteAsync(command, cancellation).ConfigureAwait(false)
-                : await CoordinateAsync(command, new Groups(this, map, options, known, cancellation), cancellation).ConfigureAwait(false);
+                ? await Writer(known.GroupOf(slot), isExtended: false).WriteAsync(command, cancellation, began).ConfigureAwait(false)
+                : await CoordinateAsync(command, new Groups(this, map, options, known, began, cancellation), cancellation)
+                    .ConfigureAwait(false);
             if (result.Status != CommandStatus.Refused)
             {
                 return result;
@@ -53,14 +55,18 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
         return isPlain;
     }
 
-    private static async Task<CommandResult> CoordinateAsync(Command command, Groups groups, CancellationToken cancellation)
+    private async Task<CommandResult> CoordinateAsync(Command command, Groups groups, CancellationToken cancellation)
     {
+        EncodingLimits.CheckUnreserved(command);
         Command whole = LeaseCommands.Attach(command) with { Step = command.Step ?? TransactionStep.Execute };
         EncodingLimits.Check(whole);
 
         // The coordinator continues without its caller, so that no key stays locked.
         cancellation.ThrowIfCancellationRequested();
-        Task<CommandResult> running = new TransactionCoordinator(groups).ExecuteAsync(whole);
+        bool locksKeys = whole.Keys.Select(key => groups.Map(SlotHash.SlotOf(key.Span))).Distinct().Skip(1).Any();
+        Task<CommandResult> running = locksKeys
+            ? _turns.RunAsync(whole.Keys.Where(key => !SystemKeys.IsSystem(key.Span)), () => groups.ExecuteInTurnAsync(whole))
+            : new TransactionCoordinator(groups).ExecuteAsync(whole);
         CommandResult result;
         try
         {
@@ -101,21 +107,40 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
         ShardMap map,
         LatticeClientOptions options,
         Topology known,
+        long began,
         CancellationToken cancellation
     ) : ITransactionGroups
     {
-        private readonly long _began = options.Runtime.NowMs;
         private Topology _known = known;
 
         public Func<int, uint> Map => _known.GroupOf;
 
         public ulong NextRandom() => options.Runtime.NextId();
 
+        /// <summary>Executes a transaction that may have waited for others.</summary>
+        public async Task<CommandResult> ExecuteInTurnAsync(Command command)
+        {
+            if (cancellation.IsCancellationRequested || options.Runtime.NowMs - began >= options.RequestTimeout.TotalMilliseconds)
+            {
+                // On another stack, because the next transaction begins when this one fails.
+                await options.Runtime.Yield();
+                cancellation.ThrowIfCancellationRequested();
+                await PauseAsync(RefusalReason.Busy).ConfigureAwait(false);
+            }
+
+            return await new TransactionCoordinator(this).ExecuteAsync(command).ConfigureAwait(false);
+        }
+
         public async Task<CommandResult> SendAsync(uint group, Command command)
         {
+            // Keys are unlocked even after the caller's time is over.
+            long? since = command.Step?.Phase is TransactionPhase.Commit or TransactionPhase.Abort ? null : began;
             try
             {
-                return await writer.Writer(group, isExtended: true).WriteAsync(command, CancellationToken.None).ConfigureAwait(false);
+                return await writer
+                    .Writer(group, isExtended: true)
+                    .WriteAsync(command, CancellationToken.None, since)
+                    .ConfigureAwait(false);
             }
             catch (LatticeTimeoutException e) when (command.Step?.Phase is TransactionPhase.Prepare or TransactionPhase.Inspect)
             {
@@ -129,13 +154,13 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
 
         public async Task PauseAsync(RefusalReason reason)
         {
-            await map.PauseAsync(reason, _known, _began, cancellation).ConfigureAwait(false);
+            await map.PauseAsync(reason, _known, began, cancellation).ConfigureAwait(false);
             _known = await map.GetAsync(cancellation).ConfigureAwait(false);
         }
 
         public async Task FinishAsync(Task resolution)
         {
-            double leftMs = Math.Max(0, options.RequestTimeout.TotalMilliseconds - (options.Runtime.NowMs - _began));
+            double leftMs = Math.Max(0, options.RequestTimeout.TotalMilliseconds - (options.Runtime.NowMs - began));
             try
             {
                 await resolution.WaitAsync(TimeSpan.FromMilliseconds(leftMs), options.Runtime.Time).ConfigureAwait(false);

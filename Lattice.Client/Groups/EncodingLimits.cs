@@ -57,6 +57,10 @@ internal static class EncodingLimits
             Check(operation.Key);
             Check(operation.Kind is >= OperationKind.Put and <= OperationKind.Expire, nameof(Operation), nameof(Operation.Put));
             bytes += operation.Value.Length;
+            if (command.Step is null && SystemKeys.IsOfEtcd(operation.Key.Span))
+            {
+                throw Reserved();
+            }
         }
 
         if (bytes > RequestStream.LongestRequest)
@@ -68,6 +72,19 @@ internal static class EncodingLimits
             );
         }
     }
+
+    /// <summary>Checks the command of an application before it gets the steps and keys of leases and transactions.</summary>
+    /// <exception cref="LatticeRequestException">A key is reserved.</exception>
+    public static void CheckUnreserved(Command command)
+    {
+        if (command.Step is null && command.Keys.Any(key => SystemKeys.IsReserved(key.Span)))
+        {
+            throw Reserved();
+        }
+    }
+
+    private static LatticeRequestException Reserved() =>
+        new(RefusalReason.Malformed, "A key is reserved for Lattice's own records. Nothing was done. Use another key.");
 
     private static void Check(bool isDefined, string type, string method)
     {

@@ -11,6 +11,7 @@ internal sealed class GroupReader
     private readonly ReadConsistency _consistency;
     private readonly GroupRouter _router;
     private readonly BatchQueue<Pending> _queue;
+    private readonly Lazy<BatchQueue<Pending>> _urgent;
 
     private readonly LatticeClientOptions _options;
 
@@ -25,14 +26,17 @@ internal sealed class GroupReader
         _consistency = consistency;
         _router = router;
         _options = options;
-        _queue = new BatchQueue<Pending>(options, pending => pending.Key.Length, SendAsync);
+        _queue = NewQueue(yields: true);
+        _urgent = new(() => NewQueue(yields: false));
+
+        BatchQueue<Pending> NewQueue(bool yields) => new(options, pending => pending.Key.Length, SendAsync, yields);
     }
 
     public async Task<LatticeRecord?> GetAsync(ReadOnlyMemory<byte> key, CancellationToken cancellation)
     {
         EncodingLimits.Check(key);
         var pending = new Pending(key, _options);
-        await _queue.AddAsync(pending, cancellation).ConfigureAwait(false);
+        await (pending.IsUrgent ? _urgent.Value : _queue).AddAsync(pending, cancellation).ConfigureAwait(false);
         return await pending.WaitAsync(cancellation).ConfigureAwait(false);
     }
 

@@ -137,6 +137,7 @@ internal sealed class GroupRouter
 
         // The gateway resets its node id when the connection ends.
         int node = gateway.Node;
+        long sent = _options.Runtime.NowMs;
         Task<ShardReply>? call = null;
         try
         {
@@ -149,6 +150,12 @@ internal sealed class GroupRouter
             {
                 gateway.OnShutdown();
                 attempt.FailedGateway = gateway;
+            }
+
+            if (reply.Status == ShardStatus.OutcomeUnknown && 2 * (_options.Runtime.NowMs - sent) > request.TimeoutMs)
+            {
+                // The node gave up waiting for a slow commit.
+                attempt.Time.Extend();
             }
 
             if (reply.Status == ShardStatus.NoSuchGroup)
@@ -165,6 +172,7 @@ internal sealed class GroupRouter
                 // The node may be partitioned from the others, which have a leader. The cached leader may be this node itself.
                 _leaders.TryRemove(group, out _);
                 attempt.FailedGateway = gateway;
+                gateway.OnNoLeader();
             }
 
             return reply;
@@ -199,8 +207,15 @@ internal sealed class GroupRouter
         }
     }
 
-    public static LatticeTimeoutException UnknownOutcome(string message, Exception? inner) =>
-        new($"{message} The write may have been applied, or may still be. Read the record before you repeat the write.", inner);
+    /// <param name="message">About the last attempt. If it says that nothing was done, that and its advice are left out.</param>
+    /// <param name="inner">The cause.</param>
+    /// <param name="more">Follows the message.</param>
+    public static LatticeTimeoutException UnknownOutcome(string message, Exception? inner, string more = "")
+    {
+        int claim = message.IndexOf("nothing was done", StringComparison.OrdinalIgnoreCase);
+        string cause = claim < 0 ? message : $"{message[..claim].TrimEnd(' ', ';', '.')}.";
+        return new($"{cause}{more} The write may have been applied, or may still be. Read the record before you repeat the write.", inner);
+    }
 
     private LatticeException Failure(Attempt attempt, TimeSpan within, Exception? inner)
     {
@@ -208,13 +223,14 @@ internal sealed class GroupRouter
         string after = inner is null
             ? ""
             : $" Timed out after {(within == LongestWrite ? within : _options.RequestTimeout).TotalSeconds:0.#} s.";
-        string message = (last?.Message is { Length: > 0 } said ? said : "The request was not answered.") + after;
+        string message = last?.Message is { Length: > 0 } said ? said : "The request was not answered.";
         if (attempt.MayBeApplied)
         {
             // The last attempt's answer is not enough: an earlier attempt may have been applied.
-            return UnknownOutcome(message, inner);
+            return UnknownOutcome(message, inner, after);
         }
 
+        message += after;
         return last?.Status switch
         {
             ShardStatus.Overloaded => new LatticeOverloadedException(message),

@@ -11,9 +11,10 @@ internal sealed class GroupWriter
     private readonly GroupRouter _router;
     private readonly LatticeClientOptions _options;
     private readonly BatchQueue<Pending> _queue;
+    private readonly Lazy<BatchQueue<Pending>> _urgent;
     private Lazy<Task<GroupSession>> _session;
 
-    private sealed class Pending(Command command, LatticeClientOptions options) : PendingRequest<CommandResult>(options)
+    private sealed class Pending(Command command, LatticeClientOptions options, long? began) : PendingRequest<CommandResult>(options, began)
     {
         public Command Command { get; } = command;
     }
@@ -26,15 +27,21 @@ internal sealed class GroupWriter
         _group = group;
         _router = router;
         _options = options;
-        _queue = new BatchQueue<Pending>(options, pending => WriteBatch.SizeOf(pending.Command), SendAsync);
+        _queue = NewQueue(yields: true);
+        _urgent = new(() => NewQueue(yields: false));
         _session = NewSession();
+
+        BatchQueue<Pending> NewQueue(bool yields) => new(options, pending => WriteBatch.SizeOf(pending.Command), SendAsync, yields);
     }
 
-    public async Task<CommandResult> WriteAsync(Command command, CancellationToken cancellation)
+    /// <param name="command">The command.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
+    /// <param name="began">When the call began of which this is a step or a repetition; null: now.</param>
+    public async Task<CommandResult> WriteAsync(Command command, CancellationToken cancellation, long? began = null)
     {
         EncodingLimits.Check(command);
-        var pending = new Pending(command, _options);
-        await _queue.AddAsync(pending, cancellation).ConfigureAwait(false);
+        var pending = new Pending(command, _options, began);
+        await (pending.IsUrgent ? _urgent.Value : _queue).AddAsync(pending, cancellation).ConfigureAwait(false);
         return await pending.WaitAsync(cancellation).ConfigureAwait(false);
     }
 

@@ -3,12 +3,20 @@ using System.Diagnostics;
 namespace Lattice.Client.Groups;
 
 /// <summary>A queued request. Its caller waits for at most <see cref="LatticeClientOptions.RequestTimeout"/> from its arrival.</summary>
-internal abstract class PendingRequest<TResult>(LatticeClientOptions options) : IThreadPoolWorkItem
+/// <param name="options">The client's options.</param>
+/// <param name="began">
+/// When the caller's call began, if this is not its first request. The last one may exceed the call's time by one attempt, so that it
+/// usually ends with a known outcome.
+/// </param>
+internal abstract class PendingRequest<TResult>(LatticeClientOptions options, long? began = null) : IThreadPoolWorkItem
 {
     // The call that carries the request ends at the same deadline with a more precise message. It gets time to report it.
     private static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(250);
 
-    private readonly long _arrived = options.Runtime.NowMs;
+    private readonly long _arrived = Math.Min(
+        options.Runtime.NowMs,
+        began + (long)options.AttemptTimeout.TotalMilliseconds ?? long.MaxValue
+    );
 
     private readonly TaskCompletionSource<TResult> _done = new();
     private TResult? _result;
@@ -17,6 +25,9 @@ internal abstract class PendingRequest<TResult>(LatticeClientOptions options) : 
 
     /// <summary>Trace context of the caller.</summary>
     public ActivityContext Caller { get; } = ClientActivity.Caller;
+
+    /// <inheritdoc cref="UrgentCalls.IsActive"/>
+    public bool IsUrgent { get; } = UrgentCalls.IsActive;
 
     /// <summary>Remaining time.</summary>
     public TimeSpan Left => options.RequestTimeout - TimeSpan.FromMilliseconds(options.Runtime.NowMs - _arrived);
@@ -40,7 +51,7 @@ internal abstract class PendingRequest<TResult>(LatticeClientOptions options) : 
 
     /// <summary>
     /// Completes the request. The caller continues on another thread, because the loop that answers a batch must not run callers'
-    /// code. Callers continue in the order of their answers.
+    /// code, except that of <see cref="UrgentCalls"/>. Callers continue in the order of their answers.
     /// </summary>
     public void Answer(TResult result) => Complete(result, null);
 
@@ -72,7 +83,14 @@ internal abstract class PendingRequest<TResult>(LatticeClientOptions options) : 
         if (!_isCompleted)
         {
             (_isCompleted, _result, _failure) = (true, result, failure);
-            options.Runtime.Queue(this);
+            if (IsUrgent)
+            {
+                ((IThreadPoolWorkItem)this).Execute();
+            }
+            else
+            {
+                options.Runtime.Queue(this);
+            }
         }
     }
 }

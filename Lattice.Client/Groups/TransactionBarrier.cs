@@ -3,9 +3,23 @@ using Lattice.Grains.Requests;
 
 namespace Lattice.Client.Groups;
 
+/// <summary>What may be wrong with the snapshots of a backup.</summary>
+[Flags]
+internal enum BackupDoubts
+{
+    None = 0,
+
+    /// <summary>They may lack writes that were acknowledged before the backup began.</summary>
+    Outdated = 1,
+
+    /// <summary>They may contain a transaction over groups in part.</summary>
+    PartialTransactions = 2,
+}
+
 /// <summary>
-/// Keeps the records of transactions over groups from changing while a backup takes its snapshots. A transaction that was committed before
-/// is then prepared or applied in every snapshot, and has its record until it is applied in all. No other one is applied in any.
+/// Keeps the records of transactions over groups from changing, and slots from moving, while a backup takes its snapshots. A transaction
+/// that was committed before is then prepared or applied in every snapshot, and has its record until it is applied in all. No other one is
+/// applied in any.
 /// </summary>
 internal sealed class TransactionBarrier(ShardMap map, ClusterWriter writer, GroupRouter router, LatticeClientOptions options)
 {
@@ -14,41 +28,57 @@ internal sealed class TransactionBarrier(ShardMap map, ClusterWriter writer, Gro
 
     // A backup must also be possible while a group has no majority.
     private static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
-    private readonly byte[] _id = BitConverter.GetBytes(options.Runtime.NextId());
-
-    /// <summary>Takes snapshots. Returns false if they may contain a transaction in part.</summary>
-    /// <param name="take">Takes the snapshots, and returns their applied indexes. Called once, even if the barrier fails.</param>
+    /// <summary>Takes snapshots, and repeats that until they are without doubt or the time is over.</summary>
+    /// <param name="take">Takes the snapshots in place of earlier ones, and returns their applied indexes. Called at least once.</param>
+    /// <param name="timeout">Time after which no further attempt begins.</param>
     /// <param name="cancellation">Cancels the call.</param>
-    public async Task<bool> RunAsync(Func<Task<IEnumerable<(uint Group, ulong Applied)>>> take, CancellationToken cancellation)
+    public async Task<BackupDoubts> RunAsync(
+        Func<Task<IEnumerable<(uint Group, ulong Applied)>>> take,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    )
     {
-        Topology known = await map.GetAsync(cancellation).ConfigureAwait(false);
-        if (known.Groups.Count == 1 || known.SlotsOf(known.Groups[0]) is null)
-        {
-            await take().ConfigureAwait(false);
-            return true;
-        }
+        long deadline = options.Runtime.NowMs + (long)timeout.TotalMilliseconds;
 
-        // The first group orders concurrent backups.
-        var required = new Dictionary<uint, ulong>();
-        bool isWhole =
-            await TryAsync(known.Groups.Take(1), group => RaiseAsync(known, group)).ConfigureAwait(false)
-            && await TryAsync(known.Groups.Skip(1), group => RaiseAsync(known, group)).ConfigureAwait(false)
-            && await TryAsync(known.Groups, group => ReadIndexAsync(known, group, required)).ConfigureAwait(false);
-        try
+        // The snapshot of a single group is atomic. It needs no write, so it also works on a full disk.
+        bool hasSeveralGroups = false;
+        while (true)
         {
-            IEnumerable<(uint Group, ulong Applied)> taken = await take().ConfigureAwait(false);
-            isWhole =
-                isWhole
-                && taken.All(snapshot => snapshot.Applied >= required.GetValueOrDefault(snapshot.Group))
-                && await TryAsync(known.Groups, group => ReadIndexAsync(known, group, [])).ConfigureAwait(false);
-        }
-        finally
-        {
-            isWhole &= await TryAsync(known.Groups, LowerAsync).ConfigureAwait(false);
-        }
+            Topology known = await map.GetAsync(cancellation).ConfigureAwait(false);
+            bool hasTransactions = known.SlotsOf(known.Groups[0]) is not null;
+            byte[]? id =
+                hasTransactions && (hasSeveralGroups || known.Groups.Count > 1) ? BitConverter.GetBytes(options.Runtime.NextId()) : null;
+            var required = new Dictionary<uint, ulong>();
+            (uint Group, ulong Applied)[]? taken = null;
+            bool isHeld = id is not null && await RaiseAsync(known, id).ConfigureAwait(false);
+            bool isCurrent = await TryAsync(known.Groups, group => ReadIndexAsync(known, group, required)).ConfigureAwait(false);
+            try
+            {
+                if ((isCurrent && (isHeld || id is null)) || options.Runtime.NowMs >= deadline)
+                {
+                    taken = [.. (await take().ConfigureAwait(false)).Where(snapshot => snapshot.Group != 0)];
+                    isCurrent = isCurrent && taken.All(snapshot => snapshot.Applied >= required.GetValueOrDefault(snapshot.Group));
+                    hasSeveralGroups = hasTransactions && taken.Length > 1;
+                }
+            }
+            finally
+            {
+                isHeld &= id is not null && await TryAsync(known.Groups, group => LowerAsync(group, id)).ConfigureAwait(false);
+            }
 
-        return isWhole;
+            BackupDoubts doubts =
+                (isCurrent ? BackupDoubts.None : BackupDoubts.Outdated)
+                | (!hasSeveralGroups || (isHeld && isCurrent) ? BackupDoubts.None : BackupDoubts.PartialTransactions);
+            if (taken is not null && (doubts == BackupDoubts.None || options.Runtime.NowMs >= deadline))
+            {
+                return doubts;
+            }
+
+            map.Refresh();
+            await Task.Delay(Pause, options.Runtime.Time, cancellation).ConfigureAwait(false);
+        }
     }
 
     // Below the feature level, there are no transactions over groups.
@@ -69,32 +99,44 @@ internal sealed class TransactionBarrier(ShardMap map, ClusterWriter writer, Gro
         }
     }
 
-    private async Task<bool> RaiseAsync(Topology known, uint group)
+    // The first group orders concurrent backups.
+    private async Task<bool> RaiseAsync(Topology known, byte[] id) =>
+        await TryAsync(known.Groups.Take(1), group => RaiseAsync(group, id)).ConfigureAwait(false)
+        && await TryAsync(known.Groups.Skip(1), group => RaiseAsync(group, id)).ConfigureAwait(false);
+
+    private async Task<bool> RaiseAsync(uint group, byte[] id)
     {
-        var raise = Operation.Put(SystemKeys.Barrier, _id, TimeToLive);
+        var isFree = Condition.IsAbsent(SystemKeys.Barrier);
         for (long began = options.Runtime.NowMs; options.Runtime.NowMs - began < StepTimeout.TotalMilliseconds; )
         {
-            if (HasSucceeded(await SendAsync(group, Condition.IsAbsent(SystemKeys.Barrier), raise).ConfigureAwait(false)))
+            CommandResult result = await SendAsync(group, isFree, Operation.Put(SystemKeys.Barrier, id, TimeToLive)).ConfigureAwait(false);
+            if (HasSucceeded(result))
             {
                 return true;
             }
 
-            await map.PauseAsync(RefusalReason.Busy, known, began, CancellationToken.None).ConfigureAwait(false);
+            // Version 0.3.0 let any client store a barrier that never expires.
+            isFree = result is { Status: CommandStatus.ConditionFailed, Records: [{ ExpiresAt: null } stuck] }
+                ? Condition.HasRevision(SystemKeys.Barrier, stuck.Revision)
+                : Condition.IsAbsent(SystemKeys.Barrier);
+            await Task.Delay(Pause, options.Runtime.Time).ConfigureAwait(false);
         }
 
         return false;
     }
 
     /// <summary>Returns false if the barrier has expired meanwhile.</summary>
-    private async Task<bool> LowerAsync(uint group) =>
+    private async Task<bool> LowerAsync(uint group, byte[] id) =>
         HasSucceeded(
-            await SendAsync(group, Condition.HasValue(SystemKeys.Barrier, _id), Operation.Delete(SystemKeys.Barrier)).ConfigureAwait(false)
+            await SendAsync(group, Condition.HasValue(SystemKeys.Barrier, id), Operation.Delete(SystemKeys.Barrier)).ConfigureAwait(false)
         );
 
     /// <summary>Returns false if slots have moved, perhaps to a group without the barrier.</summary>
     private async Task<bool> ReadIndexAsync(Topology known, uint group, Dictionary<uint, ulong> indexes)
     {
-        byte[] query = QueryBatch.EncodeScan(new ScanPage(SystemKeys.End, SystemKeys.End, 0, KeysOnly: true), known.SlotsOf(group));
+        byte[] query = known.SlotsOf(group) is { } slots
+            ? QueryBatch.EncodeScan(new ScanPage(SystemKeys.End, SystemKeys.End, 0, KeysOnly: true), slots)
+            : QueryBatch.EncodeGets([]);
         ReadOnlyMemory<byte> answer = await router
             .CallAsync(group, query, ReadConsistency.Linearizable, StepTimeout, CancellationToken.None)
             .ConfigureAwait(false);

@@ -24,7 +24,7 @@ internal static class MemoryRules
         foreach (ReadOnlyMemory<byte> key in command.Keys)
         {
             Limit(key.Length, MaxKeyBytes, RefusalReason.KeyTooLarge, "size of a key");
-            if (key.IsEmpty || SystemKeys.IsSystem(key.Span))
+            if (key.IsEmpty || SystemKeys.IsReserved(key.Span))
             {
                 throw new LatticeRequestException(RefusalReason.Malformed, "A key is empty or reserved. Use another key.");
             }

@@ -31,15 +31,22 @@ public static class WatchExtensions
     {
         WatchToken start = await client.GetWatchTokenAsync(range, cancellation).ConfigureAwait(false);
         Dictionary<ReadOnlyMemory<byte>, ulong>? known = new(KeyComparer.Instance);
-        await foreach (ScannedRecord found in client.ScanAsync(range.From, range.To, cancellation: cancellation).ConfigureAwait(false))
+        var meanwhile = new ChangeBuffer(client, range, start, options, cancellation);
+        await using (meanwhile.ConfigureAwait(false))
         {
-            // The copy does not keep the whole page in memory.
-            byte[] key = found.Key.ToArray();
-            known[key] = found.Record.Revision;
-            yield return new Change(ChangeKind.Put, key, found.Record.Revision) { Record = found.Record };
+            await foreach (ScannedRecord found in client.ScanAsync(range.From, range.To, cancellation: cancellation).ConfigureAwait(false))
+            {
+                // The copy does not keep the whole page in memory.
+                byte[] key = found.Key.ToArray();
+                known[key] = found.Record.Revision;
+                yield return new Change(ChangeKind.Put, key, found.Record.Revision) { Record = found.Record };
+            }
         }
 
-        IAsyncEnumerable<Change> changes = client.WatchAsync(range, start, options | WatchOptions.ReportProgress, cancellation);
+        IAsyncEnumerable<Change> changes = meanwhile
+            .TakeAll()
+            .ToAsyncEnumerable()
+            .Concat(client.WatchAsync(range, meanwhile.Position, options | WatchOptions.ReportProgress, cancellation));
         await foreach (Change change in changes.ConfigureAwait(false))
         {
             if (known is null)

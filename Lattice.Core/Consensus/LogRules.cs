@@ -3,6 +3,12 @@ namespace Lattice.Core.Consensus;
 /// <summary>Stateless invariants of a replica's log, checked wherever the log changes.</summary>
 internal static class LogRules
 {
+    /// <summary>Explains a committed entry that the leader does not have.</summary>
+    public const string LostEntries =
+        "Every leader holds all committed entries. Either other nodes have lost committed entries, for example by the rollback of a "
+        + "virtual machine, or the cluster was restored or recovered without this node. Keep a copy of its data directory, then "
+        + "start it with an empty one";
+
     /// <summary>The log includes every applied entry.</summary>
     public static void StateLiesWithin(ulong applied, ulong last)
     {
@@ -50,9 +56,7 @@ internal static class LogRules
                 Invariant.LeaderCompleteness,
                 $"The leader, node {leader}, holds entry {previous.Index} of term {previous.Term}",
                 $"that entry is committed here with term {own}",
-                "Every leader holds all committed entries. Either this replica belongs to an abandoned history of the group, or "
-                    + "one of the two nodes lost entries that it had acknowledged. Start a node that is left over from an abandoned "
-                    + "history with an empty data directory",
+                LostEntries,
                 leader
             );
         }
@@ -83,9 +87,7 @@ internal static class LogRules
                 Invariant.CommittedEntryKept,
                 $"The leader's entry {replacing.Index} of term {replacing.Term} would replace an entry of term {own}",
                 $"the commit index of this replica is {commit}",
-                "Every leader holds all committed entries. Either this replica and the leader belong to different histories of "
-                    + "the group, or one of them lost entries that it had acknowledged. Start a node that is left over from an "
-                    + "abandoned history with an empty data directory",
+                LostEntries,
                 leader
             );
         }

@@ -99,7 +99,10 @@ public sealed record Message
     /// <summary>Commit index of the sender. In a heartbeat it is limited to the entries that the receiver is known to hold.</summary>
     public ulong Commit { get; init; }
 
-    /// <summary>Whether the reply rejects the request. Digest: whether the sender knows that replicas differ at the entry.</summary>
+    /// <summary>
+    /// Whether the reply rejects the request. Digest: whether the sender knows that replicas differ at the entry. HeartbeatReply: whether
+    /// the sender declines leadership.
+    /// </summary>
     public bool Reject { get; init; }
 
     /// <summary>

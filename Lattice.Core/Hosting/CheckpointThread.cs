@@ -4,12 +4,16 @@ using Lattice.Core.Replication;
 namespace Lattice.Core.Hosting;
 
 /// <summary>
-/// Creates checkpoints after a number of entries, or when the log has grown by some segments. Afterwards writes a snapshot file
-/// if one is due.
+/// Creates checkpoints after a number of entries, when the log has grown by some segments, or after many deletions. Afterwards writes a
+/// snapshot file if one is due.
 /// </summary>
 internal sealed class CheckpointThread : IDisposable
 {
     private const int SegmentsBetween = 2;
+
+    // The engine frees the space of deleted records only after a flush, which a quiet node would not reach.
+    private const long RemovedBytesBetween = 16 << 20;
+    private static readonly TimeSpan PauseForRemovals = TimeSpan.FromSeconds(5);
 
     private readonly NodeCore _core;
     private readonly ReplicaHostOptions _options;
@@ -22,6 +26,8 @@ internal sealed class CheckpointThread : IDisposable
     private readonly SnapshotPacer _pacer = new();
     private readonly Thread _thread;
     private int _segmentsAfterLast;
+    private long _removedAtLast;
+    private TimeSpan _sinceLast;
     private bool _started;
 
     public CheckpointThread(
@@ -42,6 +48,8 @@ internal sealed class CheckpointThread : IDisposable
         _segmentsAfterLast = core.Log.SegmentCount;
         _thread = new Thread(Work) { Name = "lattice-checkpoints", IsBackground = true };
     }
+
+    private long RemovedBytes => _core.Replicas.Sum(replica => replica.Loop.State.RemovedBytes);
 
     public void Start()
     {
@@ -67,6 +75,7 @@ internal sealed class CheckpointThread : IDisposable
             while (!_stop.Wait(_options.CheckpointInterval))
             {
                 _ballast.Fill(_core.Space.Latest);
+                _sinceLast += _options.CheckpointInterval;
                 if (IsDue())
                 {
                     TryCheckpoint();
@@ -89,7 +98,9 @@ internal sealed class CheckpointThread : IDisposable
     {
         try
         {
+            long removed = RemovedBytes;
             _core.Checkpoints.Run();
+            (_removedAtLast, _sinceLast) = (removed, TimeSpan.Zero);
             Note();
             _pacer.Request();
         }
@@ -113,6 +124,11 @@ internal sealed class CheckpointThread : IDisposable
     private bool IsDue()
     {
         if (_core.Log.SegmentCount >= _segmentsAfterLast + SegmentsBetween)
+        {
+            return true;
+        }
+
+        if (_sinceLast >= PauseForRemovals && Math.Abs(RemovedBytes - _removedAtLast) >= RemovedBytesBetween)
         {
             return true;
         }

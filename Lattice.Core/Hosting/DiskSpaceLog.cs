@@ -84,7 +84,7 @@ internal sealed partial class DiskSpaceLog(DiskSpace space, Func<bool> refuses, 
         Level = LogLevel.Error,
         Message = "This node rejects writes: {Free} MiB are free on the volume of {Directory}, less than [storage] reserve_mb = {Reserve}. "
             + "Nodes with free space take over its groups. "
-            + "Reads, 'lattice admin compact-log', 'lattice admin snapshot' and a shutdown still work. "
+            + "Reads, deletes, 'lattice admin compact-log', 'lattice admin snapshot' and a shutdown still work. "
             + "Writes resume automatically when there is enough free space"
     )]
     private partial void LogShort(long free, string directory, long reserve);

@@ -48,6 +48,12 @@ public sealed record HostStatus
     /// <summary>Whether the node rejects writes because its volume is full.</summary>
     public bool DiskFull { get; init; }
 
+    /// <summary>How long the log's disk has not completed a flush; zero unless that is several election timeouts.</summary>
+    public TimeSpan LogStall { get; init; }
+
+    /// <summary>Peers that have the data of another cluster.</summary>
+    public IReadOnlyList<int> Strangers { get; init; } = [];
+
     /// <summary>Free space on that volume.</summary>
     public required VolumeSpace Volume { get; init; }
 }

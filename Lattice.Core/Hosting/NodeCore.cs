@@ -36,6 +36,7 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
     private readonly NodeHeartbeats _heartbeats;
     private readonly FlushWaiters _flushWaiters;
     private volatile int _level;
+    private int _ticksUntilNext = 1;
     private volatile bool _logDiskFull;
     private long _droppedFrames;
 
@@ -66,11 +67,18 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
         _flushWaiters = new FlushWaiters(wal);
         _level = Math.Max(Identity.Level, options.Levels.Oldest);
         _transport.UseLevel(_level);
+        _transport.UseCluster(Identity.ClusterId);
+        Stall = new LogStall(wal, options.Replica);
+        Strangers = new Strangers(options, _transport, devices.Time);
     }
 
     public WriteAheadLog Log { get; }
 
     public StateCheckpoints Checkpoints { get; }
+
+    public LogStall Stall { get; }
+
+    public Strangers Strangers { get; }
 
     /// <summary>Free space on the node's volume.</summary>
     public DiskSpace Space { get; }
@@ -107,6 +115,20 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
 
     /// <inheritdoc/>
     public bool DiskFull => _logDiskFull || Checkpoints.DiskFull || Space.IsShort;
+
+    /// <inheritdoc/>
+    public bool HasSpaceForDeletions => !_logDiskFull && !Checkpoints.DiskFull && Space.Latest.FreeBytes >= Space.Latest.ReserveBytes / 2;
+
+    /// <inheritdoc/>
+    public bool IsLogStalled => Stall.IsStalled;
+
+    /// <inheritdoc/>
+    public bool DeclinesLeadership => Stall.IsRecent || IsLeaving || Layer?.IsLoading == true;
+
+    public IReplicaLayer? Layer { get; set; }
+
+    /// <summary>Whether the node has handed over its leaderships because it is going to stop.</summary>
+    public bool IsLeaving { get; set; }
 
     /// <inheritdoc/>
     public bool StateDiskFull
@@ -161,7 +183,13 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
         int sender = FrameCodec.SenderOf(frame.Span);
         try
         {
-            Trace.Clock.Merge(FrameCodec.Open(frame, out ReadOnlyMemory<byte> messages));
+            ulong lamport = FrameCodec.Open(frame, out ReadOnlyMemory<byte> messages);
+            if (Strangers.IsForeign(sender, MessageCodec.ClusterOf(messages.Span), Identity.ClusterId))
+            {
+                return;
+            }
+
+            Trace.Clock.Merge(lamport);
             _levels.Heard(sender, FrameCodec.LevelsOf(frame.Span));
             _wallClock.Heard(sender, FrameCodec.WallClockOf(frame.Span));
             foreach ((uint group, Message message) in MessageCodec.Read(messages))
@@ -187,6 +215,8 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
     public int Tick()
     {
         Space.Look();
+        Stall.Tick(_ticksUntilNext, _logDiskFull);
+        Strangers.ThrowIfOutvoted(Identity.ClusterId);
         Replica[] replicas = _replicas.All;
         int ticks = _ticks.Tick(replicas);
         _tickSignal.Tick();
@@ -195,7 +225,7 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
         Find(0)?.Do(Catalog.IsFounded ? KeepLevel : _bootstrap.Tick);
         ticks = Catalog.IsFounded && !_moves.IsActive && !_cleanup.IsActive ? ticks : 1;
         _heartbeats.Tick(replicas, isBatch: ticks > 1);
-        return ticks;
+        return _ticksUntilNext = ticks;
     }
 
     /// <inheritdoc cref="ReplicaTicks.ReportUnreachable"/>
@@ -233,7 +263,11 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
     public void Schedule(Replica replica) => _scheduler.Schedule(replica);
 
     /// <inheritdoc/>
-    public void JoinedCluster(ulong clusterId) => _identity.JoinCluster(clusterId);
+    public void JoinedCluster(ulong clusterId)
+    {
+        _identity.JoinCluster(clusterId);
+        _transport.UseCluster(clusterId);
+    }
 
     /// <inheritdoc/>
     public void ReplicaRetired(uint group)

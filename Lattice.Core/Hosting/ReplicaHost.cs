@@ -7,6 +7,7 @@ using Lattice.Core.Log;
 using Lattice.Core.Replication;
 using Lattice.Core.Telemetry;
 using Lattice.Core.Tracing;
+using Lattice.Grains.Requests;
 
 namespace Lattice.Core.Hosting;
 
@@ -27,6 +28,7 @@ public sealed class ReplicaHost : IAsyncDisposable
     private readonly CheckpointThread _checkpoints;
     private readonly ScrubThread _scrub;
     private readonly DiskSpaceLog _space;
+    private readonly NodeConditionLog _conditions;
     private readonly HostLogObserver _logObserver;
     private readonly LeaderWriter _writer = new();
     private readonly TaskCompletionSource<Exception> _fatal = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -64,6 +66,7 @@ public sealed class ReplicaHost : IAsyncDisposable
         var snapshots = new SnapshotFileStore(_core, options.Node, devices.Disk, devices.Time);
         _checkpoints = new CheckpointThread(_core, options, snapshots, ballast, () => LoggedBytes, FailDiverged);
         _space = new DiskSpaceLog(_core.Space, () => _core.DiskFull, devices.Logger);
+        _conditions = new NodeConditionLog(_core, options.Node.DataDirectory, devices.Logger);
         _scrub = new ScrubThread(_core, options, devices.Disk, devices.Time, FailDiverged);
         var compaction = new LogCompaction(_core, ballast, devices.Time);
         Administration = new NodeAdministration(this, _core, options.Node, devices, _log, snapshots, compaction, _scrub);
@@ -95,6 +98,13 @@ public sealed class ReplicaHost : IAsyncDisposable
     public Func<uint, ReadOnlyMemory<byte>, Task<Outcome>> WriteToLeader
     {
         set => _writer.Send = value;
+    }
+
+    /// <summary>Data above the records; null: there is none.</summary>
+    public IReplicaLayer? Layer
+    {
+        get => _core.Layer;
+        set => _core.Layer = value;
     }
 
     /// <summary>Operators' actions.</summary>
@@ -231,6 +241,27 @@ public sealed class ReplicaHost : IAsyncDisposable
     /// <summary>Reports a finding of code that reads the node's state outside of its loops: the node has to stop.</summary>
     public void ReportFatal(Exception reason) => FailDiverged(reason);
 
+    /// <summary>
+    /// Returns the slots that the catalog assigns to a group that this node leads, and that the group does not have. That only happens if
+    /// groups were restored from different moments.
+    /// </summary>
+    public ILookup<uint, int> FindUnservedSlots()
+    {
+        SystemCatalog catalog = Catalog;
+        Dictionary<uint, SlotSet?> led = _core
+            .Replicas.Select(replica => replica.Status)
+            .Where(status => status is { Role: RaftRole.Leader, Group: not 0 } && (catalog.HasMoves || status.Slots is not null))
+            .ToDictionary(status => status.Group, status => status.Slots?.Held);
+        return Enumerable
+            .Range(0, led.Count == 0 ? 0 : SlotHash.Slots)
+            .Where(slot =>
+                led.TryGetValue(catalog.GroupOf(slot) ?? 0, out SlotSet? held)
+                && !(held?.Contains(slot) ?? catalog.FirstGroupOf(slot) == catalog.GroupOf(slot))
+                && !catalog.Moves.Any(move => move.Contains(slot))
+            )
+            .ToLookup(slot => catalog.GroupOf(slot) ?? 0);
+    }
+
     public HostStatus Status() =>
         new()
         {
@@ -248,8 +279,19 @@ public sealed class ReplicaHost : IAsyncDisposable
             SyncTime = _logObserver.SyncTime,
             DroppedFrames = _core.DroppedFrames,
             DiskFull = _core.DiskFull,
+            LogStall = _core.Stall.Duration,
+            Strangers = [.. _core.Strangers.All.Keys.Order()],
             Volume = _core.Space.Latest,
         };
+
+    /// <summary>Transfers leaderships and declines further ones. The replicas follow until <see cref="StopAsync"/>.</summary>
+    public Task HandOverAsync(CancellationToken cancellation)
+    {
+        _core.IsLeaving = true;
+        return _ticks is null || Volatile.Read(ref _stopped) != 0
+            ? Task.CompletedTask
+            : new HostShutdown(_core, _options, _time, Fatal).TransferLeadershipsAsync(cancellation);
+    }
 
     /// <summary>Transfers leaderships, answers waiting requests, and makes everything durable.</summary>
     public async Task StopAsync(CancellationToken cancellation = default)
@@ -325,6 +367,7 @@ public sealed class ReplicaHost : IAsyncDisposable
         int next = _core.Tick();
         _workers.FlushAfterTick();
         _space.LogChanges();
+        _conditions.LogChanges();
         return next;
     }
 

@@ -167,6 +167,11 @@ internal sealed class ScrubThread : IDisposable
             Scrub(replicas[i]);
         }
 
+        if (_core.Layer?.Verify() is { } finding)
+        {
+            Found(finding);
+        }
+
         Begin("log", parts - 2, parts);
         ScrubLog();
         Begin("snapshot files", parts - 1, parts);

@@ -12,7 +12,7 @@ namespace Lattice.Core.Hosting;
 /// <item>The target records that it receives the slots. The source begins to remember which of their records change.</item>
 /// <item>The records are copied, then again those that changed meanwhile, until few are left (<see cref="CatchUp"/>). The target verifies
 /// each page (<see cref="CopyDigest"/>).</item>
-/// <item>The source gives the slots up. From here on no group serves them.</item>
+/// <item>The source gives the slots up, unless a backup takes its snapshots. From here on no group serves them.</item>
 /// <item>The target gets the last changes. The source verifies the copy against its stored digests. Then the target owns the slots.</item>
 /// <item>The catalog assigns the slots to the target, and the source deletes their records.</item>
 /// </list>
@@ -34,10 +34,16 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
     // Above this, the first pass waits. It is half of what the journal can remember.
     private const double MaxPages = MoveJournal.MaxKeys / 2 / SlotReader.MaxOperations;
 
+    // As much as the clock of a group may change with its leader.
+    private const ulong ClockToleranceMs = 500;
+
     private readonly SlotSet _slots = SlotSet.Of(order.Contains);
 
     // Reported only after the slots are back, because a pause follows the report.
     private SlotMoveException? _failure;
+
+    // Whether the failure would recur for a long time, so that the order is dropped.
+    private bool _isCancelled;
 
     // The term in which this node began to copy.
     private ulong? _term;
@@ -67,7 +73,8 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
         {
             throw new SlotMoveException(
                 $"An attempt to move slots from group {order.From} to group {order.To} was ended, and its copy is discarded. "
-                    + $"{_failure.Message} No data is lost. If this repeats, check the nodes of both groups with 'lattice admin verify'.",
+                    + $"{_failure.Message} No data is lost."
+                    + (_isCancelled ? "" : " If this repeats, check the nodes of both groups with 'lattice admin verify'."),
                 _failure
             );
         }
@@ -110,7 +117,7 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
 
         if (_failure is not null)
         {
-            return true;
+            return !_isCancelled || await CompleteAsync(own, isDone: false).ConfigureAwait(false);
         }
 
         try
@@ -130,33 +137,33 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
         SlotTable? receiving = await target
             .ReplaceAsync(to, to with { Move = new SlotMove(SlotMoveRole.Target, order.From, _slots) }, [])
             .ConfigureAwait(false);
-        if (receiving is null)
+        if (receiving is null || !await CheckClocksAsync(receiving).ConfigureAwait(false))
         {
             return false;
         }
 
         MoveJournal journal = await ReadAsync(group => group.State.Journal = new MoveJournal(_slots)).ConfigureAwait(false);
         receiving = await CopyAsync(receiving, journal).ConfigureAwait(false);
-        receiving = await CopyChangesAsync(receiving, journal, new CatchUp(journal, FewPages).IsDone).ConfigureAwait(false);
-        if (receiving is null || journal.IsIncomplete)
+        SlotTable giving = own with { Owned = own.Owned.Except(_slots), Move = new SlotMove(SlotMoveRole.Source, order.To, _slots) };
+        SlotTable? given = null;
+        while (given is null)
         {
-            return false;
-        }
+            if (receiving is null || !await CheckClocksAsync(receiving).ConfigureAwait(false))
+            {
+                return false;
+            }
 
-        SlotTable? given = await source
-            .Table.ReplaceAsync(
-                own,
-                own with
-                {
-                    Owned = own.Owned.Except(_slots),
-                    Move = new SlotMove(SlotMoveRole.Source, order.To, _slots),
-                },
-                []
-            )
-            .ConfigureAwait(false);
-        if (given is null)
-        {
-            return false;
+            receiving = await CopyChangesAsync(receiving, journal, new CatchUp(journal, FewPages).IsDone).ConfigureAwait(false);
+            if (receiving is null || journal.IsIncomplete)
+            {
+                return false;
+            }
+
+            given = await source.Table.ReplaceAsync(own, giving, [], Condition.IsAbsent(SystemKeys.Barrier)).ConfigureAwait(false);
+            if (given is null && !await WaitForBackupAsync(own).ConfigureAwait(false))
+            {
+                return false;
+            }
         }
 
         receiving = await CopyChangesAsync(receiving, journal, _ => journal.Count == 0).ConfigureAwait(false);
@@ -166,6 +173,44 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
         }
 
         return await CompleteAsync(given, isDone: true).ConfigureAwait(false);
+    }
+
+    /// <summary>Waits a moment. Returns false if it was not a backup that kept the source from giving up its slots.</summary>
+    private async Task<bool> WaitForBackupAsync(SlotTable own)
+    {
+        await source.NextTickAsync().ConfigureAwait(false);
+        return await source.Table.ReadAsync().ConfigureAwait(false) == own;
+    }
+
+    /// <summary>
+    /// Records keep their expiry times, and the target continues with the later of both clocks. So the records of the group whose clock is
+    /// behind would expire early. Returns false if the move was interrupted.
+    /// </summary>
+    /// <exception cref="SlotMoveException">The clocks differ.</exception>
+    private async Task<bool> CheckClocksAsync(SlotTable receiving)
+    {
+        ulong before = await ReadSourceClockAsync().ConfigureAwait(false);
+        if (await target.ReadClockAsync(receiving).ConfigureAwait(false) is not { } other)
+        {
+            return false;
+        }
+
+        ulong after = await ReadSourceClockAsync().ConfigureAwait(false);
+        _isCancelled = other > after + ClockToleranceMs || (other + ClockToleranceMs < before && !receiving.Owned.IsEmpty);
+        return !_isCancelled
+            ? true
+            : throw new SlotMoveException(
+                $"The clocks of the groups differ by {(other > after ? other - after : before - other) / 1000.0:0.#} s, so records would "
+                    + "expire early. The move is cancelled. Check the clocks of the nodes, and repeat it when 'lattice status' shows no "
+                    + "clock that is ahead."
+            );
+    }
+
+    private async Task<ulong> ReadSourceClockAsync()
+    {
+        // The clock of the state only advances with an entry.
+        await source.Table.ReadAsync().ConfigureAwait(false);
+        return await source.RunAsync(static group => group.State.ClockMs).ConfigureAwait(false);
     }
 
     /// <summary>Makes the target own the slots, if it has the records of the source. Returns false if the move was interrupted.</summary>

@@ -78,6 +78,12 @@ internal sealed class SlotMoves(IGroupWriter? writer, INodeScheduler scheduler, 
     private static async Task DeleteLeftoversAsync(LocalGroup group)
     {
         SlotTable table = await group.Table.ReadAsync().ConfigureAwait(false);
+        if (!table.HasLeftovers)
+        {
+            // The status was that of an earlier entry. Another version of the table would mislead the watches that follow a move.
+            return;
+        }
+
         byte[]? next = [];
         while (next is not null)
         {

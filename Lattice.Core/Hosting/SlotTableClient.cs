@@ -19,6 +19,8 @@ internal sealed class SlotMoveException(string message, Exception? cause = null)
 /// <param name="pause">Completes when it is time for another attempt.</param>
 internal sealed class SlotTableClient(SlotTable initial, Func<ReadOnlyMemory<byte>, Task<Outcome>> send, Func<Task> pause)
 {
+    private static readonly TimeSpan Ages = TimeSpan.FromDays(365 * 500);
+
     private static ReadOnlyMemory<byte> Key => default;
 
     /// <summary>Reads the current table.</summary>
@@ -27,6 +29,16 @@ internal sealed class SlotTableClient(SlotTable initial, Func<ReadOnlyMemory<byt
 
     /// <summary>Reads the revision at which the current table was written.</summary>
     public async Task<ulong> ReadRevisionAsync() => (await GetAsync(Key).ConfigureAwait(false))?.Revision ?? 0;
+
+    /// <summary>
+    /// Reads the clock of a group that has a stored table; null if it has another one. No result contains the clock. So this writes the
+    /// table again with a time to live that never ends, and subtracts that from its expiry.
+    /// </summary>
+    public async Task<ulong?> ReadClockAsync(SlotTable expected) =>
+        await ExecuteAsync(expected, [Operation.Put(Key, expected.Encode(), Ages)]).ConfigureAwait(false)
+        && await GetAsync(Key).ConfigureAwait(false) is { ExpiresAt: { } expiry }
+            ? (ulong)(expiry - Ages).ToUnixTimeMilliseconds()
+            : null;
 
     /// <summary>Makes the group record the topics of another one.</summary>
     public async Task AddTopicsAsync(TopicTable others)
@@ -47,11 +59,16 @@ internal sealed class SlotTableClient(SlotTable initial, Func<ReadOnlyMemory<byt
         (await ExecuteAsync(new Command([Is(expected)], operations)).ConfigureAwait(false)).Status == CommandStatus.Done;
 
     /// <summary>Executes the operations and replaces the table, if the group has the expected one.</summary>
-    /// <returns>The new table; null if the group has another one.</returns>
-    public async Task<SlotTable?> ReplaceAsync(SlotTable expected, SlotTable next, IReadOnlyList<Operation> operations)
+    /// <returns>The new table; null if the group has another one, or another condition does not hold.</returns>
+    public async Task<SlotTable?> ReplaceAsync(
+        SlotTable expected,
+        SlotTable next,
+        IReadOnlyList<Operation> operations,
+        params Condition[] also
+    )
     {
         next = next with { Version = expected.Version + 1 };
-        CommandResult result = await ExecuteAsync(new Command([Is(expected)], [.. operations, Operation.Put(Key, next.Encode())]))
+        CommandResult result = await ExecuteAsync(new Command([Is(expected), .. also], [.. operations, Operation.Put(Key, next.Encode())]))
             .ConfigureAwait(false);
 
         // An earlier attempt may have succeeded without an answer.

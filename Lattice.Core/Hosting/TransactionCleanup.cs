@@ -16,7 +16,10 @@ internal sealed class TransactionCleanup(Func<ITransactionGroups> groups, INodeS
     private const int TicksUntilRecovery = 10;
 
     private const int TicksAfterFailure = 100;
-    private const int Concurrency = 32;
+    private const int Concurrency = 256;
+
+    // After this many failures, the next tick begins again.
+    private const int MaxFailedLeases = 100_000;
 
     private readonly Dictionary<(uint Group, bool IsForLeases), Task> _running = [];
 
@@ -85,21 +88,35 @@ internal sealed class TransactionCleanup(Func<ITransactionGroups> groups, INodeS
             .ConfigureAwait(false);
     }
 
+    /// <summary>Each round takes the leases that ended last, so that a new end does not wait behind a backlog.</summary>
     private async Task ReleaseAsync(Replica replica)
     {
-        ulong[] leases = await ReadAsync(replica, static state => state.SystemRecords.EndedLeases(state.Slots)).ConfigureAwait(false);
-        await ForEachAsync(leases, lease => ReleaseAsync(replica, lease)).ConfigureAwait(false);
+        var failed = new HashSet<ulong>();
+        while (await ReadAsync(replica, Next).ConfigureAwait(false) is [_, ..] leases)
+        {
+            bool[] released = await Task.WhenAll(leases.Select(lease => TryReleaseAsync(replica, lease))).ConfigureAwait(false);
+            failed.UnionWith(leases.Where((_, i) => !released[i]));
+        }
+
+        ulong[] Next(StateMachine state) =>
+            failed.Count >= MaxFailedLeases ? [] : [.. state.SystemRecords.EndedLeases(state.Slots).Except(failed).Take(Concurrency)];
     }
 
-    private async Task ReleaseAsync(Replica replica, ulong lease)
+    private async Task<bool> TryReleaseAsync(Replica replica, ulong lease)
     {
         Command release = await ReadAsync(replica, state =>
                 LeaseCommands.Release(state.SystemRecords.AttachmentsOfEnded(lease, state.Slots))
             )
             .ConfigureAwait(false);
-        if (release.Keys.Any())
+        try
         {
-            await new TransactionCoordinator(groups()).ExecuteAsync(release).ConfigureAwait(false);
+            return release.Keys.Any()
+                && await new TransactionCoordinator(groups()).ExecuteAsync(release).ConfigureAwait(false) is { Status: CommandStatus.Done };
+        }
+        catch (TimeoutException)
+        {
+            // A group is unavailable, or a key is locked. The other leases may not need them.
+            return false;
         }
     }
 }

@@ -32,6 +32,9 @@ internal sealed class ClientRequests
     private readonly SessionIdleTracker _sessionIdle;
     private readonly GroupClock _clock;
 
+    // Removed bytes of the state when this leader proposed an entry for expired records; null: none is under way.
+    private long? _expiringFrom;
+
     public ClientRequests(
         ReplicaComponents components,
         ReplicaSettings settings,
@@ -137,12 +140,27 @@ internal sealed class ClientRequests
         {
             // During a leadership transfer, clients should look for the new leader instead of failing.
             bool isLeaving = _raft.TransferTarget != 0;
-            Refused(_writes.WaitingCount, isLeaving ? RefusalCause.NotLeader : RefusalCause.DiskFull);
-            _writes.RefuseWaiting(isLeaving ? OutcomeKind.NotLeader : OutcomeKind.DiskFull, _raft.Leader);
+            int waiting = _writes.WaitingCount;
+            _writes.RefuseWaiting(
+                isLeaving ? OutcomeKind.NotLeader : OutcomeKind.DiskFull,
+                _raft.Leader,
+                exceptDeletions: !isLeaving && _context.HasSpaceForDeletions
+            );
+            Refused(waiting - _writes.WaitingCount, isLeaving ? RefusalCause.NotLeader : RefusalCause.DiskFull);
         }
-        else if (_writes.WaitingCount > 0)
+
+        if (_writes.WaitingCount > 0)
         {
             Refused(_writes.Propose(_raft, Stamp(), _context.Level, IdleSince), RefusalCause.Overloaded);
+        }
+        else if (_expiringFrom is { } before && _raft.AppliedIndex == _raft.LastIndex)
+        {
+            // An entry removes a limited number of records, so the next one follows at once. Records that are locked or move remain.
+            _expiringFrom = null;
+            if (_state.NextExpiryMs <= _state.ClockMs && _state.RemovedBytes > before && !IsStopped)
+            {
+                ExpireRecords();
+            }
         }
 
         _queries.Ask(_raft, _state.Applied, applier.ComparedIndex);
@@ -226,6 +244,7 @@ internal sealed class ClientRequests
         )
         {
             _raft.Propose(EntryPayload.Encode(now, [], _context.Level, IdleSince), out _);
+            _expiringFrom = _state.RemovedBytes;
         }
     }
 

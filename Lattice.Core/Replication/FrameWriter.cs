@@ -28,9 +28,15 @@ public sealed class FrameWriter
     /// <param name="levels">Supported feature levels; null: those of this binary.</param>
     /// <param name="calendarMs">The node's wall clock time in milliseconds since 1970; 0: omitted, because the cluster's feature
     /// level does not support it.</param>
+    /// <param name="clusterId">The node's cluster; 0: it has none yet.</param>
     /// <returns>The frame, valid until <see cref="Clear"/>.</returns>
-    public ReadOnlyMemory<byte> Seal(int node, LamportClock clock, LevelRange? levels = null, ulong calendarMs = 0)
+    public ReadOnlyMemory<byte> Seal(int node, LamportClock clock, LevelRange? levels = null, ulong calendarMs = 0, ulong clusterId = 0)
     {
+        if (clusterId != 0)
+        {
+            MessageCodec.WriteCluster(_buffer, clusterId);
+        }
+
         if (calendarMs != 0)
         {
             BinaryPrimitives.WriteUInt64LittleEndian(_buffer.GetSpan(FrameCodec.WallClockBytes), calendarMs);

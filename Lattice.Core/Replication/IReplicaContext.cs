@@ -13,6 +13,15 @@ internal interface IReplicaContext
     /// <summary>Whether the node's volume has too little free space for more writes.</summary>
     bool DiskFull { get; }
 
+    /// <summary>Whether deletions are accepted although <see cref="DiskFull"/>. They may use half of the reserve.</summary>
+    bool HasSpaceForDeletions { get; }
+
+    /// <summary>Whether the log has not been flushed for several election timeouts, although records wait for it.</summary>
+    bool IsLogStalled { get; }
+
+    /// <summary>Whether this node would be a bad leader at present. It still leads if it wins an election.</summary>
+    bool DeclinesLeadership { get; }
+
     /// <summary>Whether the state's volume was full when it was last written.</summary>
     bool StateDiskFull { set; }
 

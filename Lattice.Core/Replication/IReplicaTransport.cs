@@ -23,4 +23,7 @@ public interface IReplicaTransport
 
     /// <summary>Uses the frame format of a feature level. Thread-safe.</summary>
     void UseLevel(int level) { }
+
+    /// <summary>Names a cluster in all further frames. Thread-safe.</summary>
+    void UseCluster(ulong clusterId) { }
 }

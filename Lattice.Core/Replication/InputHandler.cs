@@ -87,6 +87,7 @@ internal sealed class InputHandler(
                 break;
             case MessageKind.HeartbeatReply:
                 diskSpace.OnHeartbeatReply(message);
+                balancer.OnHeartbeatReply(message);
                 raft.Step(message);
                 break;
             case MessageKind.Join:

@@ -18,6 +18,9 @@ public static class MessageCodec
 
     private const int FixedBytes = 4 + 1 + 1 + 4 + 2 + 4 + 4 + 8 + 8;
 
+    // Offset of the receiver, which the sender's incarnation follows.
+    private const int ToAt = FixedBytes - 8 - 8 - 4;
+
     // Index, term, kind, checksum, length of the payload.
     private const int EntryBytes = 8 + 8 + 1 + 8 + 4;
 
@@ -109,6 +112,28 @@ public static class MessageCodec
         }
 
         frame.Advance(size);
+    }
+
+    /// <summary>
+    /// Ends the messages of a frame with the id of the sender's cluster. It takes the place of the incarnation in a message to node 0,
+    /// which every version skips.
+    /// </summary>
+    internal static void WriteCluster(IBufferWriter<byte> frame, ulong clusterId) =>
+        Write(frame, 0, new Message { Kind = MessageKind.NodeHeartbeat, FromIncarnation = clusterId });
+
+    /// <summary>The id that <see cref="WriteCluster"/> added to the messages; 0: none.</summary>
+    internal static ulong ClusterOf(ReadOnlySpan<byte> messages)
+    {
+        while (
+            messages.Length > FixedBytes && BinaryPrimitives.ReadUInt32LittleEndian(messages) is var length && length < messages.Length - 4
+        )
+        {
+            messages = messages[(4 + (int)length)..];
+        }
+
+        return messages.Length == FixedBytes && BinaryPrimitives.ReadUInt32LittleEndian(messages[ToAt..]) == 0
+            ? BinaryPrimitives.ReadUInt64LittleEndian(messages[(ToAt + 4)..])
+            : 0;
     }
 
     /// <summary>Decodes the messages of a frame in order. Payloads reference the frame, which must not change afterwards.</summary>

@@ -9,6 +9,7 @@ internal sealed class MessageSender : IDisposable
     private readonly ReplicaComponents _components;
     private readonly IReplicaTransport _transport;
     private readonly ReplicaDiskSpace _diskSpace;
+    private readonly LeaderBalancer _balancer;
     private readonly MembershipController _membership;
     private readonly ReplicaTrace _trace;
     private readonly SnapshotStreams _streams;
@@ -19,6 +20,7 @@ internal sealed class MessageSender : IDisposable
         TimeProvider time,
         IReplicaTransport transport,
         ReplicaDiskSpace diskSpace,
+        LeaderBalancer balancer,
         MembershipController membership,
         ReplicaTrace trace
     )
@@ -26,6 +28,7 @@ internal sealed class MessageSender : IDisposable
         _components = components;
         _transport = transport;
         _diskSpace = diskSpace;
+        _balancer = balancer;
         _membership = membership;
         _trace = trace;
 
@@ -55,7 +58,7 @@ internal sealed class MessageSender : IDisposable
             if (messages[i].Kind != MessageKind.Snapshot)
             {
                 _trace.Sends(messages[i]);
-                _transport.Send(_components.Group, hibernation.Mark(_diskSpace.Mark(messages[i])));
+                _transport.Send(_components.Group, hibernation.Mark(_balancer.Mark(_diskSpace.Mark(messages[i]))));
             }
             else if (!applier.MayServe)
             {

@@ -51,7 +51,8 @@ internal sealed class ReplicaLoop : IDisposable
         _trace = new ReplicaTrace(components.Trace, components.Group);
         _diskSpace = new ReplicaDiskSpace(settings, context);
         _membership = new MembershipController(Group, context);
-        _sender = new MessageSender(components, settings, time, transport, _diskSpace, _membership, _trace);
+        var balancer = new LeaderBalancer(components.Group, settings, context, _diskSpace);
+        _sender = new MessageSender(components, settings, time, transport, _diskSpace, balancer, _membership, _trace);
         _appender = new LogAppender(components, time);
         _requests = new ClientRequests(components, settings, time, context, inbox, _diskSpace, _trace, Counters);
         _applier = new EntryApplier(components, settings, context, time, _trace, Counters, _sender.SendOutsideRaft, _requests);
@@ -59,7 +60,6 @@ internal sealed class ReplicaLoop : IDisposable
         _trace.Opened(Raft);
         _reporter = new ReplicaReporter(components, context, time, inbox, Counters);
         _reporter.Publish(GetStatus());
-        var balancer = new LeaderBalancer(components.Group, settings, context, _diskSpace);
         var handler = new InputHandler(
             Raft,
             context,

@@ -4,6 +4,7 @@ using Lattice.Core.Consensus;
 using Lattice.Core.State;
 using Lattice.Core.Telemetry;
 using Lattice.Core.Wire;
+using Lattice.Grains.Requests;
 
 namespace Lattice.Core.Replication;
 
@@ -211,13 +212,36 @@ internal sealed class WriteQueue(
     }
 
     /// <summary>Rejects all writes that are not in an entry yet.</summary>
-    public void RefuseWaiting(OutcomeKind kind, int leader)
+    /// <param name="exceptDeletions">Whether batches that store nothing go on waiting.</param>
+    public void RefuseWaiting(OutcomeKind kind, int leader, bool exceptDeletions = false)
     {
-        while (_waiting.TryDequeue(out Waiting write))
+        for (int left = _waiting.Count; left > 0 && _waiting.TryDequeue(out Waiting write); left--)
         {
+            if (exceptDeletions && OnlyDeletes(write.Batch.Span))
+            {
+                _waiting.Enqueue(write);
+                continue;
+            }
+
             inbox.WriteDone(write.Batch.Length);
             write.Completed(Outcome.Failed(kind, leader));
         }
+    }
+
+    private static bool OnlyDeletes(ReadOnlySpan<byte> batch)
+    {
+        var command = new ParsedCommand();
+        bool deletes = WriteBatchReader.TryReadHeader(batch, out WriteBatchReader reader);
+        for (int i = 0; deletes && i < reader.Count; i++)
+        {
+            deletes = reader.TryRead(command) && command.Phase is not (TransactionPhase.Prepare or TransactionPhase.Inspect);
+            foreach (ref readonly ParsedOperation operation in command.Operations)
+            {
+                deletes &= operation.Kind is OperationKind.Delete or OperationKind.Get;
+            }
+        }
+
+        return deletes;
     }
 
     private int TakeBatch()

@@ -1,3 +1,4 @@
+using Lattice.Core.Consensus;
 using Lattice.Core.Divergences;
 
 namespace Lattice.Core.Reports;
@@ -29,6 +30,9 @@ internal static class RecommendedActions
             DivergenceClass.NondeterministicCommand =>
                 $"Entry {report.Index} of group {report.Group} had a different effect on node {report.Node} than on the other replicas, "
                     + $"though all executed the same command{Keys(report, " on ")}.",
+            DivergenceClass.ProtocolViolation when HasLostEntries(report) =>
+                $"Node {report.Node} and the leader of group {report.Group} have different histories. Another node has probably lost "
+                    + "committed entries: it was rolled back to a snapshot of its machine or volume, or its disk ignores flushes.",
             DivergenceClass.ProtocolViolation => report.Detection.Rule is { } rule
                 ? $"Consensus of group {report.Group} violated the invariant '{rule}', detected by node {report.Node}."
                 : $"Consensus of group {report.Group} violated an invariant, detected by node {report.Node}.",
@@ -55,6 +59,9 @@ internal static class RecommendedActions
             DivergenceClass.NondeterministicCommand =>
                 "Keep the report and send it to the maintainers of Lattice: the effect of a command must only depend on the log. "
                     + "Do not send the reported command again until all nodes run a patched version.",
+            DivergenceClass.ProtocolViolation when HasLostEntries(report) =>
+                $"Keep a copy of the data directory of node {report.Node}: it may have the only copy of acknowledged writes. "
+                    + "Find the node that was rolled back. Then decide which history the cluster continues with.",
             DivergenceClass.ProtocolViolation => "Keep the reports and traces of all nodes, and send them to the maintainers of Lattice. "
                 + "Check that no two processes run with the same node id, "
                 + "and that no data directory was copied from one node to another.",
@@ -87,6 +94,9 @@ internal static class RecommendedActions
                     + $"Then verify its data: 'lattice admin verify {report.Node}'.",
                 "Document the incident, with its cause and its fix.",
             ];
+
+    private static bool HasLostEntries(DivergenceReport report) =>
+        report.Detection.Rule is nameof(Invariant.CommittedEntryKept) or nameof(Invariant.LeaderCompleteness);
 
     /// <summary>Steps without a majority. No node has stopped, and none may be cleared, because the correct replica is unknown.</summary>
     private static IReadOnlyList<string> StepsOfAll(DivergenceReport report) =>

@@ -93,7 +93,7 @@ internal sealed class ChangeHistory(RecordStore store)
             for (int i = 0; i < _lastRead.Changes.Count; i++)
             {
                 StoredChange change = _lastRead.Changes[i];
-                if (change.Kind == StoredChangeKind.Moved || query.Contains(change.Key.Span))
+                if (change.Kind == StoredChangeKind.Moved || (query.Contains(change.Key.Span) && !SystemKeys.IsOfEtcd(change.Key.Span)))
                 {
                     found.Add((new ChangePosition(record, (uint)i), query.WithPrevious ? change : change with { Previous = null }));
                 }

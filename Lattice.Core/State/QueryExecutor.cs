@@ -238,6 +238,12 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
 
             _scanned += CostOfScan;
             ReadOnlySpan<byte> next = WritePage(store, from, locked is null ? to : locked, new PageLimits(limit, bytes, keysOnly, clockMs));
+            if (locked is not null && next.IsEmpty && SlotHash.OfRange(from, to) is not null)
+            {
+                // Records with one tag change together, so a page of them shows one moment.
+                return (RefusalReason.Busy, LockedKeys.Message(locked));
+            }
+
             _result.Bytes16(next.IsEmpty ? locked : next);
         }
 
@@ -304,9 +310,10 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
         return next;
     }
 
-    /// <summary>Whether clients cannot see a stored record: the slot table, and records of slots that the group does not own.</summary>
+    /// <summary>Whether scans skip a stored record: etcd's journal, the slot table, and records of other groups' slots.</summary>
     private bool IsHidden(ReadOnlySpan<byte> key) =>
-        slots.Table is { } table && (key.IsEmpty || (table.HasForeignRecords && !table.Owned.Contains(SlotHash.SlotOf(key))));
+        SystemKeys.IsOfEtcd(key)
+        || (slots.Table is { } table && (key.IsEmpty || (table.HasForeignRecords && !table.Owned.Contains(SlotHash.SlotOf(key)))));
 
     private byte[] Refuse((RefusalReason Code, string Message) refusal) =>
         QueryBatch.EncodeRefusal(new WireReader(_result.Written[1..]).U64(), refusal.Code, refusal.Message);

@@ -23,6 +23,7 @@ public sealed class StateMachine
     private GroupMeta _meta;
     private uint _lastEpoch;
     private bool _isNew;
+    private long _removedBytes;
     private StateParts _parts;
     private ExecutedEntries? _pending;
     private Exception? _broken;
@@ -102,6 +103,9 @@ public sealed class StateMachine
     /// <summary>Locked keys, leases and changes, as of the last entry applied.</summary>
     internal SystemRecordIndex SystemRecords => _parts.SystemRecords;
 
+    /// <summary>Size of the records that were deleted or have expired since the start. Any thread.</summary>
+    internal long RemovedBytes => Volatile.Read(ref _removedBytes);
+
     /// <summary>Records the changes of moving slots; null if this replica moves none.</summary>
     internal MoveJournal? Journal { get; set; }
 
@@ -176,7 +180,8 @@ public sealed class StateMachine
         }
 
         Journal?.Add(executed.Effects);
-        SystemRecords.Add(executed.Effects);
+        SystemRecords.Add(executed.Effects, executed.ClockMs);
+        Volatile.Write(ref _removedBytes, _removedBytes + SizeOfRemoved(executed.Effects));
         _parts.Records.Committed();
         _parts.Expiries.Committed();
         _parts.Sessions.Committed();
@@ -317,6 +322,17 @@ public sealed class StateMachine
         {
             batch.Put(Keys.Fill(RowKind.Configuration, default), ConfigurationCodec.Encode(configuration ?? Configuration));
         }
+    }
+
+    private static long SizeOfRemoved(IReadOnlyList<Effect> effects)
+    {
+        long bytes = 0;
+        for (int i = 0; i < effects.Count; i++)
+        {
+            bytes += effects[i].After.Exists ? 0 : effects[i].Key.Length + effects[i].Before.ValueLength;
+        }
+
+        return bytes;
     }
 
     private StateParts Load(uint epoch, RecordCache cached, SystemRecordIndex? index = null)

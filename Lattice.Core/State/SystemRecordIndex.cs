@@ -8,11 +8,8 @@ namespace Lattice.Core.State;
 internal sealed class SystemRecordIndex
 {
     private readonly RecordStore _store;
-    private readonly Dictionary<ulong, (bool IsAlive, int Attachments)> _leases = [];
-    private readonly SortedSet<ulong> _endedLeases = [];
     private readonly SortedSet<UInt128> _committed = [];
     private volatile bool _hasTransactions;
-    private volatile bool _hasEndedLeases;
 
     public SystemRecordIndex(RecordStore store)
     {
@@ -31,14 +28,18 @@ internal sealed class SystemRecordIndex
 
     public ChangeHistory History { get; }
 
+    public LeaseIndex Leases { get; } = new();
+
     /// <summary>Whether there are intents, or records of committed transactions. Any thread.</summary>
     public bool HasTransactions => _hasTransactions;
 
-    /// <summary>Whether there are attachments without a lease. Any thread.</summary>
-    public bool HasEndedLeases => _hasEndedLeases;
+    /// <inheritdoc cref="LeaseIndex.HasEnded"/>
+    public bool HasEndedLeases => Leases.HasEnded;
 
-    public void Add(IReadOnlyList<Effect> effects)
+    /// <summary>Follows committed entries.</summary>
+    public void Add(IReadOnlyList<Effect> effects, ulong clockMs)
     {
+        Leases.Advance(clockMs);
         for (int i = 0; i < effects.Count; i++)
         {
             Effect effect = effects[i];
@@ -67,13 +68,15 @@ internal sealed class SystemRecordIndex
         return found;
     }
 
-    public ulong[] EndedLeases(SlotOwnership slots) => [.. _endedLeases.Where(id => slots.Owns(SlotHash.SlotOf(SystemKeys.Lease(id))))];
+    /// <summary>The ended leases with attachments in the group's slots, the latest end first.</summary>
+    public IEnumerable<ulong> EndedLeases(SlotOwnership slots) =>
+        Leases.Ended.Where(id => slots.Owns(SlotHash.SlotOf(SystemKeys.Lease(id))));
 
     /// <summary>The attachments of a lease that has ended. In slots that the group does not own, a lease may only seem so.</summary>
     public IEnumerable<KeyRevision> AttachmentsOfEnded(ulong lease, SlotOwnership slots)
     {
         byte[] prefix = SystemKeys.Attachment(lease, default);
-        if (!_endedLeases.Contains(lease) || !slots.Owns(SlotHash.SlotOf(prefix)))
+        if (!Leases.IsEnded(lease) || !slots.Owns(SlotHash.SlotOf(prefix)))
         {
             yield break;
         }
@@ -104,10 +107,10 @@ internal sealed class SystemRecordIndex
                 _committed.Remove(SystemKeys.TransactionOf(key));
                 break;
             case SystemKind.Lease:
-                UpdateLease(SystemKeys.LeaseOf(key), after.Exists, 0);
+                Leases.Written(SystemKeys.LeaseOf(key), after);
                 break;
             case SystemKind.Attachment when before.Exists != after.Exists:
-                UpdateLease(SystemKeys.LeaseOf(key), null, after.Exists ? 1 : -1);
+                Leases.Attached(SystemKeys.LeaseOf(key), after.Exists ? 1 : -1);
                 break;
             case SystemKind.Changes when !key.SequenceEqual(SystemKeys.Changes(after.Exists ? after.Revision : before.Revision)):
                 // A client wrote it before the prefix was reserved.
@@ -117,22 +120,6 @@ internal sealed class SystemRecordIndex
                 break;
         }
 
-        (_hasTransactions, _hasEndedLeases) = (Locked.Count + _committed.Count > 0, _endedLeases.Count > 0);
-    }
-
-    private void UpdateLease(ulong id, bool? isAlive, int attached)
-    {
-        _leases.Remove(id, out (bool IsAlive, int Attachments) lease);
-        _endedLeases.Remove(id);
-        lease = (isAlive ?? lease.IsAlive, lease.Attachments + attached);
-        if (lease != default)
-        {
-            _leases.Add(id, lease);
-        }
-
-        if (lease is { IsAlive: false, Attachments: > 0 })
-        {
-            _endedLeases.Add(id);
-        }
+        _hasTransactions = Locked.Count + _committed.Count > 0;
     }
 }

@@ -74,11 +74,13 @@ public sealed record RocksDbOptions
 
     // Indexes and filters are outside of the cache: every read needs them, and looking for them in the cache takes as long as the rest of
     // the read. Index entries between two restart points are delta-encoded, so more of the index fits into the CPU cache.
+    // The format is pinned: the previous release has to read the files after a rollback, also if RocksDB's default changes.
     private string Table =>
         string.Create(
             CultureInfo.InvariantCulture,
             $$"""
             {
+            format_version=7;
             block_cache={{BlockCacheBytes}};
             block_size={{4 << 10}};
             block_restart_interval=4;

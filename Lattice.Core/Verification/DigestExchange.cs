@@ -33,6 +33,9 @@ internal sealed class DigestExchange(uint group, int node, ulong incarnation, in
     private ulong _requested;
     private DigestArbitration? _arbitration;
 
+    // The last digest of another entry than this replica has at that index.
+    private ReceivedDigest _otherEntry;
+
     /// <summary>Last entry after which another replica had the same digest.</summary>
     public ulong AgreedIndex { get; private set; }
 
@@ -337,6 +340,7 @@ internal sealed class DigestExchange(uint group, int node, ulong incarnation, in
 
         bool agrees = received.Entry == entry && received.Digest == own;
         trace.Compared(received.Node, entry, own, received.Digest, agrees);
+        _otherEntry = received.Entry == entry ? _otherEntry : received;
         _ticksWithoutComparison = 0;
         _incomparable.Remove(received.Node);
         if (_arbitration is { } arbitration)
@@ -376,6 +380,18 @@ internal sealed class DigestExchange(uint group, int node, ulong incarnation, in
         if (arbitration.Decide(members) is not { } right)
         {
             return;
+        }
+
+        if (right != arbitration.Own && _otherEntry.Entry.Index == arbitration.Entry.Index && _otherEntry.Digest == right)
+        {
+            // The states differ because the logs do. Neither memory nor disk of this node is to blame.
+            throw new InvariantViolationException(
+                Invariant.CommittedEntryKept,
+                $"Node {_otherEntry.Node} has applied entry {arbitration.Entry.Index} of term {_otherEntry.Entry.Term}",
+                $"that entry is committed here with term {arbitration.Entry.Term}",
+                LogRules.LostEntries,
+                _otherEntry.Node
+            );
         }
 
         _arbitration =

@@ -20,7 +20,7 @@ internal static class RangeQuery
             response.Count++;
             if (!request.CountOnly && (needsAll || found.Count <= limit) && Matches(request, version))
             {
-                found.Add(version);
+                found.Add(version.Checked());
             }
         }
 

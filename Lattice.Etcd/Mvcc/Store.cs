@@ -7,7 +7,23 @@ internal readonly record struct StoreState(long Revision, long Compacted, ulong 
 internal readonly record struct Savepoint(StoreState State, int Mutations, int LeaseChanges, int MutationBytes);
 
 /// <summary>An immutable copy of a store.</summary>
-internal sealed record StoreImage(StoreState State, Lease[] Leases, KeyValue[] Versions);
+internal sealed record StoreImage(StoreState State, Lease[] Leases, KeyValue[] Versions, ulong Digest)
+{
+    /// <summary>Checks the hash of each version, and that the newest ones add up to the digest that the nodes have compared.</summary>
+    /// <exception cref="DamagedMemoryException">They do not.</exception>
+    public StoreImage Checked()
+    {
+        var newest = new Dictionary<ByteString, ulong>(KeyComparer.Instance);
+        foreach (KeyValue version in Versions)
+        {
+            newest[version.Key] = version.Checked().Version > 0 ? version.Hash : 0;
+        }
+
+        return newest.Values.Aggregate(0UL, static (sum, hash) => sum + hash) == Digest
+            ? this
+            : throw new DamagedMemoryException($"The etcd keys in memory do not have the digest of revision {State.Revision}.");
+    }
+}
 
 /// <summary>
 /// Keys and leases in memory. The same mutations give the same store on every node. They are tentative until <see cref="Commit"/>:
@@ -52,7 +68,7 @@ internal sealed class Store
                 break;
             case Mutation.KindOneofCase.Delete:
                 var range = new KeyRange(mutation.Delete.Key, mutation.Delete.RangeEnd);
-                Delete([.. Index.Range(range).Select(version => version.Key)], mutation.Revision);
+                Delete([.. Index.Range(range).Select(version => version.Checked().Key)], mutation.Revision);
                 break;
             case Mutation.KindOneofCase.Grant:
                 _leases.Add(mutation.Grant.ID, mutation.Grant);
@@ -106,8 +122,17 @@ internal sealed class Store
 
     public StoreImage Capture() =>
         _mutations.Count == 0
-            ? new StoreImage(Committed, [.. _leases.Values], Index.Capture(Committed.Compacted))
+            ? new StoreImage(Committed, [.. _leases.Values], Index.Capture(Committed.Compacted), Index.Digest)
             : throw new InvalidOperationException("An image must not contain tentative mutations.");
+
+    /// <summary>Checks the versions of the tentative mutations.</summary>
+    public void CheckTentative()
+    {
+        for (int i = Index.PositionOf(Committed.Revision + 1); i < Index.Changes.Count; i++)
+        {
+            Index.Changes[i].Current.Checked();
+        }
+    }
 
     public void Load(ImagePart part)
     {
@@ -125,7 +150,7 @@ internal sealed class Store
 
     private void Put(PutRequest put, long revision)
     {
-        KeyValue? previous = Index.Get(put.Key);
+        KeyValue? previous = Index.Get(put.Key)?.Checked();
         Append(
             new KeyValue
             {

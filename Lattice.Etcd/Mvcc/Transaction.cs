@@ -60,7 +60,9 @@ internal sealed class Transaction(Store store, StoreState start, long maxRespons
             store
                 .Index.Range(new KeyRange(compare.Key, compare.RangeEnd), start.Revision)
                 .DefaultIfEmpty()
-                .All(version => (version is not null || compare.Target != CompareTarget.Value) && Holds(compare, version ?? new KeyValue()))
+                .All(version =>
+                    (version is not null || compare.Target != CompareTarget.Value) && Holds(compare, version?.Checked() ?? new KeyValue())
+                )
         );
 
     private IEnumerable<RequestOp> Chosen(TxnRequest txn) =>

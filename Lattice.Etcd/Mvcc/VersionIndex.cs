@@ -23,6 +23,9 @@ internal sealed class VersionIndex
     /// <summary>Number of keys that exist.</summary>
     public long Keys { get; private set; }
 
+    /// <summary>Sum of the hashes of the keys that exist.</summary>
+    public ulong Digest { get; private set; }
+
     public static int SizeOf(KeyValue? version) => version is null ? 0 : VersionOverhead + version.Key.Length + version.Value.Length;
 
     public KeyValue? Get(ByteString key, long revision = long.MaxValue) => _versions.GetValueOrDefault(key)?.At(revision);
@@ -53,6 +56,7 @@ internal sealed class VersionIndex
     /// <param name="isChange">False for a version from before the compacted revision.</param>
     public void Append(KeyValue version, bool isChange = true)
     {
+        version.Seal();
         KeyValue? previous = null;
         if (_versions.TryGetValue(version.Key, out History? versions))
         {
@@ -147,6 +151,7 @@ internal sealed class VersionIndex
     private void Replace(KeyValue? before, KeyValue? after)
     {
         Keys += (after?.Version > 0 ? 1 : 0) - (before?.Version > 0 ? 1 : 0);
+        Digest += (after?.Version > 0 ? after.Hash : 0) - (before?.Version > 0 ? before.Hash : 0);
         if (before?.Lease == after?.Lease)
         {
             return;

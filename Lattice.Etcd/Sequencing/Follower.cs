@@ -26,6 +26,12 @@ internal sealed class Follower(IEtcdGroup group, KeySpace space, ReadBarrier bar
             if (leader == group.Node)
             {
                 Volatile.Write(ref _lastContact, Stopwatch.GetTimestamp());
+                if (space.Position is null || space.Damage is not null)
+                {
+                    // Finds out whether the journal is damaged.
+                    await barrier.TryPassAsync(timeout, draining);
+                }
+
                 await change.WaitAtMostAsync(PollTime, draining);
                 continue;
             }

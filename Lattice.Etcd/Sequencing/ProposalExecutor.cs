@@ -56,6 +56,23 @@ internal sealed class ProposalExecutor
         }
     }
 
+    /// <summary>
+    /// After a restore, clients may know revisions of the abandoned history. This continues above them, at the microseconds since 1970, and
+    /// compacts the history, so that watchers list again. <c>etcdutl snapshot restore --bump-revision --mark-compacted</c> does the same.
+    /// </summary>
+    public void SkipAbandonedRevisions()
+    {
+        long revision = Math.Max(
+            (DateTime.UtcNow - DateTime.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond,
+            _store.Latest.Revision + (1 << 20)
+        );
+
+        // Only a changed key sets the revision in the format of the journal. Clients cannot use the empty key.
+        _store.Apply(new Mutation { Revision = revision, Put = new PutRequest() });
+        _store.Apply(new Mutation { Revision = revision, Delete = new DeleteRangeRequest() });
+        Compact(revision);
+    }
+
     public Reply Execute(Proposal proposal)
     {
         if (IsFull)

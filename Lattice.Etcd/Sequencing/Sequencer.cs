@@ -95,13 +95,24 @@ internal sealed class Sequencer(IEtcdGroup group, Journal journal, KeySpace spac
         Head before = await space.CatchUpAsync(await journal.ReadHeadAsync());
         var after = new Head(before) { Epoch = (ulong)Random.Shared.NextInt64(1, long.MaxValue) };
         WriteStatus status = await journal.WriteAsync(before, after, []);
-        if (status == WriteStatus.Executed)
+        if (status != WriteStatus.Executed)
         {
-            var executor = new ProposalExecutor(space.Store, group.Node, journal.MaxMutationBytes, options, log);
-            _epoch = new Epoch(space.Store, executor, new Checkpointer(journal, options), leaderChange) { Head = after };
+            return status;
         }
 
-        return status;
+        var executor = new ProposalExecutor(space.Store, group.Node, journal.MaxMutationBytes, options, log);
+        _epoch = new Epoch(space.Store, executor, new Checkpointer(journal, options), leaderChange) { Head = after };
+        if (after.Incarnations.Count == 0 || after.Incarnations.Intersect(group.Incarnations).Any())
+        {
+            return status;
+        }
+
+        lock (space.Lock)
+        {
+            executor.SkipAbandonedRevisions();
+        }
+
+        return await AppendAsync(_epoch);
     }
 
     private async Task<bool> CommitAsync(Epoch epoch, List<PendingProposal> batch)
@@ -143,9 +154,13 @@ internal sealed class Sequencer(IEtcdGroup group, Journal journal, KeySpace spac
             Mutations = { store.Mutations },
             Revision = store.Latest.Revision,
             Keys = store.Index.Keys,
+            Digest = store.Index.Digest,
         };
         Operation[] records = [.. RecordChain.Log.Append(after.Log, entry.ToByteArray(), journal.PieceBytes)];
+        store.CheckTentative();
         after.LogCost += RecordChain.CostOf(records);
+        after.Incarnations.Clear();
+        after.Incarnations.AddRange(group.Incarnations);
         WriteStatus status = await journal.WriteAsync(epoch.Head, after, records);
         if (status == WriteStatus.Executed)
         {

@@ -20,7 +20,9 @@ internal sealed class KvService(EtcdLayer layer)
             call.Demand(new RequestOp { RequestTxn = request }.Writes() ? Role.Write : Role.None);
             return TxnAsync(request, call.Cancellation);
         });
-        table.Unary<CompactionRequest, EmptyResponse>(new("etcdserverpb.KV/Compact", Role.Write, "kv/compaction"), CompactAsync);
+        table.Unary<CompactionRequest, EmptyResponse>(new("etcdserverpb.KV/Compact", Role.Write, "kv/compaction"), (r, call) =>
+            CompactAsync(r, call.Cancellation)
+        );
     }
 
     public async Task<RangeResponse> RangeAsync(RangeRequest request, CancellationToken cancellation)
@@ -51,12 +53,12 @@ internal sealed class KvService(EtcdLayer layer)
         return reply.Operation.ResponseTxn;
     }
 
-    private async Task<EmptyResponse> CompactAsync(CompactionRequest request, Call call)
+    public async Task<EmptyResponse> CompactAsync(CompactionRequest request, CancellationToken cancellation)
     {
-        Reply reply = await layer.ProposeAsync(new Proposal { Compact = request.Revision }, call.Cancellation);
+        Reply reply = await layer.ProposeAsync(new Proposal { Compact = request.Revision }, cancellation);
 
         // Serializable reads on this node see the compaction, too.
-        await layer.Barrier.PassAsync(call.Cancellation);
+        await layer.Barrier.PassAsync(cancellation);
         return new EmptyResponse { Header = layer.Header(reply.Revision) };
     }
 

@@ -9,13 +9,14 @@ namespace Lattice.Etcd.Services;
 internal sealed class MaintenanceService(EtcdLayer layer)
 {
     /// <summary>The version of etcd whose behavior the endpoint has. Clients choose features and paths by it.</summary>
-    public const string Version = "3.4.23";
+    public const string Version = "3.5.24";
 
     private const string Name = "etcdserverpb.Maintenance/";
     private const int BlobBytes = 256 << 10;
 
     // A node without a majority reports its status, too.
     private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CaptureTimeout = TimeSpan.FromSeconds(3);
 
     public void AddTo(IMethodTable table)
     {
@@ -114,9 +115,15 @@ internal sealed class MaintenanceService(EtcdLayer layer)
         await send([new SnapshotResponse { Blob = ByteString.CopyFrom(checksum.GetHashAndReset()) }]);
     }
 
+    /// <summary>Without a majority, the image is as old as this node's copy. A snapshot is then the way to save the keys.</summary>
     private async Task<StoreImage> CaptureAsync(Call call)
     {
-        await layer.Barrier.PassAsync(call.Cancellation);
+        bool isCurrent = await layer.Barrier.TryPassAsync(layer.Group.Leader == 0 ? StatusTimeout : CaptureTimeout, call.Cancellation);
+        if (!isCurrent)
+        {
+            await layer.Space.CatchUpLocallyAsync(call.Cancellation);
+        }
+
         return await layer.Space.CaptureAsync(call.Cancellation);
     }
 

@@ -54,6 +54,7 @@ internal sealed class Checkpointer(Journal journal, LayerOptions options)
             Revision = image.State.Revision,
             Compacted = image.State.Compacted,
             Alarm = image.State.Alarm,
+            Digest = image.Digest,
         };
         foreach (Lease[] leases in image.Leases.Chunk(LeasesPerPart))
         {
@@ -73,6 +74,9 @@ internal sealed class Checkpointer(Journal journal, LayerOptions options)
         }
 
         yield return part;
+
+        // After the parts are encoded, and before the image replaces the records from which all nodes can load the right keys.
+        image.Checked();
     }
 
     private (Head, List<Operation>) Write(Head head, Checkpoint checkpoint, IEnumerator<Operation> records)

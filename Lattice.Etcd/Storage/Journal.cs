@@ -6,7 +6,7 @@ using Lattice.Grains.Requests;
 namespace Lattice.Etcd.Storage;
 
 /// <summary>Reads and writes the Lattice records of the key space. They share a tag, so one command can change several.</summary>
-internal sealed class Journal(IEtcdGroup group, TimeSpan timeout, CancellationToken stopping)
+internal sealed class Journal(IEtcdGroup group, TimeSpan timeout, CancellationToken stopping, bool isLocal = false)
 {
     public const string Prefix = "{etcd}/";
 
@@ -32,9 +32,18 @@ internal sealed class Journal(IEtcdGroup group, TimeSpan timeout, CancellationTo
 
     public int MaxMutationBytes => (Math.Min(RecordsPerCommand, MaxRecordsPerEntry) * PieceBytes) - EntryOverhead;
 
+    /// <summary>Reads from this node's replica, however old it is.</summary>
+    public Journal Local => new(group, timeout, stopping, isLocal: true);
+
+    /// <summary>Returns null if the group does not answer at once.</summary>
+    public async Task<Head?> TryReadHeadAsync() =>
+        await group.QueryAsync(QueryBatch.EncodeGets([HeadKey]), timeout, isLocal) is { IsEmpty: false } result
+            ? Decode(QueryBatch.DecodeGets(result)[0])
+            : null;
+
     public async Task<Head> ReadHeadAsync() => Decode((await ReadAsync([HeadKey]))[0]);
 
-    /// <summary>Reads records linearizably.</summary>
+    /// <summary>Reads records linearizably, except in <see cref="Local"/>.</summary>
     public async Task<LatticeRecord?[]> ReadAsync(IReadOnlyList<ReadOnlyMemory<byte>> keys)
     {
         byte[] batch = QueryBatch.EncodeGets(keys);
@@ -42,7 +51,7 @@ internal sealed class Journal(IEtcdGroup group, TimeSpan timeout, CancellationTo
         {
             try
             {
-                if (await group.QueryAsync(batch, timeout).WaitAsync(stopping) is { IsEmpty: false } result)
+                if (await group.QueryAsync(batch, timeout, isLocal).WaitAsync(stopping) is { IsEmpty: false } result)
                 {
                     return QueryBatch.DecodeGets(result);
                 }

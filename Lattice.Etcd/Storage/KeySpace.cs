@@ -23,6 +23,9 @@ internal sealed class KeySpace(Journal journal) : IDisposable
     /// <summary>End of the applied log; null if the key space is not loaded.</summary>
     public Extent? Position => _position;
 
+    /// <summary>Why the last attempt to load the journal found it damaged; null if it did not.</summary>
+    public string? Damage { get; private set; }
+
     public StoreState State => Read(static store => store.Committed);
 
     public T Read<T>(Func<Store, T> read)
@@ -57,6 +60,38 @@ internal sealed class KeySpace(Journal journal) : IDisposable
 
     /// <summary>Applies all entries that were committed before the call.</summary>
     public async Task SynchronizeAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            await FollowHeadAsync(cancellation);
+            Damage = null;
+        }
+        catch (InvalidDataException e)
+        {
+            Damage = e.Message;
+            throw;
+        }
+    }
+
+    /// <summary>Applies the entries that this node's replica has, if it has one. Needs no majority.</summary>
+    public async Task CatchUpLocallyAsync(CancellationToken cancellation)
+    {
+        await Writer.WaitAsync(cancellation);
+        try
+        {
+            Journal local = journal.Local;
+            if (await local.TryReadHeadAsync() is { } head && !(head.Log.End <= _position?.End))
+            {
+                await (_position is { } position ? FollowAsync(local, position, head) : LoadAsync(local, head));
+            }
+        }
+        finally
+        {
+            Writer.Release();
+        }
+    }
+
+    private async Task FollowHeadAsync(CancellationToken cancellation)
     {
         Extent? before = _position;
         Head head = await journal.ReadHeadAsync();
@@ -93,7 +128,7 @@ internal sealed class KeySpace(Journal journal) : IDisposable
             Extent? position = _position;
             try
             {
-                await (position is null ? LoadAsync(head) : FollowAsync(position, head));
+                await (position is null ? LoadAsync(journal, head) : FollowAsync(journal, position, head));
                 return head;
             }
             catch (InvalidDataException)
@@ -116,17 +151,21 @@ internal sealed class KeySpace(Journal journal) : IDisposable
         }
     }
 
+    /// <exception cref="DamagedMemoryException">A version has changed in memory.</exception>
     public async Task<StoreImage> CaptureAsync(CancellationToken cancellation)
     {
+        StoreImage image;
         await Writer.WaitAsync(cancellation);
         try
         {
-            return _position is null ? throw Errors.Timeout : Store.Capture();
+            image = _position is null ? throw Errors.Timeout : Store.Capture();
         }
         finally
         {
             Writer.Release();
         }
+
+        return image.Checked();
     }
 
     public void Dispose() => Writer.Dispose();
@@ -140,7 +179,11 @@ internal sealed class KeySpace(Journal journal) : IDisposable
                 store.Apply(mutation);
             }
 
-            if (store.Latest.Revision != entry.Revision || store.Index.Keys != entry.Keys)
+            if (
+                store.Latest.Revision != entry.Revision
+                || store.Index.Keys != entry.Keys
+                || (entry.HasDigest && store.Index.Digest != entry.Digest)
+            )
             {
                 throw new InvalidDataException($"The entry of revision {entry.Revision} had another effect on the node that wrote it.");
             }
@@ -152,9 +195,9 @@ internal sealed class KeySpace(Journal journal) : IDisposable
         }
     }
 
-    private async Task FollowAsync(Extent position, Head head)
+    private async Task FollowAsync(Journal source, Extent position, Head head)
     {
-        await foreach ((byte[] message, Extent after) in RecordChain.Log.ReadAsync(journal, position, head.Log))
+        await foreach ((byte[] message, Extent after) in RecordChain.Log.ReadAsync(source, position, head.Log))
         {
             Entry entry = Entry.Parser.ParseFrom(message);
             lock (Lock)
@@ -166,16 +209,23 @@ internal sealed class KeySpace(Journal journal) : IDisposable
         }
     }
 
-    private async Task LoadAsync(Head head)
+    private async Task LoadAsync(Journal source, Head head)
     {
         var store = new Store();
         Extent image = head.Checkpoint.Image;
-        await foreach ((byte[] message, _) in RecordChain.Images.ReadAsync(journal, new Extent { End = image.First }, image))
+        var part = new ImagePart();
+        await foreach ((byte[] message, _) in RecordChain.Images.ReadAsync(source, new Extent { End = image.First }, image))
         {
-            store.Load(ImagePart.Parser.ParseFrom(message));
+            part = ImagePart.Parser.ParseFrom(message);
+            store.Load(part);
         }
 
-        await foreach ((byte[] message, _) in RecordChain.Log.ReadAsync(journal, head.Checkpoint.Log, head.Log))
+        if (part.HasDigest && part.Digest != store.Index.Digest)
+        {
+            throw new InvalidDataException($"The image of revision {part.Revision} does not have the digest of the node that wrote it.");
+        }
+
+        await foreach ((byte[] message, _) in RecordChain.Log.ReadAsync(source, head.Checkpoint.Log, head.Log))
         {
             Replay(store, Entry.Parser.ParseFrom(message));
             store.Commit();

@@ -35,8 +35,7 @@ internal sealed class EtcdServer : IAsyncDisposable
         _app = builder.Build();
         _app.MapGrpcService<GrpcMethods>();
         AddMethods(new JsonGateway(_app, runner));
-        _app.MapGet("/version", http => WriteAsync(http, $$"""{"etcdserver":"{{MaintenanceService.Version}}","etcdcluster":"3.4.0"}"""));
-        _app.MapGet("/health", http => HealthAsync(http, layer));
+        HealthRoutes.Map(_app, layer);
 
         // 'etcdctl check datascale' reads this metric.
         _app.MapGet("/metrics", http =>
@@ -51,6 +50,7 @@ internal sealed class EtcdServer : IAsyncDisposable
             new LeaseService(layer).AddTo(table);
             new ConcurrencyService(layer, kv).AddTo(table);
             new MaintenanceService(layer).AddTo(table);
+            new HealthService(layer).AddTo(table);
             new AuthService(layer, administration).AddTo(table);
         }
     }
@@ -85,22 +85,6 @@ internal sealed class EtcdServer : IAsyncDisposable
             guard(listen);
             listen.Use(next => connection => ProtocolDetection.OnConnectionAsync(connection, next));
         });
-    }
-
-    private static async Task HealthAsync(HttpContext http, EtcdLayer layer)
-    {
-        bool isHealthy =
-            layer.Group.Leader != 0
-            && await layer.Barrier.TryPassAsync(layer.Options.RequestTimeout, http.RequestAborted)
-            && layer.Space.State.Alarm == 0;
-        http.Response.StatusCode = isHealthy ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
-        await WriteAsync(http, isHealthy ? """{"health":"true"}""" : """{"health":"false"}""");
-    }
-
-    private static Task WriteAsync(HttpContext http, string json)
-    {
-        (http.Response.ContentType, http.Response.ContentLength) = (JsonGateway.ContentType, json.Length);
-        return http.Response.WriteAsync(json, http.RequestAborted);
     }
 
     /// <summary>Leaves the signals of the process to the node's host.</summary>

@@ -32,13 +32,13 @@ internal sealed class Watcher(WatchSession session, long id, KeyRange range, Wat
     public Event? EventOf(Change change)
     {
         bool isDelete = change.Current.Version == 0;
-        return (isDelete ? _skipsDeletes : _skipsPuts) || change.Current.ModRevision < request.StartRevision
+        return (isDelete ? _skipsDeletes : _skipsPuts) || change.Current.Key.IsEmpty || change.Current.ModRevision < request.StartRevision
             ? null
             : new Event
             {
                 Type = isDelete ? EventType.Delete : EventType.Put,
-                Kv = change.Current,
-                PrevKv = request.PrevKv ? change.Previous : null,
+                Kv = change.Current.Checked(),
+                PrevKv = request.PrevKv ? change.Previous?.Checked() : null,
             };
     }
 }

@@ -36,5 +36,6 @@ namespace Lattice.Grains.Calls;
 [JsonSerializable(typeof(TokenReply))]
 [JsonSerializable(typeof(EtcdRead))]
 [JsonSerializable(typeof(EtcdWrite))]
+[JsonSerializable(typeof(EtcdCompaction))]
 [JsonSerializable(typeof(EtcdResult))]
 internal sealed partial class CallJson : JsonSerializerContext;

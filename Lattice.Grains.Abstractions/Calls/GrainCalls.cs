@@ -71,6 +71,9 @@ internal static class GrainCalls
     public static GrainCall<EtcdWrite, EtcdResult> WriteEtcd { get; } =
         new(typeof(IEtcdGrain), nameof(IEtcdGrain.Write), (grains, a) => grains.GetGrain<IEtcdGrain>(0).Write(a));
 
+    public static GrainCall<EtcdCompaction, EtcdResult> CompactEtcd { get; } =
+        new(typeof(IEtcdGrain), nameof(IEtcdGrain.Compact), (grains, a) => grains.GetGrain<IEtcdGrain>(0).Compact(a.Revision));
+
     /// <summary>All calls.</summary>
     public static IReadOnlyList<GrainCall> All =>
         [
@@ -93,6 +96,7 @@ internal static class GrainCalls
             RevokeToken,
             ReadEtcd,
             WriteEtcd,
+            CompactEtcd,
         ];
 
     private static GrainCall<TArguments, TResult> Node<TArguments, TResult>(

@@ -19,7 +19,8 @@ internal interface IFrame
 /// </summary>
 /// <param name="output">Writer of the connection.</param>
 /// <param name="limit">Limits the time for which the peer may leave data unread; null for no limit.</param>
-internal sealed class FrameOutbox(PipeWriter output, UnreadLimit? limit = null)
+/// <param name="memory">Counts the unsent bytes; null for no limit beside that of the connection.</param>
+internal sealed class FrameOutbox(PipeWriter output, UnreadLimit? limit = null, ConnectionMemory.Account? memory = null)
 {
     // Above this many unsent bytes, no new requests of the peer are accepted.
     private const int MuchWaiting = 4 << 20;
@@ -49,7 +50,7 @@ internal sealed class FrameOutbox(PipeWriter output, UnreadLimit? limit = null)
         {
             lock (_gate)
             {
-                return !_isOver && _waitingBytes >= MaxWaiting;
+                return !_isOver && _waitingBytes >= Limit(MaxWaiting);
             }
         }
     }
@@ -72,6 +73,7 @@ internal sealed class FrameOutbox(PipeWriter output, UnreadLimit? limit = null)
             }
 
             _waitingBytes += FrameStream.LengthBytes + frame.Length;
+            memory?.Add(FrameStream.LengthBytes + frame.Length);
             FrameStream.WriteLength(_filling, frame.Length);
             frame.WriteTo(_filling.GetSpan(frame.Length)[..frame.Length]);
             _filling.Advance(frame.Length);
@@ -91,7 +93,7 @@ internal sealed class FrameOutbox(PipeWriter output, UnreadLimit? limit = null)
     {
         lock (_gate)
         {
-            return _isOver || _waitingBytes < MuchWaiting
+            return _isOver || _waitingBytes < Limit(MuchWaiting)
                 ? Task.CompletedTask
                 : (_room ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
         }
@@ -107,6 +109,8 @@ internal sealed class FrameOutbox(PipeWriter output, UnreadLimit? limit = null)
         }
     }
 
+    private int Limit(int usual) => memory?.IsScarce == true ? UnreadLimit.PieceBytes : usual;
+
     private async Task SendAllAsync()
     {
         try
@@ -116,6 +120,7 @@ internal sealed class FrameOutbox(PipeWriter output, UnreadLimit? limit = null)
                 FlushResult sent = limit is null
                     ? await output.WriteAsync(_going.WrittenMemory).ConfigureAwait(false)
                     : await limit.SendAsync(output, _going.WrittenMemory).ConfigureAwait(false);
+                memory?.Add(-_going.WrittenCount);
                 if (sent.IsCompleted || sent.IsCanceled)
                 {
                     End();
@@ -145,6 +150,8 @@ internal sealed class FrameOutbox(PipeWriter output, UnreadLimit? limit = null)
         {
             if (_waitingBytes == 0 || _isOver)
             {
+                // An idle connection keeps no large buffer.
+                _going = _going.Capacity > BufferBytes ? new ArrayBufferWriter<byte>() : _going;
                 _isSending = false;
                 return false;
             }
@@ -160,7 +167,7 @@ internal sealed class FrameOutbox(PipeWriter output, UnreadLimit? limit = null)
             }
 
             _waitingBytes -= _going.WrittenCount;
-            if (_waitingBytes < MuchWaiting)
+            if (_waitingBytes < Limit(MuchWaiting))
             {
                 _room?.TrySetResult();
                 _room = null;

@@ -21,19 +21,30 @@ internal sealed class SocketConnection : DefaultConnectionContext, IConnectionSo
         useZeroByteReads: true
     );
 
+    private static readonly StreamPipeReaderOptions BlockingReaderOptions = new(
+        bufferSize: 64 << 10,
+        minimumReadSize: 4 << 10,
+        leaveOpen: true
+    );
+
     private readonly CancellationTokenSource _closed = new();
     private readonly Socket _socket;
 
     /// <summary>Creates a connection over a connected socket and takes ownership of it.</summary>
-    public SocketConnection(Socket socket)
+    /// <param name="socket">The socket.</param>
+    /// <param name="blocking">A stream of the socket whose reads block a thread; null: reads are asynchronous.</param>
+    public SocketConnection(Socket socket, NetworkStream? blocking = null)
         : base(Guid.NewGuid().ToString("N"))
     {
         _socket = socket;
         (LocalEndPoint, RemoteEndPoint) = (socket.LocalEndPoint, socket.RemoteEndPoint);
         ConnectionClosed = _closed.Token;
         Features.Set<IConnectionSocketFeature>(this);
-        var stream = new NetworkStream(socket);
-        Transport = new Pipes(PipeReader.Create(stream, ReaderOptions), FlushedWriter.To(stream, WriterBytes));
+        NetworkStream stream = blocking ?? new NetworkStream(socket);
+        Transport = new Pipes(
+            PipeReader.Create(stream, blocking is null ? ReaderOptions : BlockingReaderOptions),
+            FlushedWriter.To(stream, WriterBytes)
+        );
     }
 
     /// <inheritdoc/>

@@ -20,12 +20,16 @@ internal sealed class MoveSlotsOperation(
     TimeProvider time
 ) : IOperation
 {
+    // A clock that is ahead runs a sixteenth slower.
+    private const int CatchUpFactor = 16;
+
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(3);
 
     // Hundreds of gigabytes take hours.
     private static readonly TimeSpan MoveTimeout = TimeSpan.FromDays(2);
 
     private readonly ulong _id = BinaryPrimitives.ReadUInt64LittleEndian(request.Id.ToByteArray());
+    private SlotMoveOrder? _move;
 
     /// <inheritdoc/>
     public IReadOnlyList<string> LockedResources => [OperationCatalog.ResourceOf(request)];
@@ -40,6 +44,17 @@ internal sealed class MoveSlotsOperation(
         if (snapshot.UpgradeRefusal is { } refusal)
         {
             return Refused(refusal);
+        }
+
+        if (
+            request.Kind != OperationKind.SplitGroup
+            && (ClockAhead(request.Group) - ClockAhead(request.Into)).Duration() is { TotalSeconds: > 2 } gap
+        )
+        {
+            return Refused(
+                $"The clocks of the groups differ by {gap.TotalSeconds:0} s, because the nodes' clocks were wrong. Records would expire "
+                    + $"early. The clocks agree again in about {Math.Ceiling(CatchUpFactor * gap.TotalHours):0} h. Nothing was done."
+            );
         }
 
         try
@@ -65,7 +80,15 @@ internal sealed class MoveSlotsOperation(
     public Task<string> RollBackAsync(StepProgress progress, CancellationToken cancellation) =>
         Task.FromResult("Slots that began to move continue to move to their new group. To return them, merge the groups after that.");
 
+    private static IEnumerable<int> SlotsOf(SlotMoveOrder move) => Enumerable.Range(0, Requests.SlotHash.Slots).Where(move.Contains);
+
     private static OperationPlan Refused(string why) => new() { Refusal = why };
+
+    // Without a replica here, the leader of the source finds the difference.
+    private TimeSpan ClockAhead(uint group) =>
+        TimeSpan.FromMilliseconds(
+            host.StatusOf(request.Group) is null || host.StatusOf(request.Into) is null ? 0 : host.StatusOf(group)?.ClockAheadMs ?? 0
+        );
 
     private SystemCatalog Current(SystemCatalog catalog) => catalog.ForgetOldMoves((ulong)time.GetUtcNow().ToUnixTimeMilliseconds());
 
@@ -96,7 +119,12 @@ internal sealed class MoveSlotsOperation(
     private async Task PlanMoveAsync(StepProgress progress, CancellationToken cancellation)
     {
         ClusterSnapshot snapshot = await observer.GetSnapshotAsync();
-        await store.ChangeAsync(catalog => Change(Current(catalog), snapshot));
+        await store.ChangeAsync(catalog =>
+        {
+            SystemCatalog? next = Change(Current(catalog), snapshot);
+            _move = next?.NextMove;
+            return next;
+        });
     }
 
     private async Task WaitAsync(StepProgress progress, CancellationToken cancellation)
@@ -105,6 +133,7 @@ internal sealed class MoveSlotsOperation(
         await store.ChangeAsync(static _ => null);
         for (long began = time.GetTimestamp(); host.Catalog.Moves.FirstOrDefault(order => order.Id == _id) is { } move; )
         {
+            _move = move;
             if (time.GetElapsedTime(began) > MoveTimeout)
             {
                 throw new OperationFailedException("The slots are still moving. 'lattice status' shows when the move is complete.");
@@ -115,5 +144,17 @@ internal sealed class MoveSlotsOperation(
         }
 
         progress.Report("");
+        if (
+            _move is { } ended
+            && host.Catalog is var now
+            && now.LastMove == _id
+            && !SlotsOf(ended).Any(slot => now.GroupOf(slot) == ended.To)
+        )
+        {
+            throw new OperationFailedException(
+                $"The move was cancelled, and the slots stay in group {ended.From}. The log of its leader has the reason, for example "
+                    + "clocks that differ."
+            );
+        }
     }
 }

@@ -1,6 +1,8 @@
 using Lattice.Orleans;
 using Lattice.Orleans.Connections;
 using Lattice.Orleans.Streams;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Streams;
 
 namespace Orleans.Hosting;
 
@@ -40,4 +42,21 @@ public static class LatticeStreamExtensions
         _ = new ClusterClientPersistentStreamConfigurator(name, client, LatticeStreamAdapter.Create);
         return client;
     }
+
+    /// <summary>
+    /// Delivers the events again that have exceeded <see cref="LatticeStreamOptions.MaxDeliveryAttempts"/>, to all subscribers of their
+    /// streams.
+    /// </summary>
+    /// <param name="services">Services of a silo or client that has the provider.</param>
+    /// <param name="name">Name of the provider.</param>
+    /// <param name="cancellation">Cancels the call. No event is lost.</param>
+    /// <returns>The number of events.</returns>
+    public static Task<int> RedeliverLatticeDeadLettersAsync(
+        this IServiceProvider services,
+        string name,
+        CancellationToken cancellation = default
+    ) =>
+        services.GetKeyedService<IQueueAdapterFactory>(name) is LatticeStreamAdapter adapter
+            ? adapter.RedeliverAsync(cancellation)
+            : throw new ArgumentException($"AddLatticeStreams has added no provider '{name}'.", nameof(name));
 }

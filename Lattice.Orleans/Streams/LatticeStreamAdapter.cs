@@ -71,6 +71,15 @@ internal sealed class LatticeStreamAdapter(
     public IQueueAdapterReceiver CreateReceiver(QueueId queueId) =>
         new StreamQueueReader(QueueOf(queueId), _caches[queueId], options, clients, serializer, loggers.CreateLogger<StreamQueueReader>());
 
+    /// <summary>Appends the dead letters of all queues to these again, and returns their number.</summary>
+    public async Task<int> RedeliverAsync(CancellationToken cancellation)
+    {
+        Client.ILatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
+        ILogger logger = loggers.CreateLogger<StreamQueueReader>();
+        IEnumerable<FailedEvents> queues = _queues.GetAllQueues().Select(id => new FailedEvents(QueueOf(id), options, logger));
+        return (await Task.WhenAll(queues.Select(queue => queue.RedeliverAsync(lattice, cancellation))).ConfigureAwait(false)).Sum();
+    }
+
     /// <summary>Creates the cache of a queue. Orleans does this before it creates the receiver.</summary>
     public IQueueCache CreateQueueCache(QueueId queueId) =>
         _caches[queueId] = new SimpleQueueCache(options.CacheSize, loggers.CreateLogger<SimpleQueueCache>());

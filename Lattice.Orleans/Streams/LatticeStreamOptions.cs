@@ -23,6 +23,12 @@ public sealed class LatticeStreamOptions : LatticeProviderOptions
     /// <summary>Maximum number of events of a queue that a silo keeps in memory.</summary>
     public int CacheSize { get; set; } = SimpleQueueCacheOptions.DEFAULT_CACHE_SIZE;
 
+    /// <summary>
+    /// How often an event is offered before it becomes a dead letter. Each attempt lasts for Orleans' <c>MaxEventDeliveryTime</c>, and
+    /// reaches all subscribers of the stream again.
+    /// </summary>
+    public int MaxDeliveryAttempts { get; set; } = 2;
+
     /// <inheritdoc/>
     internal override void Validate()
     {
@@ -31,5 +37,6 @@ public sealed class LatticeStreamOptions : LatticeProviderOptions
         ArgumentOutOfRangeException.ThrowIfLessThan(Retention, TimeSpan.FromMilliseconds(1));
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxQueueLength, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(CacheSize, 1);
+        ArgumentOutOfRangeException.ThrowIfLessThan(MaxDeliveryAttempts, 1);
     }
 }

@@ -20,7 +20,7 @@ internal sealed class StreamEvents : IBatchContainer
     [Id(2)]
     public Dictionary<string, object>? RequestContext { get; init; }
 
-    /// <summary>Number of the record in its queue. Not stored.</summary>
+    /// <summary>Number of the sequence token. Not stored.</summary>
     [Id(3)]
     public long Number { get; set; }
 
@@ -35,7 +35,7 @@ internal sealed class StreamEvents : IBatchContainer
 
     /// <summary>Decodes a record.</summary>
     /// <param name="value">Value of the record.</param>
-    /// <param name="number">Number of the record in its queue.</param>
+    /// <param name="number">Number of the sequence token.</param>
     /// <param name="serializer">Orleans' serializer.</param>
     public static StreamEvents Decode(ReadOnlyMemory<byte> value, long number, Serializer<StreamEvents> serializer)
     {

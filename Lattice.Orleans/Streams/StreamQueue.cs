@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Lattice.Grains.Requests;
 using Lattice.Orleans.Connections;
 
 namespace Lattice.Orleans.Streams;
@@ -7,6 +8,7 @@ namespace Lattice.Orleans.Streams;
 /// <summary>
 /// Keys of a queue's records, all in one slot: <c>SERVICE/streams/{PROVIDER/NUMBER}/…</c>. The events are numbered from 1 on.
 /// <c>last</c> has the number of the last event, and <c>delivered</c> the number up to which all events are delivered.
+/// <c>base</c> is added to the numbers to form sequence tokens, which therefore grow although a restore takes the numbers back.
 /// </summary>
 internal sealed class StreamQueue
 {
@@ -18,6 +20,8 @@ internal sealed class StreamQueue
         _prefix = [.. RecordKey.Prefix(service, "streams"), (byte)'{', .. RecordKey.Prefix(provider), .. EncodeNumber(number), .. "}/"u8];
         Last = [.. _prefix, .. "last"u8];
         Delivered = [.. _prefix, .. "delivered"u8];
+        Base = [.. _prefix, .. "base"u8];
+        DeadLetters = [.. _prefix, .. "dead/"u8];
     }
 
     /// <summary>Name for messages.</summary>
@@ -27,12 +31,28 @@ internal sealed class StreamQueue
 
     public byte[] Delivered { get; }
 
+    public byte[] Base { get; }
+
+    /// <summary>Prefix of the events that could not be delivered.</summary>
+    public byte[] DeadLetters { get; }
+
+    /// <summary>Key of the number of an event's failed deliveries.</summary>
+    public byte[] AttemptsOf(long number) => [.. _prefix, .. "attempts/"u8, .. EncodeNumber(number)];
+
+    /// <summary>Key of a dead letter. The keys are in the order of the tokens.</summary>
+    public byte[] DeadLetterOf(long token) =>
+        [.. DeadLetters, .. Encoding.ASCII.GetBytes(token.ToString("D19", CultureInfo.InvariantCulture))];
+
     /// <summary>Key of an event.</summary>
     public byte[] KeyOf(long number) => [.. _prefix, .. "events/"u8, .. EncodeNumber(number)];
 
     public static byte[] EncodeNumber(long number) => Encoding.ASCII.GetBytes(number.ToString(CultureInfo.InvariantCulture));
 
+    /// <summary>The condition that a record is as it was read.</summary>
+    public static Condition IsUnchanged(byte[] key, LatticeRecord? record) =>
+        record is null ? Condition.IsAbsent(key) : Condition.HasRevision(key, record.Revision);
+
     /// <summary>Returns the number in a record; 0 if there is no record.</summary>
-    public static long NumberOf(Grains.Requests.LatticeRecord? record) =>
+    public static long NumberOf(LatticeRecord? record) =>
         record is null ? 0 : long.Parse(record.Value.Span, NumberStyles.None, CultureInfo.InvariantCulture);
 }

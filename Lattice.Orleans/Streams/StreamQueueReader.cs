@@ -14,6 +14,10 @@ namespace Lattice.Orleans.Streams;
 /// Reads the events of a queue for the silo that owns it, and deletes them after their delivery. If the silo is lost, the next owner
 /// begins with the first event that was not deleted.
 /// </summary>
+/// <remarks>
+/// A restore of the cluster gives the numbers of events to other ones. So the reader rewrites the record <c>delivered</c> after each read,
+/// and makes every write conditional on it. While that record is unchanged, all events that were read belong to the present history.
+/// </remarks>
 /// <param name="queue">Keys of the queue.</param>
 /// <param name="cache">Cache from which the silo delivers the events.</param>
 /// <param name="options">Options of the provider.</param>
@@ -42,11 +46,15 @@ internal sealed partial class StreamQueueReader(
     private static readonly TimeSpan LongestLocalPolling = TimeSpan.FromSeconds(2);
 
     // Events in the cache, in the order of their numbers.
-    private readonly Queue<(long Number, int Bytes)> _cached = new();
-    private readonly Queue<long> _failed = new();
-    private readonly Queue<long> _delivered = new();
+    private readonly Queue<ReadEvent> _cached = new();
+    private readonly Queue<ReadEvent> _failed = new();
+    private readonly Queue<ReadEvent> _delivered = new();
+    private readonly FailedEvents _failures = new(queue, options, logger);
     private long _lastRead = -1;
-    private long _stored;
+    private long _base;
+
+    // The record 'delivered', as this reader last saw it.
+    private LatticeRecord? _stored;
     private long _polledLeader;
     private int _cachedBytes;
 
@@ -95,14 +103,8 @@ internal sealed partial class StreamQueueReader(
     private async Task<List<IBatchContainer>> ReadAsync(int maxCount, CancellationToken cancellation)
     {
         ILatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
-        if (_lastRead < 0)
-        {
-            LatticeRecord? delivered = await lattice.GetAsync(queue.Delivered, cancellation: cancellation).ConfigureAwait(false);
-            _lastRead = _stored = StreamQueue.NumberOf(delivered);
-        }
-
-        await SettleAsync(lattice).ConfigureAwait(false);
         long last = await FindLastAsync(lattice, cancellation).ConfigureAwait(false);
+        await SettleAsync(lattice).ConfigureAwait(false);
         List<IBatchContainer> read = [];
         while (read.Count == 0 && _lastRead < last && _cachedBytes < MaxCachedBytes)
         {
@@ -111,6 +113,11 @@ internal sealed partial class StreamQueueReader(
                     Enumerable.Range(1, count).Select(i => lattice.GetAsync(queue.KeyOf(_lastRead + i), cancellation: cancellation))
                 )
                 .ConfigureAwait(false);
+            if (!await ConfirmAsync(lattice, _lastRead + count, records[^1]).ConfigureAwait(false))
+            {
+                break;
+            }
+
             foreach (LatticeRecord? record in records)
             {
                 // The queue waits for an update of the application: a skipped event would be lost.
@@ -130,7 +137,7 @@ internal sealed partial class StreamQueueReader(
                 if (record is not null && Decode(record) is { } events)
                 {
                     read.Add(events);
-                    _cached.Enqueue((_lastRead, record.Value.Length));
+                    _cached.Enqueue(new ReadEvent(_lastRead, events.Number, record.Revision, record.Value.Length));
                     _cachedBytes += record.Value.Length;
                 }
             }
@@ -147,22 +154,82 @@ internal sealed partial class StreamQueueReader(
     private async Task<long> FindLastAsync(ILatticeClient lattice, CancellationToken cancellation)
     {
         bool asksLeader = _polledLeader == 0 || Stopwatch.GetElapsedTime(_polledLeader) > LongestLocalPolling;
-        LatticeRecord? last = await lattice
-            .GetAsync(queue.Last, asksLeader ? ReadConsistency.Linearizable : ReadConsistency.Local, cancellation)
-            .ConfigureAwait(false);
         if (asksLeader)
         {
+            await SynchronizeAsync(lattice).ConfigureAwait(false);
             _polledLeader = Stopwatch.GetTimestamp();
         }
 
-        return StreamQueue.NumberOf(last);
+        ReadConsistency consistency = asksLeader ? ReadConsistency.Linearizable : ReadConsistency.Local;
+        return StreamQueue.NumberOf(await lattice.GetAsync(queue.Last, consistency, cancellation).ConfigureAwait(false));
+    }
+
+    /// <summary>Finds out where to continue, if another reader or a restore has changed the record <c>delivered</c>.</summary>
+    private async Task SynchronizeAsync(ILatticeClient lattice)
+    {
+        LatticeRecord? stored = await lattice.GetAsync(queue.Delivered).ConfigureAwait(false);
+        if (_lastRead >= 0 && stored?.Revision == _stored?.Revision)
+        {
+            return;
+        }
+
+        long delivered = StreamQueue.NumberOf(stored);
+        if (delivered >= StreamQueue.NumberOf(_stored) && await IsNewestEventKeptAsync(lattice).ConfigureAwait(false))
+        {
+            _stored = stored;
+            return;
+        }
+
+        long storedBase = StreamQueue.NumberOf(await lattice.GetAsync(queue.Base).ConfigureAwait(false));
+        long nextBase = Math.Max(storedBase, _lastRead + _base - delivered);
+        if (nextBase > storedBase)
+        {
+            await lattice.PutAsync(queue.Base, StreamQueue.EncodeNumber(nextBase)).ConfigureAwait(false);
+        }
+
+        // The events in the cache are still delivered, but their numbers no longer say which records to delete.
+        _cached.Clear();
+        _failed.Clear();
+        _delivered.Clear();
+        (_stored, _lastRead, _base, _cachedBytes) = (stored, delivered, nextBase, 0);
+    }
+
+    private async Task<bool> IsNewestEventKeptAsync(ILatticeClient lattice) =>
+        _cached.Concat(_delivered).Concat(_failed).FirstOrDefault(read => read.Number == _lastRead) is { } newest
+        && (await lattice.GetAsync(queue.KeyOf(newest.Number)).ConfigureAwait(false))?.Revision == newest.Revision;
+
+    /// <summary>Returns false if the events up to a number may be of another history than those before.</summary>
+    private async Task<bool> ConfirmAsync(ILatticeClient lattice, long number, LatticeRecord? record)
+    {
+        Condition isKept = StreamQueue.IsUnchanged(queue.KeyOf(number), record);
+        CommandResult? result = await StoreAsync(lattice, 0, [isKept], [Operation.Get(queue.Last)]).ConfigureAwait(false);
+        return StreamQueue.NumberOf(result?.Records[0]) >= number;
+    }
+
+    /// <summary>Executes a command that also writes the record <c>delivered</c>, which never decreases. Null: a condition failed.</summary>
+    private async Task<CommandResult?> StoreAsync(ILatticeClient lattice, long delivered, Condition[] conditions, Operation[] operations)
+    {
+        byte[] value = StreamQueue.EncodeNumber(Math.Max(delivered, StreamQueue.NumberOf(_stored)));
+        var command = new Command(
+            [StreamQueue.IsUnchanged(queue.Delivered, _stored), .. conditions],
+            [.. operations, Operation.Put(queue.Delivered, value)]
+        );
+        CommandResult result = await lattice.ExecuteAsync(command).ConfigureAwait(false);
+        if (result.Status != CommandStatus.Done)
+        {
+            await SynchronizeAsync(lattice).ConfigureAwait(false);
+            return null;
+        }
+
+        _stored = new LatticeRecord(value, result.Revision, ExpiresAt: null);
+        return result;
     }
 
     private StreamEvents? Decode(LatticeRecord record)
     {
         try
         {
-            return StreamEvents.Decode(record.Value, _lastRead, serializer);
+            return StreamEvents.Decode(record.Value, _lastRead + _base, serializer);
         }
         catch (Exception e)
         {
@@ -174,75 +241,38 @@ internal sealed partial class StreamQueueReader(
 
     private void Drop(IList<IBatchContainer> delivered)
     {
-        HashSet<long> numbers = [.. delivered.Select(events => events.SequenceToken.SequenceNumber)];
+        HashSet<long> tokens = [.. delivered.Select(events => events.SequenceToken.SequenceNumber)];
         while (_cached.Count > cache.Size)
         {
-            (long number, int bytes) = _cached.Dequeue();
-            _cachedBytes -= bytes;
-            (numbers.Contains(number) ? _delivered : _failed).Enqueue(number);
+            ReadEvent dropped = _cached.Dequeue();
+            _cachedBytes -= dropped.Bytes;
+            (tokens.Contains(dropped.Token) ? _delivered : _failed).Enqueue(dropped);
         }
     }
 
     /// <summary>
-    /// Moves failed events to the end of the queue, deletes delivered ones, and stores where the next owner begins. After an exception, the
-    /// next call continues.
+    /// Moves failed events, deletes delivered ones, and stores where the next owner begins. After an exception, the next call continues.
     /// </summary>
     private async Task SettleAsync(ILatticeClient lattice)
     {
-        while (_failed.TryPeek(out long failed))
+        while (_failed.TryPeek(out ReadEvent? failed))
         {
-            await MoveToEndAsync(lattice, failed).ConfigureAwait(false);
+            await _failures.MoveAsync(lattice, failed).ConfigureAwait(false);
             _failed.Dequeue();
         }
 
-        long first = _cached.TryPeek(out (long Number, int Bytes) oldest) ? oldest.Number - 1 : _lastRead;
-        while (first > _stored)
+        long first = _cached.TryPeek(out ReadEvent? oldest) ? oldest.Number - 1 : _lastRead;
+        while (first > StreamQueue.NumberOf(_stored) || _delivered.Count > 0)
         {
-            long[] deleted = [.. _delivered.Take(MaxDeletes)];
-            bool isLast = deleted.Length == _delivered.Count;
-            List<Operation> operations = [.. deleted.Select(number => Operation.Delete(queue.KeyOf(number)))];
-            if (isLast)
+            Operation[] deletes = [.. _delivered.Take(MaxDeletes).Select(read => Operation.Delete(queue.KeyOf(read.Number)))];
+            if (await StoreAsync(lattice, deletes.Length == _delivered.Count ? first : 0, [], deletes).ConfigureAwait(false) is null)
             {
-                operations.Add(Operation.Put(queue.Delivered, StreamQueue.EncodeNumber(first)));
+                return;
             }
 
-            await lattice.ExecuteAsync(new Command([], operations)).ConfigureAwait(false);
-            for (int i = 0; i < deleted.Length; i++)
+            for (int i = 0; i < deletes.Length; i++)
             {
                 _delivered.Dequeue();
-            }
-
-            _stored = isLast ? first : _stored;
-        }
-    }
-
-    private async Task MoveToEndAsync(ILatticeClient lattice, long number)
-    {
-        byte[] key = queue.KeyOf(number);
-        while (
-            await lattice.GetAsync(key).ConfigureAwait(false) is { } failed
-            && await lattice.GetAsync(queue.Last).ConfigureAwait(false) is { } last
-        )
-        {
-            long next = StreamQueue.NumberOf(last) + 1;
-            TimeSpan? left = failed.ExpiresAt - DateTimeOffset.UtcNow;
-            if (left <= TimeSpan.FromMilliseconds(1))
-            {
-                return;
-            }
-
-            var move = new Command(
-                [Condition.HasRevision(queue.Last, last.Revision)],
-                [
-                    Operation.Put(queue.Last, StreamQueue.EncodeNumber(next)),
-                    Operation.Put(queue.KeyOf(next), failed.Value, left),
-                    Operation.Delete(key),
-                ]
-            );
-            if ((await lattice.ExecuteAsync(move).ConfigureAwait(false)).Status == CommandStatus.Done)
-            {
-                LogMoved(number, queue.Name, next);
-                return;
             }
         }
     }
@@ -253,10 +283,11 @@ internal sealed partial class StreamQueueReader(
             + "{Retention} after it was published"
     )]
     private partial void LogUnreadable(long number, string queue, TimeSpan retention, Exception exception);
-
-    [LoggerMessage(
-        Level = LogLevel.Warning,
-        Message = "The event {Number} of the stream queue '{Queue}' could not be delivered. It will be delivered again as event {Next}"
-    )]
-    private partial void LogMoved(long number, string queue, long next);
 }
+
+/// <summary>An event that a reader has passed to Orleans.</summary>
+/// <param name="Number">Its number in the queue.</param>
+/// <param name="Token">Number of its sequence token.</param>
+/// <param name="Revision">Revision of its record.</param>
+/// <param name="Bytes">Size of its record.</param>
+internal sealed record ReadEvent(long Number, long Token, ulong Revision, int Bytes);

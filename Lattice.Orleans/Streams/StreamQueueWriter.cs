@@ -126,7 +126,7 @@ internal sealed class StreamQueueWriter(StreamQueue queue, LatticeStreamOptions 
             CommandResult result = await lattice
                 .ExecuteAsync(
                     new Command(
-                        [_last is null ? Condition.IsAbsent(queue.Last) : Condition.HasRevision(queue.Last, _last.Revision)],
+                        [StreamQueue.IsUnchanged(queue.Last, _last)],
                         [
                             Operation.Put(queue.Last, number),
                             .. batch.Select((waiting, i) => Operation.Put(queue.KeyOf(last + 1 + i), waiting.Value, waiting.TimeToLive)),

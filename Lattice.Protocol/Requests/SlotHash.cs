@@ -23,6 +23,21 @@ public static class SlotHash
         return (int)(XxHash3.HashToUInt64(hashed) % Slots);
     }
 
+    /// <summary>The slot of all keys in a range; null if they may differ.</summary>
+    internal static int? OfRange(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
+    {
+        if (to is [.. var key, 0] && key.SequenceEqual(from))
+        {
+            return SlotOf(from);
+        }
+
+        // The range of a prefix that ends with the tag ends one byte above its brace.
+        int open = from.IndexOf((byte)'{');
+        int close = open + 1 + from[(open + 1)..].IndexOf((byte)'}');
+        bool hasTag = open >= 0 && close > open + 1 && to.Length > close && to.StartsWith(from[..close]);
+        return hasTag && (to[close] == '}' || (to[close] == '}' + 1 && to.Length == close + 1)) ? SlotOf(from) : null;
+    }
+
     /// <summary>Hash of a set of slots for <see cref="QueryKind.CheckSlots"/>.</summary>
     /// <param name="bitmap">One bit for each slot. Slot 0 is the lowest bit of the first byte.</param>
     internal static ulong OfSlots(ReadOnlySpan<byte> bitmap) => XxHash3.HashToUInt64(bitmap);

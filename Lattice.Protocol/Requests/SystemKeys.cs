@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.Globalization;
 using System.Text;
@@ -25,6 +26,8 @@ internal enum SystemKind : byte
 /// </summary>
 internal static class SystemKeys
 {
+    private static readonly SearchValues<byte> HexDigits = SearchValues.Create("0123456789abcdef"u8);
+
     /// <summary>Maximum length of a key that becomes part of a system key.</summary>
     public const int LongestKey = 65_000;
 
@@ -48,6 +51,29 @@ internal static class SystemKeys
     public static byte[] Trimmed { get; } = Start(SystemKind.Trimmed);
 
     public static bool IsSystem(ReadOnlySpan<byte> key) => key is [0xFF, ..] && key.StartsWith(Prefix);
+
+    /// <summary>Beginning of the keys of etcd's journal (<c>docs/internals/etcd.md</c>).</summary>
+    public static ReadOnlySpan<byte> EtcdPrefix => "{etcd}/"u8;
+
+    /// <summary>Whether a key is one of etcd's journal. Other keys with its prefix belong to applications.</summary>
+    public static bool IsOfEtcd(ReadOnlySpan<byte> key)
+    {
+        if (key is not [(byte)'{', ..] || !key.StartsWith(EtcdPrefix))
+        {
+            return false;
+        }
+
+        ReadOnlySpan<byte> name = key[EtcdPrefix.Length..];
+        return name.SequenceEqual("head"u8)
+            || (
+                name.Length > 16
+                && (name[..^16].SequenceEqual("log/"u8) || name[..^16].SequenceEqual("image/"u8))
+                && !name[^16..].ContainsAnyExcept(HexDigits)
+            );
+    }
+
+    /// <summary>Whether only Lattice itself may write a key.</summary>
+    public static bool IsReserved(ReadOnlySpan<byte> key) => IsSystem(key) || IsOfEtcd(key);
 
     /// <summary>The kind of a well-formed system key.</summary>
     public static SystemKind KindOf(ReadOnlySpan<byte> key)

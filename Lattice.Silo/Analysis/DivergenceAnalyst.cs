@@ -52,7 +52,7 @@ public sealed class DivergenceAnalyst(AiSettings settings, bool redactValues, Ti
         var model = new LanguageModel(settings);
         try
         {
-            string evidence = AnalysisPrompt.Evidence(report, redactValues || !model.IsOnThisMachine);
+            string evidence = AnalysisPrompt.Evidence(report, redactValues || !settings.SendValues || !model.IsOnThisMachine);
             string answer = await model.AskAsync(key?.Trim(), evidence, linked.Token).ConfigureAwait(false);
             return ModelResultWriter.Read(answer, nextSteps);
         }

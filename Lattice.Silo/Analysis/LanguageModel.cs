@@ -29,7 +29,7 @@ internal sealed class LanguageModel(AiSettings settings)
     /// <exception cref="ModelUnavailableException">The endpoint rejects the request, or the model gives no complete answer.</exception>
     public async Task<string> AskAsync(string? key, string evidence, CancellationToken cancellationToken)
     {
-        using var http = new HttpClient(new ModelHttpHandler()) { Timeout = Timeout.InfiniteTimeSpan };
+        using var http = new HttpClient(new ModelHttpHandler(useProxy: !IsOnThisMachine)) { Timeout = Timeout.InfiniteTimeSpan };
         using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(Endpoint.AbsoluteUri.TrimEnd('/') + _protocol.Path));
         _protocol.AddHeaders(request.Headers, key);
         string body = _protocol.Request(settings.Model, AnalysisPrompt.Instructions, evidence).ToJsonString();

@@ -6,7 +6,8 @@ namespace Lattice.Silo.Analysis;
 /// HTTP handler for the endpoints of all model providers. It follows no redirects, so that the key reaches only the configured
 /// endpoint. It limits the size of responses. It hides the endpoint's error messages, because they may quote the key.
 /// </summary>
-internal sealed class ModelHttpHandler() : DelegatingHandler(new SocketsHttpHandler { AllowAutoRedirect = false })
+internal sealed class ModelHttpHandler(bool useProxy)
+    : DelegatingHandler(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = useProxy })
 {
     private const int MaxBytes = 1 << 20;
 

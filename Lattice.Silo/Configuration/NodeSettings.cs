@@ -224,7 +224,11 @@ public enum AiProvider
 /// <param name="Model">Name of the model.</param>
 /// <param name="ApiKeyVariable">Name of the environment variable with the API key; empty: no key is sent.</param>
 /// <param name="Timeout">Timeout of a request to the model.</param>
-public sealed record AiSettings(AiProvider Provider, Uri? Endpoint, string Model, string ApiKeyVariable, TimeSpan Timeout);
+public sealed record AiSettings(AiProvider Provider, Uri? Endpoint, string Model, string ApiKeyVariable, TimeSpan Timeout)
+{
+    /// <summary>Whether a model on this machine receives stored values.</summary>
+    public bool SendValues { get; init; }
+}
 
 /// <summary><c>[telemetry]</c></summary>
 /// <param name="Endpoint">OTLP endpoint for metrics, traces and logs; null: OTEL_EXPORTER_OTLP_ENDPOINT, if it is set.</param>

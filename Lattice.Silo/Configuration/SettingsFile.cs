@@ -188,7 +188,10 @@ public static class SettingsFile
                 Text("ai", "model"),
                 Text("ai", "api_key_env"),
                 TimeSpan.FromSeconds(Int("ai", "timeout_seconds"))
-            ),
+            )
+            {
+                SendValues = (bool)Get("ai", "send_values"),
+            },
             Security = Security(key => Text("security", key)),
             Etcd = EtcdSettings.Read(key => Get("etcd", key)),
             Telemetry = new TelemetrySettings(

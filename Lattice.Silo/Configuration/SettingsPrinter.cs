@@ -96,6 +96,7 @@ public static class SettingsPrinter
             ["ai.model"] = s.Ai.Model,
             ["ai.api_key_env"] = s.Ai.ApiKeyVariable,
             ["ai.timeout_seconds"] = s.Ai.Timeout.TotalSeconds,
+            ["ai.send_values"] = s.Ai.SendValues,
             ["security.tokens_file"] = s.Security.TokensFile,
             ["security.operator_token_file"] = s.Security.OperatorTokenFile,
             ["security.cluster_secret_file"] = s.Security.ClusterSecretFile,

@@ -8,6 +8,8 @@ internal static class SettingsSchema
 {
     public const string Peers = "cluster.peers";
     public const int MaxNode = 999;
+    public const int LargestKey = 60_000;
+    public const int LargestValue = 3 << 20;
     public static readonly string[] PeerKeys = ["id", "address", "gateway"];
 
     private const int MetricsPortBase = 9000;
@@ -168,8 +170,7 @@ internal static class SettingsSchema
             "redact_values",
             SettingKind.Boolean,
             (_, _) => false,
-            "Omit values from divergence reports and from requests to a language model on this machine. A model elsewhere "
-                + "never receives values. Keys, and the lengths and hashes of values, are always included."
+            "Omit values from divergence reports. Keys, and the lengths and hashes of values, are always included."
         ),
         Integer(
             "verification",
@@ -186,7 +187,7 @@ internal static class SettingsSchema
             "max_key_bytes",
             1024,
             16,
-            60_000,
+            LargestKey,
             "Maximum size of a key in bytes. Like all limits, fixed when the cluster is bootstrapped."
         ),
         Integer(
@@ -194,7 +195,7 @@ internal static class SettingsSchema
             "max_value_bytes",
             1 << 20,
             1024,
-            3 << 20,
+            LargestValue,
             "Maximum size of a value in bytes. Fixed when the cluster is bootstrapped."
         ),
         Integer(
@@ -262,6 +263,13 @@ internal static class SettingsSchema
             1,
             600,
             "Timeout of a request to the model, in seconds. A diverged node stops serving before the request."
+        ),
+        new(
+            "ai",
+            "send_values",
+            SettingKind.Boolean,
+            (_, _) => false,
+            "Send stored values to a model on this machine, unless redact_values is set. A model elsewhere never receives values."
         ),
         Optional(
             "security",

@@ -25,6 +25,9 @@ internal enum RefusalReason
 
     /// <summary>The peer did not read its replies.</summary>
     Unread,
+
+    /// <summary>Requests and replies of all clients exceeded the limit of the node, and this client had the most.</summary>
+    Memory,
 }
 
 /// <summary>Counts open and rejected connections by port, and logs rejections at most once a second.</summary>
@@ -89,6 +92,7 @@ internal sealed partial class ConnectionLog
                 "it did not identify itself within 10 s: by the greeting of a client, and by a valid token if [security] "
                     + "tokens_file is set",
             RefusalReason.Unread => "it did not read its replies, which fill the node's memory",
+            RefusalReason.Memory => "requests and replies of all clients fill the node's memory, and it had the most",
             RefusalReason.Descriptors =>
                 $"the process may open {limits!.OpenFiles} files and reserves the last {limits!.Reserved} for its log, its "
                     + $"state and other nodes. {Remedy(port)}",

@@ -40,4 +40,11 @@ public sealed class AiOptions : OptionsSection
         get => Get<int?>();
         set => Set(value);
     }
+
+    /// <summary><c>send_values</c>: Send stored values to a model on this machine.</summary>
+    public bool? SendValues
+    {
+        get => Get<bool?>();
+        set => Set(value);
+    }
 }

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Grpc.Core;
+using Lattice.Etcd;
 using Lattice.Etcd.Protos;
 using Lattice.Etcd.Services;
 using Lattice.Grains;
@@ -7,10 +8,12 @@ using Lattice.Grains;
 namespace Lattice.Silo.Etcd;
 
 /// <summary>Translates the calls of Lattice's client into requests of etcd.</summary>
-internal sealed class EtcdCalls(KvService kv) : IEtcdCalls
+internal sealed class EtcdCalls(EtcdLayer layer) : IEtcdCalls
 {
     private const int PageKeys = 10_000;
     private const int PageBytes = 1 << 20;
+
+    private readonly KvService _kv = new(layer);
 
     public Task<EtcdResult> ReadAsync(EtcdRead read) =>
         TranslateErrorsAsync(async () =>
@@ -22,7 +25,7 @@ internal sealed class EtcdCalls(KvService kv) : IEtcdCalls
                 Revision = read.Revision,
                 Limit = PageKeys,
             };
-            RangeResponse range = await kv.RangeAsync(request, CancellationToken.None).ConfigureAwait(false);
+            RangeResponse range = await _kv.RangeAsync(request, CancellationToken.None).ConfigureAwait(false);
             int bytes = 0;
             EtcdRow[] rows = [.. range.Kvs.TakeWhile((key, i) => (bytes += key.CalculateSize()) <= PageBytes || i == 0).Select(RowOf)];
             return new EtcdResult(range.Header.Revision, rows) { HasMore = rows.Length < range.Count };
@@ -53,11 +56,26 @@ internal sealed class EtcdCalls(KvService kv) : IEtcdCalls
                 );
             }
 
-            TxnResponse txn = await kv.TxnAsync(request, CancellationToken.None).ConfigureAwait(false);
+            TxnResponse txn = await _kv.TxnAsync(request, CancellationToken.None).ConfigureAwait(false);
             return new EtcdResult(txn.Header.Revision, [])
             {
                 HasChanged = txn.Succeeded && txn.Responses[0].ResponseDeleteRange?.Deleted != 0,
             };
+        });
+
+    public Task<EtcdResult> CompactAsync(long revision) =>
+        TranslateErrorsAsync(async () =>
+        {
+            await layer.Barrier.PassAsync(CancellationToken.None).ConfigureAwait(false);
+            long oldest = revision == 0 ? layer.Space.State.Revision : revision;
+            if (oldest > layer.Space.State.Compacted)
+            {
+                await _kv.CompactAsync(new CompactionRequest { Revision = oldest }, CancellationToken.None).ConfigureAwait(false);
+            }
+
+            var disarm = new AlarmRequest { Action = AlarmAction.Deactivate, Alarm = AlarmType.Nospace };
+            await layer.ProposeAsync(new Proposal { Alarm = disarm }, CancellationToken.None).ConfigureAwait(false);
+            return new EtcdResult(oldest, []);
         });
 
     private static ByteString Bytes(byte[] bytes) => ByteString.CopyFrom(bytes.AsSpan());
@@ -65,7 +83,7 @@ internal sealed class EtcdCalls(KvService kv) : IEtcdCalls
     private static EtcdRow RowOf(KeyValue key) =>
         new(key.Key.ToByteArray(), key.Value.ToByteArray(), key.CreateRevision, key.ModRevision, key.Version, key.Lease);
 
-    private static async Task<EtcdResult> TranslateErrorsAsync(Func<Task<EtcdResult>> call)
+    private async Task<EtcdResult> TranslateErrorsAsync(Func<Task<EtcdResult>> call)
     {
         try
         {
@@ -75,9 +93,9 @@ internal sealed class EtcdCalls(KvService kv) : IEtcdCalls
         {
             return new EtcdResult(0, []) { Rejection = e.Status.Detail };
         }
-        catch (RpcException e)
+        catch (Exception e) when (e is RpcException or DamagedMemoryException)
         {
-            throw new OrleansException(e.Status.Detail, e);
+            throw new OrleansException(layer.Log.Report(e).Status.Detail, e);
         }
     }
 }

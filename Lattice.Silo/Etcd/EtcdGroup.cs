@@ -1,3 +1,4 @@
+using Lattice.Core.Divergences;
 using Lattice.Core.Hosting;
 using Lattice.Etcd;
 using Lattice.Etcd.Storage;
@@ -20,6 +21,8 @@ internal sealed class EtcdGroup(NodeInfo self, ReplicaHost host, HostShards shar
 
     public (int ValueBytes, int Operations) Limits => (host.Catalog.Limits.MaxValueBytes, host.Catalog.Limits.MaxTransactionOperations);
 
+    public IEnumerable<ulong> Incarnations => (host.StatusOf(Group)?.Configuration.Incarnations.Values ?? []).Where(id => id != 0);
+
     // Before the bootstrap, requests wait for the first data group. It rejects them if it does not own the slot.
     private uint Group => host.Catalog.GroupOf(Journal.Slot) ?? 1;
 
@@ -27,15 +30,33 @@ internal sealed class EtcdGroup(NodeInfo self, ReplicaHost host, HostShards shar
 
     public void ReportNotLeader(int node) => shards.Observe(Group, node, reply: null);
 
-    public async Task<ReadOnlyMemory<byte>> QueryAsync(byte[] batch, TimeSpan timeout)
+    public void Halt(string finding) =>
+        host.ReportFatal(
+            new StateDivergenceException(
+                new Divergence
+                {
+                    Kind = DivergenceKind.CacheChecksum,
+                    Phase = DivergencePhase.Read,
+                    Group = host.StatusOf(Group) is null ? 0 : Group,
+                    Message = finding,
+                }
+            )
+        );
+
+    public async Task<ReadOnlyMemory<byte>> QueryAsync(byte[] batch, TimeSpan timeout, bool isLocal)
     {
+        if (isLocal)
+        {
+            return (await host.QueryAsync(Group, batch, linearizable: false).ConfigureAwait(false)).Result;
+        }
+
         ShardReply reply = await router.QueryAsync(Group, Request(batch, timeout)).ConfigureAwait(false);
         return reply.Status == ShardStatus.Ok ? reply.Payload : default;
     }
 
     public async Task<(WriteStatus Status, CommandResult? Result)> WriteAsync(Command command, TimeSpan timeout)
     {
-        ShardReply reply = await router.WriteAsync(Group, Request(WriteBatch.Encode([command]), timeout)).ConfigureAwait(false);
+        ShardReply reply = await router.WriteOwnAsync(Group, Request(WriteBatch.Encode([command]), timeout)).ConfigureAwait(false);
         return reply.Status switch
         {
             ShardStatus.Ok => (WriteStatus.Executed, WriteBatch.DecodeResults(reply.Payload)[0]),

@@ -1,4 +1,5 @@
 using System.Net;
+using Lattice.Core.Hosting;
 using Lattice.Grains;
 using Lattice.Silo.Configuration;
 using Microsoft.Extensions.Hosting;
@@ -9,7 +10,12 @@ namespace Lattice.Silo.Etcd;
 /// Starts the etcd layer if this node has the endpoint, or when another node or a client needs it. This class uses no type of the
 /// layer, so until then neither its assembly nor gRPC is loaded.
 /// </summary>
-internal sealed class EtcdHost(NodeSettings settings, IServiceProvider services) : IEtcdHost, IEtcdCalls, IHostedService, IAsyncDisposable
+internal sealed class EtcdHost(NodeSettings settings, ReplicaHost replicas, IServiceProvider services)
+    : IEtcdHost,
+        IEtcdCalls,
+        IReplicaLayer,
+        IHostedService,
+        IAsyncDisposable
 {
     private readonly Lock _lock = new();
     private EtcdRuntime? _runtime;
@@ -31,11 +37,20 @@ internal sealed class EtcdHost(NodeSettings settings, IServiceProvider services)
         }
     }
 
+    /// <summary>Whether the node has the endpoint, and its keys are not in memory yet.</summary>
+    public bool IsLoading => settings.Etcd.Address.Length > 0 && _runtime?.IsLoading != false;
+
+    public string? Damage => _runtime?.Damage;
+
     private IEtcdCalls Calls => Load()?.Calls ?? throw new SiloUnavailableException("The node is starting or stopping.");
 
     public Task<EtcdResult> ReadAsync(EtcdRead read) => Task.Run(() => Calls.ReadAsync(read));
 
     public Task<EtcdResult> WriteAsync(EtcdWrite write) => Task.Run(() => Calls.WriteAsync(write));
+
+    public Task<EtcdResult> CompactAsync(long revision) => Task.Run(() => Calls.CompactAsync(revision));
+
+    public bool FlipBit() => _runtime?.FlipBit() == true;
 
     // Leaves the scheduler of the calling grain service, which is single-threaded.
     public Task<ReadOnlyMemory<byte>> AnswerAsync(ReadOnlyMemory<byte> message) =>
@@ -44,8 +59,11 @@ internal sealed class EtcdHost(NodeSettings settings, IServiceProvider services)
     public Task StartAsync(CancellationToken cancellationToken)
     {
         _isRunning = true;
+        replicas.Layer = this;
         return settings.Etcd.Address.Length > 0 ? Load()!.ListenAsync(cancellationToken) : Task.CompletedTask;
     }
+
+    string? IReplicaLayer.Verify() => _runtime?.VerifyAsync().GetAwaiter().GetResult();
 
     public Task StopAsync(CancellationToken cancellationToken) => DisposeAsync().AsTask();
 

@@ -3,7 +3,6 @@ using System.Net.Security;
 using System.Runtime.CompilerServices;
 using Lattice.Core.Telemetry;
 using Lattice.Etcd;
-using Lattice.Etcd.Services;
 using Lattice.Etcd.Transport;
 using Lattice.Grains;
 using Lattice.Grains.Access;
@@ -33,10 +32,28 @@ internal sealed class EtcdRuntime : IAsyncDisposable
         var options = new LayerOptions(settings.Etcd.QuotaBytes, settings.Etcd.KeepRevisions, settings.Etcd.RequestTimeout);
         _layer = new EtcdLayer(ActivatorUtilities.CreateInstance<EtcdGroup>(services), options, _logger);
         _layer.AddMetrics(services.GetRequiredService<LatticeMeter>());
-        Calls = new EtcdCalls(new KvService(_layer));
+        Calls = new EtcdCalls(_layer);
     }
 
     public IEtcdCalls Calls { get; }
+
+    public bool IsLoading
+    {
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        get => _layer.IsLoading;
+    }
+
+    public string? Damage
+    {
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        get => _layer.Space.Damage;
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public Task<string?> VerifyAsync() => _layer.VerifyAsync();
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public bool FlipBit() => _layer.FlipBit();
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     public Task<ReadOnlyMemory<byte>> AnswerAsync(ReadOnlyMemory<byte> message) => _layer.AnswerAsync(message);

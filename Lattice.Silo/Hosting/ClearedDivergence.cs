@@ -43,13 +43,17 @@ public sealed record ClearedDivergence(
     /// <param name="who">Operator who clears the divergence.</param>
     /// <param name="now">Current time.</param>
     /// <param name="report">The report; null: it is unreadable.</param>
-    public static void Save(NodeSettings settings, string who, DateTimeOffset now, DivergenceReport? report)
+    public static void Save(NodeSettings settings, string who, DateTimeOffset now, DivergenceReport? report) =>
+        Save(settings.Node, settings.Storage.DataDirectory, who, now, report);
+
+    /// <summary>Writes the file into the data directory of a node.</summary>
+    internal static void Save(int node, string directory, string who, DateTimeOffset now, DivergenceReport? report)
     {
         DivergenceAnalysis? cause = report?.Analysis?.Rules;
         var cleared = new ClearedDivergence(
             now,
             who,
-            report?.Id ?? FormattableString.Invariant($"{now:yyyyMMddTHHmmss}-node{settings.Node}-unreadable"),
+            report?.Id ?? FormattableString.Invariant($"{now:yyyyMMddTHHmmss}-node{node}-unreadable"),
             report?.When ?? now,
             report?.Group ?? 0,
             report?.Index ?? 0,
@@ -58,9 +62,9 @@ public sealed record ClearedDivergence(
             cause is null ? "" : ToKebabCase(cause.Class.ToString()),
             cause?.RootCause ?? "",
             cause?.Confidence ?? 0,
-            Path.Combine(settings.Storage.DataDirectory, DivergedDataArchive.FolderName)
+            Path.Combine(directory, DivergedDataArchive.FolderName)
         );
-        File.WriteAllText(PathOf(settings), JsonSerializer.Serialize(cleared, ClearanceJson.Default.ClearedDivergence));
+        File.WriteAllText(Path.Combine(directory, FileName), JsonSerializer.Serialize(cleared, ClearanceJson.Default.ClearedDivergence));
     }
 
     /// <summary>Reads the file. Returns null if it is missing or damaged.</summary>

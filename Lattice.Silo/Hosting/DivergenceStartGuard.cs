@@ -41,11 +41,18 @@ internal static class DivergenceStartGuard
     public static string DescribeRemedy(NodeSettings settings) =>
         $"Node {settings.Node} stopped after a state divergence and does not start until the divergence is cleared. The report "
         + $"is {PathOf(settings)}; 'lattice admin analyze {PathOf(settings)}' explains it. "
-        + $"Correct the cause. Then restore a backup with 'lattice restore {settings.Node} FILE', or let the node copy all "
-        + $"data from the other nodes with 'lattice admin clear-divergence {settings.Node} --yes'. Nothing was changed.";
+        + $"Correct the cause. Then {RemedyOf(settings)}. Nothing was changed.";
 
     /// <summary>Returns the path of the node's divergence report.</summary>
     public static string PathOf(NodeSettings settings) => Path.Combine(settings.Storage.DataDirectory, DivergenceReportFile.FileName);
+
+    // A node in an application has no file from which the commands could learn its directory.
+    private static string RemedyOf(NodeSettings settings) =>
+        File.Exists(settings.File)
+            ? $"restore a backup with 'lattice restore {settings.Node} FILE', or let the node copy all "
+                + $"data from the other nodes with 'lattice admin clear-divergence {settings.Node} --yes'"
+            : "let the node copy all data from the other nodes with 'lattice admin clear-divergence "
+                + $"{settings.Node} --data-dir {settings.Storage.DataDirectory} --yes'";
 
     private static bool HasLog(NodeSettings settings)
     {

@@ -12,26 +12,44 @@ internal static class HostAddress
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Resolves a host. Retries for up to a minute while the name is unknown.</summary>
+    /// <summary>Resolves a host. Retries for up to a minute while the name is unknown, or still has the address of a former host.</summary>
     /// <param name="host">Address or host name.</param>
-    /// <param name="waits">Called once if the name is unknown at first.</param>
+    /// <param name="waits">Called once before the first pause.</param>
+    /// <param name="lookUp">Replaces the DNS.</param>
     /// <param name="cancellation">Cancels the wait.</param>
     /// <exception cref="SocketException">The name is unknown.</exception>
-    public static IPAddress Resolve(string host, Action? waits = null, CancellationToken cancellation = default)
+    public static IPAddress Resolve(
+        string host,
+        Action? waits = null,
+        Func<string, IPAddress[]>? lookUp = null,
+        CancellationToken cancellation = default
+    )
     {
+        if (IPAddress.TryParse(host, out IPAddress? literal))
+        {
+            return literal;
+        }
+
         long deadline = Environment.TickCount64 + (long)Timeout.TotalMilliseconds;
         while (true)
         {
+            bool isLast = Environment.TickCount64 >= deadline || cancellation.IsCancellationRequested;
             try
             {
-                return IPAddress.TryParse(host, out IPAddress? ip) ? ip : Choose(Dns.GetHostAddresses(host), SettingsRules.IsLocal);
+                IPAddress found = Choose((lookUp ?? Dns.GetHostAddresses)(host), SettingsRules.IsLocal);
+                if (isLast || IPAddress.IsLoopback(found) || SettingsRules.IsLocal(found))
+                {
+                    return found;
+                }
             }
-            catch (SocketException) when (Environment.TickCount64 < deadline && !cancellation.IsCancellationRequested)
+            catch (SocketException) when (!isLast)
             {
-                waits?.Invoke();
-                waits = null;
-                cancellation.WaitHandle.WaitOne(Pause);
+                // The name is not published yet.
             }
+
+            waits?.Invoke();
+            waits = null;
+            cancellation.WaitHandle.WaitOne(Pause);
         }
     }
 

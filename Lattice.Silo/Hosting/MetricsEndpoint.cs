@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.Text;
+using Lattice.Silo.Connections;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
@@ -96,6 +97,7 @@ internal sealed class MetricsEndpoint : IDisposable
                 text.Write(metric);
             }
 
+            text.WriteProcess(OpenFileLimit.Value);
             Text = text.ToString();
             return ExportResult.Success;
         }

@@ -50,10 +50,10 @@ internal static class PortCheck
                 host,
                 () =>
                     errors.WriteLine(
-                        $"lattice: The name {host} ({key} in {settings.File}) cannot be resolved yet. Retrying for up to "
-                            + $"{HostAddress.Timeout.TotalSeconds:0} s."
+                        $"lattice: The name {host} ({key} in {settings.File}) cannot be resolved yet, or not to an "
+                            + $"address of this host. Retrying for up to {HostAddress.Timeout.TotalSeconds:0} s."
                     ),
-                cancellation
+                cancellation: cancellation
             );
         }
         catch (SocketException e)

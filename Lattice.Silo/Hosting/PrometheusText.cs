@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using OpenTelemetry;
@@ -21,6 +22,23 @@ internal sealed class PrometheusText
     {
         WriteHead("target_info", "gauge", "Target metadata");
         WriteSample("target_info", Labels(attributes!), "1");
+    }
+
+    /// <summary>Writes the metrics of the process, with the names that all clients of Prometheus use.</summary>
+    public void WriteProcess(long maxFiles)
+    {
+        using Process process = Process.GetCurrentProcess();
+        Add("process_cpu_seconds_total", "counter", "Processor time of the process.", process.TotalProcessorTime.TotalSeconds);
+        Add("process_max_fds", "gauge", "Limit of open files.", maxFiles);
+        Add("process_open_fds", "gauge", "Open files and sockets.", process.HandleCount);
+        Add("process_resident_memory_bytes", "gauge", "Resident memory of the process.", process.WorkingSet64);
+        Add("process_start_time_seconds", "gauge", "Unix time of the start.", new DateTimeOffset(process.StartTime).ToUnixTimeSeconds());
+
+        void Add(string name, string kind, string help, double value)
+        {
+            WriteHead(name, kind, help);
+            WriteSample(name, "", Number(value));
+        }
     }
 
     /// <summary>Writes a metric with all its points.</summary>
@@ -94,7 +112,14 @@ internal sealed class PrometheusText
     }
 
     private static string Labels(IEnumerable<KeyValuePair<string, object?>> tags) =>
-        string.Join(',', tags.Select(tag => $"{tag.Key.Replace('.', '_')}=\"{Escape(tag.Value)}\""));
+        string.Join(',', tags.DistinctBy(tag => LabelName(tag.Key)).Select(tag => $"{LabelName(tag.Key)}=\"{Escape(tag.Value)}\""));
+
+    // Attributes of the process come from the environment. One invalid or repeated name makes Prometheus drop the whole page.
+    private static string LabelName(string key)
+    {
+        string name = string.Concat(key.Select(c => char.IsAsciiLetterOrDigit(c) ? c : '_'));
+        return name.Length > 0 && char.IsAsciiLetter(name[0]) ? name : $"key_{name}";
+    }
 
     private static string Escape(object? value) =>
         (Convert.ToString(value, CultureInfo.InvariantCulture) ?? "")

@@ -9,7 +9,8 @@ using Microsoft.Extensions.Hosting;
 namespace Lattice.Silo.Hosting;
 
 /// <summary>
-/// Starts Raft before the silo is active, and stops it first, so that leaderships are transferred while everything still works.
+/// Starts Raft before the silo is active, and transfers its leaderships first at a stop, while everything still works. In an application,
+/// the replicas stop last, because grains write their state when they are deactivated.
 /// Raft starts as soon as the silo listens, because the system group stores Orleans' membership. With a membership database, Raft
 /// starts when the silo's grain services are reachable. Restarting nodes then elect leaders while Orleans still probes their
 /// previous silos.
@@ -22,9 +23,15 @@ internal sealed class ReplicaHostLifetime(
     DivergenceHalt divergences
 ) : ILifecycleParticipant<ISiloLifecycle>, IHostedService
 {
+    // Below the default of a host's ShutdownTimeout, 30 s.
+    private static readonly TimeSpan OtherSilosTimeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+
     // Null: no membership database is configured.
     private readonly MovableMembershipTable? _table = services.GetService<MovableMembershipTable>();
     private bool _hasStarted;
+
+    private bool StopsLast => fatal is { IsInApplication: true, Reason: null };
 
     public void Participate(ISiloLifecycle observer)
     {
@@ -35,13 +42,42 @@ internal sealed class ReplicaHostLifetime(
             StartBeforeOrleansAsync
         );
         observer.Subscribe(nameof(ReplicaHostLifetime), ServiceLifecycleStage.RuntimeGrainServices + 1, StartWithOrleans);
+        observer.Subscribe(nameof(ReplicaHostLifetime), ServiceLifecycleStage.RuntimeInitialize, _ => Task.CompletedTask, StopLastAsync);
     }
 
     /// <inheritdoc/>
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <inheritdoc/>
-    public Task StopAsync(CancellationToken cancellationToken) => host.StopAsync(cancellationToken);
+    public Task StopAsync(CancellationToken cancellationToken) =>
+        StopsLast ? host.HandOverAsync(cancellationToken) : host.StopAsync(cancellationToken);
+
+    private async Task StopLastAsync(CancellationToken cancellation)
+    {
+        if (StopsLast && _hasStarted)
+        {
+            using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+            patience.CancelAfter(OtherSilosTimeout);
+            await WaitForStoppingSilosAsync(patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        await host.StopAsync(cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Silos that stop at the same time need a majority until their grains are deactivated.</summary>
+    private async Task WaitForStoppingSilosAsync(CancellationToken cancellation)
+    {
+        IMembershipTable table = services.GetRequiredService<IMembershipTable>();
+        SiloAddress self = services.GetRequiredService<ILocalSiloDetails>().SiloAddress;
+        while (
+            (await table.ReadAllAsync(cancellation).WaitAsync(cancellation).ConfigureAwait(false)).Members.Any(silo =>
+                silo.Item1.Status == SiloStatus.ShuttingDown && !silo.Item1.SiloAddress.Equals(self)
+            )
+        )
+        {
+            await Task.Delay(PollInterval, cancellation).ConfigureAwait(false);
+        }
+    }
 
     private async Task StartBeforeOrleansAsync(CancellationToken cancellation)
     {

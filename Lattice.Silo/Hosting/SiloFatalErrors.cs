@@ -1,3 +1,4 @@
+using Lattice.Core.Divergences;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -57,12 +58,34 @@ internal sealed partial class SiloFatalErrors(
 internal sealed class SiloFailedException(string message, Exception? inner) : Exception(message, inner);
 
 /// <summary>Reason of a forced stop. Null after a requested stop.</summary>
-internal sealed class FatalReason
+/// <param name="restarts">Null unless the process is that of <c>lattice start</c>.</param>
+internal sealed class FatalReason(SiloRestartPolicy? restarts = null)
 {
     private Exception? _reason;
 
     public Exception? Reason => Volatile.Read(ref _reason);
 
+    /// <summary>Whether an application hosts the node.</summary>
+    public bool IsInApplication => restarts is null;
+
+    public int ExitCode =>
+        Reason switch
+        {
+            null => LatticeServer.Stopped,
+            StateDivergenceException => LatticeServer.Diverged,
+            _ => LatticeServer.Failed,
+        };
+
     /// <summary>Sets the reason, unless one is already set.</summary>
-    public bool TrySet(Exception why) => Interlocked.CompareExchange(ref _reason, why, null) is null;
+    public bool TrySet(Exception why)
+    {
+        bool isFirst = Interlocked.CompareExchange(ref _reason, why, null) is null;
+        if (isFirst && IsInApplication)
+        {
+            // The application's Main returns as after a requested stop, and a service manager would see a success.
+            Environment.ExitCode = ExitCode;
+        }
+
+        return isFirst;
+    }
 }

@@ -183,6 +183,10 @@ internal sealed partial class ReplicatedMembershipTable(
             await ReadAsync(Timeout, cancellation).ConfigureAwait(false);
             cancellation.ThrowIfCancellationRequested();
         }
+        else if (await system.ReadHereAsync(SiloRecord.Key).ConfigureAwait(false) is { Revision: not 0 } here)
+        {
+            Remember(SiloRecord.Decode(here.Value.Span));
+        }
 
         return Known();
     }

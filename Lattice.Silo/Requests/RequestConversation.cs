@@ -23,6 +23,7 @@ namespace Lattice.Silo.Requests;
 /// <param name="calls">Makes grain calls.</param>
 /// <param name="topology">Topology for the reply to the greeting.</param>
 /// <param name="authorizer">Authorizes the requests; null: clients need no token.</param>
+/// <param name="memory">Counts the requests and replies of the connection.</param>
 /// <param name="failed">Called on an unexpected exception.</param>
 /// <param name="unread">Called if the client does not read its replies. The connection is closed afterwards.</param>
 internal sealed class RequestConversation(
@@ -32,6 +33,7 @@ internal sealed class RequestConversation(
     CallDispatcher calls,
     TopologySource topology,
     TokenAuthorizer? authorizer,
+    ConnectionMemory.Account memory,
     Action<Exception> failed,
     Action unread
 )
@@ -39,6 +41,7 @@ internal sealed class RequestConversation(
     // A client has few concurrent requests for each group. More than this number wait in the network, because each reply may have
     // megabytes.
     private const int MaxUnderWay = 64;
+    private const int MaxUnderWayIfScarce = 4;
 
     // Requests that wait for changes have a limit of their own, so that they hold up no other request.
     private const int MaxLongPolls = 4096;
@@ -53,7 +56,7 @@ internal sealed class RequestConversation(
         {
             unread();
             context.Abort();
-        }));
+        }), memory);
 
     private TaskCompletionSource? _room;
     private Task _lastRepetition = Task.CompletedTask;
@@ -61,6 +64,9 @@ internal sealed class RequestConversation(
     private int _longPolls;
     private string? _token;
     private bool _followsSlots;
+    private Func<bool>? _isAdministrator;
+
+    private int UnderWayLimit => memory.IsScarce ? MaxUnderWayIfScarce : MaxUnderWay;
 
     /// <summary>Serves requests until the connection ends.</summary>
     /// <exception cref="InvalidDataException">The client sent an invalid request.</exception>
@@ -120,7 +126,7 @@ internal sealed class RequestConversation(
 
     private async Task ServeAllAsync()
     {
-        while (true)
+        for (long incomplete = 0; ; )
         {
             ReadResult read = await _input.ReadAsync().ConfigureAwait(false);
             ReadOnlySequence<byte> buffer = read.Buffer;
@@ -151,6 +157,8 @@ internal sealed class RequestConversation(
                 _ = AnswerAsync(request, isLongPoll: false);
             }
 
+            memory.Add(buffer.Length - incomplete);
+            incomplete = buffer.Length;
             _input.AdvanceTo(buffer.Start, buffer.End);
             if (read.IsCompleted || read.IsCanceled)
             {
@@ -166,6 +174,7 @@ internal sealed class RequestConversation(
 
     private async Task AnswerAsync(RequestFrame request, bool isLongPoll)
     {
+        memory.Add(request.Payload.Length);
         try
         {
             // Without the shard map a client cannot write, so it gets the present one if there is no room to wait.
@@ -197,11 +206,12 @@ internal sealed class RequestConversation(
         }
         finally
         {
+            memory.Add(-request.Payload.Length);
             if (isLongPoll)
             {
                 Interlocked.Decrement(ref _longPolls);
             }
-            else if (Interlocked.Decrement(ref _underWay) == MaxUnderWay - 1)
+            else if (Interlocked.Decrement(ref _underWay) < UnderWayLimit)
             {
                 Volatile.Read(ref _room)?.TrySetResult();
             }
@@ -235,14 +245,14 @@ internal sealed class RequestConversation(
     /// </summary>
     private ValueTask RoomAsync()
     {
-        if (Volatile.Read(ref _underWay) < MaxUnderWay)
+        if (Volatile.Read(ref _underWay) < UnderWayLimit)
         {
             return ValueTask.CompletedTask;
         }
 
         var made = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Interlocked.Exchange(ref _room, made);
-        return Volatile.Read(ref _underWay) < MaxUnderWay ? ValueTask.CompletedTask : new ValueTask(made.Task);
+        return Volatile.Read(ref _underWay) < UnderWayLimit ? ValueTask.CompletedTask : new ValueTask(made.Task);
     }
 
     private async ValueTask<ReplyFrame> ServeAsync(RequestFrame request)
@@ -274,7 +284,9 @@ internal sealed class RequestConversation(
             request.Id,
             (isWrite, _followsSlots) switch
             {
-                (true, true) => await router.WriteAsync(request.Group, asked, request.Caller).ConfigureAwait(false),
+                (true, true) => await router
+                    .WriteAsync(request.Group, asked, request.Caller, _isAdministrator ??= IsAdministrator)
+                    .ConfigureAwait(false),
                 (false, true) => await router.QueryAsync(request.Group, asked, request.Caller).ConfigureAwait(false),
                 (true, false) => await homes.WriteAsync(request.Group, asked, request.Caller).ConfigureAwait(false),
                 (false, false) => await homes.QueryAsync(request.Group, asked, request.Caller).ConfigureAwait(false),
@@ -321,6 +333,8 @@ internal sealed class RequestConversation(
         string? administrator = required == LatticeRole.Admin ? bearer?.Name : null;
         return new ReplyFrame(request.Id, await calls.InvokeAsync(call, administrator, request.Caller).ConfigureAwait(false));
     }
+
+    private bool IsAdministrator() => RefusalOf(LatticeRole.Admin, "the barrier of a backup", out _) is null;
 
     private AccessRefusedException? RefusalOf(LatticeRole required, string what, out TokenRecord? bearer)
     {

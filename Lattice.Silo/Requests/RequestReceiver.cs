@@ -48,6 +48,8 @@ internal sealed partial class RequestReceiver : IConnectionMiddleware
         );
     }
 
+    public ConnectionMemory Memory { get; } = new();
+
     public int Open => Volatile.Read(ref _open);
 
     /// <inheritdoc/>
@@ -59,9 +61,13 @@ internal sealed partial class RequestReceiver : IConnectionMiddleware
             return;
         }
 
-        var conversation = new RequestConversation(context, _router, _homes, _calls, _topology, _authorizer, LogFailed, () =>
-            _connections.Refused(NodePort.Clients, RefusalReason.Unread, context.RemoteEndPoint)
-        );
+        void Unread() => _connections.Refused(NodePort.Clients, RefusalReason.Unread, context.RemoteEndPoint);
+        using ConnectionMemory.Account memory = Memory.Open(() =>
+        {
+            _connections.Refused(NodePort.Clients, RefusalReason.Memory, context.RemoteEndPoint);
+            context.Abort();
+        });
+        var conversation = new RequestConversation(context, _router, _homes, _calls, _topology, _authorizer, memory, LogFailed, Unread);
         Interlocked.Increment(ref _open);
         try
         {

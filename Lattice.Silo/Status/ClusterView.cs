@@ -77,6 +77,9 @@ internal sealed record ClusterView
     /// <summary>All members, other running nodes and nodes that are expected to join, ordered by id.</summary>
     public required IReadOnlyList<NodeView> Nodes { get; init; }
 
+    /// <summary>What needs an operator, each with its remedy.</summary>
+    public IReadOnlyList<string> Problems { get; init; } = [];
+
     /// <summary>Number of groups that hold data.</summary>
     public int DataGroups { get; init; }
 
@@ -168,8 +171,10 @@ internal sealed record ClusterView
                 .Select(g => g.MinBy(v => v.AgeSeconds)!)
                 .OrderBy(v => v.Group),
         ];
+        string[] problems = [.. reachable.SelectMany(n => n.Problems).Concat(AbandonedHistories(reachable)).Distinct()];
         bool complete =
-            verifiers.TrueForAll(v => v.OpenIncidents.Count == 0)
+            problems.Length == 0
+            && verifiers.TrueForAll(v => v.OpenIncidents.Count == 0)
             && reachable.TrueForAll(n => n.MembershipFailure.Length == 0)
             && nodes.TrueForAll(n => n.Condition is NodeCondition.Ready or NodeCondition.NotStarted);
         return new ClusterView
@@ -197,9 +202,24 @@ internal sealed record ClusterView
             ],
             GroupsPartlySeen = [.. groups.Where(g => g.IsPartlySeen).Select(g => g.Group)],
             Nodes = nodes,
+            Problems = problems,
             DataGroups = data.Count,
             Placement = status.Placement is { } placement ? PlacementReport.Of(placement, groups) : null,
         };
+    }
+
+    /// <summary>A replica that is no accepted member, and has a later term than the leader, ignores that leader for ever.</summary>
+    private static IEnumerable<string> AbandonedHistories(List<NodeStatus> nodes)
+    {
+        ILookup<uint, ulong> terms = nodes.SelectMany(n => n.Groups).Where(g => g.Role is "Leader").ToLookup(g => g.Group, g => g.Term);
+        return nodes
+            .Where(n =>
+                n.Groups.Any(g => g is { Role: "Recovering", Leader: 0 } && terms.Contains(g.Group) && g.Term > terms[g.Group].Max())
+            )
+            .Select(n =>
+                $"Node {n.Node} cannot join: its data is of a history that the cluster left when it was restored or recovered. "
+                + "Stop it, move its data directory aside, and start it again."
+            );
     }
 
     /// <summary>Returns the lower median of the nodes' clocks, as the reference.</summary>

@@ -22,6 +22,8 @@ internal sealed record StatusReport
 
     public PlacementReport? Placement { get; init; }
 
+    public IReadOnlyList<string> Problems { get; init; } = [];
+
     /// <summary>Creates the report for all nodes or for one of them.</summary>
     public static StatusReport Of(ClusterView view, int? onlyNode = null) =>
         new()
@@ -44,6 +46,7 @@ internal sealed record StatusReport
             Leader = view.Leader,
             Verification = ComparisonReport.Of(view),
             Placement = view.Placement,
+            Problems = view.Problems,
             Nodes = [.. view.Nodes.Where(n => onlyNode is null || n.Status.Node == onlyNode).Select(NodeReport.Of)],
         };
 }

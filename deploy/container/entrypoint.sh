@@ -16,10 +16,20 @@ case ${1:-} in
         exit 0
         ;;
     --*) echo "entrypoint: '$1' is not understood; --help shows the usage" >&2; exit 64 ;;
-    ?*) exec lattice "$@" ;;
+esac
+
+# These commands work on the volume of a stopped node, so they need its configuration.
+case "${1:-} ${2:-}" in
+    " " | "admin clear-divergence" | "restore "[0-9]*) ;;
+    *) exec lattice "$@" ;;
 esac
 
 node=${LATTICE_NODE:-$(hostname)}
+case ${1:-} in
+    admin) node=${3:-} ;;
+    restore) node=$2 ;;
+esac
+[[ $# == 0 || (-n ${LATTICE_PEERS:-} && $node =~ ^[1-9][0-9]*$) ]] || exec lattice "$@"
 if [[ $node =~ -([0-9]+)$ ]]; then
     node=$((BASH_REMATCH[1] + 1))
 fi
@@ -50,4 +60,5 @@ elif grep -Eq '^ *http *= *"(mutual-)?tls"' "$config" && ! grep -Eq '^ *health_a
     echo "entrypoint: the container's health check will fail, since it does not speak TLS: set health_address = \"127.0.0.1:9101\" in [metrics] of $config" >&2
 fi
 
+[[ $# == 0 ]] || exec lattice "$@"
 exec lattice start "$node" "$config"

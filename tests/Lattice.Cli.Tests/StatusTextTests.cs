@@ -104,6 +104,31 @@ public sealed class StatusTextTests
     }
 
     [Fact]
+    public void A_problem_that_several_nodes_report_is_shown_once_and_is_not_healthy()
+    {
+        ClusterStatus status = Statuses.Healthy();
+
+        string text = StatusText.Render(
+            ClusterView.Of(status with { Nodes = [.. status.Nodes.Select(n => n with { Problems = ["Cause. Remedy."] })] })
+        );
+
+        Assert.StartsWith("Cluster lattice: Degraded\n", text, StringComparison.Ordinal);
+        Assert.Equal(2, text.Split("\nProblem: Cause.\n  Remedy.\n").Length);
+    }
+
+    [Fact]
+    public void A_node_of_an_abandoned_history_is_told_how_to_join()
+    {
+        ClusterView view = ClusterView.Of(Statuses.Healthy().With(3, data => data with { Role = "Recovering", Leader = 0, Term = 9 }));
+
+        Assert.StartsWith(
+            "Node 3 cannot join: its data is of a history that the cluster left",
+            Assert.Single(view.Problems),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
     public void The_text_for_a_degraded_cluster_contains_quorum_and_not_healthy()
     {
         string text = StatusText.Render(

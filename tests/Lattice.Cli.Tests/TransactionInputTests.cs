@@ -32,6 +32,8 @@ public sealed class TransactionInputTests
     [Theory]
     [InlineData("""{"then":[{"put":{"key":"a","value":"1","tll":5}}]}""", "$.then[0].put.tll")]
     [InlineData("{\n\"then\":[{\"get\":{\"key\":5}}]}", "Line 2")]
+    [InlineData("""{"then":[{"put":{"key":"a","value":"1"},"put":{"key":"b","value":"1"}}]}""", "no field twice")]
+    [InlineData("""{"compare":[{"key":"a","found":true}],"compare":[],"then":[{"get":{"key":"a"}}]}""", "no field twice")]
     [InlineData("", "Write it as")]
     [InlineData("{}", "Write it as")]
     [InlineData("""{"then":[null]}""", "Write it as")]

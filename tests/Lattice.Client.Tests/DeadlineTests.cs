@@ -52,7 +52,10 @@ public class DeadlineTests
     [Fact]
     public void A_group_without_a_leader_is_reported_as_unavailable_at_the_deadline()
     {
-        Exception? failure = Write(Answering(() => new ShardReply { Status = ShardStatus.Unavailable, Message = "No leader." }));
+        FakeGateway gateway = Answering(() => new ShardReply { Status = ShardStatus.Unavailable, Message = "No leader." });
+
+        Exception? failure = Write(gateway);
+        Assert.NotEqual(0, gateway.NoLeaderReports);
         Assert.Contains("No leader.", Assert.IsType<LatticeUnavailableException>(failure).Message, StringComparison.Ordinal);
     }
 
@@ -74,6 +77,36 @@ public class DeadlineTests
         Assert.IsType<LatticeTimeoutException>(
             Write(Answering(() => new ShardReply { Status = calls++ == 0 ? ShardStatus.OutcomeUnknown : later }))
         );
+    }
+
+    [Fact]
+    public void An_unknown_outcome_does_not_also_say_that_nothing_was_done()
+    {
+        int calls = 0;
+        var later = new ShardReply { Status = ShardStatus.Unavailable, Message = "Group 3 has no leader; nothing was done. Try again." };
+
+        string message = Write(Answering(() => calls++ == 0 ? new ShardReply { Status = ShardStatus.OutcomeUnknown } : later))!.Message;
+
+        Assert.StartsWith("Group 3 has no leader.", message, StringComparison.Ordinal);
+        Assert.Contains("may have been applied", message, StringComparison.Ordinal);
+        Assert.DoesNotMatch("nothing was done|Try again", message);
+    }
+
+    [Fact]
+    public void A_commit_that_is_slower_than_an_attempt_is_acknowledged()
+    {
+        const int CommitMs = 70;
+        FakeGateway? gateway = null;
+        gateway = new FakeGateway(1, async (_, batch) =>
+        {
+            // A node gives up at the timeout of the request.
+            int timeoutMs = gateway!.LastTimeoutMs;
+            await Task.Delay(TimeSpan.FromMilliseconds(Math.Min(timeoutMs, CommitMs)), _clock);
+            return timeoutMs < CommitMs ? new ShardReply { Status = ShardStatus.OutcomeUnknown } : FakeGateway.Done(batch);
+        });
+
+        Assert.Null(Write(gateway));
+        Assert.True(gateway.Calls.Count > 1);
     }
 
     [Fact]

@@ -27,6 +27,8 @@ internal sealed class FakeGateway(int node, Func<uint, byte[], Task<ShardReply>>
     /// <summary>All received payloads, in order.</summary>
     public ConcurrentQueue<byte[]> Calls { get; } = new();
 
+    public int LastTimeoutMs { get; private set; }
+
     public int Failures { get; private set; }
 
     /// <summary>How often a client asked for the applied index to begin a session.</summary>
@@ -100,6 +102,10 @@ internal sealed class FakeGateway(int node, Func<uint, byte[], Task<ShardReply>>
 
     public void Failed() => Failures++;
 
+    public int NoLeaderReports { get; private set; }
+
+    public void OnNoLeader() => NoLeaderReports++;
+
     public void OnShutdown() => IsStopping = true;
 
     public void Answered()
@@ -119,6 +125,7 @@ internal sealed class FakeGateway(int node, Func<uint, byte[], Task<ShardReply>>
     {
         byte[] payload = request.Payload.ToArray();
         Calls.Enqueue(payload);
+        LastTimeoutMs = request.TimeoutMs;
         return answer(group, payload);
     }
 }

@@ -49,6 +49,21 @@ public sealed class CoordinationCommandTests(OneNode shared)
         Assert.Equal(7, _cluster.Run("lock", "job", "--ttl", "1h", "--wait", "0", "--", "sh", "-c", "exit 7").ExitCode);
     }
 
+    [Theory]
+    [InlineData("HUP")]
+    [InlineData("USR1")]
+    [InlineData("TERM")]
+    public void No_process_of_a_command_outlives_its_lock_after_a_signal(string signal)
+    {
+        string script = $"(sleep 300 >/dev/null 2>&1 & echo $!); kill -{signal} $PPID; exec sleep 300 >/dev/null 2>&1";
+
+        ProcessResult result = _cluster.Run("lock", signal, "--", "sh", "-c", script);
+
+        Assert.InRange(result.ExitCode, 129, 143);
+        string status = $"/proc/{int.Parse(result.Output, System.Globalization.CultureInfo.InvariantCulture)}/cmdline";
+        Assert.Empty(File.Exists(status) ? File.ReadAllText(status) : "");
+    }
+
     private string Run(params string[] arguments)
     {
         ProcessResult result = _cluster.Run(arguments);

@@ -12,7 +12,7 @@ public sealed class MembershipDatabaseTests
     [Fact]
     public void Without_the_membership_database_the_status_reports_that_and_replicas_are_still_compared()
     {
-        using var cluster = new TestCluster(extra: "[membership]\nprovider = \"sqlite\"\n");
+        using var cluster = new TestCluster(extra: "[membership]\nprovider = \"sqlite\"\n", shards: 4);
         cluster.StartAll();
         cluster.WaitUntilHealthy();
         string database = Path.Combine(cluster.Root, "var/lib/lattice/membership.db");

@@ -64,6 +64,22 @@ public sealed class EndpointTests(OneNode node) : IClassFixture<OneNode>
     }
 
     [Theory]
+    [InlineData("livez", "ok\n")]
+    [InlineData("readyz?verbose&exclude=data_corruption", "[+]serializable_read ok\n[+]linearizable_read ok\nok\n")]
+    [InlineData("health?serializable=true", """{"health":"true"}""")]
+    [InlineData("version", """{"etcdserver":"3.5.24","etcdcluster":"3.5.0"}""")]
+    public async Task Probes_are_answered_as_by_etcd(string path, string answer)
+    {
+        using var http = new HttpClient();
+        await Eventually.HoldsAsync(
+            async () => await (await http.GetAsync(new Uri($"{node.Etcd.Url}/{path}"))).Content.ReadAsStringAsync(),
+            text => text == answer,
+            Deadline,
+            "the probe succeeds"
+        );
+    }
+
+    [Theory]
     [InlineData("{")]
     [InlineData("[1]")]
     [InlineData("""{"compare":1}""")]

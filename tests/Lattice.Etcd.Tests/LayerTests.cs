@@ -5,6 +5,7 @@ using Lattice.Etcd.Protos;
 using Lattice.Etcd.Services;
 using Lattice.Etcd.Storage;
 using Lattice.Etcd.Watches;
+using Lattice.Grains;
 using Lattice.Grains.Requests;
 using Lattice.Silo.Etcd;
 using Microsoft.Extensions.DependencyInjection;
@@ -167,7 +168,7 @@ public sealed class LayerTests : IAsyncLifetime
             async () =>
             {
                 await a.ProposeAsync(new Proposal { Renew = 7 }, default);
-                return (await RecordsAsync()).Sum(r => r.Record.Value.Length);
+                return await JournalBytesAsync();
             },
             bytes => bytes < 6_000_000,
             Deadline,
@@ -196,7 +197,7 @@ public sealed class LayerTests : IAsyncLifetime
         await PutAsync(layer, "k", "abandoned");
         using WatchSession watch = Watch(layer, new WatchCreateRequest { Key = Bytes("k") });
 
-        await _client.PutAsync(Bytes("{etcd}/head").Memory, head.Value);
+        await OverwriteAsync(layer, Bytes("{etcd}/head").Memory, head.Value);
 
         Assert.Equal(Bytes("kept"), (await GetAsync(layer, "k"))!.Value);
         Assert.Throws<Grpc.Core.RpcException>(() => watch.Take(notifiesIdle: false));
@@ -208,12 +209,117 @@ public sealed class LayerTests : IAsyncLifetime
     {
         await using EtcdLayer writer = Start();
         await PutAsync(writer, "k", "v");
-        ScannedRecord last = (await RecordsAsync())[^1];
-        await _client.PutAsync(last.Key, last.Record.Value[..^1]);
+        ReadOnlyMemory<byte> key = RecordChain.Log.KeyOf(0);
+        await OverwriteAsync(writer, key, (await _client.GetAsync(key))!.Value[..^1]);
 
         await using EtcdLayer reader = Start(leads: false);
 
         Assert.Equal("etcdserver: corrupt cluster", await ErrorOfAsync(() => GetAsync(reader, "k")));
+        Assert.Contains("{etcd}/log/", reader.Space.Damage, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Clients_neither_see_nor_change_the_journal()
+    {
+        await using EtcdLayer layer = Start();
+        await PutAsync(layer, "k", "v");
+        await _client.PutAsync("{etcd}/own", "an ordinary key");
+
+        Assert.Equal(["an ordinary key"], await _client.ScanAsync().Select(found => found.Record.Text).ToListAsync());
+        await Assert.ThrowsAsync<LatticeRequestException>(() => _client.DeleteAsync("{etcd}/head"));
+
+        // As a client of version 0.3.0, which does not check.
+        IShardGrain group = _cluster.Nodes[1].Services.GetRequiredService<IGrainFactory>().GetGrain<IShardGrain>(_cluster.Group);
+        Command[] commands =
+        [
+            new([], [Operation.Delete("{etcd}/head"u8.ToArray())]),
+            new([], [Operation.Put(SystemKeys.Barrier, "for ever"u8.ToArray())]) { Step = TransactionStep.Execute },
+        ];
+        foreach (Command command in commands)
+        {
+            ShardReply reply = await group.Write(new ShardRequest { Payload = WriteBatch.Encode([command]), TimeoutMs = 10_000 });
+            Assert.Contains("is reserved", reply.Message, StringComparison.Ordinal);
+        }
+    }
+
+    [Theory]
+    [InlineData("range")]
+    [InlineData("put")]
+    [InlineData("checkpoint")]
+    [InlineData("scrub")]
+    public async Task A_flipped_bit_stops_the_node_and_reaches_neither_clients_nor_the_journal(string use)
+    {
+        await using EtcdLayer layer = Start(Usual with { KeepRevisions = 2, CheckpointSlack = 10_000, DeletionDelay = TimeSpan.Zero });
+        await PutAsync(layer, "account", "100");
+        Assert.True(layer.FlipBit());
+
+        await Eventually.HoldsAsync(
+            async () =>
+            {
+                Task used = use switch
+                {
+                    "range" => new EtcdCalls(layer).ReadAsync(new EtcdRead("account"u8.ToArray(), [], 0)),
+                    "put" => new KvService(layer).PutAsync(new PutRequest { Key = Bytes("account"), IgnoreValue = true }, default),
+                    "checkpoint" => PutAsync(layer, "other", new string('x', 20_000)),
+                    _ => layer.VerifyAsync(),
+                };
+                await used.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+                return GroupOf(layer).Finding;
+            },
+            finding => finding is not null,
+            Deadline,
+            "the node halts"
+        );
+
+        await using EtcdLayer loaded = Start(leads: false);
+        Assert.Equal(Bytes("100"), (await GetAsync(loaded, "account"))!.Value);
+    }
+
+    [Fact]
+    public async Task A_node_without_a_majority_saves_what_its_replica_has()
+    {
+        await using EtcdLayer writer = Start();
+        await PutAsync(writer, "k", "v");
+        await using var alone = new EtcdLayer(
+            new FaultyGroup(RealGroup()) { Leads = false, HasMajority = false },
+            Usual,
+            NullLogger.Instance
+        );
+
+        await alone.Space.CatchUpLocallyAsync(default);
+
+        Assert.Equal(Bytes("v"), Assert.Single((await alone.Space.CaptureAsync(default)).Versions).Value);
+    }
+
+    [Fact]
+    public async Task Revisions_do_not_repeat_after_a_restore_and_watchers_of_abandoned_ones_have_to_list_again()
+    {
+        await _client.Etcd.PutAsync("k", "kept"u8.ToArray());
+        byte[] backup = await _cluster.Nodes.BackUpAsync();
+        long abandoned = await _client.Etcd.PutAsync("k", "abandoned"u8.ToArray());
+
+        await _cluster.Nodes.RestoreAsync(backup);
+        await using EtcdLayer layer = Start();
+
+        Assert.Equal(Bytes("kept"), (await GetAsync(layer, "k"))!.Value);
+        Assert.InRange(await PutAsync(layer, "k", "new"), abandoned + 1, 1L << 53);
+        using WatchSession watch = Watch(layer, new WatchCreateRequest { Key = Bytes("k"), StartRevision = abandoned + 1 });
+        Assert.NotEqual(0, Assert.Single(watch.Take(notifiesIdle: false)).CompactRevision);
+        await using EtcdLayer loaded = Start(leads: false);
+        Assert.Equal((await ImageAsync(layer)).Versions, (await ImageAsync(loaded)).Versions);
+    }
+
+    [Fact]
+    public async Task The_client_compacts_without_the_endpoint()
+    {
+        long first = await _client.Etcd.PutAsync("k", "1"u8.ToArray());
+        await _client.Etcd.PutAsync("k", "2"u8.ToArray());
+
+        await _client.Etcd.CompactAsync();
+        await _client.Etcd.CompactAsync(first);
+
+        await using EtcdLayer loaded = Start(leads: false);
+        Assert.Equal(Bytes("2"), Assert.Single((await ImageAsync(loaded)).Versions).Value);
     }
 
     [Fact]
@@ -295,14 +401,24 @@ public sealed class LayerTests : IAsyncLifetime
         return await layer.Space.CaptureAsync(default);
     }
 
-    private async Task<List<ScannedRecord>> RecordsAsync() => await _client.ScanPrefixAsync(Journal.Prefix).ToListAsync();
+    private static async Task OverwriteAsync(EtcdLayer layer, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value) =>
+        Assert.Equal(WriteStatus.Executed, (await layer.Group.WriteAsync(new Command([], [Operation.Put(key, value)]), Deadline)).Status);
+
+    /// <summary>Sums all records that the journal has ever had.</summary>
+    private async Task<int> JournalBytesAsync()
+    {
+        Head head = Head.Parser.ParseFrom((await _client.GetAsync("{etcd}/head"))!.Value.Span);
+        IEnumerable<ReadOnlyMemory<byte>> keys = Enumerable
+            .Range(0, (int)head.Log.End)
+            .Select(i => RecordChain.Log.KeyOf(i))
+            .Concat(Enumerable.Range(0, (int)head.Images.End).Select(i => RecordChain.Images.KeyOf(i)));
+        return (await Task.WhenAll(keys.Select(key => _client.GetAsync(key)))).Sum(record => record?.Value.Length ?? 0);
+    }
+
+    private EtcdGroup RealGroup() => ActivatorUtilities.CreateInstance<EtcdGroup>(_cluster.Nodes[1].Services);
 
     private EtcdLayer Start(LayerOptions? options = null, bool leads = true) =>
-        new(
-            new FaultyGroup(ActivatorUtilities.CreateInstance<EtcdGroup>(_cluster.Nodes[1].Services)) { Leads = leads },
-            options ?? Usual,
-            NullLogger.Instance
-        );
+        new(new FaultyGroup(RealGroup()) { Leads = leads }, options ?? Usual, NullLogger.Instance);
 
     private sealed class SteppedTime : TimeProvider
     {

@@ -11,6 +11,8 @@ public sealed class LatticeFixture : IAsyncLifetime, IAsyncDisposable
 {
     private readonly InProcessCluster _cluster = new(nodes: 1);
 
+    public InProcessCluster Nodes => _cluster;
+
     public LatticeClient Client { get; private set; } = null!;
 
     public string Gateway { get; private set; } = "";

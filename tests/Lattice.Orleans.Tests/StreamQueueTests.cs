@@ -58,13 +58,78 @@ public sealed class StreamQueueTests(LatticeFixture lattice) : IDisposable
     {
         Provider publisher = Open();
         await PublishAsync(publisher, 1, 3);
-        Owner owner = new(Open());
+        Owner owner = new(Open(options => options.MaxDeliveryAttempts = 3));
         await owner.ReadAsync();
         await owner.DeliverAsync(failed: 2);
 
         Assert.Equal([2], await owner.ReadAsync());
         await owner.DeliverAsync(failed: 2);
         Assert.Equal([2], await new Owner(Open()).ReadAsync());
+    }
+
+    [Fact]
+    public async Task An_event_that_fails_twice_is_a_dead_letter_until_it_is_redelivered()
+    {
+        await PublishAsync(Open(), 1, 3);
+        Owner owner = new(Open());
+        await owner.ReadAsync();
+        await owner.DeliverAsync(failed: 2);
+        owner = new(Open());
+        Assert.Equal([2], await owner.ReadAsync());
+        await owner.DeliverAsync(failed: 2);
+        Assert.Empty(await owner.ReadAsync());
+
+        Assert.Equal(1, await _silos[0].Services.RedeliverLatticeDeadLettersAsync("orders"));
+
+        Assert.Equal([2], await owner.ReadAsync());
+        Assert.Equal(0, await _silos[0].Services.RedeliverLatticeDeadLettersAsync("orders"));
+    }
+
+    [Fact]
+    public async Task Owners_that_overlap_give_an_event_the_same_token()
+    {
+        Provider publisher = Open();
+        Owner[] owners = [new(Open()), new(Open())];
+        for (int i = 1; i <= 3; i++)
+        {
+            await PublishAsync(publisher, i);
+            foreach (Owner owner in owners)
+            {
+                Assert.Equal([i], await owner.ReadSomeAsync());
+            }
+        }
+
+        Assert.All(owners, owner => Assert.Equal([1, 2, 3], owner.Tokens));
+    }
+
+    [Theory]
+    [InlineData(true, 5)]
+    [InlineData(false, 30)]
+    [Full(Part.Restore)]
+    [Promise]
+    public async Task Events_that_are_published_after_a_restore_are_delivered_with_new_tokens(bool wereDelivered, int later)
+    {
+        await using var restored = new LatticeFixture();
+        await restored.InitializeAsync();
+        Provider publisher = Open(cluster: restored);
+        Owner owner = new(Open(cluster: restored));
+        await PublishAsync(publisher, 1, 5);
+        await owner.ReadSomeAsync();
+        await owner.DeliverAsync();
+        byte[] backup = await restored.Nodes.BackUpAsync();
+        await PublishAsync(publisher, 6, 25);
+        Assert.Equal(20, (await owner.ReadSomeAsync()).Count);
+        await (wereDelivered ? owner.DeliverAsync() : Task.CompletedTask);
+
+        await restored.Nodes.RestoreAsync(backup);
+        await PublishAsync(publisher, 101, 100 + later);
+        await (wereDelivered ? Task.CompletedTask : owner.DeliverAsync());
+
+        Assert.Equal(Enumerable.Range(101, later), await owner.ReadSomeAsync());
+        Assert.Equal(owner.Tokens.Distinct().Order(), owner.Tokens);
+        Owner next = new(Open(cluster: restored));
+        await next.ReadSomeAsync();
+        Assert.Equal(owner.Tokens[^later..], next.Tokens);
     }
 
     [Fact]
@@ -158,9 +223,9 @@ public sealed class StreamQueueTests(LatticeFixture lattice) : IDisposable
     }
 
     /// <summary>Opens the stream provider like another process.</summary>
-    private Provider Open(Action<LatticeStreamOptions>? configure = null)
+    private Provider Open(Action<LatticeStreamOptions>? configure = null, LatticeFixture? cluster = null)
     {
-        IHost silo = lattice.BuildSilo(
+        IHost silo = (cluster ?? lattice).BuildSilo(
             silo =>
                 silo.AddLatticeStreams(
                     "orders",
@@ -195,12 +260,17 @@ public sealed class StreamQueueTests(LatticeFixture lattice) : IDisposable
 
         public IQueueAdapterReceiver Receiver { get; }
 
+        public List<long> Tokens { get; } = [];
+
+        public Task<List<int>> ReadSomeAsync() => Eventually.HoldsAsync(ReadAsync, read => read.Count > 0, Timeout, "events are read");
+
         /// <summary>Reads events into the cache.</summary>
         public async Task<List<int>> ReadAsync()
         {
             IList<IBatchContainer> read = await Receiver.GetQueueMessagesAsync(_cache.GetMaxAddCount(), CancellationToken.None);
             _cache.AddToCache(read);
             _read.AddRange(read);
+            Tokens.AddRange(read.Select(events => events.SequenceToken.SequenceNumber));
             return [.. read.SelectMany(events => events.GetEvents<int>()).Select(item => item.Item1)];
         }
 

@@ -4,6 +4,7 @@ using Lattice.Core.Consensus;
 using Lattice.Core.Replication;
 using Lattice.Core.State;
 using Lattice.Core.Upgrade;
+using Lattice.Grains.Requests;
 using Lattice.Simulation.Breaks;
 using Lattice.Simulation.Cluster;
 using Lattice.Simulation.Library;
@@ -42,6 +43,12 @@ internal sealed class ClientScenario
     public static ReadOnlyMemory<byte>[] Keys(int count) => [.. Enumerable.Range(0, count).Select(i => LibraryTypes.Bytes($"k/{i:0000}"))];
 
     public StateMachine StateOf(uint group) => Cluster[Cluster.LeaderOf(Clock, group)].Process!.Core.Find(group)!.Loop.State;
+
+    public uint GroupOf(string key) => Cluster.Catalog.GroupOf(SlotHash.SlotOf(LibraryTypes.Bytes(key)))!.Value;
+
+    /// <summary>Keys of one group, with a prefix.</summary>
+    public IEnumerable<string> KeysOf(uint group, string prefix = "k/") =>
+        Enumerable.Range(0, int.MaxValue).Select(i => $"{prefix}{i}").Where(key => GroupOf(key) == group);
 
     public LatticeClient Connect() => SimulatedGatewayPool.CreateClient(Cluster, new SeededRandom(1 + (100 * _clients++)));
 

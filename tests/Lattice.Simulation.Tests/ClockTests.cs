@@ -114,6 +114,37 @@ public sealed class ClockTests
         Assert.NotNull(StateOf(cluster).Get("lock"));
     }
 
+    [Theory]
+    [InlineData(1U)]
+    [InlineData(2U)]
+    public void A_merge_expires_no_records_if_one_group_was_once_a_day_ahead(uint ahead)
+    {
+        var s = new ClientScenario();
+        s.Run(() => s.DelayAsync(20_000));
+
+        // The other group has no leader meanwhile, so its clock stays right.
+        s.Unavailable = 3 - ahead;
+        s.Run(() => s.DelayAsync(5_000));
+        SetClocks(s.Cluster.Machines, TimeSpan.FromDays(1));
+        s.Run(() => s.DelayAsync(2_000));
+        s.Run(() => s.Client.PutAsync(s.KeysOf(ahead).First(), "any"));
+        SetClocks(s.Cluster.Machines, TimeSpan.Zero);
+        foreach (Machine machine in s.Cluster.Machines)
+        {
+            s.Cluster.ProcessDied(machine, "killed");
+        }
+
+        s.Unavailable = null;
+        s.Run(() => s.DelayAsync(20_000));
+        s.Run(() => Task.WhenAll(ClientScenario.Keys(20).Select(key => s.Client.PutAsync(key, key, TimeSpan.FromHours(1)))));
+        Assert.InRange(s.StateOf(ahead).ClockMs - s.StateOf(3 - ahead).ClockMs, 80_000_000UL, 90_000_000UL);
+
+        s.Order((catalog, _) => Core.Catalog.ShardPlan.Merge(catalog, 1, into: 2, id: 1));
+        s.Until(() => s.Cluster.Catalog.LastMove == 1);
+
+        s.Run(async () => Assert.Equal(20, await s.Client.ScanAsync().CountAsync(found => found.Record.ExpiresAt is not null)));
+    }
+
     private static void SetClocks(IEnumerable<Machine> machines, TimeSpan ahead)
     {
         foreach (Machine machine in machines)

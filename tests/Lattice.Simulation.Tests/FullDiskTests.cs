@@ -50,6 +50,23 @@ public sealed class FullDiskTests
         AssertWritten();
     }
 
+    [Fact]
+    public void Deletes_work_below_the_reserve_but_leave_half_of_it()
+    {
+        Start(1);
+        byte[] delete = new WriteBatchBuilder().Command().Delete("key"u8).Build();
+        _cluster.Machines.ToList().ForEach(machine => LeaveOnlyReserve(machine.Id));
+        Assert.True(_clock.RunUntil(_clock.Now + Timeout, () => Write() is ReplyStatus.DiskFull));
+        _clock.RunUntil(_clock.Now + Timeout);
+
+        Assert.Equal(ReplyStatus.Ok, Call(CallKind.Write, delete));
+        Assert.Null(_cluster[LeaderOf(Group)].Process!.Core.Find(Group)!.Loop.State.Get("key"));
+
+        _cluster.Machines.ToList().ForEach(machine => machine.Disk.Capacity = machine.Disk.Used + (Reserve / 4));
+        _clock.RunUntil(_clock.Now + Timeout);
+        Assert.Equal(ReplyStatus.DiskFull, Call(CallKind.Write, delete));
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]

@@ -199,5 +199,29 @@ public sealed class SlotMoveTests
         }
     }
 
+    [Fact]
+    public void A_restarted_leader_does_not_rewrite_the_slot_table_for_leftovers_that_are_gone()
+    {
+        SimulatedCluster cluster = QuietCluster.Start(1, _clock, p => p with { Shards = 2, CheckpointInterval = 100_000 * Timeout });
+        _clock.RunUntil(_clock.Now + (10 * VirtualClock.Second));
+        cluster.Order(_clock, (catalog, _) => ShardPlan.Merge(catalog, 1, into: 2, id: 1));
+        Until(() => cluster.Machines.All(m => m.Process!.Core.Find(1)!.Status.Slots is { HasLeftovers: true }), "the slots have moved");
+        cluster.Machines.ToList().ForEach(machine => machine.Process!.Core.Checkpoints.Flush());
+        Until(() => cluster.LeaderOf(1, out _)?.Slots is { HasLeftovers: false }, "the leftovers are deleted");
+        ulong version = cluster.LeaderOf(1, out _)!.Slots!.Version;
+
+        // With slow disks, the new leader has a tick before it has applied the rest of its log.
+        foreach (Machine machine in cluster.Machines)
+        {
+            machine.SyncTime = 100 * VirtualClock.Millisecond;
+            cluster.ProcessDied(machine, "killed");
+        }
+
+        Until(() => cluster.LeaderOf(1, out _)?.Slots is { HasLeftovers: true }, "a leader has the former table");
+        _clock.RunUntil(_clock.Now + Timeout);
+
+        Assert.Equal(version, cluster.LeaderOf(1, out _)!.Slots!.Version);
+    }
+
     private void Until(Func<bool> holds, string what) => Assert.True(_clock.RunUntil(_clock.Now + Timeout, holds), $"Not in time: {what}");
 }

@@ -1,4 +1,5 @@
 using Lattice.Client;
+using Lattice.Client.Groups;
 using Lattice.Core.Consensus;
 using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
@@ -122,6 +123,71 @@ public sealed class TransactionTests
             Assert.Equal(30, results.Select(result => Assert.Single(result.Records.Select(r => r?.Text).Distinct())).Distinct().Count());
         });
 
+    [Fact]
+    public void No_caller_starves_on_a_counter_that_all_transactions_share() =>
+        _s.Run(async () =>
+        {
+            await _s.DelayAsync(20_000);
+            _s.Cluster.Machines.ToList().ForEach(machine => machine.SyncTime = 5 * VirtualClock.Millisecond);
+            (string counter, long end) = (_s.KeysOf(2).First(), _s.Clock.Now + (12 * VirtualClock.Second));
+
+            long[] longest = await Task.WhenAll(_s.KeysOf(1).Take(64).Select(OrderAsync));
+
+            Assert.InRange(longest.Max(), 0, 6 * VirtualClock.Second);
+
+            async Task<long> OrderAsync(string order)
+            {
+                long slowest = 0;
+                for (long began = _s.Clock.Now; began < end; began = _s.Clock.Now)
+                {
+                    await _s.Client.Transaction().Put(order, "paid").Increment(counter).CommitAsync();
+                    slowest = Math.Max(slowest, _s.Clock.Now - began);
+                }
+
+                return slowest;
+            }
+        });
+
+    [Fact]
+    public void The_request_timeout_covers_all_steps_of_a_transaction() =>
+        _s.Run(async () =>
+        {
+            await _s.DelayAsync(20_000);
+            await _s.Client.ExecuteAsync(IncrementAll);
+            (_s.Unavailable, long began) = (1, _s.Clock.Now);
+            Task call = _s.Client.ExecuteAsync(new Command([], [Operation.Increment(KeyOf(1)), Operation.Increment(KeyOf(2))]));
+            await _s.DelayAsync(6_000);
+            _s.Unavailable = 2;
+
+            await Assert.ThrowsAsync<LatticeUnavailableException>(() => call);
+
+            Assert.InRange(_s.Clock.Now - began, 0, 12 * VirtualClock.Second);
+        });
+
+    [Fact]
+    public void A_scan_within_one_slot_shows_one_moment_although_a_key_is_locked() =>
+        _s.Run(async () =>
+        {
+            await _s.DelayAsync(20_000);
+            string other = _s.KeysOf(3 - _s.GroupOf("{t}")).First();
+            await using var pool = new SimulatedGatewayPool(_s.Cluster, new SeededRandom(2));
+            LatticeClient dying = pool.CreateClient(null);
+            await dying.Transaction().Put("{t}/a", "1").Put("{t}/b", "1").Put(other, "1").CommitAsync();
+            pool.CutAfter(3);
+            _ = dying.Transaction().Put("{t}/b", "never").Put(other, "never").CommitAsync();
+            await _s.DelayAsync(100);
+            Assert.Equal(1, _s.StateOf(_s.GroupOf("{t}")).SystemRecords.Locked.Count);
+
+            var seen = new List<string>();
+            await foreach (ScannedRecord found in _s.Client.ScanPrefixAsync("{t}/"))
+            {
+                seen.Add(found.Record.Text);
+                await _s.Client.Transaction().Increment("{t}/a").Increment("{t}/b").CommitAsync();
+            }
+
+            Assert.Equal(["1", "1"], seen);
+        });
+
     [Theory]
     [InlineData("text")]
     [InlineData("")]
@@ -210,10 +276,78 @@ public sealed class TransactionTests
             Assert.False(await BackUpAsync(() => _s.DelayAsync(10_000)));
         });
 
+    [Fact]
+    public void Slots_do_not_move_while_a_backup_takes_its_snapshots()
+    {
+        _s.Run(() => _s.DelayAsync(20_000));
+        var taken = new TaskCompletionSource();
+        Task<bool>? backup = null;
+        _s.Clock.After(0, () => backup = BackUpAsync(() => taken.Task));
+        _s.Run(() => _s.DelayAsync(500));
+
+        _s.Order((catalog, _) => Core.Catalog.ShardPlan.Merge(catalog, 1, into: 2, id: 1));
+        _s.Run(() => _s.DelayAsync(3_000));
+        _s.Clock.After(0, taken.SetResult);
+
+        _s.Run(async () =>
+        {
+            await _s.DelayAsync(1);
+            Assert.True(await backup!);
+        });
+        _s.Until(() => _s.Cluster.Catalog.LastMove == 1);
+    }
+
+    [Fact]
+    public void A_client_that_knows_one_group_does_not_back_up_two_without_the_barrier()
+    {
+        _s.Run(() => _s.DelayAsync(20_000));
+        _s.Order((catalog, _) => Core.Catalog.ShardPlan.Merge(catalog, 2, into: 1, id: 1));
+        _s.Until(() => _s.Cluster.Catalog.LastMove == 1);
+        List<bool> hadBarrier = [];
+
+        _s.Run(async () =>
+        {
+            await _s.Client.ExecuteAsync(IncrementAll);
+            BackupDoubts doubts = await BackUpAsync(
+                async () => hadBarrier.Add(await _s.Client.ExecuteAsync(IncrementAll) is not null && HasBarrier()),
+                TimeSpan.FromSeconds(10)
+            );
+            Assert.Equal(BackupDoubts.None, doubts);
+        });
+
+        // The snapshots of the first attempt showed a second group.
+        Assert.Equal([false, true], hadBarrier);
+    }
+
+    [Fact]
+    public void Backups_at_the_same_time_take_turns() =>
+        _s.Run(async () =>
+        {
+            await _s.Client.ExecuteAsync(IncrementAll);
+            IEnumerable<Task<BackupDoubts>> backups = Enumerable
+                .Range(0, 4)
+                .Select(_ => BackUpAsync(() => _s.DelayAsync(2_500), TimeSpan.FromSeconds(30)));
+            Assert.All(await Task.WhenAll(backups), doubts => Assert.Equal(BackupDoubts.None, doubts));
+        });
+
+    [Fact]
+    public void A_backup_without_a_majority_is_in_doubt() =>
+        _s.Run(async () =>
+        {
+            await _s.Client.ExecuteAsync(IncrementAll);
+            _s.Unavailable = 2;
+            await _s.DelayAsync(5_000);
+            Assert.True((await BackUpAsync(() => Task.CompletedTask, TimeSpan.FromSeconds(10))).HasFlag(BackupDoubts.Outdated));
+        });
+
+    private bool HasBarrier() => _s.Cluster.Machines.Any(m => m.Process!.Core.Find(1)!.Loop.State.Records.Read(SystemKeys.Barrier).Exists);
+
     private ReadOnlyMemory<byte> KeyOf(uint group) =>
         ClientScenario.Keys(8).First(key => _s.Cluster.Catalog.GroupOf(SlotHash.SlotOf(key.Span)) == group);
 
-    private Task<bool> BackUpAsync(Func<Task> meanwhile) =>
+    private async Task<bool> BackUpAsync(Func<Task> meanwhile) => await BackUpAsync(meanwhile, TimeSpan.Zero) == BackupDoubts.None;
+
+    private Task<BackupDoubts> BackUpAsync(Func<Task> meanwhile, TimeSpan timeout) =>
         _s
             .Client.CreateBarrier()
             .RunAsync(
@@ -225,6 +359,7 @@ public sealed class TransactionTests
                         .Where(r => r.Status.Role == RaftRole.Leader)
                         .Select(r => (r.Group, r.Status.Applied.Index));
                 },
+                timeout,
                 CancellationToken.None
             );
 }

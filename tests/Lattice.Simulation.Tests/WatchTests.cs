@@ -11,6 +11,26 @@ public sealed class WatchTests
     private static readonly KeyRange Watched = KeyRange.Prefix("k/");
 
     [Fact]
+    public void A_slow_copy_completes_while_other_watched_keys_fill_the_history()
+    {
+        var s = new ClientScenario(settings => settings with { KeepChangesBytes = 100_000 });
+        s.Run(async () =>
+        {
+            await Task.WhenAll(ClientScenario.Keys(100).Select(key => s.Client.PutAsync(key, key)));
+            await s.Client.GetWatchTokenAsync(KeyRange.Prefix("busy/"));
+            var copy = new Dictionary<string, string>();
+            await foreach (Change change in s.Client.SnapshotAndWatchAsync("k/").TakeWhile(change => change.Kind != ChangeKind.Progress))
+            {
+                copy[change.KeyText] = change.Record!.Text;
+                await s.Client.PutAsync("busy/key", new string('x', 5_000));
+                await (copy.Count == 50 ? s.Client.PutAsync("k/0001", "changed") : s.DelayAsync(100));
+            }
+
+            Assert.Equal((100, "changed"), (copy.Count, copy["k/0001"]));
+        });
+    }
+
+    [Fact]
     public void A_reader_that_pauses_delays_no_other_and_then_gets_every_change()
     {
         var s = new ClientScenario();

@@ -148,6 +148,37 @@ public sealed class InProcessCluster : IAsyncDisposable
     public static Task<ClusterStatus> WaitForStatusAsync(LatticeClient client, Func<ClusterStatus, bool> wanted, string what) =>
         Eventually.HoldsAsync(() => client.Administration.StatusAsync(), wanted, Timeout, what);
 
+    /// <summary>Returns the snapshot file that a backup of node 1 contains.</summary>
+    public async Task<byte[]> BackUpAsync()
+    {
+        await using LatticeClient client = await ConnectAsync();
+        var id = Guid.NewGuid();
+        Assert.Null((await client.Administration.OpenBackupAsync(1, id, "test")).Refusal);
+        List<BackupPart> parts = [];
+        while (parts is not [.., { IsLast: true }])
+        {
+            parts.Add(await client.Administration.ReadBackupAsync(1, id, parts.Count));
+        }
+
+        await client.Administration.CloseBackupAsync(1, id, true);
+        return [.. parts.SelectMany(part => part.Pieces).SelectMany(piece => piece)];
+    }
+
+    /// <summary>Replaces the data of all nodes, and starts them again.</summary>
+    public async Task RestoreAsync(byte[] backup)
+    {
+        foreach (int node in Nodes)
+        {
+            await StopAsync(node);
+            Directory.Delete(DataOf(node), recursive: true);
+            string snapshots = Directory.CreateDirectory(Path.Combine(DataOf(node), "snapshots")).FullName;
+            await File.WriteAllBytesAsync(Path.Combine(snapshots, "latest.snap"), backup);
+        }
+
+        await StartAsync();
+        await WaitUntilLedAsync();
+    }
+
     public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_running.Values.Select(node => node.DisposeAsync().AsTask()));

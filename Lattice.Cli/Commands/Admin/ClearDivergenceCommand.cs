@@ -18,6 +18,11 @@ internal static class ClearDivergenceCommand
         Argument<int> node = CommonOptions.Node<int>("Id of the node");
         var yes = new Option<bool>("--yes") { Description = "Confirm that data that only this node has is lost to the cluster" };
         var config = new Option<string?>("--config") { Description = "The node's configuration file", HelpName = "FILE" };
+        var data = new Option<string?>("--data-dir")
+        {
+            Description = "The node's data directory, if it has no configuration file, as in an application",
+            HelpName = "DIR",
+        };
         var command = new Command(
             "clear-divergence",
             "Archives the data of a diverged node on this machine. The node can then start again and receives all data from the others."
@@ -26,15 +31,18 @@ internal static class ClearDivergenceCommand
             node,
             yes,
             config,
+            data,
         };
-        command.SetAction(parsed => Run(shell, parsed.GetValue(node), parsed.GetValue(yes), parsed.GetValue(config)));
+        command.SetAction(parsed =>
+            Run(shell, parsed.GetValue(node), parsed.GetValue(yes), parsed.GetValue(config), parsed.GetValue(data))
+        );
         return command;
     }
 
-    private static int Run(Shell shell, int node, bool yes, string? config)
+    private static int Run(Shell shell, int node, bool yes, string? config, string? directory)
     {
-        NodeSettings settings = LocalNode.Load(shell, node, config);
-        string data = settings.Storage.DataDirectory;
+        NodeSettings? settings = directory is null ? LocalNode.Load(shell, node, config) : null;
+        string data = settings?.Storage.DataDirectory ?? Path.GetFullPath(directory!);
         if (!File.Exists(Path.Combine(data, DivergenceReportFile.FileName)))
         {
             throw new CommandFailedException(
@@ -43,7 +51,18 @@ internal static class ClearDivergenceCommand
             );
         }
 
-        if (settings.Cluster.Peers.Count <= 1)
+        DivergenceReportFile.TryRead(
+            new PhysicalDisk(),
+            Path.Combine(data, DivergenceReportFile.FileName),
+            out DivergenceReport? report,
+            out _
+        );
+        if (settings is null && report is not null && report.Node != node)
+        {
+            throw new CommandFailedException(ExitCodes.Negative, $"{data} belongs to node {report.Node}, not {node}. Nothing was changed.");
+        }
+
+        if (settings?.Cluster.Peers.Count <= 1)
         {
             throw new CommandFailedException(
                 ExitCodes.Negative,
@@ -67,18 +86,17 @@ internal static class ClearDivergenceCommand
         {
             using DataDirectoryLock held = DataDirectoryLock.Acquire(data);
             DateTimeOffset now = TimeProvider.System.GetUtcNow();
-            DivergenceReportFile.TryRead(
-                new PhysicalDisk(),
-                Path.Combine(data, DivergenceReportFile.FileName),
-                out DivergenceReport? report,
-                out _
-            );
-            ClearedDivergence.Save(settings, Shell.Operator, now, report);
+            ClearedDivergence.Save(node, data, Shell.Operator, now, report);
             string kept = DivergedDataArchive.MoveToArchive(data, now);
             shell.Out.WriteLine(
                 $"Start node {node} again; it receives the data from the other nodes. Its former data is kept in {kept}: "
-                    + $"completely until the node has caught up, then at most {settings.Verification.KeepDivergenceBytes >> 20} "
-                    + "MiB ([verification] keep_divergence_mb) until the next divergence."
+                    + $"completely until the node has caught up, then at most "
+                    + (
+                        settings is null
+                            ? "keep_divergence_mb"
+                            : $"{settings.Verification.KeepDivergenceBytes >> 20} MiB ([verification] keep_divergence_mb)"
+                    )
+                    + " until the next divergence."
             );
             return ExitCodes.Success;
         }

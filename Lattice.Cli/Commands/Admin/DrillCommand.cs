@@ -7,7 +7,7 @@ namespace Lattice.Cli.Commands.Admin;
 /// <summary><c>lattice admin drill N KIND</c>: injects a real fault into a node, so that operators can practise the recovery.</summary>
 internal static class DrillCommand
 {
-    private static readonly string[] Kinds = ["memory", "cache", "disk", "command", "protocol"];
+    private static readonly string[] Kinds = ["memory", "cache", "disk", "command", "protocol", "etcd"];
 
     public static Command Create(Shell shell)
     {

@@ -104,6 +104,54 @@ public sealed class ImportRunTests
         Assert.Equal(["b"], _store.Keys);
     }
 
+    [Fact]
+    public async Task An_expired_line_removes_only_the_record_of_an_earlier_line_and_the_journal_of_etcd_is_skipped()
+    {
+        const string Expired = """{"key":"KEY","value":"","expires":"2020-01-31T12:00:00Z"}""" + "\n";
+        List<string> writes = [];
+
+        (ImportReport report, _) = await ImportAsync(
+            Line("a", "1") + Line("{etcd}/head", "") + Expired.Replace("KEY", "a", StringComparison.Ordinal) + Expired,
+            1,
+            record =>
+            {
+                writes.Add($"{(record.IsExpired ? "delete" : "put")} {Encoding.UTF8.GetString(record.Key)}");
+                return Task.CompletedTask;
+            }
+        );
+
+        Assert.Equal(["put a", "delete a"], writes);
+        Assert.Equal((true, 1, 2), (report.Complete, report.Records, report.Expired));
+    }
+
+    [Theory]
+    [InlineData(2 << 20, true, "the default of [limits]")]
+    [InlineData(5 << 20, false, "more than any cluster accepts")]
+    public async Task A_dry_run_reports_a_large_value(int bytes, bool isValid, string message)
+    {
+        using var errors = new StringWriter();
+        await using IRecordReader reader = await OpenAsync(Line("a", new string('x', bytes)));
+
+        ImportReport report = await ImportCheck.RunAsync(ShellWith(errors), "file", reader, 1, default);
+
+        Assert.Equal(isValid, report.Complete);
+        Assert.Contains(message, errors.ToString(), StringComparison.Ordinal);
+    }
+
+    private static Task<IRecordReader> OpenAsync(string file) =>
+        ImportSource.OpenAsync(new MemoryStream(Encoding.UTF8.GetBytes(file)), TimeProvider.System, CancellationToken.None);
+
+    private static Shell ShellWith(TextWriter errors) =>
+        new()
+        {
+            Out = TextWriter.Null,
+            Error = errors,
+            OpenInput = () => Stream.Null,
+            OpenOutput = () => Stream.Null,
+            IsTerminal = false,
+            Paths = new LatticePaths("/"),
+        };
+
     private static string Line(string key, string value) =>
         string.Create(CultureInfo.InvariantCulture, $"{{\"key\":\"{key}\",\"value\":\"{value}\"}}\n");
 
@@ -114,21 +162,8 @@ public sealed class ImportRunTests
         CancellationToken cancellation = default
     )
     {
-        await using IRecordReader reader = await ImportSource.OpenAsync(
-            new MemoryStream(Encoding.UTF8.GetBytes(file)),
-            TimeProvider.System,
-            CancellationToken.None
-        );
-        var shell = new Shell
-        {
-            Out = TextWriter.Null,
-            Error = TextWriter.Null,
-            OpenInput = () => Stream.Null,
-            OpenOutput = () => Stream.Null,
-            IsTerminal = false,
-            Paths = new LatticePaths("/"),
-        };
-        var run = new ImportRun("file", from, new ImportProgress(shell, "file"));
+        await using IRecordReader reader = await OpenAsync(file);
+        var run = new ImportRun("file", from, new ImportProgress(ShellWith(TextWriter.Null), "file"));
         return (await run.RunAsync(reader, new RecordWriter(write), cancellation), run.Failure);
     }
 

@@ -119,6 +119,11 @@ public sealed class ImportSourceTests
     [InlineData("{\"key\":\"a\",\"value\":\"1\",\"tll\":\"5\"}", 1, 30, "'tll'")]
     [InlineData("[{\"key\":\"a\",\"value\":\"1\"}]", 1, 1, "jq")]
     [InlineData("a,1\nb,2\n", 1, null, "names of the columns")]
+    [InlineData("key,value,ttl,expires\na,1,60,2090-01-01T00:00:00Z\n", 2, null, "more than one ttl")]
+    [InlineData("key,value,ttl\na,hello,60\nb,hel", 3, null, "cut off")]
+    [InlineData("key,value\na,1\n\uFEFFKey,Value\nb,2\n", 3, null, "another header")]
+    [InlineData("key,\u001b[2J\n", 1, null, "'\\x1B[2J'")]
+    [InlineData("{\"key\":\"a\",\"value\":\"1\"}\r\n\r{\"key\":\"b\"}\r", 3, 11, "no value")]
     [InlineData("key,value\na\n", 2, null, "no value")]
     [InlineData("key,value\na,b,c\n", 2, null, "column 3")]
     [InlineData("key,value,ttl\na,\"b\nb\",\nc,d,soon\n", 4, null, "'soon'")]
@@ -132,6 +137,23 @@ public sealed class ImportSourceTests
 
         Assert.Equal((line, column), (refused.Line, refused.Column));
         Assert.Contains(hint, refused.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("key\tvalue\na\t{\"n\":\"1\"}\nb\t2\n")]
+    [InlineData("key,value,ttl\na,\"{\"\"n\"\":\"\"1\"\"}\"\nb,2\n")]
+    [InlineData("{\"key\":\"a\",\"value\":\"{\\\"n\\\":\\\"1\\\"}\"}\r{\"key\":\"b\",\"value\":\"2\"}\r")]
+    public async Task Unquoted_JSON_in_TSV_short_rows_and_lines_that_end_in_CR_are_read(string text) =>
+        Assert.Equal(["{\"n\":\"1\"}", "2"], (await ReadAsync(Encoding.UTF8.GetBytes(text))).Select(r => Encoding.UTF8.GetString(r.Value)));
+
+    [Fact]
+    public async Task An_error_quotes_only_the_beginning_of_a_long_header()
+    {
+        var refused = await Assert.ThrowsAsync<ImportLineException>(() =>
+            ReadAsync(Encoding.UTF8.GetBytes($"key,{new string('x', 100_000)}\n"))
+        );
+
+        Assert.InRange(refused.Message.Length, 1, 400);
     }
 
     [Theory]

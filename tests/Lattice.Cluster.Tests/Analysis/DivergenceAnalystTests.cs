@@ -394,6 +394,16 @@ public sealed class DivergenceAnalystTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => analysis);
     }
 
+    [Fact]
+    public async Task Values_are_only_sent_if_the_settings_ask_for_it()
+    {
+        await using ModelServer server = await ModelServer.SayingAsync(AiProvider.Ollama, GoodAnswer);
+
+        await AnalyzeAsync(new AiSettings(AiProvider.Ollama, server.Address, "some-model", "", TimeSpan.FromMinutes(1)), redact: false);
+
+        Assert.DoesNotContain(Convert.ToBase64String(Value), Assert.Single(server.Requests).ToJsonString(), StringComparison.Ordinal);
+    }
+
     private static async Task UntilAborted(HttpContext context)
     {
         var aborted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -415,7 +425,10 @@ public sealed class DivergenceAnalystTests
             "some-model",
             KeyVariable,
             TimeSpan.FromMinutes(1)
-        );
+        )
+        {
+            SendValues = true,
+        };
 
     private static Task<ReportedAnalysis> AskAsync(AiProvider provider, ModelServer server) =>
         AnalyzeAsync(Settings(provider, server), redact: false);

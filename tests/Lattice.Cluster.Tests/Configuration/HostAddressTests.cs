@@ -18,4 +18,12 @@ public sealed class HostAddressTests
         IPAddress[] own = [IPAddress.Parse("10.0.0.1"), IPAddress.Parse("2001:db8::1")];
         Assert.Equal(expected, HostAddress.Choose(known.Select(IPAddress.Parse), own.Contains).ToString());
     }
+
+    [Fact]
+    public void A_node_waits_while_its_name_has_the_address_of_a_former_host()
+    {
+        var answers = new Queue<IPAddress>([IPAddress.Parse("192.0.2.1"), IPAddress.Loopback]);
+
+        Assert.Equal(IPAddress.Loopback, HostAddress.Resolve("node-1", lookUp: _ => [answers.Dequeue()]));
+    }
 }

@@ -18,14 +18,13 @@ internal sealed class SlowLink : IDisposable
 
     private readonly TcpListener _listener;
     private readonly CancellationTokenSource _closed = new();
-    private readonly IPEndPoint _node;
     private readonly Direction _up;
     private readonly Direction _down;
 
     public SlowLink(string node, int bytesPerSecond, bool hasOtherPort = false)
     {
-        _node = IPEndPoint.Parse(node);
-        _listener = new TcpListener(Host, hasOtherPort ? 0 : _node.Port);
+        Node = IPEndPoint.Parse(node);
+        _listener = new TcpListener(Host, hasOtherPort ? 0 : Node.Port);
         (_up, _down) = (new Direction(bytesPerSecond), new Direction(bytesPerSecond));
 
         // Keeps little data buffered in the proxy.
@@ -33,6 +32,9 @@ internal sealed class SlowLink : IDisposable
         _listener.Start();
         _ = AcceptAsync();
     }
+
+    /// <summary>Where new connections go.</summary>
+    public IPEndPoint Node { get; set; }
 
     public string Address => _listener.LocalEndpoint.ToString()!;
 
@@ -71,7 +73,7 @@ internal sealed class SlowLink : IDisposable
                 FirstBytes.Add(Encoding.Latin1.GetString(beginning));
             }
 
-            await server.ConnectAsync(_node, _closed.Token);
+            await server.ConnectAsync(Node, _closed.Token);
             await Task.WhenAny(_up.PumpAsync(client, server, _closed.Token), _down.PumpAsync(server, client, _closed.Token));
         }
     }

@@ -313,6 +313,55 @@ public sealed class RequestConversationTests
         }
     }
 
+    [Fact]
+    public async Task Clients_that_do_not_read_share_one_limit_and_others_are_still_served()
+    {
+        await using var cluster = new InProcessCluster(nodes: 1);
+        await cluster.StartAsync();
+        await cluster.WaitUntilLedAsync();
+        byte[] key = "large"u8.ToArray();
+        await using LatticeClient client = await cluster.ConnectAsync();
+        await client.PutAsync(key, new byte[1_000_000]);
+        uint group = cluster[1].Host.Catalog.GroupOf(SlotHash.SlotOf(key))!.Value;
+        ConnectionMemory memory = cluster[1].Services.GetRequiredService<RequestReceiver>().Memory;
+        RawConversation[] deaf =
+        [
+            .. Enumerable.Range(0, 20).Select(_ => new RawConversation(IPEndPoint.Parse(cluster.Settings(1).Self.Gateway))),
+        ];
+        var read = new RequestFrame(1, RequestKind.LinearizableQuery, group, 5000, default, QueryBatch.EncodeGets([key]));
+
+        foreach (RawConversation raw in deaf)
+        {
+            raw.Send([RequestFrame.Greeting(token: null), .. Enumerable.Repeat(read, 100)]);
+        }
+
+        await Eventually.HoldsAsync(() => memory.Bytes > 60 << 20, Timeout, "replies pile up");
+        for (int i = 0; i < 50; i++)
+        {
+            Assert.NotNull(await client.GetAsync(key));
+            Assert.InRange(memory.Bytes, 0, 128 << 20);
+        }
+
+        Array.ForEach(deaf, raw => raw.Dispose());
+        await Eventually.HoldsAsync(() => memory.Bytes == 0, Timeout, "the memory is released");
+    }
+
+    [Fact]
+    public async Task Above_the_limit_of_the_node_the_connection_that_holds_the_most_is_closed()
+    {
+        var memory = new ConnectionMemory(scarceBytes: 10, maxBytes: 100);
+        var closed = new TaskCompletionSource<string>();
+        using ConnectionMemory.Account large = memory.Open(() => closed.SetResult("large")),
+            small = memory.Open(() => closed.SetResult("small"));
+
+        large.Add(90);
+        small.Add(20);
+        large.Add(-90);
+
+        Assert.Equal("large", await closed.Task.WaitAsync(Timeout));
+        Assert.Equal(20, memory.Bytes);
+    }
+
     private static long ReadsOf(RequestTally tally)
     {
         var totals = new RequestTotals();

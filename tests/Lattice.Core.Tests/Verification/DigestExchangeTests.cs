@@ -69,6 +69,21 @@ public class DigestExchangeTests
     }
 
     [Fact]
+    public void A_replica_whose_entry_the_others_have_replaced_reports_lost_entries_and_not_a_fault_of_its_own()
+    {
+        ExchangeNetwork net = new ExchangeNetwork(1, 2, 3).BeginAll();
+        net.Execute(3, 'b', 1);
+        net.Deliver(DigestMessage(from: 1, to: 3, letter: 'a', index: 1) with { LogTerm = 2 });
+
+        var lost = Assert.Throws<InvariantViolationException>(() =>
+            net.Deliver(DigestMessage(from: 2, to: 3, letter: 'a', index: 1) with { LogTerm = 2 })
+        );
+
+        Assert.Equal(Invariant.CommittedEntryKept, lost.Rule);
+        Assert.Contains("Keep a copy of its data directory", lost.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_leader_in_the_minority_stops()
     {
         ExchangeNetwork net = new ExchangeNetwork(1, 2, 3).BeginAll();

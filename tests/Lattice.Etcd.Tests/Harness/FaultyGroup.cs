@@ -19,11 +19,21 @@ internal sealed class FaultyGroup(IEtcdGroup real) : IEtcdGroup
 
     public (int ValueBytes, int Operations) Limits => real.Limits;
 
+    public IEnumerable<ulong> Incarnations { get; set; } = real.Incarnations;
+
+    public bool HasMajority { get; set; } = true;
+
+    /// <summary>Why the node would have stopped.</summary>
+    public string? Finding { get; private set; }
+
+    public void Halt(string finding) => Finding = finding;
+
     public Task LeaderChange(int known) => new TaskCompletionSource().Task;
 
     public void ReportNotLeader(int node) { }
 
-    public Task<ReadOnlyMemory<byte>> QueryAsync(byte[] batch, TimeSpan timeout) => real.QueryAsync(batch, timeout);
+    public Task<ReadOnlyMemory<byte>> QueryAsync(byte[] batch, TimeSpan timeout, bool isLocal) =>
+        HasMajority || isLocal ? real.QueryAsync(batch, timeout, isLocal) : Task.FromResult(ReadOnlyMemory<byte>.Empty);
 
     public Task<(WriteStatus Status, CommandResult? Result)> WriteAsync(Command command, TimeSpan timeout) =>
         Intercept(() => real.WriteAsync(command, timeout));

@@ -108,7 +108,7 @@ internal sealed class NodeDiskWork(SimulatedCluster cluster, NodeProcess process
                     Core.Log.PrepareNextSegment();
                 }
 
-                if (!Core.Log.IsSealed && process.Machine.Random.Chance(0.3))
+                if (!Core.Log.IsSealed && process.Machine.Random.Chance(0.3) && !_flushing)
                 {
                     Core.Log.Seal();
                     Core.LogFlushed();

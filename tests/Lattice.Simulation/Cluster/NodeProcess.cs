@@ -27,6 +27,7 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
     private readonly LevelRange _levels;
     private readonly LevelRange? _formerVersion;
     private int _level;
+    private ulong _clusterId;
     private readonly Machine _machine;
     private readonly List<Action> _held = [];
     private readonly Dictionary<Replica, long> _wakes = [];
@@ -174,6 +175,11 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
             _cluster.Coverage.Count("node: stopped by a damaged log");
             _cluster.ProcessDied(_machine, e.Message);
         }
+        catch (NodeStartException e) when (_machine.IsStranger)
+        {
+            _machine.KeptDown = true;
+            _cluster.ProcessDied(_machine, e.Message);
+        }
         catch (FeatureLevelException e) when (_formerVersion is not null)
         {
             UpgradeOperator.Outdated(_cluster, _machine, e);
@@ -279,6 +285,9 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
 
     void IReplicaTransport.UseLevel(int level) => _level = level;
 
+    // Earlier versions name no cluster in their frames.
+    void IReplicaTransport.UseCluster(ulong clusterId) => _clusterId = _formerVersion is null ? clusterId : 0;
+
     private void SendNow(List<(uint Group, Message Message)> messages)
     {
         messages.ForEach(next => SendNow(next.Group, next.Message));
@@ -295,7 +304,8 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
                 _machine.Id,
                 Lamport,
                 _levels,
-                _level >= FeatureLevels.CalendarInFrames ? (ulong)_machine.Clock.GetUtcNow().ToUnixTimeMilliseconds() : 0
+                _level >= FeatureLevels.CalendarInFrames ? (ulong)_machine.Clock.GetUtcNow().ToUnixTimeMilliseconds() : 0,
+                _clusterId
             )
             .ToArray();
         _cluster.Trace.Mix(XxHash3.HashToUInt64(frame), (ulong)_machine.Id);

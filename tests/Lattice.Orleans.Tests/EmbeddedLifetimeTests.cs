@@ -1,0 +1,95 @@
+using Lattice.Client;
+using Lattice.Core.Hosting;
+using Lattice.Silo;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Orleans.Placement;
+
+namespace Lattice.Orleans.Tests;
+
+[Alias("test.late-writer")]
+public interface ILateWriterGrain : IGrainWithIntegerKey
+{
+    /// <summary>Returns the number of earlier activations that have stored their state.</summary>
+    [Alias("count")]
+    Task<int> CountAsync();
+}
+
+/// <summary>Grains of an application that hosts the node use it from the silo's start to its end.</summary>
+public sealed class EmbeddedLifetimeTests
+{
+    private const int Grains = 12;
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    [Full(Part.Applications)]
+    [Promise]
+    public async Task States_that_are_written_at_the_deactivation_survive_a_stop_of_all_silos(int nodes)
+    {
+        await using var cluster = new InProcessCluster(nodes);
+        for (int run = 0; run < 2; run++)
+        {
+            int[] counts = new int[nodes * Grains];
+            IHost[] silos = [.. cluster.Nodes.Select(node => Build(cluster, node))];
+            try
+            {
+                await Task.WhenAll(silos.Select(silo => silo.StartAsync()));
+                await Eventually.HoldsAsync(
+                    () =>
+                        silos.All(silo =>
+                            silo.Services.GetRequiredService<IClusterMembershipService>()
+                                .CurrentSnapshot.Members.Count(m => m.Value.Status == SiloStatus.Active) == nodes
+                        ),
+                    TimeSpan.FromSeconds(60),
+                    "all silos are active"
+                );
+                for (int i = 0; i < counts.Length; i++)
+                {
+                    counts[i] = await silos[i % nodes]
+                        .Services.GetRequiredService<IGrainFactory>()
+                        .GetGrain<ILateWriterGrain>(i)
+                        .CountAsync();
+                }
+            }
+            finally
+            {
+                await Task.WhenAll(silos.Select(silo => Task.Run(() => silo.StopAsync())));
+                await Task.WhenAll(silos.Select(silo => ((IAsyncDisposable)silo).DisposeAsync().AsTask()));
+            }
+
+            Assert.All(counts, count => Assert.Equal(run, count));
+        }
+    }
+
+    private static IHost Build(InProcessCluster cluster, int node)
+    {
+        HostApplicationBuilder builder = LatticeFixture.NewApplication();
+        builder.Services.Configure<HostOptions>(o => o.ShutdownTimeout = TimeSpan.FromSeconds(60));
+        builder.UseOrleans(silo =>
+        {
+            silo.AddLattice(cluster.Settings(node)).AddLatticeGrainStorage("late");
+            silo.Services.AddLatticeClient(o => o.RequestTimeout = TimeSpan.FromSeconds(30));
+            silo.AddStartupTask(
+                (services, cancellation) => services.GetRequiredService<LatticeClient>().PutAsync("started", "", cancellation: cancellation)
+            );
+        });
+        return builder.Build();
+    }
+}
+
+[PreferLocalPlacement]
+internal sealed class LateWriterGrain([PersistentState("count", "late")] IPersistentState<int> count, ReplicaHost host)
+    : Grain,
+        ILateWriterGrain
+{
+    public Task<int> CountAsync() => Task.FromResult(count.State);
+
+    public override async Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
+    {
+        // The grains of the last silo are slow, so that the others are done long before.
+        await Task.Delay(host.Status().Identity.Node == 3 ? 1500 : 0, cancellationToken);
+        count.State++;
+        await count.WriteStateAsync(cancellationToken);
+    }
+}
