@@ -95,6 +95,7 @@ public static class LatticeGrainServices
         silo.Services.AddSingleton<SiloFailureDetector>();
         silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, StaleSiloCleanup>();
         silo.Services.AddSingleton<FrameConnector>();
+        silo.Services.AddSingleton<DuplicateNodes>();
         silo.Services.AddSingleton<FrameReceiver>();
         silo.Configure<SiloConnectionOptions>(o =>
         {

@@ -1,10 +1,18 @@
 using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
+using Lattice.Grains.Frames;
 
 namespace Lattice.Grains;
 
 /// <summary>What only this node knows to be wrong, for <c>lattice status</c>. Each text has the cause and the way out.</summary>
-public sealed class NodeProblems(NodeInfo node, ReplicaHost host, MemberDirectory members, PeerLinks links, IEtcdHost etcd)
+public sealed class NodeProblems(
+    NodeInfo node,
+    ReplicaHost host,
+    MemberDirectory members,
+    PeerLinks links,
+    DuplicateNodes duplicates,
+    IEtcdHost etcd
+)
 {
     /// <summary>Texts about the cluster do not name this node, so that those of several nodes are shown once.</summary>
     public IEnumerable<string> Find(HostStatus status)
@@ -19,6 +27,11 @@ public sealed class NodeProblems(NodeInfo node, ReplicaHost host, MemberDirector
         {
             yield return $"Node {stranger} has the data of another cluster. If a wrong backup was restored there, move its data directory "
                 + "aside and start it again. Otherwise correct the peers in its configuration file.";
+        }
+
+        foreach (string duplicate in duplicates.Problems)
+        {
+            yield return duplicate;
         }
 
         foreach (IGrouping<uint, int> slots in host.FindUnservedSlots())

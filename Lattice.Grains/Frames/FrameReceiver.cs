@@ -17,6 +17,7 @@ public sealed partial class FrameReceiver(
     ReplicaHost host,
     PeerLinks links,
     PeerRoutes peers,
+    DuplicateNodes duplicates,
     SystemGroup system,
     ILogger<FrameReceiver> logger
 ) : IConnectionMiddleware
@@ -75,12 +76,13 @@ public sealed partial class FrameReceiver(
         }
 
         NodeGreeting greeting = NodeGreeting.Decode(frame);
-        if (peers.ProcessGreeting(greeting) is { } problem)
+        if ((peers.Check(greeting) ?? await duplicates.CheckAsync(greeting).ConfigureAwait(false)) is { } problem)
         {
             LogNoPeer(context.RemoteEndPoint, problem);
             return false;
         }
 
+        peers.Accept(greeting);
         if (greeting.Asks && await FrameStream.TakeOneAsync(input, MaxQuestionBytes).ConfigureAwait(false) is { } question)
         {
             FrameStream.Write(context.Transport.Output, await system.AnswerAsync(question).ConfigureAwait(false));

@@ -27,9 +27,9 @@ public sealed class PeerRoutes(NodeInfo self, ILocalSiloDetails silo, MemberDire
     internal IPeerRoute Route(int node) =>
         _routes.GetOrAdd(node, static (node, self) => new AddressedRoute(() => self.ConnectAsync(node)), this);
 
-    /// <summary>Processes the greeting of a connecting node.</summary>
+    /// <summary>Checks the greeting of a connecting node.</summary>
     /// <returns>Reason for a rejection; null if the node is a peer.</returns>
-    internal string? ProcessGreeting(NodeGreeting greeting)
+    internal string? Check(NodeGreeting greeting)
     {
         if (!string.Equals(greeting.Cluster, self.ClusterName, StringComparison.Ordinal))
         {
@@ -43,14 +43,19 @@ public sealed class PeerRoutes(NodeInfo self, ILocalSiloDetails silo, MemberDire
                 + "their configuration files have different addresses for it. Correct the peers there";
         }
 
-        if (greeting.From == NodeGreeting.NoNode)
-        {
-            return greeting.Asks ? null : $"a silo without a node, at {greeting.Address}, sends frames";
-        }
+        return greeting is { From: NodeGreeting.NoNode, Asks: false }
+            ? $"a silo without a node, at {greeting.Address}, sends frames"
+            : null;
+    }
 
-        _announced[greeting.From] = greeting.Address;
-        (Route(greeting.From) as AddressedRoute)?.ResetRetryDelay();
-        return null;
+    /// <summary>Notes the address of a peer that has connected.</summary>
+    internal void Accept(NodeGreeting greeting)
+    {
+        if (greeting.From != NodeGreeting.NoNode)
+        {
+            _announced[greeting.From] = greeting.Address;
+            (Route(greeting.From) as AddressedRoute)?.ResetRetryDelay();
+        }
     }
 
     /// <summary>Sends a request to a node.</summary>

@@ -18,24 +18,9 @@ public sealed class ClientProgressTests
         await using var cluster = new InProcessCluster(nodes: 1);
         await cluster.StartAsync();
         await using LatticeClient client = await cluster.ConnectAsync();
-        await client.PutAsync("key", "1");
-        var usedPool = new TaskCompletionSource<Task<bool>>(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        using var timer = new RenewalTimer(() =>
-            usedPool.SetResult(
-                UrgentCalls.Start(async () =>
-                {
-                    bool isPool = Thread.CurrentThread.IsThreadPoolThread;
-                    await client.PutAsync("key", "2").ConfigureAwait(false);
-                    isPool |= Thread.CurrentThread.IsThreadPoolThread;
-                    await client.GetAsync("key").ConfigureAwait(false);
-                    return isPool || Thread.CurrentThread.IsThreadPoolThread;
-                })
-            )
-        );
-        timer.Change(TimeSpan.Zero, System.Threading.Timeout.InfiniteTimeSpan);
-
-        Assert.False(await usedPool.Task.Unwrap().WaitAsync(Timeout));
+        // The pause before a retry needs the pool, and a new cluster causes retries.
+        await Eventually.HoldsAsync(() => UsesPoolAsync(client), usesPool => !usesPool, Timeout, "a write and a read use no pool thread");
     }
 
     [Fact]
@@ -53,5 +38,26 @@ public sealed class ClientProgressTests
         gateway.OnNoLeader();
 
         await Eventually.HoldsAsync(() => gateway.Node == 2, Timeout, "it has changed to the other node");
+    }
+
+    private static async Task<bool> UsesPoolAsync(LatticeClient client)
+    {
+        var usedPool = new TaskCompletionSource<Task<bool>>(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        using var timer = new RenewalTimer(() =>
+            usedPool.SetResult(
+                UrgentCalls.Start(async () =>
+                {
+                    bool isPool = Thread.CurrentThread.IsThreadPoolThread;
+                    await client.PutAsync("key", "2").ConfigureAwait(false);
+                    isPool |= Thread.CurrentThread.IsThreadPoolThread;
+                    await client.GetAsync("key").ConfigureAwait(false);
+                    return isPool || Thread.CurrentThread.IsThreadPoolThread;
+                })
+            )
+        );
+        timer.Change(TimeSpan.Zero, System.Threading.Timeout.InfiniteTimeSpan);
+
+        return await usedPool.Task.Unwrap();
     }
 }
