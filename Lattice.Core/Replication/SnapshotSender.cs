@@ -8,9 +8,13 @@ namespace Lattice.Core.Replication;
 /// without acknowledgement are sent again, and without progress the stream fails after a while. Chunks are created on demand, so
 /// the window limits the memory, not the size of the state.
 /// </summary>
+/// <remarks>
+/// On a slow link, copies would delay the next chunks until these are sent again too. So the wait grows with each repetition and with the
+/// time that chunks take, and only the oldest chunk is repeated at first.
+/// </remarks>
 internal sealed class SnapshotSender : IDisposable
 {
-    private const int TicksBeforeResend = 10;
+    private const int FewestTicksBeforeResend = 10;
 
     private readonly ReplicaSettings _settings;
     private readonly GroupSnapshot _source;
@@ -24,6 +28,9 @@ internal sealed class SnapshotSender : IDisposable
     private ulong _acknowledged;
     private bool _ended;
     private int _ticksWithoutProgress;
+    private int _ticksSinceResend;
+    private int _ticksBeforeResend = FewestTicksBeforeResend;
+    private bool _hasRepeated;
 
     public SnapshotSender(
         ReplicaSettings settings,
@@ -77,7 +84,11 @@ internal sealed class SnapshotSender : IDisposable
         {
             _underWay.Dequeue();
             _acknowledged++;
-            _ticksWithoutProgress = 0;
+            WaitFor(Math.Max(3 * _ticksWithoutProgress, _ticksBeforeResend * 7 / 8));
+
+            // If this chunk was repeated, the receiver may have dropped those after it.
+            _hasRepeated &= _ticksSinceResend < _ticksWithoutProgress;
+            (_ticksWithoutProgress, _ticksSinceResend) = (0, 0);
         }
 
         Fill();
@@ -92,13 +103,17 @@ internal sealed class SnapshotSender : IDisposable
         {
             Failed = true;
         }
-        else if (_ticksWithoutProgress % TicksBeforeResend == 0)
+        else if (++_ticksSinceResend >= _ticksBeforeResend)
         {
+            _ticksSinceResend = 0;
+            WaitFor(2 * _ticksBeforeResend);
             ulong number = _acknowledged;
-            foreach (ReadOnlyMemory<byte> block in _underWay)
+            foreach (ReadOnlyMemory<byte> block in _underWay.Take(_hasRepeated ? _underWay.Count : 1))
             {
                 Send(number++, block);
             }
+
+            _hasRepeated = true;
         }
     }
 
@@ -107,6 +122,9 @@ internal sealed class SnapshotSender : IDisposable
         _blocks.Dispose();
         _source.Dispose();
     }
+
+    private void WaitFor(int ticks) =>
+        _ticksBeforeResend = Math.Max(FewestTicksBeforeResend, Math.Min(ticks, _settings.SnapshotTimeoutTicks * 3 / 4));
 
     private void Fill()
     {

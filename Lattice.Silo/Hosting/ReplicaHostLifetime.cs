@@ -58,7 +58,9 @@ internal sealed class ReplicaHostLifetime(
         {
             using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
             patience.CancelAfter(OtherSilosTimeout);
-            await WaitForStoppingSilosAsync(patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await WaitForStoppingSilosAsync(patience.Token)
+                .WaitAsync(patience.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         await host.StopAsync(cancellation).ConfigureAwait(false);
@@ -67,14 +69,19 @@ internal sealed class ReplicaHostLifetime(
     /// <summary>Silos that stop at the same time need a majority until their grains are deactivated.</summary>
     private async Task WaitForStoppingSilosAsync(CancellationToken cancellation)
     {
-        IMembershipTable table = services.GetRequiredService<IMembershipTable>();
         SiloAddress self = services.GetRequiredService<ILocalSiloDetails>().SiloAddress;
-        while (
-            (await table.ReadAllAsync(cancellation).WaitAsync(cancellation).ConfigureAwait(false)).Members.Any(silo =>
-                silo.Item1.Status == SiloStatus.ShuttingDown && !silo.Item1.SiloAddress.Equals(self)
-            )
-        )
+        while (true)
         {
+            await services.GetRequiredService<ReplicatedMembershipTable>().RefreshHereAsync().ConfigureAwait(false);
+            MembershipTableData table = await services
+                .GetRequiredService<IMembershipTable>()
+                .ReadAllAsync(cancellation)
+                .ConfigureAwait(false);
+            if (!table.Members.Any(silo => silo.Item1.Status == SiloStatus.ShuttingDown && !silo.Item1.SiloAddress.Equals(self)))
+            {
+                return;
+            }
+
             await Task.Delay(PollInterval, cancellation).ConfigureAwait(false);
         }
     }

@@ -117,6 +117,15 @@ internal sealed partial class ReplicatedMembershipTable(
             ? SiloRecord.Decode(here.Value.Span).Moves
             : 0;
 
+    /// <summary>Updates the table from this node's replica. A stopping silo does not read it otherwise.</summary>
+    public async Task RefreshHereAsync()
+    {
+        if (await system.ReadHereAsync(SiloRecord.Key).ConfigureAwait(false) is { Revision: not 0 } here)
+        {
+            Remember(SiloRecord.Decode(here.Value.Span));
+        }
+    }
+
     /// <summary>Copies the table from a database to the system group.</summary>
     /// <param name="table">The table, which no longer changes.</param>
     /// <param name="moves">Number of moves, including this one.</param>
@@ -182,10 +191,6 @@ internal sealed partial class ReplicatedMembershipTable(
         {
             await ReadAsync(Timeout, cancellation).ConfigureAwait(false);
             cancellation.ThrowIfCancellationRequested();
-        }
-        else if (await system.ReadHereAsync(SiloRecord.Key).ConfigureAwait(false) is { Revision: not 0 } here)
-        {
-            Remember(SiloRecord.Decode(here.Value.Span));
         }
 
         return Known();

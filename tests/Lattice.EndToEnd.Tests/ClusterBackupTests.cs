@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Lattice.Client;
 using Lattice.EndToEnd.Tests.Harness;
 
 namespace Lattice.EndToEnd.Tests;
@@ -103,6 +104,73 @@ public sealed class ClusterBackupTests
 
         Assert.All(groups.Where(g => g > 0).CountBy(g => g), g => Assert.InRange(g.Value, 3, 4));
         AssertServes(cluster, records);
+    }
+
+    [Fact]
+    public async Task Backups_restore_whole_transfers_while_one_group_is_split_and_merged()
+    {
+        using var cluster = new TestCluster();
+        cluster.StartAll();
+        cluster.WaitUntilHealthy();
+        await using LatticeClient client = await LatticeClient.ConnectAsync(cluster.ClientOptions());
+        var load = new TransferLoad(client, writers: 8);
+        load.WaitForMore(100);
+        var moves = Task.Run(() =>
+        {
+            for (int i = 0; i < 5; i++)
+            {
+                cluster.Run("admin", "split", "1", "--timeout", "60").AssertSucceeded();
+                JsonElement groups = JsonElement
+                    .Parse(cluster.Run("status", "--json").Output)
+                    .GetProperty("placement")
+                    .GetProperty("groups");
+                JsonElement added = groups.EnumerateArray().Last(group => group.GetProperty("slots").GetInt32() > 0);
+                cluster.Run("admin", "merge", $"{added.GetProperty("group")}", "1", "--timeout", "60").AssertSucceeded();
+            }
+        });
+        var files = new List<string>();
+        while (!moves.IsCompleted)
+        {
+            files.Add(Backup(cluster));
+        }
+
+        await Task.WhenAll(moves, load.StopAsync());
+        Kill(cluster);
+
+        Assert.True(files.Count >= 3);
+        foreach (string file in files.Chunk((files.Count + 5) / 6).Select(chunk => chunk[0]))
+        {
+            using var restored = new TestCluster(nodes: 1, name: cluster.Name);
+            Restore(restored, file, "--new-members");
+            restored.StartAll();
+            restored.WaitUntilHealthy();
+            await using LatticeClient reader = await LatticeClient.ConnectAsync(restored.ClientOptions());
+            List<long> balances = await reader
+                .ScanPrefixAsync(TransferLoad.Prefix)
+                .Select(r => long.Parse(r.Record.Text, provider: null))
+                .ToListAsync();
+            Assert.True(balances.Count > 2 && balances.Sum() == 0, string.Join(' ', balances));
+        }
+    }
+
+    [Fact]
+    public async Task A_backup_without_a_majority_needs_force_is_marked_and_does_not_count_as_the_last_one()
+    {
+        using TestCluster cluster = Create(nodes: 3);
+        await FillAsync(cluster);
+        cluster[2].Kill();
+        cluster[3].Kill();
+        string file = Path.Combine(cluster.Root, "alone.tar.gz");
+
+        ProcessResult refused = cluster.Run("backup", "1", file, "--timeout", "3");
+        Assert.Equal((2, false), (refused.ExitCode, File.Exists(file)));
+        Assert.Contains("--force", refused.Errors, StringComparison.Ordinal);
+        cluster.Run("backup", "1", file, "--timeout", "3", "--force").AssertSucceeded();
+
+        ProcessResult verified = cluster.Run("backup", "verify", file, "--json");
+        Assert.True(JsonElement.Parse(verified.Output).GetProperty("backup").GetProperty("mayBeOutdated").GetBoolean());
+        Assert.Contains("may lack acknowledged writes", verified.Errors, StringComparison.Ordinal);
+        Assert.DoesNotContain("lattice_backup_last_success_timestamp_seconds{", await cluster.MetricsOfAsync(1), StringComparison.Ordinal);
     }
 
     private static TestCluster Create(int nodes, int replicas = 0, string? name = null)

@@ -164,15 +164,20 @@ public sealed class InProcessCluster : IAsyncDisposable
         return [.. parts.SelectMany(part => part.Pieces).SelectMany(piece => piece)];
     }
 
+    public async Task StopAndRestoreAsync(int node, byte[] backup)
+    {
+        await StopAsync(node);
+        Directory.Delete(DataOf(node), recursive: true);
+        string snapshots = Directory.CreateDirectory(Path.Combine(DataOf(node), "snapshots")).FullName;
+        await File.WriteAllBytesAsync(Path.Combine(snapshots, "latest.snap"), backup);
+    }
+
     /// <summary>Replaces the data of all nodes, and starts them again.</summary>
     public async Task RestoreAsync(byte[] backup)
     {
         foreach (int node in Nodes)
         {
-            await StopAsync(node);
-            Directory.Delete(DataOf(node), recursive: true);
-            string snapshots = Directory.CreateDirectory(Path.Combine(DataOf(node), "snapshots")).FullName;
-            await File.WriteAllBytesAsync(Path.Combine(snapshots, "latest.snap"), backup);
+            await StopAndRestoreAsync(node, backup);
         }
 
         await StartAsync();

@@ -11,9 +11,9 @@ internal sealed class EtcdNodes : IDisposable
 
     private readonly HttpClient _http = new() { Timeout = Deadline };
 
-    public EtcdNodes(int nodes = 3, int replicas = 0)
+    public EtcdNodes(int nodes = 3, int replicas = 0, string extra = "")
     {
-        Cluster = new TestCluster(nodes);
+        Cluster = new TestCluster(nodes, extra);
         Addresses = Cluster.Nodes.ToDictionary(node => node, _ => $"127.0.0.1:{Ports.Free()}");
         foreach ((int node, string address) in Addresses)
         {

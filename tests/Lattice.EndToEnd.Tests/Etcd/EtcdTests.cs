@@ -9,6 +9,26 @@ namespace Lattice.EndToEnd.Tests.Etcd;
 public sealed class EtcdTests
 {
     [Fact]
+    public void A_node_with_a_flipped_bit_in_a_key_halts_and_is_cleared_by_its_directory()
+    {
+        using var nodes = new EtcdNodes(extra: "[verification]\nallow_drills = true\n");
+        TestCluster cluster = nodes.Cluster;
+        nodes.Prints("put account 100", "OK");
+        nodes.Prints("get account", "100", node: 3);
+
+        cluster.Run("admin", "drill", "3", "etcd").AssertSucceeded();
+        Assert.NotEqual(0, cluster.Run("admin", "verify", "3").ExitCode);
+
+        Assert.True(cluster[3].WaitForExit(Deadline), cluster.Logs());
+        Assert.Equal(DivergedNode.ExitCode, cluster[3].ExitCode);
+        Assert.Contains("has changed in memory", cluster[3].Output, StringComparison.Ordinal);
+        Assert.Equal(1, cluster.Run("admin", "clear-divergence", "2", "--data-dir", cluster.DataOf(3), "--yes").ExitCode);
+        cluster.Run("admin", "clear-divergence", "3", "--data-dir", cluster.DataOf(3), "--yes").AssertSucceeded();
+        cluster.Start(3);
+        nodes.Prints("get account", "100", node: 3);
+    }
+
+    [Fact]
     public async Task A_watch_has_every_acknowledged_write_once_while_leaders_are_killed_and_paused()
     {
         using var nodes = new EtcdNodes();
