@@ -1,5 +1,4 @@
 using Lattice.Client;
-using Lattice.Grains;
 using Lattice.Silo.Configuration;
 
 namespace Lattice.Cluster.Tests.Cluster;
