@@ -18,7 +18,8 @@ internal sealed class FailoverDemo(DevCluster cluster, TextWriter output)
     private const int Writers = 16;
     private const uint DataGroup = 1;
 
-    private static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(30);
+    // On a busy machine, three nodes that are not compiled ahead of time need half a minute to start.
+    private static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(90);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly long _began = Stopwatch.GetTimestamp();

@@ -76,7 +76,10 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
                     + $"{_failure.Message} No data is lost."
                     + (_isCancelled ? "" : " If this repeats, check the nodes of both groups with 'lattice admin verify'."),
                 _failure
-            );
+            )
+            {
+                IsCancelled = _isCancelled,
+            };
         }
     }
 

@@ -8,7 +8,11 @@ namespace Lattice.Core.Hosting;
 internal sealed class LeadershipLostException() : Exception("This node no longer leads the group.");
 
 /// <summary>A step of a move was rejected, or the copy differs from the source. The attempt cannot continue.</summary>
-internal sealed class SlotMoveException(string message, Exception? cause = null) : Exception(message, cause);
+internal sealed class SlotMoveException(string message, Exception? cause = null) : Exception(message, cause)
+{
+    /// <summary>Whether the move was dropped because the clocks of its groups differ. That is no defect.</summary>
+    public bool IsCancelled { get; init; }
+}
 
 /// <summary>
 /// Reads and replaces the <see cref="SlotTable"/> of a group. A change requires the table that it replaces, and no table occurs twice. So

@@ -165,7 +165,7 @@ internal sealed class Transaction(Store store, StoreState start, long maxRespons
             throw Errors.FutureRevision;
         }
 
-        if (revision > 0 && revision < start.Compacted)
+        if (revision > 0 && (revision < start.Compacted || store.Index.EndOfGap(revision) is not null))
         {
             throw Errors.Compacted;
         }

@@ -49,6 +49,16 @@ internal sealed class VersionIndex
     /// <summary>Returns the position in <see cref="Changes"/> of the first change at or after a revision.</summary>
     public int PositionOf(long revision) => CountBefore(_changes, revision, static change => change.Current.ModRevision);
 
+    /// <summary>
+    /// If a restore has skipped a revision, returns the one at which the history continues. A change of the empty key marks that.
+    /// </summary>
+    public long? EndOfGap(long revision) =>
+        revision > 1
+        && _changes.ElementAtOrDefault(PositionOf(revision)).Current is { Key.IsEmpty: true } mark
+        && mark.ModRevision > revision
+            ? mark.ModRevision
+            : null;
+
     /// <summary>Returns the versions from before the compacted revision in any order, and then all others in order.</summary>
     public KeyValue[] Capture(long compacted) =>
         [.. _versions.Values.Select(versions => versions[0]).Where(v => v.ModRevision < compacted), .. _changes.Select(c => c.Current)];

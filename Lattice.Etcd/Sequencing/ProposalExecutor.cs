@@ -57,8 +57,7 @@ internal sealed class ProposalExecutor
     }
 
     /// <summary>
-    /// After a restore, clients may know revisions of the abandoned history. This continues above them, at the microseconds since 1970, and
-    /// compacts the history, so that watchers list again. <c>etcdutl snapshot restore --bump-revision --mark-compacted</c> does the same.
+    /// After a restore, clients may know revisions of the abandoned history. This continues above them, at the microseconds since 1970.
     /// </summary>
     public void SkipAbandonedRevisions()
     {
@@ -70,7 +69,6 @@ internal sealed class ProposalExecutor
         // Only a changed key sets the revision in the format of the journal. Clients cannot use the empty key.
         _store.Apply(new Mutation { Revision = revision, Put = new PutRequest() });
         _store.Apply(new Mutation { Revision = revision, Delete = new DeleteRangeRequest() });
-        Compact(revision);
     }
 
     public Reply Execute(Proposal proposal)

@@ -25,7 +25,7 @@ internal static class EtcdSnapshot
 
         // etcd expects no deletion without the version that it deletes.
         HashSet<ByteString> present = new(KeyComparer.Instance);
-        foreach (KeyValue version in image.Versions.OrderBy(version => version.ModRevision))
+        foreach (KeyValue version in image.Versions.Where(version => !version.Key.IsEmpty).OrderBy(version => version.ModRevision))
         {
             (revision, position) = (version.ModRevision, version.ModRevision == revision ? position + 1 : 0);
             if (version.Version > 0)

@@ -57,6 +57,13 @@ internal sealed class WatchIndex
         for (int i = store.Index.PositionOf(store.Committed.Revision + 1); i < store.Index.Changes.Count; i++)
         {
             Change change = store.Index.Changes[i];
+            if (change.Current.Key.IsEmpty)
+            {
+                // The mark of a restore. Watchers that wait for an abandoned revision learn that when they are created again.
+                Reset();
+                return;
+            }
+
             if (_keys.TryGetValue(new KeyRange(change.Current.Key, ByteString.Empty), out HashSet<Watcher>? ofKey))
             {
                 ChangesOf(ofKey).Add(change);

@@ -178,9 +178,10 @@ internal sealed class WatchSession(KeySpace space, Func<long, ResponseHeader> he
                 continue;
             }
 
-            if (watcher.Next < state.Compacted)
+            // A client that has seen revisions of an abandoned history has to list again, as after a compaction.
+            if ((watcher.Next < state.Compacted ? state.Compacted : index.EndOfGap(watcher.Next - 1) + 1) is { } oldest)
             {
-                notices.Add(new WatchResponse(Cancel(watcher.Id)) { Header = header(0), CompactRevision = state.Compacted });
+                notices.Add(new WatchResponse(Cancel(watcher.Id)) { Header = header(0), CompactRevision = oldest });
                 continue;
             }
 

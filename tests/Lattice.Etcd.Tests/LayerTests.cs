@@ -305,6 +305,8 @@ public sealed class LayerTests : IAsyncLifetime
         Assert.InRange(await PutAsync(layer, "k", "new"), abandoned + 1, 1L << 53);
         using WatchSession watch = Watch(layer, new WatchCreateRequest { Key = Bytes("k"), StartRevision = abandoned + 1 });
         Assert.NotEqual(0, Assert.Single(watch.Take(notifiesIdle: false)).CompactRevision);
+        using WatchSession kept = Watch(layer, new WatchCreateRequest { Key = Bytes("k"), StartRevision = abandoned - 1 });
+        Assert.Equal([Bytes("kept"), Bytes("new")], kept.Take(notifiesIdle: false).SelectMany(r => r.Events).Select(e => e.Kv.Value));
         await using EtcdLayer loaded = Start(leads: false);
         Assert.Equal((await ImageAsync(layer)).Versions, (await ImageAsync(loaded)).Versions);
     }

@@ -246,7 +246,11 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
     void IReplicaEvents.Undecided(Divergence divergence) => _cluster.Coverage.Count("node: differences without a majority");
 
     void INodeScheduler.MoveFailed(Exception reason) =>
-        throw new SimulationFailure($"Node {_machine.Id} cannot move slots: {reason.Message}", reason);
+        _cluster.Coverage.Count(
+            reason is SlotMoveException { IsCancelled: true }
+                ? "node: move cancelled because clocks differ"
+                : throw new SimulationFailure($"Node {_machine.Id} cannot move slots: {reason.Message}", reason)
+        );
 
     void INodeScheduler.CleanupFailed(Exception reason) =>
         throw new SimulationFailure($"Node {_machine.Id} cannot clean up: {reason.Message}", reason);

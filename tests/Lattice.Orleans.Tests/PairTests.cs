@@ -1,0 +1,123 @@
+using Lattice.Core.Upgrade;
+using Lattice.Grains;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Orleans.GrainDirectory;
+using Orleans.Storage;
+using Orleans.Streams;
+
+namespace Lattice.Orleans.Tests;
+
+/// <summary>The providers of a running silo meet a split, a merge, a restart and a restore of the cluster.</summary>
+public sealed class PairTests
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+
+    [Fact]
+    [Full(Part.Applications)]
+    public async Task Providers_keep_their_data_and_reject_versions_of_an_abandoned_history()
+    {
+        await using var lattice = new LatticeFixture();
+        await lattice.InitializeAsync();
+        await Eventually.HoldsAsync(() => lattice.Nodes[1].Host.Level == FeatureLevels.Newest, Timeout, "groups can be split");
+        using IHost silo = lattice.BuildSilo(silo =>
+            silo.AddLatticeGrainStorage("carts")
+                .UseLatticeReminderService()
+                .AddLatticeGrainDirectory("durable")
+                .AddLatticeStreams("events", o => o.QueueCount = 1, streams => streams.ConfigureStreamPubSub(StreamPubSubType.ImplicitOnly))
+        );
+        IGrainStorage storage = silo.Services.GetRequiredKeyedService<IGrainStorage>("carts");
+        IReminderTable reminders = silo.Services.GetRequiredService<IReminderTable>();
+        IGrainDirectory directory = silo.Services.GetRequiredKeyedService<IGrainDirectory>("durable");
+        IMembershipTable members = silo.Services.GetRequiredService<IMembershipTable>();
+        IQueueAdapterFactory streams = silo.Services.GetRequiredKeyedService<IQueueAdapterFactory>("events");
+        IQueueAdapter queues = await streams.CreateAdapter(CancellationToken.None);
+        QueueId queue = streams.GetStreamQueueMapper().GetAllQueues().Single();
+        streams.GetQueueAdapterCache().CreateQueueCache(queue);
+        IQueueAdapterReceiver receiver = queues.CreateReceiver(queue);
+        await members.InitializeMembershipTableAsync(tryInitTableVersion: true);
+        var cart = new GrainState<Cart>(new Cart());
+        int rounds = 0;
+
+        await UseAllAsync();
+        await OperateAsync(OperationKind.SplitGroup, 1);
+        await UseAllAsync();
+        await OperateAsync(OperationKind.MergeGroups, 2, into: 3);
+        await UseAllAsync();
+        await lattice.Nodes.StopAsync(1);
+        await lattice.Nodes.StartAsync(1);
+        await UseAllAsync();
+        byte[] backup = await lattice.Nodes.BackUpAsync();
+        await UseAllAsync();
+        await lattice.Nodes.RestoreAsync(backup);
+
+        await Assert.ThrowsAsync<InconsistentStateException>(() => storage.WriteStateAsync("cart", GrainOf(0), cart));
+        await storage.ReadStateAsync("cart", GrainOf(0), cart);
+        Assert.Equal($"{--rounds}", cart.State!.Item);
+        await UseAllAsync();
+
+        async Task UseAllAsync()
+        {
+            GrainId grain = GrainOf(++rounds);
+            var address = SiloAddress.FromParsableString($"10.0.0.1:{rounds}@1");
+            cart.State!.Item = $"{rounds}";
+            await storage.WriteStateAsync("cart", GrainOf(0), cart);
+            await reminders.UpsertRow(
+                new ReminderEntry
+                {
+                    GrainId = grain,
+                    ReminderName = "pay",
+                    Period = TimeSpan.FromMinutes(1),
+                }
+            );
+            await directory.Register(
+                new GrainAddress
+                {
+                    GrainId = grain,
+                    ActivationId = ActivationId.NewId(),
+                    SiloAddress = address,
+                }
+            );
+            var member = new MembershipEntry
+            {
+                SiloAddress = address,
+                SiloName = "silo",
+                HostName = "host",
+                Status = SiloStatus.Active,
+            };
+            Assert.True(await members.InsertRowAsync(member, (await members.ReadAllAsync()).Version.Next()));
+            await queues.QueueMessageBatchAsync(StreamId.Create("orders", "1"), [-rounds], token: null, requestContext: null);
+
+            Assert.Equal(rounds, (await reminders.ReadRows(0, 0)).Reminders.Count);
+            Assert.Equal(rounds, (await members.ReadAllAsync()).Members.Count);
+            Assert.All(await Task.WhenAll(Enumerable.Range(1, rounds).Select(i => directory.Lookup(GrainOf(i)))), Assert.NotNull);
+            await Eventually.HoldsAsync(
+                () => receiver.GetQueueMessagesAsync(100, CancellationToken.None),
+                read => read.Any(batch => batch.GetEvents<int>().Single().Item1 == -rounds),
+                Timeout,
+                "the event is read"
+            );
+        }
+
+        async Task OperateAsync(OperationKind kind, uint group, uint into = 0)
+        {
+            var request = new OperationRequest
+            {
+                Id = Guid.NewGuid(),
+                Kind = kind,
+                Group = group,
+                Into = into,
+                Who = "test",
+            };
+            Assert.Null((await lattice.Client.Administration.StartOperationAsync(request)).Refusal);
+            await Eventually.HoldsAsync(
+                () => lattice.Client.Administration.FindOperationAsync(request.Id),
+                report => report?.State == OperationState.Done,
+                Timeout,
+                $"{kind} is done"
+            );
+        }
+    }
+
+    private static GrainId GrainOf(int number) => GrainId.Create("cart", $"{number}");
+}
