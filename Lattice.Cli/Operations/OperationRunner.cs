@@ -14,6 +14,8 @@ namespace Lattice.Cli.Operations;
 /// </summary>
 internal sealed class OperationRunner
 {
+    private const int MaxRestarts = 2;
+
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     // Planning waits a moment for groups that are electing a leader.
@@ -27,6 +29,7 @@ internal sealed class OperationRunner
     private readonly ClusterLocation _location;
     private readonly TimeSpan _timeout;
     private readonly bool _json;
+    private int _restarts;
 
     public OperationRunner(Shell shell, OperationOptions options, ParseResult parsed)
     {
@@ -203,7 +206,7 @@ internal sealed class OperationRunner
         }
     }
 
-    private static async Task<OperationReport> GetReportAsync(
+    private async Task<OperationReport> GetReportAsync(
         LatticeAdminClient client,
         OperationRequest request,
         CancellationToken cancellation
@@ -213,12 +216,29 @@ internal sealed class OperationRunner
                 "The operation has started, and continues when the nodes are back. 'lattice admin operations' shows its progress."
             )
             .ConfigureAwait(false)
+        ?? await RestartAsync(client, request, cancellation).ConfigureAwait(false)
         ?? throw new CommandFailedException(
             ExitCodes.Unavailable,
             $"The node that ran '{request.Title}' was lost, and the operation is not in the journal. Its result is unknown. "
                 + "Check 'lattice status' and 'lattice admin operations', and repeat the command: "
                 + "completed steps are skipped."
         );
+
+    /// <summary>
+    /// Nodes that started without a majority each have an admin grain. After a forced election only one of them remains, perhaps not the
+    /// one that continued the operation. Returns null if the operation was not started again.
+    /// </summary>
+    private async Task<OperationReport?> RestartAsync(LatticeAdminClient client, OperationRequest request, CancellationToken cancellation)
+    {
+        if (request is not { Kind: OperationKind.TransferLeadership, IsConfirmed: true } || _restarts++ >= MaxRestarts)
+        {
+            return null;
+        }
+
+        OperationReport report = await RetryAsync(() => client.StartOperationAsync(request, cancellation), "Check 'lattice status'.")
+            .ConfigureAwait(false);
+        return report.Refusal is null ? report : null;
+    }
 
     /// <summary>Retries until there is an answer. All requests here are idempotent.</summary>
     private static async Task<T> RetryAsync<T>(Func<Task<T>> ask, string meaning)
