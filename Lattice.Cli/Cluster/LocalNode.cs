@@ -7,7 +7,7 @@ internal static class LocalNode
 {
     /// <summary>Loads the given file, or the node's file in the configuration folder.</summary>
     /// <exception cref="CommandFailedException">The file cannot be used. Nothing was changed.</exception>
-    public static NodeSettings Load(Shell shell, int node, string? config)
+    public static NodeSettings Load(Shell shell, int node, string? config, string alternative = "")
     {
         string file = config ?? shell.Paths.ConfigurationOf(node);
         SettingsResult loaded = SettingsFile.Load(file, node, shell.Paths);
@@ -16,7 +16,7 @@ internal static class LocalNode
                 ExitCodes.Negative,
                 $"The configuration '{file}' cannot be used, so the data directory of node {node} is unknown. "
                     + "Nothing was changed. Give the node's configuration with --config "
-                    + $"FILE:\n{string.Join('\n', loaded.Errors)}"
+                    + $"FILE{alternative}:\n{string.Join('\n', loaded.Errors)}"
             );
     }
 }

@@ -41,7 +41,7 @@ internal static class ClearDivergenceCommand
 
     private static int Run(Shell shell, int node, bool yes, string? config, string? directory)
     {
-        NodeSettings? settings = directory is null ? LocalNode.Load(shell, node, config) : null;
+        NodeSettings? settings = directory is null ? LocalNode.Load(shell, node, config, ", or its directory with --data-dir DIR") : null;
         string data = settings?.Storage.DataDirectory ?? Path.GetFullPath(directory!);
         if (!File.Exists(Path.Combine(data, DivergenceReportFile.FileName)))
         {
