@@ -8,7 +8,7 @@ using Xunit.Abstractions;
 namespace Lattice.EndToEnd.Tests;
 
 /// <summary>Clusters with three replicas of each group, whose nodes come and go.</summary>
-[Full(Part.Scaling)]
+[Full(Part.Growth)]
 public sealed class GrowthTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);

@@ -7,7 +7,7 @@ using Lattice.EndToEnd.Tests.Harness;
 namespace Lattice.EndToEnd.Tests;
 
 /// <summary>Applications outside the checkout use the packages from a folder.</summary>
-[Full(Part.Release)]
+[Full(Part.Packages)]
 public sealed class PackageTests : IDisposable
 {
     private const string Program = """

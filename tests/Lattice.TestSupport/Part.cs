@@ -15,8 +15,11 @@ public enum Part
     /// <summary>Added and removed nodes, leadership, lost majorities, membership databases.</summary>
     Membership,
 
-    /// <summary>Splits, merges and moves.</summary>
+    /// <summary>Splits and merges on three nodes.</summary>
     Scaling,
+
+    /// <summary>Groups that move between more nodes, and automatic splits and merges.</summary>
+    Growth,
 
     /// <summary>Backups and restores.</summary>
     Restore,
@@ -48,6 +51,9 @@ public enum Part
     /// <summary>Binaries, clients and data of former releases.</summary>
     Upgrade,
 
-    /// <summary>The packages, and the binary as a release has it.</summary>
+    /// <summary>The packages, in applications outside the checkout.</summary>
+    Packages,
+
+    /// <summary>The binary as a release has it.</summary>
     Release,
 }
