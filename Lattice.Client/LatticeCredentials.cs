@@ -52,6 +52,16 @@ public static class LatticeCredentials
         return new TlsHandshake(files);
     }
 
+    /// <summary>Describes a connection that failed in TLS, with what to check.</summary>
+    internal static LatticeAccessException TlsFailure(string gateway, string problem) =>
+        new(
+            null,
+            $"The connection to the gateway {gateway} failed: {problem}. Nothing was done. "
+                + "Check this client's certificate, key and authority ([security] tls_certificate, tls_key and "
+                + "tls_ca of the configuration, or LatticeClientOptions.Tls in an application), and whether the "
+                + "cluster uses TLS."
+        );
+
     /// <summary>Adds the token to every call, including Orleans' own, and reports rejections.</summary>
     private sealed class TokenFilter(string? token, Action<AccessRefusedException> refused) : IOutgoingGrainCallFilter
     {

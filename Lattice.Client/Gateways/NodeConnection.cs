@@ -6,13 +6,13 @@ namespace Lattice.Client.Gateways;
 
 /// <summary>An open connection to a node.</summary>
 /// <param name="node">Id of the node.</param>
-/// <param name="requests">The connection for requests; null if the node has an earlier version without it.</param>
+/// <param name="requests">The connection for requests.</param>
 /// <param name="orleans">Orleans calls for what an earlier version does not support; null if the node supports everything.</param>
 /// <param name="greet">Opens another connection to get the current greeting of a node of an earlier version.</param>
-internal sealed class NodeConnection(int node, RequestConnection? requests, OrleansCalls? orleans, Func<Task<NodeGreeting>> greet)
+internal sealed class NodeConnection(int node, RequestConnection requests, OrleansCalls? orleans, Func<Task<NodeGreeting>> greet)
     : IAsyncDisposable
 {
-    private ClusterTopology? _greeted = requests?.Greeting?.Topology;
+    private ClusterTopology? _greeted = requests.Greeting?.Topology;
 
     /// <summary>Id of the node.</summary>
     public int Node => node;
@@ -21,14 +21,13 @@ internal sealed class NodeConnection(int node, RequestConnection? requests, Orle
     public long AvoidUntil { get; set; }
 
     /// <summary>Sends a write batch to a group.</summary>
-    public Task<ShardReply> WriteAsync(uint group, ShardRequest request) =>
-        requests?.SendAsync(RequestKind.Write, group, request) ?? orleans!.WriteAsync(group, request);
+    public Task<ShardReply> WriteAsync(uint group, ShardRequest request) => requests.SendAsync(RequestKind.Write, group, request);
 
     /// <summary>Sends a query batch to a group.</summary>
     public Task<ShardReply> QueryAsync(uint group, ShardRequest request)
     {
         RequestKind kind = request.Consistency == ReadConsistency.Local ? RequestKind.LocalQuery : RequestKind.LinearizableQuery;
-        return requests?.SendAsync(kind, group, request) ?? orleans!.QueryAsync(group, request);
+        return requests.SendAsync(kind, group, request);
     }
 
     /// <summary>Returns the topology: first that of the greeting, then the current one.</summary>
@@ -39,7 +38,7 @@ internal sealed class NodeConnection(int node, RequestConnection? requests, Orle
     public async Task<ClusterTopology> NextTopologyAsync(ulong knownMap, int waitMs)
     {
         _greeted = null;
-        return requests?.Greeting switch
+        return requests.Greeting switch
         {
             null => await orleans!.TopologyAsync().ConfigureAwait(false),
             { Features: var features } when features.HasFlag(NodeFeatures.TopologyRequests) => await requests
@@ -51,15 +50,15 @@ internal sealed class NodeConnection(int node, RequestConnection? requests, Orle
 
     /// <summary>Calls a grain method through the node.</summary>
     public Task<TResult> CallAsync<TArguments, TResult>(GrainCall<TArguments, TResult> call, TArguments arguments, TimeSpan timeout) =>
-        orleans?.CallAsync(call, arguments) ?? requests!.CallAsync(call, arguments, timeout);
+        orleans?.CallAsync(call, arguments) ?? requests.CallAsync(call, arguments, timeout);
 
     /// <summary>Completes when the connection has ended, which is immediate if the node's process is killed.</summary>
-    public Task WaitForEndAsync() => requests?.Ended ?? orleans!.WaitForEndAsync();
+    public Task WaitForEndAsync() => requests.Ended;
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync()
     {
-        requests?.Dispose();
+        requests.Dispose();
         return orleans?.DisposeAsync() ?? ValueTask.CompletedTask;
     }
 }

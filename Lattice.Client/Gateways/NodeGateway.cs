@@ -168,10 +168,22 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(_disposed.Token);
         deadline.CancelAfter(FirstConnectTimeout);
-        using RequestConnection? brief = await RequestConnection
-            .OpenAsync(endpoint, options.Token, LatticeCredentials.CreateHandshake(options.Tls), _activity, deadline.Token)
-            .ConfigureAwait(false);
+        using RequestConnection? brief = await OpenAsync(endpoint, deadline.Token).ConfigureAwait(false);
         return brief?.Greeting ?? throw new LatticeUnavailableException($"The gateway {address} closed the connection.");
+    }
+
+    private async Task<RequestConnection?> OpenAsync(IPEndPoint endpoint, CancellationToken deadline)
+    {
+        TlsHandshake? tls = LatticeCredentials.CreateHandshake(options.Tls);
+        try
+        {
+            return await RequestConnection.OpenAsync(endpoint, options.Token, tls, _activity, deadline).ConfigureAwait(false);
+        }
+        catch (LatticeAccessException e) when (e.Refusal is null)
+        {
+            // A node that is killed during the handshake looks like one that rejects the certificate, but only once.
+            return await RequestConnection.OpenAsync(endpoint, options.Token, tls, _activity, deadline).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Drops a connection and reconnects.</summary>
@@ -284,15 +296,18 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
             using var deadline = CancellationTokenSource.CreateLinkedTokenSource(_disposed.Token);
             deadline.CancelAfter(within);
             IPEndPoint endpoint = await GatewayAddress.FindAsync(address, _attempts++, deadline.Token).ConfigureAwait(false);
-            requests = await RequestConnection
-                .OpenAsync(endpoint, options.Token, LatticeCredentials.CreateHandshake(options.Tls), _activity, deadline.Token)
-                .ConfigureAwait(false);
-            if (requests?.Greeting is { } greeting && greeting.Topology.Name != options.AdoptName(greeting.Topology.Name))
+            requests = await OpenAsync(endpoint, deadline.Token).ConfigureAwait(false);
+            if (requests is null)
+            {
+                return null;
+            }
+
+            if (requests.Greeting is { } greeting && greeting.Topology.Name != options.AdoptName(greeting.Topology.Name))
             {
                 throw new LatticeUnavailableException($"The node at {address} belongs to the cluster '{greeting.Topology.Name}'.");
             }
 
-            return requests?.Greeting?.Features.HasFlag(NodeFeatures.Calls) == true
+            return requests.Greeting?.Features.HasFlag(NodeFeatures.Calls) == true
                 ? new NodeConnection(requests.Greeting.Node, requests, orleans: null, () => GetGreetingAsync(endpoint))
                 : await ConnectToEarlierVersionAsync(endpoint, requests, deadline.Token).ConfigureAwait(false);
         }
@@ -308,21 +323,16 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
 
     private async Task<NodeConnection> ConnectToEarlierVersionAsync(
         IPEndPoint endpoint,
-        RequestConnection? requests,
+        RequestConnection requests,
         CancellationToken deadline
     )
     {
         var orleans = new OrleansCalls(address, new LazyOrleansConnection(address, endpoint, options, _activity));
         try
         {
-            if (requests is not null)
-            {
-                // Without a greeting, the node does not report the cluster's name either.
-                _ = options.AdoptName("");
-            }
-
-            // Without a connection for requests, the node may reject this client. The Orleans connection reports why.
-            int node = requests?.Greeting?.Node ?? await orleans.OpenAsync(deadline).ConfigureAwait(false);
+            // The greeting of version 0.1.0 has neither the cluster's name nor the node's id.
+            _ = options.AdoptName("");
+            int node = requests.Greeting?.Node ?? await orleans.OpenAsync(deadline).ConfigureAwait(false);
             return new NodeConnection(node, requests, orleans, () => GetGreetingAsync(endpoint));
         }
         catch

@@ -5,19 +5,13 @@ using Lattice.Grains.Calls;
 namespace Lattice.Client.Gateways;
 
 /// <summary>
-/// Requests to a node of an earlier version as Orleans calls. A separate class, because its types load the libraries of Orleans,
+/// Calls to a node of an earlier version, through Orleans. A separate class, because its types load the libraries of Orleans,
 /// which short commands do not need.
 /// </summary>
 /// <param name="address">The gateway's address, host:port, for messages.</param>
 /// <param name="connection">The Orleans connection, opened on first use.</param>
 internal sealed class OrleansCalls(string address, LazyOrleansConnection connection) : IAsyncDisposable
 {
-    public Task<ShardReply> WriteAsync(uint group, ShardRequest request) =>
-        CallAsync(client => client.GetGrain<IShardGrain>(group).Write(request));
-
-    public Task<ShardReply> QueryAsync(uint group, ShardRequest request) =>
-        CallAsync(client => client.GetGrain<IShardGrain>(group).Query(request));
-
     public Task<ClusterTopology> TopologyAsync() => CallAsync(client => client.GetGrain<INodeGrain>(0).Topology());
 
     public Task<TResult> CallAsync<TArguments, TResult>(GrainCall<TArguments, TResult> call, TArguments arguments) =>
@@ -27,13 +21,6 @@ internal sealed class OrleansCalls(string address, LazyOrleansConnection connect
     /// <exception cref="LatticeAccessException">The node rejects this client.</exception>
     public async Task<int> OpenAsync(CancellationToken deadline) =>
         (await connection.GetAsync().WaitAsync(deadline).ConfigureAwait(false)).Node;
-
-    /// <summary>Completes when the connection has ended, which is immediate if the node's process is killed.</summary>
-    public async Task WaitForEndAsync()
-    {
-        OrleansConnection open = await connection.GetAsync().ConfigureAwait(false);
-        await Task.Delay(Timeout.InfiniteTimeSpan, open.Ended).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => connection.DisposeAsync();

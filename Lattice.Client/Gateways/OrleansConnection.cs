@@ -135,16 +135,7 @@ internal sealed class OrleansConnection : IAsyncDisposable
                 options.Token,
                 options.Tls,
                 refusal => refused.TrySetException(new LatticeAccessException(refusal.Refusal, refusal.Message, refusal)),
-                problem =>
-                    refused.TrySetException(
-                        new LatticeAccessException(
-                            null,
-                            $"The connection to the gateway {address} failed: {problem}. Nothing was done. "
-                                + "Check this client's certificate, key and authority ([security] tls_certificate, tls_key and "
-                                + "tls_ca of the configuration, or LatticeClientOptions.Tls in an application), and whether the "
-                                + "cluster uses TLS."
-                        )
-                    )
+                problem => refused.TrySetException(LatticeCredentials.TlsFailure(address, problem))
             );
 
             // OpenAsync has a deadline of its own.

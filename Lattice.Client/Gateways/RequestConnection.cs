@@ -24,6 +24,7 @@ internal sealed class RequestConnection(Socket socket, ConnectionActivity activi
     private FrameOutbox? _outbox;
     private ulong _lastId;
     private volatile bool _hasEnded;
+    private volatile string? _tlsProblem;
 
     /// <summary>Completes when the connection has ended.</summary>
     public Task Ended => _ended.Task;
@@ -37,7 +38,7 @@ internal sealed class RequestConnection(Socket socket, ConnectionActivity activi
     /// <param name="tls">TLS; null for an unencrypted connection.</param>
     /// <param name="activity">Records when bytes move.</param>
     /// <param name="deadline">Cancels the attempt.</param>
-    /// <returns>The connection; null if the node closed it, because it has an earlier version or rejects this client.</returns>
+    /// <returns>The connection; null if the node closed it without a greeting.</returns>
     /// <exception cref="SocketException">The address refuses connections or is unreachable.</exception>
     /// <exception cref="LatticeAccessException">The node rejects this client.</exception>
     public static async Task<RequestConnection?> OpenAsync(
@@ -71,10 +72,14 @@ internal sealed class RequestConnection(Socket socket, ConnectionActivity activi
                 return connection;
             }
         }
+        catch (LatticeUnavailableException) when (connection._tlsProblem is { } problem)
+        {
+            connection.Dispose();
+            throw LatticeCredentials.TlsFailure(gateway.ToString(), problem);
+        }
         catch (Exception e) when (e is LatticeUnavailableException or SocketException)
         {
-            // The node closed the connection: it is down, or has a version without this protocol. The Orleans connection tells
-            // which.
+            // The node is stopping, has too many connections, or requires TLS.
         }
         catch
         {
@@ -190,8 +195,8 @@ internal sealed class RequestConnection(Socket socket, ConnectionActivity activi
                         : tls.ConnectAsync(
                             connection,
                             encrypted => RunProtocolAsync(encrypted, token),
-                            tellsOfSilence: false,
-                            static _ => { }
+                            tellsOfSilence: true,
+                            problem => _tlsProblem = problem
                         )
                 ).ConfigureAwait(false);
             }

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Lattice.Client.Gateways;
@@ -38,30 +37,5 @@ public sealed class ConnectionLogTests
             new ConnectionActivity(),
             deadline
         );
-    }
-
-    private sealed class RecordedLog : ILoggerProvider
-    {
-        public ConcurrentQueue<string> Entries { get; } = [];
-
-        public ILogger CreateLogger(string categoryName) => new Logger(this, categoryName);
-
-        public void Dispose() { }
-
-        private sealed class Logger(RecordedLog log, string category) : ILogger
-        {
-            public IDisposable? BeginScope<TState>(TState state)
-                where TState : notnull => null;
-
-            public bool IsEnabled(LogLevel logLevel) => true;
-
-            public void Log<TState>(
-                LogLevel logLevel,
-                EventId eventId,
-                TState state,
-                Exception? exception,
-                Func<TState, Exception?, string> formatter
-            ) => log.Entries.Enqueue($"{category} {logLevel}: {formatter(state, exception)}");
-        }
     }
 }

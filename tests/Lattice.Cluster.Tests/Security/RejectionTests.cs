@@ -2,6 +2,7 @@ using Lattice.Client;
 using Lattice.Grains.Access;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Security;
+using Microsoft.Extensions.Logging;
 
 namespace Lattice.Cluster.Tests.Security;
 
@@ -70,5 +71,29 @@ public sealed class RejectionTests : IDisposable
             options.Gateways.Add(cluster.Settings(1).Self.Gateway);
             return LatticeClient.ConnectAsync(options);
         }
+    }
+
+    [Fact]
+    public async Task A_client_learns_that_its_certificate_is_rejected_without_the_slow_start_of_an_Orleans_client()
+    {
+        TlsSettings own = _certificates.Issue("node", Validity);
+        TlsSettings unknown = _otherAuthority.Issue("stranger", Validity);
+        await using var cluster = new InProcessCluster(nodes: 1);
+        var security = new SecuritySettings("", "", "", own, HttpSecurity.Plain);
+        await using InProcessNode node = await InProcessNode.StartAsync(cluster.Settings(1) with { Security = security });
+        using var log = new RecordedLog();
+        using var loggers = new LoggerFactory([log]);
+        var options = new LatticeClientOptions
+        {
+            Gateways = { cluster.Settings(1).Self.Gateway },
+            RequestTimeout = Timeout,
+            Tls = new LatticeTls(unknown.CertificateFile, unknown.KeyFile, own.AuthorityFile),
+            LoggerFactory = loggers,
+        };
+
+        LatticeAccessException refused = await Assert.ThrowsAsync<LatticeAccessException>(() => LatticeClient.ConnectAsync(options));
+
+        Assert.Contains("'CN=stranger' is not signed by the authority", refused.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain(log.Entries, entry => entry.StartsWith("Orleans", StringComparison.Ordinal));
     }
 }
