@@ -9,7 +9,7 @@ using Lattice.Cli.Dev;
 using Lattice.Cli.Import;
 using Lattice.Cli.Operations;
 using Lattice.Cli.Transactions;
-using Lattice.Silo.Status;
+using Lattice.Node.Status;
 
 namespace Lattice.Cli;
 

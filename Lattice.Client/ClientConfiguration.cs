@@ -40,12 +40,7 @@ internal static class ClientConfiguration
         if ((connection ?? configuration[nameof(options.Gateways)]) is { Length: > 0 } gateways)
         {
             options.Gateways.Clear();
-            foreach (
-                string gateway in former.Concat(gateways.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
-            )
-            {
-                options.Gateways.Add(gateway);
-            }
+            options.AddGateways(string.Join(',', [.. former, gateways]));
         }
     }
 

@@ -1,4 +1,6 @@
+using Lattice.Client.Gateways;
 using Lattice.Grains.Access;
+using Lattice.Grains.Connections;
 using Orleans.Configuration;
 
 namespace Lattice.Client;
@@ -27,40 +29,25 @@ public static class LatticeCredentials
     )
     {
         client.AddOutgoingGrainCallFilter(new TokenFilter(token, refused));
-        if (CreateHandshake(tls) is { } handshake)
+        if (ClientTls.CreateHandshake(tls) is { } handshake)
         {
             client.Configure<ClientConnectionOptions>(o =>
                 o.ConfigureConnection(connection =>
-                    connection.Use(next => context => handshake.ConnectAsync(context, next, tellsOfSilence: true, unusable))
+                    connection.Use(next =>
+                        context =>
+                            handshake.ConnectAsync(
+                                context.Transport,
+                                encrypted => context.ContinueOverAsync(encrypted, next),
+                                isClient: true,
+                                unusable
+                            )
+                    )
                 )
             );
         }
 
         return client;
     }
-
-    /// <summary>Creates the TLS handshake; null without TLS.</summary>
-    internal static TlsHandshake? CreateHandshake(LatticeTls? tls)
-    {
-        if (tls is null)
-        {
-            return null;
-        }
-
-        var files = new TlsFiles(tls.CertificateFile, tls.KeyFile, tls.AuthorityFile, _ => { });
-        _ = files.Current;
-        return new TlsHandshake(files);
-    }
-
-    /// <summary>Describes a connection that failed in TLS, with what to check.</summary>
-    internal static LatticeAccessException TlsFailure(string gateway, string problem) =>
-        new(
-            null,
-            $"The connection to the gateway {gateway} failed: {problem}. Nothing was done. "
-                + "Check this client's certificate, key and authority ([security] tls_certificate, tls_key and "
-                + "tls_ca of the configuration, or LatticeClientOptions.Tls in an application), and whether the "
-                + "cluster uses TLS."
-        );
 
     /// <summary>Adds the token to every call, including Orleans' own, and reports rejections.</summary>
     private sealed class TokenFilter(string? token, Action<AccessRefusedException> refused) : IOutgoingGrainCallFilter

@@ -1,4 +1,3 @@
-using Lattice.Client.Gateways;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Configuration;
 using Orleans.Messaging;

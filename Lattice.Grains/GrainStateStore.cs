@@ -1,13 +1,11 @@
+using Lattice.Node.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Storage;
 
 namespace Lattice.Grains;
 
-/// <summary>
-/// Persists the state of a grain in Orleans' grain storage. The grain works without it: if the storage is unavailable, the grain
-/// keeps its state in memory and writes it later.
-/// </summary>
+/// <summary>Persists the state of a grain in Orleans' grain storage.</summary>
 internal sealed partial class GrainStateStore<TContent>(
     IServiceProvider services,
     GrainId owner,
@@ -15,7 +13,7 @@ internal sealed partial class GrainStateStore<TContent>(
     string withoutIt,
     TimeProvider time,
     ILogger logger
-) : IDisposable
+) : IStateStore<TContent>
     where TContent : class, new()
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
@@ -29,14 +27,13 @@ internal sealed partial class GrainStateStore<TContent>(
     private bool _isRead;
     private long _failedAt;
 
-    /// <summary>Error of the latest read or write; null if it succeeded.</summary>
+    /// <inheritdoc/>
     public string? Failure { get; private set; }
 
-    /// <summary>Whether there may be a state that has not been read, because the storage is unavailable.</summary>
+    /// <inheritdoc/>
     public bool MayHaveUnreadState => _storage is not null && !_isRead;
 
-    /// <summary>Reads the state on the first successful call.</summary>
-    /// <returns>The state; null on later calls, and if the storage is unavailable.</returns>
+    /// <inheritdoc/>
     public async Task<TContent?> ReadAsync()
     {
         await _turn.WaitAsync();
@@ -59,8 +56,7 @@ internal sealed partial class GrainStateStore<TContent>(
         }
     }
 
-    /// <summary>Writes the state if it has been read before, so that no other node's write is lost.</summary>
-    /// <returns>Whether the state was written.</returns>
+    /// <inheritdoc/>
     public async Task<bool> WriteAsync(Func<TContent> content)
     {
         await _turn.WaitAsync();

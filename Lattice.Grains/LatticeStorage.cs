@@ -5,7 +5,7 @@ namespace Lattice.Grains;
 /// contains no client data. Grains work without it and write their state when it is available again. The name is not part of the
 /// stored data.
 /// </summary>
-public static class LatticeStorage
+internal static class LatticeStorage
 {
     public const string Name = "lattice-internal";
 }

@@ -1,9 +1,11 @@
-using Lattice.Core.Catalog;
-using Lattice.Core.Hosting;
-using Lattice.Core.Tracing;
 using Lattice.Grains.Access;
 using Lattice.Grains.Placement;
-using Lattice.Grains.Verification;
+using Lattice.Node.Calls;
+using Lattice.Node.Hosting;
+using Lattice.Node.Routing;
+using Lattice.Node.Status;
+using Lattice.Node.Telemetry;
+using Lattice.Node.Verifiers;
 using Orleans.Concurrency;
 
 namespace Lattice.Grains;
@@ -11,162 +13,40 @@ namespace Lattice.Grains;
 [StatelessWorker]
 [Reentrant]
 [LocalLookup]
-public sealed class NodeGrain(
+internal sealed class NodeGrain(
     NodeInfo info,
-    ReplicaHost host,
-    NodeStatusSource own,
-    PeerDirectory peers,
-    MemberDirectory members,
     TopologySource topology,
     StatusCollector statuses,
     TraceCollector traces,
-    IncidentCollector incidents
+    IncidentCollector incidents,
+    NodeRelay relay
 ) : Grain, INodeGrain
 {
-    /// <inheritdoc/>
-    public ValueTask<int> Id() => ValueTask.FromResult(info.Node);
+    public ValueTask<int> Id() => new(info.Node);
 
-    /// <inheritdoc/>
-    public async ValueTask<ClusterStatus> Status(int timeoutMs)
-    {
-        SystemCatalog catalog = host.Catalog;
-        var timeout = TimeSpan.FromMilliseconds(Math.Clamp(timeoutMs, 1, 5000));
-        SortedSet<int> expected = members.Expected();
+    public ValueTask<ClusterStatus> Status(int timeoutMs) => new(statuses.GetAsync(timeoutMs));
 
-        // Includes running nodes that were removed or never added. Terminated silos may be listed for a while.
-        NodeStatus[] nodes = await Task.WhenAll(
-            expected.Union(peers.Known.Select(known => known.Node)).Order().Select(node => statuses.AskAsync(node, timeout))
-        );
-        return new ClusterStatus
-        {
-            Name = info.ClusterName,
-            ClusterId = catalog.ClusterId,
-            AnsweredBy = info.Node,
-            Placement = own.GetPlacement(),
-            Nodes = [.. nodes.Where(n => n.Reachable || expected.Contains(n.Node))],
-        };
-    }
+    public ValueTask<ClusterTopology> Topology() => new(topology.Get(isCurrent: false));
 
-    /// <inheritdoc/>
-    public ValueTask<ClusterTopology> Topology() => ValueTask.FromResult(topology.Get(isCurrent: false));
+    public ValueTask<TraceStory> Trace(int node, uint? group, int last, int timeoutMs) =>
+        new(traces.GetStoryAsync(node, group, last, timeoutMs));
 
-    /// <inheritdoc/>
-    public async ValueTask<TraceStory> Trace(int node, uint? group, int last, int timeoutMs)
-    {
-        IReadOnlyCollection<int> asked = node == 0 ? members.Members() : [node];
-        var timeout = TimeSpan.FromMilliseconds(Math.Clamp(timeoutMs, 1, 5000));
-        IReadOnlyDictionary<int, NodeTrace?> answers = await traces.AskAsync(asked, group, last, timeout);
-        MergedTrace trace = TraceCollector.Join(answers.Values, Math.Clamp(last, 1, NodeTraceSource.MaxEvents));
-        return new TraceStory
-        {
-            Name = info.ClusterName,
-            Nodes = [.. answers.Select(a => new TracedNode(a.Key, a.Value is not null, a.Value?.Recorded ?? 0))],
-            Events = [.. trace.Events.Select(Line)],
-        };
-    }
+    public ValueTask<bool> Stop(int node) => new(relay.StopAsync(node));
 
-    /// <inheritdoc/>
-    public async ValueTask<bool> Stop(int node)
-    {
-        if (peers.Find(node) is not { } service)
-        {
-            return false;
-        }
+    public ValueTask<DrillReply> Drill(int node, string kind, uint group, string who) =>
+        new(relay.DrillAsync(node, kind, group, CallerContext.Describe(who)));
 
-        try
-        {
-            await service.Shutdown();
-            return true;
-        }
-        catch (Exception e) when (UnansweredCall.Is(e))
-        {
-            // An unreachable node is a valid result, not an error of this node.
-            return false;
-        }
-    }
+    public ValueTask<VerifyProgress> Verify(int node, bool begin) => new(relay.VerifyAsync(node, begin));
 
-    /// <inheritdoc/>
-    public async ValueTask<DrillReply> Drill(int node, string kind, uint group, string who)
-    {
-        if (peers.Find(node) is not { } service)
-        {
-            return Unreachable(node);
-        }
+    public ValueTask<IncidentHistory> Incidents() => new(incidents.AskAsync());
 
-        try
-        {
-            return await service.Drill(kind, group, CallerContext.Describe(who));
-        }
-        catch (Exception e) when (UnansweredCall.Is(e))
-        {
-            return Unreachable(node);
-        }
-    }
-
-    /// <inheritdoc/>
-    public async ValueTask<VerifyProgress> Verify(int node, bool begin)
-    {
-        try
-        {
-            if (peers.Find(node) is { } service)
-            {
-                return await service.Verify(begin);
-            }
-        }
-        catch (Exception e) when (UnansweredCall.Is(e))
-        {
-            // Handled below, like a missing service.
-        }
-
-        return new VerifyProgress { Failure = $"Node {node} does not respond: see 'lattice status {node}'." };
-    }
-
-    /// <inheritdoc/>
-    public async ValueTask<IncidentHistory> Incidents() => await incidents.AskAsync();
-
-    /// <inheritdoc/>
     public ValueTask<BackupTicket> BackupOpen(int node, Guid id, string who) =>
-        peers.Find(node) is { } service
-            ? service.BackupOpen(id, CallerContext.Describe(who))
-            : ValueTask.FromResult(
-                new BackupTicket
-                {
-                    Refusal =
-                        $"Node {node} cannot be reached from node {info.Node}: it is not running, or not in this cluster "
-                        + "('lattice status'). Use 'lattice backup --cluster FILE', which reads the running nodes.",
-                }
-            );
+        new(relay.OpenBackupAsync(node, id, CallerContext.Describe(who), groups: null));
 
-    /// <inheritdoc/>
     public ValueTask<BackupTicket> BackupOpenGroups(int node, Guid id, string who, uint[] groups) =>
-        peers.Find(node) is { } service
-            ? service.BackupOpenGroups(id, CallerContext.Describe(who), groups)
-            : ValueTask.FromResult(new BackupTicket { Refusal = $"Node {node} has become unreachable. Repeat the command." });
+        new(relay.OpenBackupAsync(node, id, CallerContext.Describe(who), groups));
 
-    /// <inheritdoc/>
-    public ValueTask<BackupPart> BackupRead(int node, Guid id, long number) =>
-        peers.Find(node) is { } service
-            ? service.BackupRead(id, number)
-            : ValueTask.FromResult(new BackupPart([], IsLast: true, $"Node {node} has become unreachable."));
+    public ValueTask<BackupPart> BackupRead(int node, Guid id, long number) => new(relay.ReadBackupAsync(node, id, number));
 
-    /// <inheritdoc/>
-    public ValueTask BackupClose(int node, Guid id, bool isWhole) =>
-        peers.Find(node) is { } service ? service.BackupClose(id, isWhole) : ValueTask.CompletedTask;
-
-    private static DrillReply Unreachable(int node) =>
-        new(false, $"Node {node} did not respond, so it is unknown whether the fault was injected: see 'lattice status {node}'.");
-
-    private static TraceLine Line(TraceEvent traceEvent) =>
-        new()
-        {
-            Lamport = traceEvent.Lamport,
-            Time = traceEvent.Time,
-            Node = traceEvent.Node,
-            Group = traceEvent.Group == TraceEvent.NodeLevel ? null : traceEvent.Group,
-            Kind = traceEvent.Kind.ToString(),
-            Peer = traceEvent.Peer,
-            Term = traceEvent.Term,
-            Index = traceEvent.Index,
-            Text = MergedTrace.Sentence(traceEvent),
-        };
+    public ValueTask BackupClose(int node, Guid id, bool isWhole) => new(relay.CloseBackupAsync(node, id, isWhole));
 }

@@ -1,152 +1,66 @@
-using Lattice.Core.Divergences;
-using Lattice.Core.Hosting;
-using Lattice.Core.Reports;
-using Lattice.Grains.Frames;
-using Lattice.Grains.Verification;
-using Microsoft.Extensions.Hosting;
+using Lattice.Node.Calls;
+using Lattice.Protocol.Peers;
 using Microsoft.Extensions.Logging;
+using Orleans.Services;
 
 namespace Lattice.Grains;
 
-public sealed class ReplicaService(
-    GrainId id,
-    Silo silo,
-    ILoggerFactory loggerFactory,
-    ReplicaHost host,
-    FrameReceiver frames,
-    HostShards shards,
-    NodeInfo info,
-    NodeStatusSource status,
-    NodeDescription description,
-    FaultInjectionService drills,
-    NodeTraceSource trace,
-    NodeLoadSource load,
-    BackupService backups,
-    SampleSource samples,
-    HaltNotices halts,
-    IEtcdHost etcd,
-    SiloFailureDetector detector,
-    IHostApplicationLifetime lifetime
-) : GrainService(id, silo, loggerFactory), IReplicaService
+/// <summary>Orleans addresses a grain service by the full name of this interface.</summary>
+[GrainInterfaceType("lattice.replica-service")]
+internal interface IReplicaService : IGrainService, IReplicaCalls;
+
+internal sealed class ReplicaService(GrainId self, Silo host, ILoggerFactory loggers, ReplicaCalls calls)
+    : GrainService(self, host, loggers),
+        IReplicaService
 {
-    /// <inheritdoc/>
-    public ValueTask Deliver(ReadOnlyMemory<byte> frame)
-    {
-        frames.Take(frame);
-        return ValueTask.CompletedTask;
-    }
+    public ValueTask Deliver(ReadOnlyMemory<byte> frame) => calls.Deliver(frame);
 
-    /// <inheritdoc/>
-    public ValueTask DeliverAnswered(ReadOnlyMemory<byte> frame) => Deliver(frame);
+    public ValueTask DeliverAnswered(ReadOnlyMemory<byte> frame) => calls.DeliverAnswered(frame);
 
-    /// <inheritdoc/>
-    public ValueTask<ShardReply> Write(uint group, ReadOnlyMemory<byte> batch) => new(shards.WriteAsync(group, batch));
+    public ValueTask<ShardReply> Write(uint group, ReadOnlyMemory<byte> batch) => calls.Write(group, batch);
 
-    /// <inheritdoc/>
-    public async ValueTask<ShardReply> Query(uint group, ReadOnlyMemory<byte> batch, bool linearizable) =>
-        host.Placement.IsLocal(group)
-            ? ShardReplies.From(group, await host.QueryAsync(group, batch, linearizable))
-            : ShardReplies.Unavailable(group, host.LeaderOf(group));
+    public ValueTask<ShardReply> Query(uint group, ReadOnlyMemory<byte> batch, bool linearizable) =>
+        calls.Query(group, batch, linearizable);
 
-    /// <inheritdoc/>
-    public ValueTask<NodeStatus> GetStatus() => ValueTask.FromResult(status.Get());
+    public ValueTask<NodeStatus> GetStatus() => calls.GetStatus();
 
-    /// <inheritdoc/>
-    public ValueTask<NodeTrace> GetTrace(uint? group, int last) => ValueTask.FromResult(trace.Get(group, last));
+    public ValueTask<NodeTrace> GetTrace(uint? group, int last) => calls.GetTrace(group, last);
 
-    /// <inheritdoc/>
-    public ValueTask<NodeLoad> GetLoad(long after) => ValueTask.FromResult(load.Get(after));
+    public ValueTask<NodeLoad> GetLoad(long after) => calls.GetLoad(after);
 
-    /// <inheritdoc/>
-    public async ValueTask<bool> IsGone(SiloAddress silo) => await detector.IsGoneAsync(silo);
+    public ValueTask<bool> IsGone(PeerProcess silo) => calls.IsGone(silo);
 
-    /// <inheritdoc/>
-    public ValueTask Ping() => ValueTask.CompletedTask;
+    public ValueTask Ping() => calls.Ping();
 
-    /// <inheritdoc/>
-    public ValueTask<string> GetGateway() => ValueTask.FromResult(info.Gateway);
+    public ValueTask<string> GetGateway() => calls.GetGateway();
 
-    /// <inheritdoc/>
-    public ValueTask<string> GetEtcdUrl() => ValueTask.FromResult(etcd.Url);
+    public ValueTask<string> GetEtcdUrl() => calls.GetEtcdUrl();
 
-    /// <inheritdoc/>
-    public ValueTask<ReadOnlyMemory<byte>> Etcd(ReadOnlyMemory<byte> message) => new(etcd.AnswerAsync(message));
+    public ValueTask<ReadOnlyMemory<byte>> Etcd(ReadOnlyMemory<byte> message) => calls.Etcd(message);
 
-    /// <inheritdoc/>
-    public async ValueTask<ReadOnlyMemory<byte>> Compare(ReadOnlyMemory<byte> question) =>
-        await host.Evidence.CompareAsync(EvidenceCodec.DecodeBucketRequest(question)) is { } response
-            ? EvidenceCodec.Encode(response)
-            : default(ReadOnlyMemory<byte>);
+    public ValueTask<ReadOnlyMemory<byte>> Compare(ReadOnlyMemory<byte> request) => calls.Compare(request);
 
-    /// <inheritdoc/>
-    public async ValueTask<ReadOnlyMemory<byte>> FindWrites(ReadOnlyMemory<byte> question) =>
-        await host.Evidence.FindWritesAsync(EvidenceCodec.DecodeRecentWritesRequest(question)) is { } writes
-            ? EvidenceCodec.Encode(writes)
-            : default(ReadOnlyMemory<byte>);
+    public ValueTask<ReadOnlyMemory<byte>> FindWrites(ReadOnlyMemory<byte> request) => calls.FindWrites(request);
 
-    /// <inheritdoc/>
-    public async ValueTask<ReadOnlyMemory<byte>> Testify(ReadOnlyMemory<byte> question)
-    {
-        // The first call reads the binary, which must not block the silo's scheduler.
-        ReportedNode self = await Task.Run(description.Get);
-        return EvidenceCodec.Encode(await host.Evidence.CollectAsync(EvidenceCodec.DecodePeerEvidenceRequest(question), self));
-    }
+    public ValueTask<ReadOnlyMemory<byte>> CollectEvidence(ReadOnlyMemory<byte> request) => calls.CollectEvidence(request);
 
-    /// <inheritdoc/>
-    public ValueTask PeerDiverged(int node, uint group, string what)
-    {
-        host.PeerDiverged(node, group, what);
-        return ValueTask.CompletedTask;
-    }
+    public ValueTask PeerDiverged(int node, uint group, string what) => calls.PeerDiverged(node, group, what);
 
-    /// <inheritdoc/>
-    public ValueTask PeerHalted(Incident halt)
-    {
-        halts.Add(halt);
-        return ValueTask.CompletedTask;
-    }
+    public ValueTask PeerHalted(Incident halt) => calls.PeerHalted(halt);
 
-    /// <inheritdoc/>
-    public async ValueTask<ReplicaSample?> Sample(uint group, ulong index) => await samples.GetAsync(group, index);
+    public ValueTask<ReplicaSample?> Sample(uint group, ulong index) => calls.Sample(group, index);
 
-    /// <inheritdoc/>
-    public ValueTask<DrillReply> Drill(string kind, uint group, string who) => drills.RunAsync(kind, group, who);
+    public ValueTask<DrillReply> Drill(string kind, uint group, string who) => calls.Drill(kind, group, who);
 
-    /// <inheritdoc/>
-    public ValueTask<VerifyProgress> Verify(bool begin)
-    {
-        long round = begin ? host.Administration.DemandScrub() : 0;
-        ScrubStatus scrub = host.Scrub;
-        return ValueTask.FromResult(
-            new VerifyProgress
-            {
-                Round = round,
-                Completed = scrub.Completed,
-                Part = scrub.Part,
-                PartsDone = scrub.PartsDone,
-                Parts = scrub.Parts,
-                Bytes = scrub.Bytes,
-                Difference = scrub.Difference,
-            }
-        );
-    }
+    public ValueTask<VerifyProgress> Verify(bool begin) => calls.Verify(begin);
 
-    /// <inheritdoc/>
-    public ValueTask<BackupTicket> BackupOpen(Guid id, string who) => backups.OpenAsync(id, who);
+    public ValueTask<BackupTicket> BackupOpen(Guid id, string who) => calls.BackupOpen(id, who);
 
-    /// <inheritdoc/>
-    public ValueTask<BackupTicket> BackupOpenGroups(Guid id, string who, uint[] groups) => backups.OpenAsync(id, who, groups);
+    public ValueTask<BackupTicket> BackupOpenGroups(Guid id, string who, uint[] groups) => calls.BackupOpenGroups(id, who, groups);
 
-    /// <inheritdoc/>
-    public ValueTask<BackupPart> BackupRead(Guid id, long number) => backups.ReadAsync(id, number);
+    public ValueTask<BackupPart> BackupRead(Guid id, long number) => calls.BackupRead(id, number);
 
-    /// <inheritdoc/>
-    public ValueTask BackupClose(Guid id, bool isWhole) => backups.CloseAsync(id, isWhole);
+    public ValueTask BackupClose(Guid id, bool isWhole) => calls.BackupClose(id, isWhole);
 
-    /// <inheritdoc/>
-    public ValueTask Shutdown()
-    {
-        lifetime.StopApplication();
-        return ValueTask.CompletedTask;
-    }
+    public ValueTask Shutdown() => calls.Shutdown();
 }

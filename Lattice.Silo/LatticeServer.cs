@@ -6,7 +6,7 @@ using Lattice.Core.Divergences;
 using Lattice.Core.Hosting;
 using Lattice.Core.Reports;
 using Lattice.Core.Tracing;
-using Lattice.Grains;
+using Lattice.Node.Status;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Hosting;
 using Lattice.Silo.Membership;

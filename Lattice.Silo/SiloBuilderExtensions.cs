@@ -3,12 +3,16 @@ using Lattice.Client;
 using Lattice.Core.Telemetry;
 using Lattice.Core.Tracing;
 using Lattice.Grains;
+using Lattice.Node;
+using Lattice.Node.Hosting;
+using Lattice.Node.Peers;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Connections;
 using Lattice.Silo.Embedding;
 using Lattice.Silo.Etcd;
 using Lattice.Silo.Hosting;
 using Lattice.Silo.Membership;
+using Lattice.Silo.Peers;
 using Lattice.Silo.Security;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -98,12 +102,14 @@ public static class SiloBuilderExtensions
     {
         PortGuards.Configure(silo);
         SecurityWiring.Configure(silo, security);
+        silo.Services.AddLatticeNode();
         silo.AddLatticeGrains();
+        PeerWiring.Configure(silo);
         silo.Services.AddSingleton(services =>
             ReplicaHostFactory.Open(
                 services.GetRequiredService<NodeSettings>(),
                 services.GetRequiredService<IOptions<ClusterOptions>>().Value.ClusterId,
-                services.GetRequiredService<OrleansReplicaTransport>(),
+                services.GetRequiredService<PeerTransport>(),
                 services.GetRequiredService<LamportClock>(),
                 services.GetRequiredService<LatticeMeter>(),
                 services.GetRequiredService<ILoggerFactory>()

@@ -1,6 +1,6 @@
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Status;
-using Lattice.Silo.Status;
+using Lattice.Node.Status;
 
 namespace Lattice.Cli.Dev;
 

@@ -4,7 +4,7 @@ using System.Text.Json;
 using Lattice.Cli.Cluster;
 using Lattice.Client;
 using Lattice.Grains;
-using Lattice.Silo.Status;
+using Lattice.Node.Status;
 
 namespace Lattice.Cli.Operations;
 

@@ -1,4 +1,4 @@
-using Lattice.Silo.Status;
+using Lattice.Node.Status;
 
 namespace Lattice.Cli.Status;
 

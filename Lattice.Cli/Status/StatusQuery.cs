@@ -1,7 +1,7 @@
 using Lattice.Cli.Cluster;
 using Lattice.Client;
 using Lattice.Grains;
-using Lattice.Silo.Status;
+using Lattice.Node.Status;
 
 namespace Lattice.Cli.Status;
 

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using Lattice.Cli.Output;
 using Lattice.Grains;
-using Lattice.Silo.Status;
+using Lattice.Node.Status;
 
 namespace Lattice.Cli.Status;
 

@@ -1,6 +1,6 @@
 using Lattice.Cli.Output;
 using Lattice.Grains;
-using Lattice.Silo.Status;
+using Lattice.Node.Status;
 
 namespace Lattice.Cli.Status;
 

@@ -1,4 +1,5 @@
 using System.Reflection;
+using Lattice.Node.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Serialization.Configuration;
 

@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using Lattice.Grains.Streams;
+using Lattice.Protocol.Streams;
 
 namespace Lattice.Silo.Connections;
 

@@ -1,5 +1,6 @@
 using Lattice.Client;
-using Lattice.Grains;
+using Lattice.Node.Hosting;
+using Lattice.Node.Routing;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Hosting;
 using Lattice.Silo.Membership;

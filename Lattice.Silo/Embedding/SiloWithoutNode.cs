@@ -1,9 +1,9 @@
 using System.Net;
-using Lattice.Grains;
-using Lattice.Grains.Frames;
+using Lattice.Node.Routing;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Hosting;
 using Lattice.Silo.Membership;
+using Lattice.Silo.Peers;
 using Lattice.Silo.Security;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -35,7 +35,6 @@ internal static class SiloWithoutNode
         services.AddSingleton<ISystemRecords>(provided => new RemoteSystemGroup(
             settings.Cluster.Name,
             settings.Cluster.Peers.ToDictionary(peer => peer.Id, peer => EndPointOf(peer.Address)),
-            provided.GetRequiredService<ILocalSiloDetails>(),
             provided.GetRequiredService<FrameConnector>(),
             provided.GetRequiredService<TimeProvider>()
         ));

@@ -1,4 +1,4 @@
-using Lattice.Grains;
+using Lattice.Node.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;

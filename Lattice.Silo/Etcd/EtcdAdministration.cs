@@ -3,6 +3,9 @@ using Lattice.Etcd;
 using Lattice.Etcd.Protos;
 using Lattice.Grains;
 using Lattice.Grains.Access;
+using Lattice.Node.Hosting;
+using Lattice.Node.Peers;
+using Lattice.Protocol.Peers;
 using Lattice.Silo.Security;
 
 namespace Lattice.Silo.Etcd;
@@ -23,7 +26,7 @@ internal sealed class EtcdAdministration(
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     // A member that is down keeps its last known URL.
-    private readonly ConcurrentDictionary<int, (IReplicaService Process, string Url)> _urls = new();
+    private readonly ConcurrentDictionary<int, (IReplicaCalls Process, string Url)> _urls = new();
 
     public bool RequiresTokens => authorizer is not null;
 
@@ -96,6 +99,6 @@ internal sealed class EtcdAdministration(
         return member;
     }
 
-    private async Task AskAsync(int node, IReplicaService process) =>
+    private async Task AskAsync(int node, IReplicaCalls process) =>
         _urls[node] = (process, await process.GetEtcdUrl().ConfigureAwait(false));
 }

@@ -3,7 +3,8 @@ using Grpc.Core;
 using Lattice.Etcd;
 using Lattice.Etcd.Protos;
 using Lattice.Etcd.Services;
-using Lattice.Grains;
+using Lattice.Node.Hosting;
+using Lattice.Protocol.Calls;
 
 namespace Lattice.Silo.Etcd;
 

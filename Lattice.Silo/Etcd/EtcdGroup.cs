@@ -4,6 +4,9 @@ using Lattice.Etcd;
 using Lattice.Etcd.Storage;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
+using Lattice.Node.Hosting;
+using Lattice.Node.Peers;
+using Lattice.Node.Routing;
 
 namespace Lattice.Silo.Etcd;
 

@@ -1,6 +1,7 @@
 using System.Net;
 using Lattice.Core.Hosting;
-using Lattice.Grains;
+using Lattice.Node.Hosting;
+using Lattice.Protocol.Calls;
 using Lattice.Silo.Configuration;
 using Microsoft.Extensions.Hosting;
 

@@ -1,6 +1,6 @@
 using Lattice.Grains;
-using Lattice.Grains.Operations;
-using Lattice.Grains.Verification;
+using Lattice.Node.Operations;
+using Lattice.Node.Verifiers;
 using Lattice.Silo.Configuration;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

@@ -6,6 +6,10 @@ using Lattice.Core.Replication;
 using Lattice.Core.Reports;
 using Lattice.Core.Tracing;
 using Lattice.Grains;
+using Lattice.Node.Hosting;
+using Lattice.Node.Peers;
+using Lattice.Node.Telemetry;
+using Lattice.Protocol.Peers;
 using Lattice.Silo.Configuration;
 using Microsoft.Extensions.Logging;
 
@@ -122,7 +126,7 @@ internal sealed partial class DivergenceHalt(
                     .Members()
                     .Where(id => id != settings.Node)
                     .Select(peers.Find)
-                    .OfType<IReplicaService>()
+                    .OfType<IReplicaCalls>()
                     .Select(service => service.PeerHalted(halt).AsTask()),
             ];
             await Task.WhenAll(told).WaitAsync(PeerTimeout, time).ConfigureAwait(false);

@@ -5,7 +5,10 @@ using Lattice.Core.Replication;
 using Lattice.Core.Reports;
 using Lattice.Core.State;
 using Lattice.Core.Verification;
-using Lattice.Grains;
+using Lattice.Node.Hosting;
+using Lattice.Node.Peers;
+using Lattice.Node.Status;
+using Lattice.Protocol.Peers;
 using Lattice.Silo.Configuration;
 using Microsoft.Extensions.Logging;
 
@@ -178,7 +181,9 @@ internal sealed partial class DivergenceInvestigation(
         // Stops after half of the timeout, so that the answers received until then are used.
         for (int round = 0; round < MaxRounds && time.GetElapsedTime(began) < EvidenceTimeout / 2; round++)
         {
-            ReadOnlyMemory<byte>?[] said = await Task.WhenAll(Others.Select(peer => AskAsync(peer, service => service.Testify(encoded))))
+            ReadOnlyMemory<byte>?[] said = await Task.WhenAll(
+                    Others.Select(peer => AskAsync(peer, service => service.CollectEvidence(encoded)))
+                )
                 .ConfigureAwait(false);
             foreach (PeerEvidence evidence in said.OfType<ReadOnlyMemory<byte>>().Select(EvidenceCodec.DecodePeerEvidence))
             {
@@ -209,7 +214,7 @@ internal sealed partial class DivergenceInvestigation(
     private int[] Others => [.. members.Members().Where(id => id != settings.Node)];
 
     /// <summary>Sends a request to a node. Returns null if the answer is missing or empty.</summary>
-    private async Task<ReadOnlyMemory<byte>?> AskAsync(int peer, Func<IReplicaService, ValueTask<ReadOnlyMemory<byte>>> ask)
+    private async Task<ReadOnlyMemory<byte>?> AskAsync(int peer, Func<IReplicaCalls, ValueTask<ReadOnlyMemory<byte>>> ask)
     {
         if (peers.Find(peer) is not { } service)
         {

@@ -4,7 +4,7 @@ using Lattice.Core.Disk;
 using Lattice.Core.Divergences;
 using Lattice.Core.Reports;
 using Lattice.Core.Tracing;
-using Lattice.Grains;
+using Lattice.Node.Status;
 using Lattice.Silo.Analysis;
 using Lattice.Silo.Configuration;
 using Microsoft.Extensions.Logging;

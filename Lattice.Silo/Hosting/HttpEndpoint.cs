@@ -1,5 +1,5 @@
 using System.Net;
-using Lattice.Grains.Access;
+using Lattice.Protocol.Tls;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Connections;
 using Lattice.Silo.Security;

@@ -1,4 +1,4 @@
-using Lattice.Grains.Access;
+using Lattice.Protocol.Tls;
 using Lattice.Silo.Configuration;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

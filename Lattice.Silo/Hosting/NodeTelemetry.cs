@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Reflection;
 using Lattice.Core.Telemetry;
+using Lattice.Node.Hosting;
 using Lattice.Silo.Configuration;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
@@ -41,7 +42,7 @@ internal static class NodeTelemetry
                         settings.Cluster.Name,
                         typeof(NodeTelemetry).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion,
                         autoGenerateServiceInstanceId: false,
-                        serviceInstanceId: Lattice.Grains.NodeInfo.SiloName(settings.Node)
+                        serviceInstanceId: NodeInfo.SiloName(settings.Node)
                     )
                     // OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES take precedence. Aspire assigns telemetry to resources with them.
                     .AddEnvironmentVariableDetector()

@@ -1,6 +1,8 @@
 using System.Net;
 using Lattice.Core.Threading;
 using Lattice.Grains;
+using Lattice.Node.Hosting;
+using Lattice.Node.Routing;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Membership;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,8 +1,8 @@
 using Lattice.Core.Divergences;
 using Lattice.Core.Hosting;
-using Lattice.Grains;
-using Lattice.Grains.Frames;
+using Lattice.Node.Peers;
 using Lattice.Silo.Membership;
+using Lattice.Silo.Peers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -106,9 +106,7 @@ internal sealed class ReplicaHostLifetime(
     {
         if (!_hasStarted)
         {
-            services
-                .GetRequiredService<OrleansReplicaTransport>()
-                .Connect(services.GetRequiredService<PeerDirectory>(), host.PeerUnreachable);
+            services.GetRequiredService<PeerTransport>().Connect(services.GetRequiredService<SiloDirectory>().Route, host.PeerUnreachable);
             Start();
         }
 
@@ -117,7 +115,7 @@ internal sealed class ReplicaHostLifetime(
 
     /// <summary>Connects the replicas to their peers without Orleans.</summary>
     private void Connect() =>
-        services.GetRequiredService<OrleansReplicaTransport>().Connect(services.GetRequiredService<PeerRoutes>(), host.PeerUnreachable);
+        services.GetRequiredService<PeerTransport>().Connect(services.GetRequiredService<PeerRoutes>().Route, host.PeerUnreachable);
 
     private void Start()
     {

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.IO.Compression;
 using Lattice.Core.Catalog;
-using Lattice.Grains;
+using Lattice.Node.Routing;
 using Orleans.Storage;
 
 namespace Lattice.Silo.Hosting;

@@ -1,5 +1,5 @@
 using Lattice.Core.Hosting;
-using Lattice.Grains;
+using Lattice.Node.Routing;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 

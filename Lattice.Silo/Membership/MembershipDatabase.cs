@@ -1,6 +1,7 @@
 using System.Data.Common;
 using System.Globalization;
 using System.Reflection;
+using Lattice.Node.Hosting;
 using Lattice.Silo.Configuration;
 using Microsoft.Data.Sqlite;
 using Npgsql;
@@ -73,7 +74,7 @@ public static class MembershipDatabase
             connection.Open();
             using DbCommand command = connection.CreateCommand();
             command.CommandText = "SELECT max(Generation) FROM OrleansMembershipTable WHERE DeploymentId = @cluster AND SiloName = @name;";
-            foreach ((string name, string value) in new[] { ("cluster", clusterId), ("name", Lattice.Grains.NodeInfo.SiloName(node.Node)) })
+            foreach ((string name, string value) in new[] { ("cluster", clusterId), ("name", NodeInfo.SiloName(node.Node)) })
             {
                 DbParameter parameter = command.CreateParameter();
                 (parameter.ParameterName, parameter.Value) = (name, value);

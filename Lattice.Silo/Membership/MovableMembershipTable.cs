@@ -1,4 +1,4 @@
-using Lattice.Grains;
+using Lattice.Node.Hosting;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 

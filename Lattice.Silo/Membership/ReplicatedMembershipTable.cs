@@ -1,6 +1,6 @@
 using Lattice.Core.Catalog;
-using Lattice.Grains;
 using Lattice.Grains.Requests;
+using Lattice.Node.Routing;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 

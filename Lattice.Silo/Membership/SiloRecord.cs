@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Lattice.Grains;
+using Lattice.Node.Hosting;
 
 namespace Lattice.Silo.Membership;
 

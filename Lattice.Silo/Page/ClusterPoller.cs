@@ -1,6 +1,11 @@
 using Lattice.Core.Telemetry;
 using Lattice.Grains;
-using Lattice.Silo.Status;
+using Lattice.Node.Hosting;
+using Lattice.Node.Operations;
+using Lattice.Node.Status;
+using Lattice.Node.Telemetry;
+using Lattice.Node.Verifiers;
+using Lattice.Protocol.Peers;
 
 namespace Lattice.Silo.Page;
 
@@ -23,7 +28,9 @@ internal sealed class ClusterPoller
     private static readonly TimeSpan IncidentsFresh = TimeSpan.FromSeconds(2);
 
     private readonly NodeInfo _node;
-    private readonly IGrainFactory _grains;
+    private readonly StatusCollector _statuses;
+    private readonly IOperations _manager;
+    private readonly IncidentCollector _verifiers;
     private readonly LoadCollector _loads;
     private readonly TimeProvider _time;
     private readonly LoadCache _remembered;
@@ -31,9 +38,16 @@ internal sealed class ClusterPoller
     private readonly CachedQuery<OperationsReport> _operations;
     private readonly CachedQuery<IncidentsReport> _incidents;
 
-    public ClusterPoller(NodeInfo node, IGrainFactory grains, LoadCollector loads, TimeProvider time)
+    public ClusterPoller(
+        NodeInfo node,
+        StatusCollector statuses,
+        IOperations operations,
+        IncidentCollector incidents,
+        LoadCollector loads,
+        TimeProvider time
+    )
     {
-        (_node, _grains, _loads, _time) = (node, grains, loads, time);
+        (_node, _statuses, _manager, _verifiers, _loads, _time) = (node, statuses, operations, incidents, loads, time);
         _remembered = new LoadCache(time);
         _cluster = new CachedQuery<SeenCluster>(PollClusterAsync, Fresh, time);
         _operations = new CachedQuery<OperationsReport>(GetOperationsAsync, OperationsFresh, time);
@@ -75,7 +89,7 @@ internal sealed class ClusterPoller
         try
         {
             Task<IReadOnlyList<NodeLoad>> loading = _loads.AskAsync(_remembered.LastOf, NodeTimeout);
-            ClusterStatus status = await _grains.GetGrain<INodeGrain>(0).Status((int)NodeTimeout.TotalMilliseconds).ConfigureAwait(false);
+            ClusterStatus status = await _statuses.GetAsync((int)NodeTimeout.TotalMilliseconds).ConfigureAwait(false);
             return new SeenCluster(
                 _time.GetUtcNow().ToUnixTimeMilliseconds(),
                 ClusterView.Of(status),
@@ -93,7 +107,7 @@ internal sealed class ClusterPoller
     {
         try
         {
-            OperationHistory history = await _grains.GetGrain<IAdminGrain>(0).List().ConfigureAwait(false);
+            OperationHistory history = await _manager.ListAsync().ConfigureAwait(false);
             return new OperationsReport(
                 [.. history.Operations.OrderBy(o => o.HasEnded).Take(PageReport.MaxOperations).Select(OperationOutput.Of)],
                 history.JournalFailure
@@ -110,7 +124,7 @@ internal sealed class ClusterPoller
     {
         try
         {
-            IncidentHistory history = await _grains.GetGrain<INodeGrain>(0).Incidents().ConfigureAwait(false);
+            IncidentHistory history = await _verifiers.AskAsync().ConfigureAwait(false);
             return IncidentsReport.Of(
                 history with
                 {

@@ -2,8 +2,9 @@ using Lattice.Client;
 using Lattice.Core.Catalog;
 using Lattice.Core.Hosting;
 using Lattice.Grains;
-using Lattice.Grains.HomeGroups;
 using Lattice.Grains.Requests;
+using Lattice.Node.HomeGroups;
+using Lattice.Node.Routing;
 
 namespace Lattice.Silo.Page;
 

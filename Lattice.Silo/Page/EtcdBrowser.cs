@@ -1,5 +1,6 @@
 using Lattice.Client;
-using Lattice.Grains;
+using Lattice.Node.Hosting;
+using Lattice.Protocol.Calls;
 
 namespace Lattice.Silo.Page;
 

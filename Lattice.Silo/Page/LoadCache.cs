@@ -1,5 +1,5 @@
 using Lattice.Core.Telemetry;
-using Lattice.Grains;
+using Lattice.Protocol.Peers;
 
 namespace Lattice.Silo.Page;
 

@@ -1,5 +1,5 @@
-using Lattice.Grains;
-using Lattice.Silo.Status;
+using Lattice.Node.Status;
+using Lattice.Protocol.Peers;
 
 namespace Lattice.Silo.Page;
 

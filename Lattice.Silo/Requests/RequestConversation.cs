@@ -5,9 +5,11 @@ using System.Text;
 using Lattice.Core.Commands;
 using Lattice.Grains;
 using Lattice.Grains.Access;
-using Lattice.Grains.Calls;
-using Lattice.Grains.HomeGroups;
-using Lattice.Grains.Streams;
+using Lattice.Node.Calls;
+using Lattice.Node.HomeGroups;
+using Lattice.Node.Routing;
+using Lattice.Protocol.Calls;
+using Lattice.Protocol.Streams;
 using Lattice.Silo.Security;
 using Microsoft.AspNetCore.Connections;
 
@@ -20,7 +22,7 @@ namespace Lattice.Silo.Requests;
 /// <param name="context">The connection.</param>
 /// <param name="router">Executes requests to groups.</param>
 /// <param name="homes">Executes them for clients that do not follow slots to other groups.</param>
-/// <param name="calls">Makes grain calls.</param>
+/// <param name="calls">Handles the calls for status and administration.</param>
 /// <param name="topology">Topology for the reply to the greeting.</param>
 /// <param name="authorizer">Authorizes the requests; null: clients need no token.</param>
 /// <param name="memory">Counts the requests and replies of the connection.</param>
@@ -324,7 +326,7 @@ internal sealed class RequestConversation(
             return new ReplyFrame(request.Id, new ShardReply { Status = ShardStatus.Malformed, Message = e.Message });
         }
 
-        LatticeRole required = CallDispatcher.RoleOf(call.Name);
+        LatticeRole required = calls.RoleOf(call.Name);
         if (RefusalOf(required, call.Name, out TokenRecord? bearer) is { } refused)
         {
             return Refused(request, refused);

@@ -1,7 +1,9 @@
 using Lattice.Core.Telemetry;
-using Lattice.Grains;
-using Lattice.Grains.HomeGroups;
-using Lattice.Grains.Streams;
+using Lattice.Grains.Connections;
+using Lattice.Node.Calls;
+using Lattice.Node.HomeGroups;
+using Lattice.Node.Routing;
+using Lattice.Protocol.Streams;
 using Lattice.Silo.Connections;
 using Lattice.Silo.Security;
 using Microsoft.AspNetCore.Connections;
@@ -55,7 +57,7 @@ internal sealed partial class RequestReceiver : IConnectionMiddleware
     /// <inheritdoc/>
     public async Task OnConnectionAsync(ConnectionContext context, ConnectionDelegate next)
     {
-        if (!await FrameStream.TakeMarkAsync(context.Transport.Input, RequestStream.Mark).ConfigureAwait(false))
+        if (!await ProtocolMark.TakeAsync(context.Transport.Input, RequestStream.Mark).ConfigureAwait(false))
         {
             await next(context).ConfigureAwait(false);
             return;

@@ -1,4 +1,4 @@
-using Lattice.Grains.Streams;
+using Lattice.Protocol.Streams;
 
 namespace Lattice.Silo.Security;
 

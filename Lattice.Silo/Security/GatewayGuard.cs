@@ -2,7 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using Lattice.Grains;
 using Lattice.Grains.Access;
-using Lattice.Grains.Streams;
+using Lattice.Protocol.Streams;
 using Lattice.Silo.Connections;
 using Microsoft.AspNetCore.Connections;
 using Orleans.Metadata;

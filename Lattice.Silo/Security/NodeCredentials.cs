@@ -2,8 +2,9 @@ using System.Diagnostics.Metrics;
 using System.Security.Cryptography;
 using System.Text;
 using Lattice.Core.Telemetry;
-using Lattice.Grains;
 using Lattice.Grains.Access;
+using Lattice.Node.Hosting;
+using Lattice.Protocol.Tls;
 using Lattice.Silo.Configuration;
 
 namespace Lattice.Silo.Security;

@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Lattice.Grains;
+using Lattice.Node.Hosting;
 using Microsoft.Extensions.Hosting;
 
 namespace Lattice.Silo.Security;

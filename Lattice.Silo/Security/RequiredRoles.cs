@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Reflection;
 using Lattice.Grains;
 using Lattice.Grains.Access;
+using Lattice.Protocol.Peers;
 using Orleans.Serialization.Invocation;
 
 namespace Lattice.Silo.Security;
@@ -38,9 +39,6 @@ internal static class RequiredRoles
 
         return role;
     }
-
-    /// <summary>Returns the role for a method of one of Lattice's grains.</summary>
-    public static LatticeRole Of(MethodInfo method) => Find(method, grain: null);
 
     private static LatticeRole Find(MethodInfo method, Type? grain)
     {
@@ -79,6 +77,7 @@ internal static class RequiredRoles
 
     private static bool IsOfApplication(Assembly assembly) =>
         assembly != typeof(INodeGrain).Assembly
-        && assembly != typeof(NodeInfo).Assembly
+        && assembly != typeof(NodeGrain).Assembly
+        && assembly != typeof(IReplicaCalls).Assembly
         && assembly.GetName().Name?.StartsWith("Orleans.", StringComparison.Ordinal) != true;
 }

@@ -1,5 +1,5 @@
-using Lattice.Grains;
 using Lattice.Grains.Access;
+using Lattice.Node.Hosting;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Embedding;
 using Microsoft.Extensions.Hosting;

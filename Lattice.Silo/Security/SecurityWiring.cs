@@ -1,6 +1,6 @@
 using Lattice.Core.Hosting;
-using Lattice.Grains;
-using Lattice.Grains.Access;
+using Lattice.Node.Hosting;
+using Lattice.Protocol.Tls;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Requests;
 using Microsoft.Extensions.DependencyInjection;
@@ -17,7 +17,6 @@ internal static partial class SecurityWiring
         silo.Services.AddSingleton<GatewayCallers>();
         silo.Services.AddSingleton<ClusterAddresses>();
         silo.Services.AddSingleton<GatewayGuard>();
-        silo.Services.AddSingleton<CallDispatcher>();
         silo.Services.AddSingleton<RequestReceiver>();
         silo.Services.AddSingleton<INodeCredentials>(services => new NodeCredentials(
             security,

@@ -1,5 +1,6 @@
 using System.Net.Security;
-using Lattice.Grains.Access;
+using Lattice.Grains.Connections;
+using Lattice.Protocol.Tls;
 using Microsoft.AspNetCore.Connections;
 
 namespace Lattice.Silo.Security;
@@ -18,8 +19,8 @@ internal sealed class TlsEndpoints(TlsFiles files, AccessLog log)
         builder.Use(next =>
             context =>
                 _handshake.AcceptAsync(
-                    context,
-                    next,
+                    context.Transport,
+                    encrypted => context.ContinueOverAsync(encrypted, next),
                     peer,
                     problem => log.Connection(AccessReason.Certificate, what, context.RemoteEndPoint, problem),
                     protocols
@@ -30,8 +31,11 @@ internal sealed class TlsEndpoints(TlsFiles files, AccessLog log)
     public void Encrypt(IConnectionBuilder builder) =>
         builder.Use(next =>
             context =>
-                _handshake.ConnectAsync(context, next, tellsOfSilence: false, problem =>
-                    log.Connection(AccessReason.Certificate, "an outgoing connection to a node", context.RemoteEndPoint, problem)
+                _handshake.ConnectAsync(
+                    context.Transport,
+                    encrypted => context.ContinueOverAsync(encrypted, next),
+                    isClient: false,
+                    problem => log.Connection(AccessReason.Certificate, "an outgoing connection to a node", context.RemoteEndPoint, problem)
                 )
         );
 }

@@ -1,6 +1,6 @@
 using System.Globalization;
-using Lattice.Grains;
 using Lattice.Grains.Access;
+using Lattice.Node.Hosting;
 
 namespace Lattice.Silo.Security;
 

@@ -1,8 +1,9 @@
 using Lattice.Core.Catalog;
 using Lattice.Core.Hosting;
 using Lattice.Core.Threading;
-using Lattice.Grains;
 using Lattice.Grains.Access;
+using Lattice.Node.Routing;
+using Lattice.Node.Tokens;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 

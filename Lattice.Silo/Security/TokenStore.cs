@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using Lattice.Core.Catalog;
 using Lattice.Grains.Access;
+using Lattice.Node.Tokens;
+using Lattice.Protocol.Tls;
 using Microsoft.Extensions.Logging;
 
 namespace Lattice.Silo.Security;

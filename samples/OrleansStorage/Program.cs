@@ -8,12 +8,7 @@ using OrleansStorage;
 HostApplicationBuilder builder = Host.CreateApplicationBuilder(args);
 builder.Logging.SetMinimumLevel(LogLevel.Warning);
 
-// 'lattice dev' names its cluster "dev"; other clusters are named "lattice" by default.
-builder.Services.AddLatticeClient(options =>
-{
-    options.ClusterName = "dev";
-    options.Gateways.Add("127.0.0.1:30001");
-});
+builder.Services.AddLatticeClient(options => options.Gateways.Add("127.0.0.1:30001"));
 builder.UseOrleans(silo =>
     silo.ConfigureEndpoints(IPAddress.Loopback, siloPort: 11111, gatewayPort: 30000)
         .UseLatticeClustering()

@@ -2,7 +2,7 @@ using Lattice.Core.Consensus;
 using Lattice.Core.Tracing;
 using Lattice.Core.Verification;
 using Lattice.Grains;
-using Lattice.Silo.Status;
+using Lattice.Node.Status;
 
 namespace Lattice.Cli.Tests;
 

@@ -1,6 +1,6 @@
 using Lattice.Cli.Status;
 using Lattice.Grains;
-using Lattice.Silo.Status;
+using Lattice.Node.Status;
 
 namespace Lattice.Cli.Tests;
 

@@ -2,8 +2,8 @@ using System.Text.Json;
 using Lattice.Cli.Output;
 using Lattice.Cli.Status;
 using Lattice.Grains;
+using Lattice.Node.Status;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Status;
 
 namespace Lattice.Cli.Tests;
 

@@ -2,7 +2,7 @@ using System.Collections;
 using System.Reflection;
 using System.Text.Json;
 using Lattice.Grains;
-using Lattice.Grains.Calls;
+using Lattice.Protocol.Calls;
 
 namespace Lattice.Client.Tests;
 
@@ -10,19 +10,12 @@ namespace Lattice.Client.Tests;
 public sealed class CallCodecTests
 {
     [Fact]
-    public void Nodes_accept_every_call_of_the_client()
+    public void Every_call_can_be_encoded()
     {
-        GrainCall[] declared =
-        [
-            .. typeof(GrainCalls)
-                .GetProperties(BindingFlags.Public | BindingFlags.Static)
-                .Select(property => property.GetValue(null))
-                .OfType<GrainCall>(),
-        ];
+        FieldInfo[] declared = typeof(AdminCalls).GetFields();
 
-        Assert.Equal(declared.OrderBy(call => call.Name), GrainCalls.All.OrderBy(call => call.Name));
-        Assert.All(declared, call => Assert.NotNull(call.Grain.GetMethod(call.Method)));
-        Assert.All(declared.SelectMany(call => call.GetType().GetGenericArguments()), type =>
+        Assert.NotEmpty(declared);
+        Assert.All(declared.SelectMany(call => call.FieldType.GetGenericArguments()), type =>
             Assert.True(type == typeof(BackupPart) || CallJson.Default.GetTypeInfo(type) is not null, type.Name)
         );
     }
@@ -85,13 +78,13 @@ public sealed class CallCodecTests
     [Fact]
     public void A_failed_call_has_the_type_and_message_of_the_grains_exception()
     {
-        Exception[] thrown = [new TimeoutException("late"), new SiloUnavailableException("gone"), new ArgumentException("no such grain")];
+        Exception[] thrown = [new TimeoutException("late"), new NotSupportedException("old"), new ArgumentException("no such grain")];
 
         Exception[] received = [.. thrown.Select(e => CallFailure.ExceptionOf(CallFailure.ReplyOf(e)))];
 
         Assert.Equal(thrown.Select(e => (e.GetType(), e.Message)), received.Select(e => (e.GetType(), e.Message)));
         Exception other = CallFailure.ExceptionOf(CallFailure.ReplyOf(new FormatException(new string('x', 100_000))));
-        Assert.IsType<OrleansException>(other);
+        Assert.IsType<InvalidOperationException>(other);
         Assert.InRange(other.Message.Length, 1000, 20_000);
     }
 

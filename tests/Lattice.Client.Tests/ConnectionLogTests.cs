@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Lattice.Client.Compatibility;
 using Lattice.Client.Gateways;
 using Microsoft.Extensions.Logging;
 

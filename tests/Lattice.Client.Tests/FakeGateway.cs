@@ -2,8 +2,8 @@ using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using Lattice.Client.Gateways;
 using Lattice.Grains;
-using Lattice.Grains.Calls;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Calls;
 
 namespace Lattice.Client.Tests;
 
@@ -94,7 +94,7 @@ internal sealed class FakeGateway(int node, Func<uint, byte[], Task<ShardReply>>
     /// <summary>Number of grain calls. They are never answered.</summary>
     public int GrainCallCount { get; private set; }
 
-    public Task<TResult> CallAsync<TArguments, TResult>(GrainCall<TArguments, TResult> call, TArguments arguments)
+    public Task<TResult> CallAsync<TArguments, TResult>(AdminCall<TArguments, TResult> call, TArguments arguments)
     {
         GrainCallCount++;
         return new TaskCompletionSource<TResult>().Task;

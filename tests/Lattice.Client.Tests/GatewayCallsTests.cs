@@ -1,5 +1,5 @@
 using Lattice.Client.Gateways;
-using Lattice.Grains.Calls;
+using Lattice.Protocol.Calls;
 
 namespace Lattice.Client.Tests;
 
@@ -20,7 +20,7 @@ public sealed class GatewayCallsTests
         var calls = new GatewayCalls(new Pool(_first, _second), _options);
 
         await Assert.ThrowsAsync<LatticeTimeoutException>(() =>
-            calls.CallOnceAsync(GrainCalls.Drill, new DrillArguments(1, "cache", 1, "test"), default)
+            calls.CallOnceAsync(AdminCalls.Drill, new DrillArguments(1, "cache", 1, "test"), default)
         );
         Assert.Equal(1, _first.GrainCallCount + _second.GrainCallCount);
     }
@@ -30,7 +30,7 @@ public sealed class GatewayCallsTests
     {
         var calls = new GatewayCalls(new Pool(_first, _second), _options);
 
-        await Assert.ThrowsAsync<LatticeUnavailableException>(() => calls.CallAsync(GrainCalls.Status, new StatusArguments(100), default));
+        await Assert.ThrowsAsync<LatticeUnavailableException>(() => calls.CallAsync(AdminCalls.Status, new StatusArguments(100), default));
         Assert.NotEqual(0, _first.GrainCallCount);
         Assert.NotEqual(0, _second.GrainCallCount);
     }

@@ -4,7 +4,7 @@ using System.IO.Pipelines;
 using CsCheck;
 using Lattice.Grains;
 using Lattice.Grains.Access;
-using Lattice.Grains.Streams;
+using Lattice.Protocol.Streams;
 
 namespace Lattice.Client.Tests;
 

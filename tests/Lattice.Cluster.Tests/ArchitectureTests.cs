@@ -3,7 +3,7 @@ using System.Xml.Linq;
 
 namespace Lattice.Cluster.Tests;
 
-/// <summary>Dependencies have one direction: Cli, Silo, Grains, Core.</summary>
+/// <summary>Dependencies have one direction: Cli, Silo, Grains, Node, Core.</summary>
 public sealed class ArchitectureTests
 {
     // The projects of this repository that each project may reference.
@@ -11,11 +11,14 @@ public sealed class ArchitectureTests
     {
         ["Lattice.Protocol"] = [],
         ["Lattice.Core"] = ["Lattice.Protocol"],
+        ["Lattice.Node"] = ["Lattice.Core"],
+        ["Lattice.Protocol.Serializers"] = [],
         ["Lattice.Grains.Abstractions"] = ["Lattice.Protocol"],
-        ["Lattice.Grains"] = ["Lattice.Core", "Lattice.Grains.Abstractions"],
+        ["Lattice.Grains"] = ["Lattice.Node", "Lattice.Grains.Abstractions"],
         ["Lattice.Etcd"] = ["Lattice.Protocol"],
         ["Lattice.Silo"] = ["Lattice.Client", "Lattice.Etcd", "Lattice.Grains"],
-        ["Lattice.Client"] = ["Lattice.Grains.Abstractions"],
+        ["Lattice.Client.Core"] = ["Lattice.Protocol"],
+        ["Lattice.Client"] = ["Lattice.Client.Core", "Lattice.Grains.Abstractions"],
         ["Lattice.Orleans"] = ["Lattice.Client"],
         ["Lattice.Cli"] = ["Lattice.Silo", "Lattice.Client"],
         ["Lattice.Aspire.Client"] = ["Lattice.Client"],
@@ -134,9 +137,28 @@ public sealed class ArchitectureTests
         XDocument file = XDocument.Load(Path.Combine(Repository.Root, project, $"{project}.csproj"));
         IEnumerable<string> packages = file.Descendants("PackageReference")
             .Concat(file.Descendants("FrameworkReference"))
-            .Select(r => (string)r.Attribute("Include")!);
+            .Select(r => (string)r.Attribute("Include")!)
+            .Except(["Microsoft.Orleans.Serialization.Abstractions"]); // Only attributes.
 
         Assert.DoesNotContain(packages, p => forbidden.Any(f => p.Contains(f, StringComparison.Ordinal)));
+    }
+
+    [Theory]
+    [InlineData("Lattice.Protocol")]
+    [InlineData("Lattice.Core")]
+    [InlineData("Lattice.Node")]
+    [InlineData("Lattice.Client.Core")]
+    public void Of_Orleans_these_projects_get_only_the_attributes_even_indirectly(string project)
+    {
+        string packages = File.ReadAllText(Path.Combine(Repository.Root, project, "packages.lock.json"));
+
+        Assert.Equal(
+            ["Microsoft.Orleans.Serialization.Abstractions"],
+            Regex
+                .Matches(packages, @"Microsoft\.(Orleans|AspNetCore)[\w.]*", RegexOptions.ExplicitCapture, RegexTimeout)
+                .Select(m => m.Value)
+                .Distinct()
+        );
     }
 
     [Theory]

@@ -5,7 +5,7 @@ using System.Text.RegularExpressions;
 using Lattice.Client;
 using Lattice.EndToEnd.Tests.Harness;
 using Lattice.Grains.Requests;
-using Lattice.Grains.Streams;
+using Lattice.Protocol.Streams;
 using Xunit.Abstractions;
 
 namespace Lattice.EndToEnd.Tests;

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.IO.Compression;
 using System.Runtime.InteropServices;
+using System.Text.Json;
 using System.Text.RegularExpressions;
 using Lattice.EndToEnd.Tests.Harness;
 
@@ -13,8 +14,7 @@ public sealed class PackageTests : IDisposable
     private const string Program = """
         using Lattice.Client;
 
-        var options = new LatticeClientOptions { ClusterName = "dev", Gateways = { args[0] } };
-        await using LatticeClient lattice = await LatticeClient.ConnectAsync(options);
+        await using LatticeClient lattice = await LatticeClient.ConnectAsync(new() { Gateways = { args[0] } });
         ulong revision = await lattice.PutAsync("greeting", "hello");
         Console.WriteLine($"revision {revision}: {(await lattice.GetAsync("greeting"))?.Text}");
         """;
@@ -32,6 +32,31 @@ public sealed class PackageTests : IDisposable
         _user.Pack(Repository.Root, "--no-build");
 
         RunNode(WriteAndRead);
+    }
+
+    [Fact]
+    public void An_application_of_the_core_client_has_at_most_ten_packages_and_is_published_with_NativeAOT_without_a_warning()
+    {
+        _user.Pack(Repository.Root, "--no-build");
+        string application = _user.NewApplication("native", Program, "LatticeKv.Client.Core");
+        using var assets = JsonDocument.Parse(File.ReadAllText(Path.Combine(application, "obj", "project.assets.json")));
+        Assert.InRange(assets.RootElement.GetProperty("libraries").GetPropertyCount(), 1, 10);
+
+        // The compiler checks all code of the client, not only what this program calls.
+        File.WriteAllText(
+            Path.Combine(application, "Directory.Build.props"),
+            """
+            <Project>
+              <PropertyGroup><PublishAot>true</PublishAot><TreatWarningsAsErrors>true</TreatWarningsAsErrors></PropertyGroup>
+              <ItemGroup><TrimmerRootAssembly Include="Lattice.Client.Core;Lattice.Protocol" /></ItemGroup>
+            </Project>
+            """
+        );
+        ProcessResult published = _user.Run("dotnet", "publish", application, "--output", Path.Combine(application, "out"));
+
+        published.AssertSucceeded();
+        Assert.DoesNotContain("warning", published.Output, StringComparison.Ordinal);
+        RunNode(gateway => Assert.Equal("revision 1: hello\n", _user.Run(Path.Combine(application, "out", "native"), gateway).Output));
     }
 
     [Fact]

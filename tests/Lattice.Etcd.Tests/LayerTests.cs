@@ -7,6 +7,7 @@ using Lattice.Etcd.Storage;
 using Lattice.Etcd.Watches;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Calls;
 using Lattice.Silo.Etcd;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;

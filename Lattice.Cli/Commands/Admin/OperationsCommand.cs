@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Text.Json;
 using Lattice.Cli.Operations;
 using Lattice.Grains;
-using Lattice.Silo.Status;
+using Lattice.Node.Status;
 
 namespace Lattice.Cli.Commands.Admin;
 

@@ -6,6 +6,7 @@ using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
+using Lattice.Node.Routing;
 using Lattice.Silo.Requests;
 using Microsoft.Extensions.DependencyInjection;
 

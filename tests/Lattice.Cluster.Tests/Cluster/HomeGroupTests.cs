@@ -2,8 +2,8 @@ using System.Text;
 using Lattice.Client;
 using Lattice.Core.Upgrade;
 using Lattice.Grains;
-using Lattice.Grains.HomeGroups;
 using Lattice.Grains.Requests;
+using Lattice.Node.HomeGroups;
 using Microsoft.Extensions.DependencyInjection;
 using OperationKind = Lattice.Grains.OperationKind;
 

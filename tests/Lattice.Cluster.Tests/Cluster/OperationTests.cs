@@ -1,7 +1,7 @@
 using System.Globalization;
 using Lattice.Client;
 using Lattice.Grains;
-using Lattice.Grains.Operations;
+using Lattice.Node.Operations;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Cluster.Tests.Cluster;

@@ -4,7 +4,7 @@ using Lattice.Cluster.Tests.Harness;
 using Lattice.Core.Catalog;
 using Lattice.Core.Upgrade;
 using Lattice.Grains;
-using Lattice.Silo.Status;
+using Lattice.Node.Status;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Cluster.Tests.Cluster;

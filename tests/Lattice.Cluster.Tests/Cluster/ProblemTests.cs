@@ -1,7 +1,8 @@
 using System.Text;
 using Lattice.Client;
 using Lattice.Core.Catalog;
-using Lattice.Grains;
+using Lattice.Node.Routing;
+using Lattice.Node.Status;
 using Lattice.Silo.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -1,6 +1,6 @@
 using Lattice.Client;
 using Lattice.Grains;
-using Lattice.Silo.Status;
+using Lattice.Node.Status;
 
 namespace Lattice.Cluster.Tests.Cluster;
 

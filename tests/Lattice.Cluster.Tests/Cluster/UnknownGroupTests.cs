@@ -1,4 +1,5 @@
 using Lattice.Grains;
+using Lattice.Node.Routing;
 using Lattice.Protocol.Changes;
 using Microsoft.Extensions.DependencyInjection;
 

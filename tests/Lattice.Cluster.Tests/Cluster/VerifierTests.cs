@@ -4,7 +4,8 @@ using Lattice.Core.Replication;
 using Lattice.Core.Verification;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
-using Lattice.Grains.Verification;
+using Lattice.Node.Routing;
+using Lattice.Node.Verifiers;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Cluster.Tests.Cluster;

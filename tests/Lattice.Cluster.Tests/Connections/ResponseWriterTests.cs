@@ -1,5 +1,5 @@
 using System.IO.Pipelines;
-using Lattice.Grains.Streams;
+using Lattice.Protocol.Streams;
 using Lattice.Silo.Connections;
 
 namespace Lattice.Cluster.Tests.Connections;

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using Lattice.Grains.Streams;
+using Lattice.Grains.Connections;
+using Lattice.Protocol.Streams;
 
 namespace Lattice.Cluster.Tests.Grains;
 
@@ -62,7 +63,7 @@ public sealed class FrameStreamTests
 
         await pipe.Writer.WriteAsync(new byte[] { 42 });
 
-        Assert.True(await FrameStream.TakeMarkAsync(pipe.Reader, Mark));
+        Assert.True(await ProtocolMark.TakeAsync(pipe.Reader, Mark));
         Assert.Equal([42], (await pipe.Reader.ReadAsync()).Buffer.ToArray());
     }
 
@@ -76,7 +77,7 @@ public sealed class FrameStreamTests
         var pipe = new Pipe();
         await pipe.Writer.WriteAsync(bytes);
 
-        Assert.False(await FrameStream.TakeMarkAsync(pipe.Reader, Mark));
+        Assert.False(await ProtocolMark.TakeAsync(pipe.Reader, Mark));
         Assert.Equal(bytes, (await pipe.Reader.ReadAsync()).Buffer.ToArray());
     }
 
@@ -87,7 +88,7 @@ public sealed class FrameStreamTests
         await pipe.Writer.WriteAsync("LATT"u8.ToArray());
         await pipe.Writer.CompleteAsync();
 
-        Assert.False(await FrameStream.TakeMarkAsync(pipe.Reader, Mark));
+        Assert.False(await ProtocolMark.TakeAsync(pipe.Reader, Mark));
         Assert.Equal("LATT"u8.ToArray(), (await pipe.Reader.ReadAsync()).Buffer.ToArray());
     }
 

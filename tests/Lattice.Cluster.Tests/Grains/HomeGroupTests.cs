@@ -1,6 +1,6 @@
 using Lattice.Core.Catalog;
-using Lattice.Grains.HomeGroups;
 using Lattice.Grains.Requests;
+using Lattice.Node.HomeGroups;
 
 namespace Lattice.Cluster.Tests.Grains;
 

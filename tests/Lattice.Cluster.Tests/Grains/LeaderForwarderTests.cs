@@ -2,6 +2,7 @@ using System.Text;
 using Lattice.Core.Commands;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
+using Lattice.Node.Routing;
 using Lattice.Protocol;
 
 namespace Lattice.Cluster.Tests.Grains;

@@ -1,5 +1,6 @@
 using Lattice.Grains;
-using Lattice.Grains.Operations;
+using Lattice.Node.Operations;
+using Lattice.Node.Telemetry;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Storage;

@@ -1,11 +1,11 @@
 using Lattice.Core.Consensus;
 using Lattice.Core.Replication;
 using Lattice.Core.Tracing;
-using Lattice.Grains;
+using Lattice.Node.Peers;
 
 namespace Lattice.Cluster.Tests.Grains;
 
-/// <summary>Batches messages to a peer into calls, and drops them if the peer does not accept them.</summary>
+/// <summary>Batches messages to a peer into frames, and drops them if the peer does not accept them.</summary>
 public sealed class PeerOutboxTests
 {
     private const int Peer = 2;
@@ -52,53 +52,53 @@ public sealed class PeerOutboxTests
     }
 
     [Fact]
-    public async Task A_peer_that_reads_nothing_gets_a_few_megabytes_and_the_bounded_queue_drops_the_rest()
+    public async Task A_peer_that_reads_nothing_gets_one_frame_and_the_bounded_queue_drops_the_rest()
     {
         PeerOutbox outbox = Outbox();
-        _route.AnswerNothing();
+        _route.Block();
         for (ulong i = 1; i <= 2000; i++)
         {
             Send(outbox, 0, Message(i, bytes: 100_000));
         }
 
-        await Eventually.HoldsAsync(() => _route.Unanswered == 4, Timeout, "as many answers as may be are outstanding");
-        Assert.InRange(_route.Bytes, 1 << 20, 8 << 20);
+        Assert.Equal(1, _route.Calls);
         Assert.InRange(outbox.Dropped, 1200, 1500);
         Assert.True(_lost > 0, "Raft has to be told.");
 
-        _route.AnswerAll();
+        _route.Unblock();
         long arrive = 2000 - outbox.Dropped;
         await Eventually.HoldsAsync(() => _route.Received.Count == arrive, Timeout, "what waited arrives once the peer reads");
     }
 
     [Fact]
-    public async Task A_frame_in_transmission_is_not_overwritten_by_the_next_ones()
+    public void A_frame_in_transmission_is_not_overwritten_by_the_next_ones()
     {
         PeerOutbox outbox = Outbox();
         Send(outbox, 0, Message(1, bytes: 100_000));
-        _route.AnswerNothing();
+        _route.Block();
         for (ulong i = 2; i <= 30; i++)
         {
             Send(outbox, 0, Message(i, bytes: 100_000));
         }
 
-        await Eventually.HoldsAsync(() => _route.Unanswered == 2, Timeout, "two frames are on their way");
-        Assert.All(_route.OnTheirWay, frame => FrameCodec.Open(frame, out _));
+        FrameCodec.Open(_route.OnItsWay, out ReadOnlyMemory<byte> messages);
+        Assert.Equal(2UL, Assert.Single(MessageCodec.Read(messages)).Message.Term);
     }
 
     [Fact]
-    public async Task A_restarted_peer_does_not_wait_for_calls_to_its_earlier_process()
+    public async Task A_restarted_peer_gets_messages_once_the_connection_to_its_earlier_process_is_closed()
     {
         PeerOutbox outbox = Outbox();
-        _route.AnswerNothing();
+        _route.Block();
         for (ulong i = 1; i <= 200; i++)
         {
             Send(outbox, 0, Message(i, bytes: 100_000));
         }
 
-        await Eventually.HoldsAsync(() => _route.Unanswered == 4, Timeout, "the former life does not answer");
+        Assert.Equal(1, _route.Calls);
         var next = new ScriptedRoute();
         Volatile.Write(ref _way, next);
+        _route.Close();
         Send(outbox, 0, Message(1000, bytes: 10));
 
         await Eventually.HoldsAsync(() => next.Received.Contains((0u, 1000ul)), Timeout, "the new life gets messages");
@@ -171,37 +171,16 @@ public sealed class PeerOutboxTests
         };
 
     private PeerOutbox Outbox() =>
-        new(
-            () => Volatile.Read(ref _way),
-            frame => frame.Seal(1, _clock),
-            (_, _) => { },
-            _ => Interlocked.Increment(ref _lost),
-            TimeProvider.System
-        );
+        new(() => Volatile.Read(ref _way), frame => frame.Seal(1, _clock), (_, _) => { }, _ => Interlocked.Increment(ref _lost));
 
     private sealed class ScriptedRoute : IPeerRoute
     {
         private readonly Lock _gate = new();
         private readonly List<(uint Group, ulong Term)> _received = [];
-        private readonly List<TaskCompletionSource> _unanswered = [];
         private TaskCompletionSource? _blocked;
-        private bool _silent;
         private bool _failNext;
 
         public int Calls { get; private set; }
-
-        public long Bytes { get; private set; }
-
-        public int Unanswered
-        {
-            get
-            {
-                lock (_gate)
-                {
-                    return _unanswered.Count;
-                }
-            }
-        }
 
         public List<(uint Group, ulong Term)> Received
         {
@@ -214,8 +193,7 @@ public sealed class PeerOutboxTests
             }
         }
 
-        /// <summary>Frames without a reply so far.</summary>
-        public List<ReadOnlyMemory<byte>> OnTheirWay { get; } = [];
+        public ReadOnlyMemory<byte> OnItsWay { get; private set; }
 
         public void Block() => _blocked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -223,47 +201,15 @@ public sealed class PeerOutboxTests
 
         public void FailNext() => _failNext = true;
 
-        public void AnswerNothing()
-        {
-            lock (_gate)
-            {
-                _silent = true;
-            }
-        }
-
-        public void AnswerAll()
-        {
-            lock (_gate)
-            {
-                _silent = false;
-                _unanswered.ForEach(answer => answer.SetResult());
-                _unanswered.Clear();
-            }
-        }
+        public void Close() => _blocked!.SetException(new IOException("The connection has ended."));
 
         public async ValueTask SendAsync(ReadOnlyMemory<byte> frame)
         {
             Take(frame);
             if (_blocked is not null)
             {
+                OnItsWay = frame;
                 await _blocked.Task;
-            }
-        }
-
-        public Task SendWithResponseAsync(ReadOnlyMemory<byte> frame)
-        {
-            Take(frame);
-            lock (_gate)
-            {
-                if (!_silent)
-                {
-                    return Task.CompletedTask;
-                }
-
-                var answer = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-                _unanswered.Add(answer);
-                OnTheirWay.Add(frame);
-                return answer.Task;
             }
         }
 
@@ -272,7 +218,6 @@ public sealed class PeerOutboxTests
             lock (_gate)
             {
                 Calls++;
-                Bytes += frame.Length;
                 if (_failNext)
                 {
                     _failNext = false;

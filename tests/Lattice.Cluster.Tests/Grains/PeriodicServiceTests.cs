@@ -1,5 +1,5 @@
 using Lattice.Core.Threading;
-using Lattice.Grains;
+using Lattice.Node.Hosting;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Lattice.Cluster.Tests.Grains;

@@ -2,8 +2,9 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
-using Lattice.Grains.Frames;
-using Lattice.Grains.Streams;
+using Lattice.Grains.Connections;
+using Lattice.Node.Peers;
+using Lattice.Protocol.Streams;
 
 namespace Lattice.Cluster.Tests.Grains;
 

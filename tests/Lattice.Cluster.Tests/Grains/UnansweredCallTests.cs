@@ -1,4 +1,4 @@
-using Lattice.Grains;
+using Lattice.Node.Hosting;
 
 namespace Lattice.Cluster.Tests.Grains;
 

@@ -5,7 +5,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Lattice.Grains;
-using Lattice.Grains.Streams;
+using Lattice.Protocol.Streams;
 
 namespace Lattice.Cluster.Tests.Harness;
 

@@ -2,6 +2,7 @@ using Lattice.Client;
 using Lattice.Cluster.Tests.Harness;
 using Lattice.Core.Upgrade;
 using Lattice.Grains;
+using Lattice.Node.Hosting;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Membership;
 using Microsoft.Extensions.DependencyInjection;

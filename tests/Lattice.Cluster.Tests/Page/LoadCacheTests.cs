@@ -1,5 +1,5 @@
 using Lattice.Core.Telemetry;
-using Lattice.Grains;
+using Lattice.Protocol.Peers;
 using Lattice.Silo.Page;
 
 namespace Lattice.Cluster.Tests.Page;

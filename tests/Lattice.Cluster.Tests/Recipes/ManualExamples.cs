@@ -188,6 +188,23 @@ public sealed class ManualExamples(RecipeCluster cluster)
     }
 
     [Fact]
+    public async Task Values_by_reflection_and_with_another_serializer()
+    {
+        var lattice = new InMemoryLatticeClient();
+        var users = new LatticeValues<User>(lattice, "users/");
+        var ids = new LatticeValues<Guid>(lattice, "ids/", id => id.ToByteArray(), bytes => new Guid(bytes.Span));
+        var id = Guid.NewGuid();
+
+        await users.PutAsync("ada", new User("Ada", 2));
+        await ids.PutAsync("ada", id);
+
+        Assert.Equal(new User("Ada", 2), (await users.GetAsync("ada"))?.Value);
+        Assert.Equal(new User("Ada", 2), (await new LatticeValues<User>(lattice, "users/", AppJson.Default.User).GetAsync("ada"))?.Value);
+        Assert.Equal(id, (await ids.GetAsync("ada"))?.Value);
+        Assert.Equal(id.ToByteArray(), (await lattice.GetAsync("ids/ada"))?.Value.ToArray());
+    }
+
+    [Fact]
     public async Task Testing()
     {
         var time = new FakeTimeProvider();

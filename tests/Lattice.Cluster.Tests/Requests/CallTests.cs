@@ -2,7 +2,7 @@ using Lattice.Client;
 using Lattice.Cluster.Tests.Harness;
 using Lattice.Grains;
 using Lattice.Grains.Access;
-using Lattice.Grains.Calls;
+using Lattice.Protocol.Calls;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Security;
 

@@ -31,6 +31,33 @@ public sealed class FirstUseTests
         Assert.Single(link.FirstBytes);
     }
 
+    [Theory]
+    [InlineData("dev", null, true)]
+    [InlineData("lattice", null, true)]
+    [InlineData("shop", null, false)]
+    [InlineData("dev", "lattice", false)]
+    public async Task Only_a_cluster_that_nobody_named_needs_no_name_but_a_connection_string_reaches_any(
+        string name,
+        string? given,
+        bool connects
+    )
+    {
+        await using var cluster = new InProcessCluster(nodes: 1) { Configure = settings => settings with { Name = name } };
+        await cluster.StartAsync();
+        string gateway = cluster.Settings(1).Self.Gateway;
+        await using LatticeClient any = await LatticeClient.ConnectAsync($"{gateway}, {gateway}");
+        var options = new LatticeClientOptions { Gateways = { gateway }, RequestTimeout = connects ? Timeout : TimeSpan.FromSeconds(1) };
+        if (given is not null)
+        {
+            options.ClusterName = given;
+        }
+
+        Exception? failure = await Record.ExceptionAsync(async () => await (await LatticeClient.ConnectAsync(options)).DisposeAsync());
+
+        Assert.Equal(connects ? null : typeof(LatticeUnavailableException), failure?.GetType());
+        Assert.Equal(name, (await any.Administration.StatusAsync()).Name);
+    }
+
     [Fact]
     public async Task After_a_failed_call_the_next_one_connects()
     {

@@ -2,10 +2,11 @@ using System.IO.Pipelines;
 using Lattice.Client;
 using Lattice.Grains;
 using Lattice.Grains.Access;
+using Lattice.Protocol.Streams;
+using Lattice.Protocol.Tls;
 using Lattice.Silo;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Security;
-using Microsoft.AspNetCore.Connections;
 
 namespace Lattice.Cluster.Tests.Security;
 
@@ -142,8 +143,8 @@ public sealed class CredentialTests : IDisposable
         var back = new Pipe();
         string? connecting = null;
         string? accepting = null;
-        var accepts = new DefaultConnectionContext("accepts") { Transport = new Ends(there.Reader, back.Writer) };
-        var connects = new DefaultConnectionContext("connects") { Transport = new Ends(back.Reader, there.Writer) };
+        var accepts = new DuplexPipe(there.Reader, back.Writer);
+        var connects = new DuplexPipe(back.Reader, there.Writer);
         Task accept = Task.Run(async () =>
         {
             await Handshake(node).AcceptAsync(accepts, ReadToEndAsync, TlsPeer.Client, problem => accepting = problem);
@@ -151,18 +152,18 @@ public sealed class CredentialTests : IDisposable
             await there.Reader.CompleteAsync();
         });
         await Record.ExceptionAsync(() =>
-            Handshake(client).ConnectAsync(connects, ReadToEndAsync, tellsOfSilence: true, problem => connecting = problem)
+            Handshake(client).ConnectAsync(connects, ReadToEndAsync, isClient: true, problem => connecting = problem)
         );
         await there.Writer.CompleteAsync();
         await accept;
         return (connecting, accepting);
     }
 
-    private static async Task ReadToEndAsync(ConnectionContext context)
+    private static async Task ReadToEndAsync(IDuplexPipe transport)
     {
-        while (!(await context.Transport.Input.ReadAsync()).IsCompleted)
+        while (!(await transport.Input.ReadAsync()).IsCompleted)
         {
-            context.Transport.Input.AdvanceTo(default);
+            transport.Input.AdvanceTo(default);
         }
     }
 
@@ -170,6 +171,4 @@ public sealed class CredentialTests : IDisposable
         new(new TlsFiles(tls.CertificateFile, tls.KeyFile, tls.AuthorityFile, Assert.Fail));
 
     private static SecuritySettings Secured(string tokens = "", TlsSettings? tls = null) => new(tokens, "", "", tls, HttpSecurity.Plain);
-
-    private sealed record Ends(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 }

@@ -1,5 +1,6 @@
 using Lattice.Core.Catalog;
 using Lattice.Grains.Access;
+using Lattice.Node.Tokens;
 using Lattice.Silo.Security;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Lattice.Grains.Access;
+using Lattice.Protocol.Tls;
 using Lattice.Silo.Security;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,5 +1,6 @@
 using Lattice.Grains;
-using Lattice.Grains.Verification;
+using Lattice.Node.Verifiers;
+using Lattice.Protocol.Peers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Lattice.Core.Consensus;
 using Lattice.Grains;
-using Lattice.Grains.Verification;
+using Lattice.Protocol.Peers;
 
 namespace Lattice.Cluster.Tests.Verification;
 

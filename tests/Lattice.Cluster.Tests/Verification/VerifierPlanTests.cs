@@ -1,7 +1,7 @@
 using Lattice.Core.Consensus;
 using Lattice.Core.Replication;
 using Lattice.Grains;
-using Lattice.Grains.Verification;
+using Lattice.Node.Verifiers;
 
 namespace Lattice.Cluster.Tests.Verification;
 

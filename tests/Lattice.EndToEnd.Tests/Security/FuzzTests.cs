@@ -6,7 +6,7 @@ using System.Text;
 using Lattice.Client;
 using Lattice.EndToEnd.Tests.Harness;
 using Lattice.Grains;
-using Lattice.Grains.Streams;
+using Lattice.Protocol.Streams;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Serialization;

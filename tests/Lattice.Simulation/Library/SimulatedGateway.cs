@@ -1,6 +1,6 @@
 using Lattice.Client.Gateways;
 using Lattice.Grains;
-using Lattice.Grains.Calls;
+using Lattice.Protocol.Calls;
 using Lattice.Simulation.Clients;
 using Lattice.Simulation.Cluster;
 
@@ -25,7 +25,7 @@ internal sealed class SimulatedGateway(SimulatedCluster cluster, int node) : IGa
     // A simulated node does not wait for another map, so the client asks again.
     public Task<ClusterTopology> NextTopologyAsync(ulong knownMap, int waitMs) => AskForTopologyAsync("library: moves followed");
 
-    public Task<TResult> CallAsync<TArguments, TResult>(GrainCall<TArguments, TResult> call, TArguments arguments) =>
+    public Task<TResult> CallAsync<TArguments, TResult>(AdminCall<TArguments, TResult> call, TArguments arguments) =>
         throw new NotSupportedException("Simulated nodes have no grains.");
 
     public void OnShutdown() { }

@@ -1,0 +1,47 @@
+using Lattice.Grains;
+using Lattice.Grains.Requests;
+using Lattice.Protocol.Streams;
+
+namespace Lattice.Client.Groups;
+
+/// <summary>Maps slots to groups. Immutable.</summary>
+internal sealed class Topology
+{
+    private readonly SlotRun[] _runs;
+    private readonly Dictionary<uint, Lazy<SlotSet>> _slots;
+    private readonly bool _hasSlotChecks;
+
+    public Topology(ClusterTopology topology)
+    {
+        _runs = [.. topology.Slots.OrderBy(run => run.First)];
+        Groups = [.. _runs.Select(run => run.Group).Distinct()];
+        _slots = Groups.ToDictionary(group => group, group => new Lazy<SlotSet>(() => SlotSet.Of(slot => GroupOf(slot) == group)));
+        (ClusterId, MapHash, _hasSlotChecks) = (topology.ClusterId, ShardMapHash.Of(topology), topology.HasSlotChecks);
+    }
+
+    public ulong ClusterId { get; }
+
+    /// <summary>The <see cref="ShardMapHash"/>.</summary>
+    public ulong MapHash { get; }
+
+    /// <summary>All groups that have slots.</summary>
+    public IReadOnlyList<uint> Groups { get; }
+
+    /// <summary>Hash of the group's slots; null if the nodes do not check it.</summary>
+    public ulong? SlotsOf(uint group) => _hasSlotChecks ? SetOf(group).Hash : null;
+
+    public SlotSet SetOf(uint group) => _slots[group].Value;
+
+    public uint GroupOf(int slot)
+    {
+        int low = 0;
+        int high = _runs.Length - 1;
+        while (low < high)
+        {
+            int middle = (low + high + 1) / 2;
+            (low, high) = _runs[middle].First <= slot ? (middle, high) : (low, middle - 1);
+        }
+
+        return _runs[low].Group;
+    }
+}

@@ -1,0 +1,47 @@
+using System.Net.Sockets;
+using Lattice.Protocol.Streams;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
+
+namespace Lattice.Grains.Connections;
+
+/// <summary>
+/// Connection over a socket without a transport thread. Callers read and write the socket on their own threads, in large pieces.
+/// </summary>
+internal sealed class SocketConnection : DefaultConnectionContext, IConnectionSocketFeature
+{
+    private readonly CancellationTokenSource _closed = new();
+    private readonly Socket _socket;
+
+    /// <summary>Creates a connection over a connected socket and takes ownership of it.</summary>
+    public SocketConnection(Socket socket)
+        : base(Guid.NewGuid().ToString("N"))
+    {
+        _socket = socket;
+        (LocalEndPoint, RemoteEndPoint) = (socket.LocalEndPoint, socket.RemoteEndPoint);
+        ConnectionClosed = _closed.Token;
+        Features.Set<IConnectionSocketFeature>(this);
+        Transport = DuplexPipe.Of(new NetworkStream(socket), useZeroByteReads: true);
+    }
+
+    /// <inheritdoc/>
+    Socket IConnectionSocketFeature.Socket => _socket;
+
+    /// <inheritdoc/>
+    public override void Abort(ConnectionAbortedException abortReason) => Close();
+
+    /// <inheritdoc/>
+    public override ValueTask DisposeAsync()
+    {
+        Close();
+        return base.DisposeAsync();
+    }
+
+    private void Close()
+    {
+        _socket.Dispose();
+
+        // Asynchronous, so that callbacks of the token run on another thread.
+        _ = _closed.CancelAsync();
+    }
+}

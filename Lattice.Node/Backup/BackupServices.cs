@@ -1,0 +1,9 @@
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Lattice.Node.Backup;
+
+internal static class BackupServices
+{
+    public static IServiceCollection AddBackup(this IServiceCollection services) =>
+        services.AddSingleton<BackupHistory>().AddSingleton<BackupService>();
+}

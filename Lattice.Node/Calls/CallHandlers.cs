@@ -1,0 +1,57 @@
+using Lattice.Node.Hosting;
+using Lattice.Node.Operations;
+using Lattice.Node.Status;
+using Lattice.Node.Telemetry;
+using Lattice.Node.Tokens;
+using Lattice.Node.Verifiers;
+using Lattice.Protocol.Calls;
+
+namespace Lattice.Node.Calls;
+
+/// <summary>The handler of each of the <see cref="AdminCalls"/>.</summary>
+internal sealed class CallHandlers(
+    StatusCollector statuses,
+    TraceCollector traces,
+    IncidentCollector incidents,
+    NodeRelay relay,
+    IOperations operations,
+    MajorityRecovery recovery,
+    TokenService tokens,
+    IEtcdCalls etcd
+)
+{
+    public CallDispatcher CreateDispatcher()
+    {
+        var calls = new CallDispatcher();
+        calls.Map(AdminCalls.Status, (a, _) => statuses.GetAsync(a.TimeoutMs));
+        calls.Map(AdminCalls.Trace, (a, _) => traces.GetStoryAsync(a.Node, a.Group, a.Last, a.TimeoutMs));
+        calls.Map(AdminCalls.Incidents, (_, _) => incidents.AskAsync());
+        calls.Map(AdminCalls.StopNode, (a, _) => relay.StopAsync(a.Node));
+        calls.Map(AdminCalls.Drill, (a, caller) => relay.DrillAsync(a.Node, a.Kind, a.Group, caller.Describe(a.Who)));
+        calls.Map(AdminCalls.Verify, (a, _) => relay.VerifyAsync(a.Node, a.Begin));
+        calls.Map(AdminCalls.BackupOpen, (a, caller) => relay.OpenBackupAsync(a.Node, a.Id, caller.Describe(a.Who), a.Groups));
+        calls.Map(AdminCalls.BackupRead, (a, _) => relay.ReadBackupAsync(a.Node, a.Id, a.Number));
+        calls.Map(AdminCalls.BackupClose, (a, _) => relay.CloseBackupAsync(a.Node, a.Id, a.IsWhole));
+        calls.Map(AdminCalls.PlanOperation, (a, caller) => PlanAsync(a with { Who = caller.Describe(a.Who) }));
+        calls.Map(AdminCalls.StartOperation, (a, caller) => StartAsync(a with { Who = caller.Describe(a.Who) }));
+        calls.Map(AdminCalls.FindOperation, (a, _) => operations.FindAsync(a.Id));
+        calls.Map(AdminCalls.CancelOperation, (a, caller) => operations.CancelAsync(a.Id, caller.Describe(a.Who)));
+        calls.Map(AdminCalls.Operations, (_, _) => operations.ListAsync());
+        calls.Map(AdminCalls.Tokens, (_, _) => tokens.ListAsync());
+        calls.Map(AdminCalls.CreateToken, (a, caller) => tokens.CreateAsync(a.Token, caller.Describe(a.Who)));
+        calls.Map(AdminCalls.RevokeToken, (a, caller) => tokens.RevokeAsync(a.Name, caller.Describe(a.Who)));
+        calls.Map(AdminCalls.ReadEtcd, (a, _) => etcd.ReadAsync(a));
+        calls.Map(AdminCalls.WriteEtcd, (a, _) => etcd.WriteAsync(a));
+        calls.Map(AdminCalls.CompactEtcd, (a, _) => etcd.CompactAsync(a.Revision));
+        return calls;
+    }
+
+    private async Task<OperationPlan> PlanAsync(OperationRequest request) =>
+        await recovery.PlanAsync(request) ?? await operations.PlanAsync(request);
+
+    private async Task<OperationReport> StartAsync(OperationRequest request)
+    {
+        await recovery.PrepareAsync(request);
+        return await operations.StartAsync(request);
+    }
+}

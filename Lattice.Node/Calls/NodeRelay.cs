@@ -1,0 +1,54 @@
+using Lattice.Node.Hosting;
+using Lattice.Node.Peers;
+
+namespace Lattice.Node.Calls;
+
+/// <summary>Passes the calls of a client to the node that they concern, and says what to do if it does not respond.</summary>
+internal sealed class NodeRelay(NodeInfo self, PeerDirectory peers)
+{
+    // Each call has a timeout of its own.
+    private static readonly TimeSpan Unlimited = Timeout.InfiniteTimeSpan;
+
+    public Task<bool> StopAsync(int node) =>
+        peers.AskAsync(
+            node,
+            static async peer =>
+            {
+                await peer.Shutdown();
+                return true;
+            },
+            Unlimited
+        );
+
+    public async Task<DrillReply> DrillAsync(int node, string kind, uint group, string who) =>
+        await peers.AskAsync(node, peer => peer.Drill(kind, group, who), Unlimited)
+        ?? new DrillReply(
+            false,
+            $"Node {node} did not respond, so it is unknown whether the fault was injected: see 'lattice status {node}'."
+        );
+
+    public async Task<VerifyProgress> VerifyAsync(int node, bool begin) =>
+        await peers.AskAsync(node, peer => peer.Verify(begin), Unlimited)
+        ?? new VerifyProgress { Failure = $"Node {node} does not respond: see 'lattice status {node}'." };
+
+    public async Task<BackupTicket> OpenBackupAsync(int node, Guid id, string who, uint[]? groups) =>
+        peers.Find(node) is { } peer ? await (groups is null ? peer.BackupOpen(id, who) : peer.BackupOpenGroups(id, who, groups))
+        : groups is not null ? new BackupTicket { Refusal = $"Node {node} has become unreachable. Repeat the command." }
+        : new BackupTicket
+        {
+            Refusal =
+                $"Node {node} cannot be reached from node {self.Node}: it is not running, or not in this cluster "
+                + "('lattice status'). Use 'lattice backup --cluster FILE', which reads the running nodes.",
+        };
+
+    public async Task<BackupPart> ReadBackupAsync(int node, Guid id, long number) =>
+        peers.Find(node) is { } peer
+            ? await peer.BackupRead(id, number)
+            : new BackupPart([], IsLast: true, $"Node {node} has become unreachable.");
+
+    public async Task<bool> CloseBackupAsync(int node, Guid id, bool isWhole)
+    {
+        await (peers.Find(node)?.BackupClose(id, isWhole) ?? ValueTask.CompletedTask);
+        return true;
+    }
+}

@@ -1,0 +1,130 @@
+using Lattice.Core.Divergences;
+using Lattice.Core.Hosting;
+using Lattice.Core.Reports;
+using Lattice.Node.Backup;
+using Lattice.Node.Hosting;
+using Lattice.Node.Peers;
+using Lattice.Node.Routing;
+using Lattice.Node.Status;
+using Lattice.Node.Telemetry;
+using Lattice.Node.Verifiers;
+using Lattice.Protocol.Peers;
+using Microsoft.Extensions.Hosting;
+
+namespace Lattice.Node.Calls;
+
+/// <summary>Answers the calls of other nodes.</summary>
+internal sealed class ReplicaCalls(
+    ReplicaHost host,
+    PeerListener frames,
+    HostShards shards,
+    NodeInfo info,
+    NodeStatusSource status,
+    NodeDescription description,
+    FaultInjectionService drills,
+    NodeTraceSource trace,
+    NodeLoadSource load,
+    BackupService backups,
+    SampleSource samples,
+    HaltNotices halts,
+    IEtcdHost etcd,
+    IFailureDetector detector,
+    IHostApplicationLifetime lifetime
+) : IReplicaCalls
+{
+    public ValueTask Deliver(ReadOnlyMemory<byte> frame)
+    {
+        frames.Take(frame);
+        return ValueTask.CompletedTask;
+    }
+
+    public ValueTask DeliverAnswered(ReadOnlyMemory<byte> frame) => Deliver(frame);
+
+    public ValueTask<ShardReply> Write(uint group, ReadOnlyMemory<byte> batch) => new(shards.WriteAsync(group, batch));
+
+    public async ValueTask<ShardReply> Query(uint group, ReadOnlyMemory<byte> batch, bool linearizable) =>
+        host.Placement.IsLocal(group)
+            ? ShardReplies.From(group, await host.QueryAsync(group, batch, linearizable))
+            : ShardReplies.Unavailable(group, host.LeaderOf(group));
+
+    public ValueTask<NodeStatus> GetStatus() => ValueTask.FromResult(status.Get());
+
+    public ValueTask<NodeTrace> GetTrace(uint? group, int last) => ValueTask.FromResult(trace.Get(group, last));
+
+    public ValueTask<NodeLoad> GetLoad(long after) => ValueTask.FromResult(load.Get(after));
+
+    public async ValueTask<bool> IsGone(PeerProcess silo) => await detector.IsGoneAsync(silo);
+
+    public ValueTask Ping() => ValueTask.CompletedTask;
+
+    public ValueTask<string> GetGateway() => ValueTask.FromResult(info.Gateway);
+
+    public ValueTask<string> GetEtcdUrl() => ValueTask.FromResult(etcd.Url);
+
+    public ValueTask<ReadOnlyMemory<byte>> Etcd(ReadOnlyMemory<byte> message) => new(etcd.AnswerAsync(message));
+
+    public async ValueTask<ReadOnlyMemory<byte>> Compare(ReadOnlyMemory<byte> request) =>
+        await host.Evidence.CompareAsync(EvidenceCodec.DecodeBucketRequest(request)) is { } response
+            ? EvidenceCodec.Encode(response)
+            : default(ReadOnlyMemory<byte>);
+
+    public async ValueTask<ReadOnlyMemory<byte>> FindWrites(ReadOnlyMemory<byte> request) =>
+        await host.Evidence.FindWritesAsync(EvidenceCodec.DecodeRecentWritesRequest(request)) is { } writes
+            ? EvidenceCodec.Encode(writes)
+            : default(ReadOnlyMemory<byte>);
+
+    public async ValueTask<ReadOnlyMemory<byte>> CollectEvidence(ReadOnlyMemory<byte> request)
+    {
+        // The first call reads the binary, which must not block the silo's scheduler.
+        ReportedNode self = await Task.Run(description.Get);
+        return EvidenceCodec.Encode(await host.Evidence.CollectAsync(EvidenceCodec.DecodePeerEvidenceRequest(request), self));
+    }
+
+    public ValueTask PeerDiverged(int node, uint group, string what)
+    {
+        host.PeerDiverged(node, group, what);
+        return ValueTask.CompletedTask;
+    }
+
+    public ValueTask PeerHalted(Incident halt)
+    {
+        halts.Add(halt);
+        return ValueTask.CompletedTask;
+    }
+
+    public async ValueTask<ReplicaSample?> Sample(uint group, ulong index) => await samples.GetAsync(group, index);
+
+    public ValueTask<DrillReply> Drill(string kind, uint group, string who) => drills.RunAsync(kind, group, who);
+
+    public ValueTask<VerifyProgress> Verify(bool begin)
+    {
+        long round = begin ? host.Administration.DemandScrub() : 0;
+        ScrubStatus scrub = host.Scrub;
+        return ValueTask.FromResult(
+            new VerifyProgress
+            {
+                Round = round,
+                Completed = scrub.Completed,
+                Part = scrub.Part,
+                PartsDone = scrub.PartsDone,
+                Parts = scrub.Parts,
+                Bytes = scrub.Bytes,
+                Difference = scrub.Difference,
+            }
+        );
+    }
+
+    public ValueTask<BackupTicket> BackupOpen(Guid id, string who) => backups.OpenAsync(id, who);
+
+    public ValueTask<BackupTicket> BackupOpenGroups(Guid id, string who, uint[] groups) => backups.OpenAsync(id, who, groups);
+
+    public ValueTask<BackupPart> BackupRead(Guid id, long number) => backups.ReadAsync(id, number);
+
+    public ValueTask BackupClose(Guid id, bool isWhole) => backups.CloseAsync(id, isWhole);
+
+    public ValueTask Shutdown()
+    {
+        lifetime.StopApplication();
+        return ValueTask.CompletedTask;
+    }
+}

@@ -1,0 +1,64 @@
+using System.Globalization;
+
+namespace Lattice.Node.Hosting;
+
+/// <summary>Configuration of this node. Immutable.</summary>
+internal sealed record NodeInfo
+{
+    private const string SiloPrefix = "node-";
+
+    public required int Node { get; init; }
+
+    public required string ClusterName { get; init; }
+
+    /// <summary>Silo address (host:port) of each configured node, by node id.</summary>
+    public required IReadOnlyDictionary<int, string> Addresses { get; init; }
+
+    /// <summary>Client address, host:port.</summary>
+    public string Gateway { get; init; } = "";
+
+    /// <summary>Zone of the node; empty if it has none.</summary>
+    public string Zone { get; init; } = "";
+
+    /// <summary>Threads that run the node's groups.</summary>
+    public int Workers { get; init; } = 1;
+
+    /// <summary>Time after which the groups of a node that is down move to other nodes; zero: never.</summary>
+    public TimeSpan ReplaceAfter { get; init; }
+
+    /// <summary>Size above which a group is split; 0: groups are neither split nor merged automatically.</summary>
+    public long SplitBytes { get; init; }
+
+    public required string Version { get; init; }
+
+    public required string DataDirectory { get; init; }
+
+    /// <summary>Whether writes are synced to disk before they are acknowledged.</summary>
+    public required bool SyncOnWrite { get; init; }
+
+    /// <summary>Whether operators may inject faults (<c>[verification] allow_drills</c>).</summary>
+    public bool AllowDrills { get; init; }
+
+    /// <summary>Settings that can explain a difference between replicas, by full name.</summary>
+    public IReadOnlyDictionary<string, string> Settings { get; init; } = new Dictionary<string, string>(StringComparer.Ordinal);
+
+    /// <summary>Address of the node's web page, host:port; empty if it has none.</summary>
+    public string PageAddress { get; init; } = "";
+
+    /// <summary>Start time of the process.</summary>
+    public required DateTimeOffset StartedAt { get; init; }
+
+    /// <summary>Returns the silo name of a node, which links Orleans' membership to the configuration.</summary>
+    public static string SiloName(int node) => $"{SiloPrefix}{node}";
+
+    /// <summary>Returns whether a silo name is that of a node.</summary>
+    public static bool IsNode(string siloName) => TryParse(siloName, out _);
+
+    /// <summary>Parses the node id from a silo name.</summary>
+    internal static bool TryParse(string siloName, out int node)
+    {
+        node = 0;
+        return siloName.StartsWith(SiloPrefix, StringComparison.Ordinal)
+            && int.TryParse(siloName.AsSpan(SiloPrefix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out node);
+    }
+}

@@ -1,0 +1,36 @@
+using Lattice.Core.Threading;
+using Lattice.Node.Backup;
+using Lattice.Node.Calls;
+using Lattice.Node.HomeGroups;
+using Lattice.Node.Hosting;
+using Lattice.Node.Operations;
+using Lattice.Node.Peers;
+using Lattice.Node.Routing;
+using Lattice.Node.Status;
+using Lattice.Node.Telemetry;
+using Lattice.Node.Tokens;
+using Lattice.Node.Verifiers;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Lattice.Node;
+
+internal static class NodeServices
+{
+    /// <summary>
+    /// Adds a node. Its host adds the <see cref="NodeInfo"/>, the replicas, a clock, the <see cref="PeerDirectory"/>, and the
+    /// implementations of this project's interfaces.
+    /// </summary>
+    public static IServiceCollection AddLatticeNode(this IServiceCollection services) =>
+        services
+            .AddSingleton(BackgroundTimeProvider.Shared)
+            .AddPeers()
+            .AddTelemetry()
+            .AddRouting()
+            .AddHomeGroups()
+            .AddVerifiers()
+            .AddStatus()
+            .AddOperations()
+            .AddBackup()
+            .AddTokens()
+            .AddCalls();
+}

@@ -1,0 +1,139 @@
+using Lattice.Core.Balancing;
+using Lattice.Core.Catalog;
+using Lattice.Core.Consensus;
+using Lattice.Core.Hosting;
+using Lattice.Core.Threading;
+using Lattice.Node.Hosting;
+using Lattice.Node.Peers;
+using Microsoft.Extensions.Logging;
+
+namespace Lattice.Node.Operations;
+
+/// <summary>
+/// Replaces the replicas of lost nodes, and moves, splits and merges groups. It decides on the leader of the system group, and starts
+/// each decision as an operation. Apart from replacements, it waits while a member is down or another operation runs.
+/// </summary>
+internal sealed class Balancer(
+    IOperations operations,
+    NodeInfo node,
+    ReplicaHost host,
+    PeerLinks links,
+    ClusterObserver observer,
+    BackgroundTimeProvider time,
+    ILogger<Balancer> logger
+) : PeriodicService(TimeSpan.FromSeconds(1), time, logger)
+{
+    /// <summary>Name of the balancer in the list of operations.</summary>
+    public const string Name = "balancer";
+
+    // A round asks all nodes about all groups. Without a change, rounds are this far apart.
+    private static readonly TimeSpan Rest = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RestPerGroup = TimeSpan.FromMilliseconds(50);
+
+    // Every node keeps these times, so a new leader continues with them.
+    private readonly Dictionary<int, long> _lastSeen = [];
+    private readonly TimeProvider _time = time;
+    private (SystemCatalog? Catalog, Configuration? Members, int Lost) _lastInput;
+    private long _lastRound;
+    private Guid? _running;
+
+    /// <inheritdoc/>
+    protected override async Task RunOnceAsync(CancellationToken stopping)
+    {
+        SystemCatalog catalog = host.Catalog;
+        Configuration members = host.StatusOf(SystemCatalog.Group)!.Configuration;
+        int[] lost = FindLost(members);
+        if (host.LeaderOf(SystemCatalog.Group) != node.Node || catalog is { Replicas: 0, IsBalancing: false })
+        {
+            return;
+        }
+
+        try
+        {
+            if (_running is { } id && await operations.FindAsync(id).ConfigureAwait(false) is not { HasEnded: false })
+            {
+                (_running, _lastInput) = (null, default);
+            }
+
+            bool hasChanged = _running is null && _lastInput != (catalog, members, lost.Length);
+            if (hasChanged || _time.GetElapsedTime(_lastRound) > Rest + (catalog.Groups.Length * RestPerGroup))
+            {
+                (_lastInput, _lastRound) = ((catalog, members, lost.Length), _time.GetTimestamp());
+                await RunRoundAsync(lost).ConfigureAwait(false);
+            }
+        }
+        catch (Exception e) when (UnansweredCall.Is(e))
+        {
+            // Orleans is moving the grain away from a failed node.
+            _lastInput = default;
+        }
+    }
+
+    private int[] FindLost(Configuration members)
+    {
+        foreach (int member in members.Incarnations.Keys.Where(id => id == node.Node || links.Of(id).Alive || !_lastSeen.ContainsKey(id)))
+        {
+            _lastSeen[member] = _time.GetTimestamp();
+        }
+
+        return node.ReplaceAfter == TimeSpan.Zero
+            ? []
+            : [.. members.Incarnations.Keys.Where(member => _time.GetElapsedTime(_lastSeen[member]) > node.ReplaceAfter)];
+    }
+
+    private async Task RunRoundAsync(int[] lost)
+    {
+        ClusterSnapshot snapshot = await observer.GetSnapshotAsync().ConfigureAwait(false);
+        if (snapshot.System.Leader != node.Node || snapshot.UpgradeRefusal is not null)
+        {
+            return;
+        }
+
+        ClusterUsage usage = snapshot.Usage(lost: lost);
+        OperationRequest? repair = Move(PlacementPlanner.Repair(usage));
+        if ((repair ?? (MayBalance(snapshot) ? Move(PlacementPlanner.Balance(usage)) ?? SplitOrMerge(usage) : null)) is not { } request)
+        {
+            return;
+        }
+
+        OperationHistory history = await operations.ListAsync().ConfigureAwait(false);
+        OperationReport report = history.Operations.FirstOrDefault(o => !o.HasEnded && (repair is null || PlacesGroups(o.Request.Kind)))
+            ?? await operations.StartAsync(request).ConfigureAwait(false);
+        _running = report.HasEnded ? null : report.Request.Id;
+    }
+
+    private static bool MayBalance(ClusterSnapshot snapshot) =>
+        snapshot is { Catalog: { IsBalancing: true, NextMove: null }, MissingMembers: [], Leaderless: [] }
+        && !snapshot.Groups.Any(g => g.IsMoving);
+
+    private static bool PlacesGroups(OperationKind kind) =>
+        kind is OperationKind.RemoveNode or OperationKind.MoveGroup or OperationKind.Rebalance;
+
+    private static OperationRequest? Move(IReadOnlyList<PlacementChange> plan) =>
+        PlacementChanges.NextOf(plan) is [var first, .. var others] moves
+            ? Request(OperationKind.Rebalance, "rebalance", others.Length == 0 ? $"{first}" : $"{first}; and {others.Length} more") with
+            {
+                Moves = moves,
+            }
+            : null;
+
+    private OperationRequest? SplitOrMerge(ClusterUsage usage) =>
+        (
+            node.SplitBytes == 0 ? null : new SplitPlanner(usage, node.SplitBytes, (ulong)_time.GetUtcNow().ToUnixTimeMilliseconds()).Next()
+        ) switch
+        {
+            null => null,
+            (var group, 0, var why) => Request(OperationKind.SplitGroup, $"split {group}", why) with { Group = group },
+            var (group, into, why) => Request(OperationKind.MergeGroups, $"merge {group} {into}", why) with { Group = group, Into = into },
+        };
+
+    private static OperationRequest Request(OperationKind kind, string title, string reason) =>
+        new()
+        {
+            Id = Guid.NewGuid(),
+            Kind = kind,
+            Who = Name,
+            Title = title,
+            Reason = reason,
+        };
+}

@@ -1,0 +1,40 @@
+using Lattice.Core.Catalog;
+using Lattice.Node.Routing;
+
+namespace Lattice.Node.Operations;
+
+/// <summary>Changes the catalog for operations.</summary>
+internal sealed class CatalogStore(SystemRecordStore store)
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>Changes the catalog, and waits until this node has applied the change.</summary>
+    /// <param name="change">Returns the new catalog; null if nothing changes. May be called again, also with its own result.</param>
+    /// <exception cref="OperationFailedException">The change is not possible, or was not committed.</exception>
+    public async Task ChangeAsync(Func<SystemCatalog, SystemCatalog?> change)
+    {
+        string? failure;
+        try
+        {
+            SystemValue known = await ReadAsync("nothing was changed");
+            failure = await store.ChangeAsync(
+                SystemCatalog.Key,
+                known,
+                value => change(SystemCatalog.Decode(value.Span))?.Encode(),
+                Timeout
+            );
+        }
+        catch (ShardPlanException e)
+        {
+            failure = e.Message;
+        }
+
+        _ = failure is null ? await ReadAsync("the change takes effect when it has one") : throw new OperationFailedException(failure);
+    }
+
+    private async Task<SystemValue> ReadAsync(string consequence) =>
+        await store.ReadAsync(SystemCatalog.Key, Timeout)
+        ?? throw new OperationFailedException(
+            $"The system group has no leader, so {consequence}. 'lattice status' shows which nodes are missing."
+        );
+}

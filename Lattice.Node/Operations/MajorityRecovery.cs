@@ -1,0 +1,136 @@
+using System.Buffers.Binary;
+using System.Text.Json;
+using Lattice.Core.Catalog;
+using Lattice.Core.Hosting;
+using Lattice.Core.Replication;
+using Lattice.Node.Hosting;
+using Lattice.Node.Peers;
+using Lattice.Protocol.Peers;
+
+namespace Lattice.Node.Operations;
+
+/// <summary>
+/// Begins 'transfer-leadership' while the system group has no majority. Orleans' membership is a record of that group, so it cannot change
+/// then: the admin grain may stay on a lost node, and restarted nodes do not know each other. This class forces the elections over the
+/// nodes' own connections. The grain continues the operation afterwards.
+/// </summary>
+internal sealed class MajorityRecovery(
+    ReplicaHost host,
+    NodeInfo self,
+    PeerRoutes routes,
+    MemberDirectory members,
+    PeerDirectory peers,
+    ClusterObserver observer,
+    TimeProvider time
+)
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>Returns the plan of a forced election; null if the admin grain has to plan the operation.</summary>
+    public async Task<OperationPlan?> PlanAsync(OperationRequest request)
+    {
+        ClusterSnapshot? snapshot = null;
+        for (long began = time.GetTimestamp(); time.GetElapsedTime(began) < TransferLeadershipOperation.ElectionTimeout; )
+        {
+            if (
+                !Handles(request)
+                || host.LeaderOf(SystemCatalog.Group) != 0
+                || (snapshot = await ObserveAsync().ConfigureAwait(false)) is not { System.Leader: 0 }
+            )
+            {
+                return null;
+            }
+
+            await Task.Delay(Pause, time).ConfigureAwait(false);
+        }
+
+        return TransferLeadershipOperation.PlanFor(request, snapshot!);
+    }
+
+    /// <summary>Forces the elections of a confirmed request, if that is necessary. The operation reports whether they succeeded.</summary>
+    public async Task PrepareAsync(OperationRequest request)
+    {
+        // A repeated request may arrive after the election. It has to wait for the membership, too.
+        long began = time.GetTimestamp();
+        while (request.IsConfirmed && Handles(request) && time.GetElapsedTime(began) < TransferLeadershipOperation.CatchUpTimeout)
+        {
+            if (await ObserveAsync().ConfigureAwait(false) is not { } snapshot || !snapshot.Nodes.ContainsKey(request.Node))
+            {
+                return;
+            }
+
+            if (snapshot.System.Leader == 0)
+            {
+                if (time.GetElapsedTime(began) >= TransferLeadershipOperation.ForcedTimeout)
+                {
+                    return;
+                }
+
+                await Task.WhenAll(snapshot.Groups.Where(g => g.Leader == 0).Select(ForceAsync)).ConfigureAwait(false);
+            }
+            else if (await TryUpdateMembershipAsync(snapshot).ConfigureAwait(false))
+            {
+                return;
+            }
+
+            await Task.Delay(TransferLeadershipOperation.RetryInterval, time).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Answers <see cref="PeerRequest.Describe"/> and <see cref="PeerRequest.ForceElection"/>.</summary>
+    internal Outcome Answer(PeerRequest request, ReadOnlySpan<byte> body)
+    {
+        if (request == PeerRequest.Describe)
+        {
+            IEnumerable<GroupMembership> replicas = host.Status().Replicas.Select(replica => GroupObservation.Describe(replica, default));
+            return new Outcome(OutcomeKind.Done, JsonSerializer.SerializeToUtf8Bytes(replicas), 0);
+        }
+
+        host.Administration.ForceRecovery(BinaryPrimitives.ReadUInt32LittleEndian(body));
+        return new Outcome(OutcomeKind.Done, default, 0);
+    }
+
+    private Task<Outcome> AskAsync(int node, PeerRequest request, ReadOnlyMemory<byte> body) =>
+        node == self.Node ? Task.FromResult(Answer(request, body.Span)) : routes.AskAsync(node, request, body);
+
+    private bool Handles(OperationRequest request) =>
+        request.Kind == OperationKind.TransferLeadership && peers.Database is not { IsInUse: true };
+
+    /// <summary>Asks all nodes for their replicas; null if one runs a version without this request.</summary>
+    private async Task<ClusterSnapshot?> ObserveAsync()
+    {
+        int[] nodes = [.. members.Expected()];
+        Outcome[] answers = await Task.WhenAll(nodes.Select(node => AskAsync(node, PeerRequest.Describe, default))).ConfigureAwait(false);
+        IEnumerable<NodeMembership> responding =
+            from answer in nodes.Zip(answers)
+            where answer.Second.Kind == OutcomeKind.Done
+            select new NodeMembership
+            {
+                Node = answer.First,
+                Groups = JsonSerializer.Deserialize<GroupMembership[]>(answer.Second.Result.Span)!,
+            };
+        return answers.Any(answer => answer.Kind == OutcomeKind.Malformed) ? null : new ClusterSnapshot(responding, host.Catalog);
+    }
+
+    private Task ForceAsync(GroupObservation group)
+    {
+        byte[] id = new byte[sizeof(uint)];
+        BinaryPrimitives.WriteUInt32LittleEndian(id, group.Group);
+        return AskAsync(group.MostUpToDate(group.Members.Voters), PeerRequest.ForceElection, id);
+    }
+
+    /// <summary>Declares the silos of the lost nodes dead, for which the remaining ones may have too few votes.</summary>
+    /// <returns>Whether all responding nodes also answer Orleans' calls.</returns>
+    private async Task<bool> TryUpdateMembershipAsync(ClusterSnapshot snapshot)
+    {
+        foreach ((int node, PeerProcess silo) in peers.Known)
+        {
+            if (!snapshot.Nodes.ContainsKey(node) && !snapshot.System.Members.Voters.Contains(node))
+            {
+                await peers.DeclareDeadAsync(silo).ConfigureAwait(false);
+            }
+        }
+
+        return snapshot.Nodes.Keys.All((await observer.GetSnapshotAsync().ConfigureAwait(false)).Nodes.ContainsKey);
+    }
+}

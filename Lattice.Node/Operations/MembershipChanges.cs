@@ -1,0 +1,122 @@
+using Lattice.Protocol.Peers;
+
+namespace Lattice.Node.Operations;
+
+/// <summary>Changes the membership of groups and waits for completion.</summary>
+internal sealed class MembershipChanges(ClusterObserver observer, TimeProvider time)
+{
+    // A group commits one membership change at a time. Rejected and lost proposals are repeated at this interval.
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>Time limit for changing all groups.</summary>
+    public static TimeSpan Timeout { get; } = TimeSpan.FromSeconds(60);
+
+    /// <summary>Proposes a change to the leader of each group until all groups have the wanted membership.</summary>
+    /// <param name="isWanted">Returns whether a group has the wanted membership.</param>
+    /// <param name="ask">Proposes the change to the leader.</param>
+    /// <param name="progress">Receives the progress.</param>
+    /// <param name="within">Timeout.</param>
+    /// <param name="cancellation">Cancels the changes.</param>
+    /// <returns>Groups without the wanted membership.</returns>
+    public async Task<IReadOnlyList<uint>> ChangeAsync(
+        Func<GroupObservation, bool> isWanted,
+        Func<GroupObservation, IOperatorCalls, ValueTask> ask,
+        StepProgress progress,
+        TimeSpan within,
+        CancellationToken cancellation
+    )
+    {
+        var asked = new Dictionary<uint, long>();
+        IReadOnlyList<uint> left = [];
+        await observer.WaitForAsync(
+            async snapshot =>
+            {
+                // The system group is changed last because it defines the membership of the cluster, so it shows an incomplete
+                // change.
+                List<GroupObservation> open =
+                [
+                    .. snapshot.Groups.Where(g => g.Leader == 0 || g.Members.IsJoint || !isWanted(g)).OrderByDescending(g => g.Group),
+                ];
+                left = [.. open.Select(g => g.Group)];
+                progress.Report(
+                    open.Count == 0 ? "" : $"waiting for group {string.Join(", ", left.Order())}",
+                    snapshot.Groups.Count - open.Count,
+                    snapshot.Groups.Count
+                );
+                foreach (
+                    GroupObservation group in open.Where(g =>
+                        g.Leader != 0 && !g.Members.IsJoint && (g.Group != 0 || open.Count == 1) && IsDue(asked, g.Group)
+                    )
+                )
+                {
+                    asked[group.Group] = time.GetTimestamp();
+                    await observer.CallAsync(group.Leader, service => ask(group, service));
+                }
+
+                return open.Count == 0 && snapshot.Nodes.Count > 0;
+            },
+            within,
+            cancellation
+        );
+        return left;
+    }
+
+    /// <summary>Clears the record of a node's removal in all groups.</summary>
+    /// <returns>Groups that did not commit the change.</returns>
+    public Task<IReadOnlyList<uint>> ReadmitAsync(int node, StepProgress progress, CancellationToken cancellation) =>
+        ChangeAsync(
+            group => group.IsPlaced || !group.Members.Removed.Contains(node),
+            (group, service) => service.ChangeMembers(group.Group, MembershipStep.Readmit, node, 0),
+            progress,
+            Timeout,
+            cancellation
+        );
+
+    /// <summary>Adds a running node to all groups as a learner. Leaders promote it to a voter after it has caught up.</summary>
+    /// <returns>Groups that did not add it.</returns>
+    public Task<IReadOnlyList<uint>> TakeInAsync(int node, ulong incarnation, StepProgress progress, CancellationToken cancellation) =>
+        ChangeAsync(
+            group => group.IsPlaced || group.Has(node),
+            (group, service) => service.ChangeMembers(group.Group, MembershipStep.Learn, node, incarnation),
+            progress,
+            Timeout,
+            cancellation
+        );
+
+    /// <summary>Registers the address of a node; an empty address removes the node.</summary>
+    /// <exception cref="OperationFailedException">The change was not committed.</exception>
+    public async Task RegisterAsync(int node, string address, TimeSpan within, CancellationToken cancellation)
+    {
+        bool isAgreed = await observer.WaitForAsync(
+            async snapshot =>
+            {
+                if (snapshot.System.Leader == 0)
+                {
+                    return false;
+                }
+
+                string known = snapshot.Nodes[snapshot.System.Leader].Registered.TryGetValue(node, out string? registered)
+                    ? registered
+                    : "";
+                if (known != address)
+                {
+                    await observer.CallAsync(snapshot.System.Leader, async service => await service.Register(node, address));
+                }
+
+                return known == address;
+            },
+            within,
+            cancellation
+        );
+        if (!isAgreed)
+        {
+            throw new OperationFailedException(
+                "The change could not be committed: the system group has no majority. 'lattice status' shows which nodes are missing. "
+                    + "Repeat the command when they are back."
+            );
+        }
+    }
+
+    private bool IsDue(Dictionary<uint, long> asked, uint group) =>
+        !asked.TryGetValue(group, out long last) || time.GetElapsedTime(last) >= RetryInterval;
+}

@@ -1,0 +1,128 @@
+using Lattice.Core.Balancing;
+using Lattice.Core.Catalog;
+
+namespace Lattice.Node.Operations;
+
+/// <summary>Changes the placement of groups, and waits until their leaders have changed the members accordingly.</summary>
+internal sealed class PlacementChanges(ClusterObserver observer, CatalogStore catalog, TimeProvider time)
+{
+    // A busy node may miss a snapshot. A plan without it would take it for down.
+    private const int Retries = 5;
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan MoveTimeout = TimeSpan.FromDays(2);
+
+    // Maximum time without a leader, or without the node that receives a group.
+    private static readonly TimeSpan AbsenceTimeout = TimeSpan.FromMinutes(1);
+
+    public static GroupMove[] NextOf(IReadOnlyList<PlacementChange> plan) => [.. PlacementPlanner.NextOf(plan).Select(ToMove)];
+
+    public static GroupMove ToMove(PlacementChange change) =>
+        new()
+        {
+            Group = change.Group,
+            From = change.From.ToArray(),
+            To = change.To.ToArray(),
+            Reason = change.Reason,
+        };
+
+    /// <summary>Makes the moves of a plan, which is renewed after each of them.</summary>
+    /// <returns>The number of moves.</returns>
+    public async Task<int> FollowAsync(
+        Func<ClusterSnapshot, IReadOnlyList<PlacementChange>> planFor,
+        StepProgress progress,
+        CancellationToken cancellation
+    )
+    {
+        for (int done = 0; ; )
+        {
+            // An earlier attempt, or the balancer, may have left a group moving.
+            ClusterSnapshot snapshot = await WaitAsync(static group => group.IsPlaced, cancellation);
+            for (int retry = 0; retry < Retries && snapshot.Catalog.Replicas > 0 && snapshot.MissingMembers.Count > 0; retry++)
+            {
+                snapshot = await WaitAsync(static group => group.IsPlaced, cancellation);
+            }
+
+            IReadOnlyList<PlacementChange> plan = planFor(snapshot);
+            if (plan.Count == 0)
+            {
+                return done;
+            }
+
+            if (done > 4 * snapshot.Groups.Count)
+            {
+                throw new OperationFailedException(
+                    $"After {done} moves, the load still changes faster than groups move. The moves remain."
+                );
+            }
+
+            GroupMove[] moves = NextOf(plan);
+            progress.Report($"moving {moves[0]}", done, done + plan.Count);
+            await MoveAsync(moves, cancellation);
+            progress.Report("", done + moves.Length, done + plan.Count);
+            done += moves.Length;
+        }
+    }
+
+    /// <summary>Moves groups. A group whose placement has changed since the move was planned keeps that placement.</summary>
+    public async Task MoveAsync(IReadOnlyList<GroupMove> moves, CancellationToken cancellation)
+    {
+        await catalog.ChangeAsync(now =>
+            moves.Aggregate(now, (next, move) =>
+                next.NodesOf(move.Group).SequenceEqual(move.From) ? next.Place(move.Group, [.. move.To]) : next
+            )
+        );
+        HashSet<uint> groups = [.. moves.Select(move => move.Group)];
+        await WaitAsync(group => groups.Contains(group.Group), cancellation, waitsForAbsent: true);
+    }
+
+    /// <summary>Waits until groups have a leader and the members of their placement.</summary>
+    /// <param name="isAwaited">Selects the groups.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
+    /// <param name="waitsForAbsent">Whether to wait for a node that is to receive a group and is down or full.</param>
+    public async Task<ClusterSnapshot> WaitAsync(
+        Func<GroupObservation, bool> isAwaited,
+        CancellationToken cancellation,
+        bool waitsForAbsent = false
+    )
+    {
+        long began = time.GetTimestamp();
+        for (long possible = began; ; await Task.Delay(Pause, time, cancellation))
+        {
+            ClusterSnapshot snapshot = await observer.GetSnapshotAsync();
+            bool IsUp(int node) => snapshot.Nodes.GetValueOrDefault(node)?.UsableBytes > 0;
+
+            // While a node of the placement is down, the leader keeps the members that are to leave.
+            bool IsOpen(GroupObservation g) =>
+                g.Leader == 0
+                || g.Placement.Except(g.Members.Voters).Any(node => waitsForAbsent || IsUp(node))
+                || (g.IsMoving && g.Placement.All(IsUp));
+            if (snapshot.Groups.Where(isAwaited).FirstOrDefault(IsOpen) is not { } open)
+            {
+                return snapshot;
+            }
+
+            possible = open.Leader != 0 && open.Placement.Except(open.Members.Voters).All(IsUp) ? time.GetTimestamp() : possible;
+            if (time.GetElapsedTime(possible) > AbsenceTimeout || time.GetElapsedTime(began) > MoveTimeout)
+            {
+                throw new OperationFailedException(
+                    $"Group {open.Group} has not moved to the nodes {string.Join(", ", open.Placement)}: it has no leader, or one of them "
+                        + "is down or full. It keeps its replicas, and the move continues when 'lattice status' shows these nodes as ready."
+                );
+            }
+        }
+    }
+
+    /// <summary>Returns why a group cannot be placed on some nodes; null if it can.</summary>
+    public static string? Refusal(ClusterSnapshot snapshot, uint group, IReadOnlyList<int> nodes)
+    {
+        SystemCatalog now = snapshot.Catalog;
+        IEnumerable<int> available = snapshot.Usage().Nodes.Where(n => n.Availability == NodeAvailability.Available).Select(n => n.Id);
+        return now.NodesOf(group).IsEmpty ? $"There is no data group {group}. The cluster has the groups 1 to {now.Groups.Length}."
+            : nodes.Count == 0 || nodes.Distinct().Count() < nodes.Count
+                ? $"Group {group} is on the nodes {string.Join(", ", now.NodesOf(group))}, and each replica needs a node of its own."
+            : nodes.Except(now.NodesOf(group)).Except(available).ToList() is [var node, ..]
+                ? $"Node {node} is not a member, is down, or is short of free space: see 'lattice status --verbose'."
+            : null;
+    }
+}

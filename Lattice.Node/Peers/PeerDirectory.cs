@@ -1,0 +1,44 @@
+using Lattice.Node.Hosting;
+using Lattice.Protocol.Peers;
+
+namespace Lattice.Node.Peers;
+
+/// <summary>The running nodes as the membership lists them, including this one, and the way to call them.</summary>
+internal abstract class PeerDirectory(TimeProvider time)
+{
+    public abstract IReadOnlyList<(int Node, PeerProcess Address)> Known { get; }
+
+    /// <summary>The membership database; null if the node's configuration names none.</summary>
+    public abstract IMembershipDatabase? Database { get; }
+
+    /// <summary>Returns null if the membership does not list the node as running.</summary>
+    public abstract IReplicaCalls? Find(int node);
+
+    /// <inheritdoc cref="Find"/>
+    public abstract IOperatorCalls? FindOperator(int node);
+
+    /// <summary>Removes a process from the membership, so that its grains can be activated elsewhere.</summary>
+    public abstract Task DeclareDeadAsync(PeerProcess process);
+
+    /// <summary>Queries a node. Returns the default value if it is down or slow, fails, or runs a version without the call.</summary>
+    public Task<T?> AskAsync<T>(int node, Func<IReplicaCalls, ValueTask<T>> query, TimeSpan timeout) =>
+        AskAsync(Find(node), query, timeout);
+
+    /// <inheritdoc cref="AskAsync{T}(int, Func{IReplicaCalls, ValueTask{T}}, TimeSpan)"/>
+    public Task<T?> AskOperatorAsync<T>(int node, Func<IOperatorCalls, ValueTask<T>> query, TimeSpan timeout) =>
+        AskAsync(FindOperator(node), query, timeout);
+
+    private async Task<T?> AskAsync<TCalls, T>(TCalls? calls, Func<TCalls, ValueTask<T>> query, TimeSpan timeout)
+        where TCalls : class
+    {
+        try
+        {
+            return calls is null ? default : await query(calls).AsTask().WaitAsync(timeout, time).ConfigureAwait(false);
+        }
+        catch (Exception)
+        {
+            // Callers report the node as silent.
+            return default;
+        }
+    }
+}

@@ -1,0 +1,83 @@
+using System.Collections.Concurrent;
+using Lattice.Core.Telemetry;
+
+namespace Lattice.Node.Peers;
+
+/// <summary>Statistics of the connections to other nodes, for status and metrics.</summary>
+internal sealed class PeerLinks(TimeProvider time)
+{
+    private readonly ConcurrentDictionary<int, Link> _links = new();
+
+    /// <summary>Returns the link to a node; null if there is none yet.</summary>
+    public Link? Find(int node) => _links.GetValueOrDefault(node);
+
+    /// <summary>Returns the link to a node and creates it if necessary.</summary>
+    public Link Of(int node) => _links.GetOrAdd(node, static (_, time) => new Link(time), time);
+
+    /// <summary>Statistics of a connection. Thread-safe.</summary>
+    public sealed class Link(TimeProvider time)
+    {
+        // Weight of the newest measurement in the moving average.
+        private const double Weight = 0.2;
+
+        private long _failedSends;
+        private long _sentMessages;
+        private long _sentBytes;
+        private long _receivedFrames;
+        private long _receivedBytes;
+        private double _roundTripUs;
+
+        public long FailedSends => Interlocked.Read(ref _failedSends);
+
+        /// <summary>Raft messages of all groups sent since the start.</summary>
+        public long SentMessages => Interlocked.Read(ref _sentMessages);
+
+        /// <summary>Size of the sent frames in bytes.</summary>
+        public long SentBytes => Interlocked.Read(ref _sentBytes);
+
+        public long ReceivedFrames => Interlocked.Read(ref _receivedFrames);
+
+        /// <summary>Size of the received frames in bytes.</summary>
+        public long ReceivedBytes => Interlocked.Read(ref _receivedBytes);
+
+        public RateWindow SendRate { get; } = new(time);
+
+        public RateWindow ReceiveRate { get; } = new(time);
+
+        /// <summary>Moving average of the round-trip time in microseconds; 0 before the first measurement.</summary>
+        public double RoundTripUs => Volatile.Read(ref _roundTripUs);
+
+        /// <summary>Whether the latest ping succeeded.</summary>
+        public bool Alive { get; private set; }
+
+        public void SendFailed() => Interlocked.Increment(ref _failedSends);
+
+        public void Sent(int messages, int bytes)
+        {
+            Interlocked.Add(ref _sentMessages, messages);
+            Interlocked.Add(ref _sentBytes, bytes);
+            SendRate.Add(bytes);
+        }
+
+        public void Received(int bytes)
+        {
+            Interlocked.Increment(ref _receivedFrames);
+            Interlocked.Add(ref _receivedBytes, bytes);
+            ReceiveRate.Add(bytes);
+        }
+
+        /// <summary>Records a successful ping. Not thread-safe.</summary>
+        public void RecordRoundTrip(TimeSpan roundTrip)
+        {
+            Alive = true;
+            double former = _roundTripUs;
+            Volatile.Write(
+                ref _roundTripUs,
+                former == 0 ? roundTrip.TotalMicroseconds : former + (Weight * (roundTrip.TotalMicroseconds - former))
+            );
+        }
+
+        /// <summary>Records a failed ping.</summary>
+        public void RecordTimeout() => Alive = false;
+    }
+}

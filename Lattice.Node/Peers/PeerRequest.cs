@@ -1,0 +1,25 @@
+using Lattice.Protocol.Peers;
+
+namespace Lattice.Node.Peers;
+
+/// <summary>First byte of a request over the peer channel.</summary>
+internal enum PeerRequest : byte
+{
+    /// <summary>A linearizable query batch.</summary>
+    Read,
+
+    /// <summary>A write batch that the receiver forwards to the leader.</summary>
+    Write,
+
+    /// <summary>A write batch for the presumed leader, which does not forward it.</summary>
+    WriteHere,
+
+    /// <summary>Asks for the receiver's replicas, as JSON of <see cref="GroupMembership"/>.</summary>
+    Describe,
+
+    /// <summary>Forces an election in the group whose id follows.</summary>
+    ForceElection,
+
+    /// <summary>Asks for the receiver's <see cref="NodeStatus"/>, as JSON.</summary>
+    Status,
+}

@@ -1,0 +1,99 @@
+using System.Collections.Concurrent;
+using System.Globalization;
+using System.Net;
+using Lattice.Core.Replication;
+using Lattice.Node.Hosting;
+
+namespace Lattice.Node.Peers;
+
+/// <summary>
+/// Routes to peers through addresses from configuration files, operators and the peers themselves. They work before Orleans'
+/// membership is available. Raft and the records of the system group depend on that.
+/// </summary>
+internal sealed class PeerRoutes(NodeInfo self, MemberDirectory members, IPeerConnector connector) : IDisposable
+{
+    private readonly ConcurrentDictionary<int, AddressedRoute> _routes = new();
+
+    // Addresses from the peers' own greetings. A node that moves announces its address before any configuration contains it.
+    private readonly ConcurrentDictionary<int, string> _announced = new();
+
+    public void Dispose()
+    {
+        foreach (AddressedRoute route in _routes.Values)
+        {
+            route.Dispose();
+        }
+    }
+
+    internal IPeerRoute Route(int node) =>
+        _routes.GetOrAdd(node, static (node, self) => new AddressedRoute(() => self.ConnectAsync(node)), this);
+
+    /// <summary>Checks the greeting of a connecting node.</summary>
+    /// <returns>Reason for a rejection; null if the node is a peer.</returns>
+    internal string? Check(PeerGreeting greeting)
+    {
+        if (!string.Equals(greeting.Cluster, self.ClusterName, StringComparison.Ordinal))
+        {
+            return $"node {greeting.From} of the cluster '{greeting.Cluster}' at {greeting.Address} takes this one, "
+                + $"of '{self.ClusterName}', for a peer: two clusters use the same addresses. Correct the peers in the configuration files";
+        }
+
+        if (greeting.To != self.Node || greeting.From == self.Node)
+        {
+            return $"node {greeting.From} at {greeting.Address} takes this one, node {self.Node}, for node {greeting.To}: "
+                + "their configuration files have different addresses for it. Correct the peers there";
+        }
+
+        return greeting is { From: PeerGreeting.NoNode, Asks: false }
+            ? $"a silo without a node, at {greeting.Address}, sends frames"
+            : null;
+    }
+
+    /// <summary>Notes the address of a peer that has connected.</summary>
+    internal void Accept(PeerGreeting greeting)
+    {
+        if (greeting.From != PeerGreeting.NoNode)
+        {
+            _announced[greeting.From] = greeting.Address;
+            (Route(greeting.From) as AddressedRoute)?.ResetRetryDelay();
+        }
+    }
+
+    /// <summary>Sends a request to another node. Without a response in time, the outcome is <see cref="OutcomeKind.NotLeader"/>.</summary>
+    internal Task<Outcome> AskAsync(int node, PeerRequest kind, ReadOnlyMemory<byte> body, CancellationToken deadline = default) =>
+        Greeting(node, asks: true).AskAsync(connector, AddressesOf(node), kind, body, deadline);
+
+    private async Task<FrameConnection?> ConnectAsync(int node)
+    {
+        foreach (EndPoint address in AddressesOf(node))
+        {
+            if (await connector.ConnectAsync(address, Greeting(node, asks: false).Encode()).ConfigureAwait(false) is { } connection)
+            {
+                return connection;
+            }
+        }
+
+        return null;
+    }
+
+    private PeerGreeting Greeting(int to, bool asks) => new(self.ClusterName, self.Node, to, connector.Address, asks);
+
+    private IEnumerable<EndPoint> AddressesOf(int node) =>
+        members
+            .AddressesOf(node)
+            .Prepend(_announced.GetValueOrDefault(node, ""))
+            .Where(a => a.Length > 0)
+            .Distinct(StringComparer.Ordinal)
+            .Select(Parse);
+
+    private static EndPoint Parse(string address)
+    {
+        if (IPEndPoint.TryParse(address, out IPEndPoint? literal))
+        {
+            return literal;
+        }
+
+        int colon = address.LastIndexOf(':');
+        return new DnsEndPoint(address[..colon], int.Parse(address.AsSpan(colon + 1), CultureInfo.InvariantCulture));
+    }
+}

@@ -1,0 +1,68 @@
+using System.Collections.Concurrent;
+using Lattice.Core.Consensus;
+using Lattice.Core.Replication;
+using Lattice.Core.Tracing;
+using Lattice.Core.Upgrade;
+using Lattice.Node.Hosting;
+
+namespace Lattice.Node.Peers;
+
+/// <summary>Sends Raft messages to the peers. Messages of all groups to the same peer share frames.</summary>
+internal sealed class PeerTransport : IReplicaTransport
+{
+    private readonly ConcurrentDictionary<int, PeerOutbox> _outboxes = new();
+    private readonly PeerLinks _links;
+    private readonly Func<FrameWriter, ReadOnlyMemory<byte>> _seal;
+    private readonly TimeProvider _time;
+    private volatile Func<int, IPeerRoute?>? _routes;
+    private volatile Action<int>? _unreachable;
+    private volatile int _level;
+    private ulong _clusterId;
+
+    /// <summary>Creates a transport that drops all messages until it is connected.</summary>
+    public PeerTransport(PeerLinks links, NodeInfo node, LamportClock lamport, TimeProvider time) =>
+        (_links, _seal, _time) = (
+            links,
+            frame => frame.Seal(node.Node, lamport, levels: null, CalendarMs(), Volatile.Read(ref _clusterId)),
+            time
+        );
+
+    /// <summary>Replicas can start before this call. Their messages are dropped until then, which Raft tolerates.</summary>
+    /// <param name="routes">Returns the route to a node; null if it has none.</param>
+    /// <param name="onUnreachable">Called with the node id when messages to a peer are lost.</param>
+    public void Connect(Func<int, IPeerRoute?> routes, Action<int> onUnreachable) => (_routes, _unreachable) = (routes, onUnreachable);
+
+    /// <inheritdoc/>
+    public void Send(uint group, Message message) =>
+        _outboxes.GetOrAdd(message.To, static (to, self) => self.Outbox(to), this).Post(group, message);
+
+    /// <inheritdoc/>
+    public void Flush() => Flush(all: false);
+
+    /// <inheritdoc/>
+    public void FlushAll() => Flush(all: true);
+
+    /// <inheritdoc/>
+    public void UseLevel(int level) => _level = level;
+
+    /// <inheritdoc/>
+    public void UseCluster(ulong clusterId) => Volatile.Write(ref _clusterId, clusterId);
+
+    private ulong CalendarMs() => _level >= FeatureLevels.CalendarInFrames ? (ulong)_time.GetUtcNow().ToUnixTimeMilliseconds() : 0;
+
+    private void Flush(bool all)
+    {
+        foreach ((_, PeerOutbox outbox) in _outboxes)
+        {
+            outbox.Flush(all);
+        }
+    }
+
+    private PeerOutbox Outbox(int to) => new(() => _routes?.Invoke(to), _seal, _links.Of(to).Sent, _ => Lost(to));
+
+    private void Lost(int to)
+    {
+        _links.Of(to).SendFailed();
+        _unreachable?.Invoke(to);
+    }
+}

@@ -1,0 +1,64 @@
+using Lattice.Core.Hosting;
+using Lattice.Core.Replication;
+using Lattice.Node.Hosting;
+using Lattice.Node.Peers;
+
+namespace Lattice.Node.Status;
+
+/// <summary>What only this node knows to be wrong, for <c>lattice status</c>. Each text has the cause and the way out.</summary>
+internal sealed class NodeProblems(
+    NodeInfo node,
+    ReplicaHost host,
+    MemberDirectory members,
+    PeerLinks links,
+    DuplicateNodes duplicates,
+    IEtcdHost etcd
+)
+{
+    /// <summary>Texts about the cluster do not name this node, so that those of several nodes are shown once.</summary>
+    public IEnumerable<string> Find(HostStatus status)
+    {
+        if (status.LogStall > TimeSpan.Zero)
+        {
+            yield return $"The disk of node {node.Node} has completed no write for {status.LogStall.TotalSeconds:0} s. "
+                + "Check the disk and its file system.";
+        }
+
+        foreach (int stranger in status.Strangers.Intersect(members.Members()))
+        {
+            yield return $"Node {stranger} has the data of another cluster. If a wrong backup was restored there, move its data directory "
+                + "aside and start it again. Otherwise correct the peers in its configuration file.";
+        }
+
+        foreach (string duplicate in duplicates.Problems)
+        {
+            yield return duplicate;
+        }
+
+        foreach (IGrouping<uint, int> slots in host.FindUnservedSlots())
+        {
+            yield return $"No group serves {slots.Count()} slots between {slots.Min()} and {slots.Max()}: group {slots.Key} was restored "
+                + "from before they moved to it. Restore all nodes from one file of 'lattice backup --cluster', or copy the records of "
+                + "each node's backup into a new cluster with 'lattice restore prefix', oldest first.";
+        }
+
+        if (etcd.Damage is { } damage)
+        {
+            yield return $"etcd's keys cannot be loaded. {damage} Restore the cluster from a backup.";
+        }
+
+        // Every round of a recovery begins with all nodes silent.
+        ReplicaStatus[] leaderless = [.. status.Replicas.Where(replica => replica.Leader == 0)];
+        foreach (int silent in leaderless.SelectMany(r => r.SilentMembers).Distinct().Where(id => id != node.Node && !links.Of(id).Alive))
+        {
+            yield return $"The recovery waits for node {silent}, which may have more data. Start it. If it no longer exists, remove it "
+                + "from the peers in the configuration files, or let the others continue with 'lattice admin transfer-leadership N'.";
+        }
+
+        if (leaderless.Any(replica => replica.NeedsDecision))
+        {
+            yield return "The recovery waits for a decision, because most nodes have lost their data. "
+                + "'lattice admin transfer-leadership N' shows the possible loss and lets the cluster continue.";
+        }
+    }
+}

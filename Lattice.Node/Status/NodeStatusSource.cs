@@ -1,0 +1,112 @@
+using Lattice.Core.Catalog;
+using Lattice.Core.Hosting;
+using Lattice.Core.Replication;
+using Lattice.Core.Upgrade;
+using Lattice.Node.Hosting;
+using Lattice.Node.Peers;
+using Lattice.Node.Verifiers;
+
+namespace Lattice.Node.Status;
+
+internal sealed class NodeStatusSource(
+    NodeInfo node,
+    ReplicaHost host,
+    MemberDirectory members,
+    PeerLinks links,
+    NodeProblems problems,
+    VerifierReports verifiers,
+    INodeCredentials credentials,
+    PeerDirectory peers,
+    TimeProvider time
+)
+{
+    private readonly DirectorySize _data = new(node.DataDirectory, time);
+
+    public NodeStatus Get()
+    {
+        HostStatus status = host.Status();
+        return new NodeStatus
+        {
+            Node = node.Node,
+            Reachable = true,
+            Address = node.Addresses.GetValueOrDefault(node.Node, ""),
+            UptimeSeconds = (time.GetUtcNow() - node.StartedAt).TotalSeconds,
+            Version = node.Version,
+            Zone = node.Zone,
+            SyncOnWrite = node.SyncOnWrite,
+            Level = status.Level,
+            NewestLevel = FeatureLevels.Newest,
+            DataBytes = _data.Bytes,
+            FreeBytes = status.Volume.FreeBytes,
+            VolumeBytes = status.Volume.TotalBytes,
+            ReserveBytes = status.Volume.ReserveBytes,
+            HasNoRoom = status.DiskFull,
+            Watchers = status.Watchers,
+            HistoryBytes = status.HistoryBytes,
+            ClockMs = time.GetUtcNow().ToUnixTimeMilliseconds(),
+            Groups = [.. status.Replicas.Select(Group)],
+            Peers = [.. members.Members().Where(id => id != node.Node).Select(Link)],
+            Verifiers = verifiers.Current(),
+            ExpiringCredentials = credentials.Expiring,
+            TokensFingerprint = credentials.TokensFingerprint,
+            MembershipFailure = peers.Database?.Failure ?? "",
+            Problems = problems.Find(status).ToArray(),
+        };
+    }
+
+    /// <summary>Returns the data groups and their nodes; null before the bootstrap.</summary>
+    public ClusterPlacement? GetPlacement()
+    {
+        SystemCatalog catalog = host.Catalog;
+        int[] slots = catalog.CountSlots();
+        GroupPlacement Describe(GroupRecord group) =>
+            new()
+            {
+                Group = group.Id,
+                Nodes = group.Nodes.ToArray(),
+                Slots = slots[group.Id],
+                SlotsMoveTo = catalog.NextMove is { } move && move.From == group.Id ? move.To : 0,
+            };
+        return catalog.IsFounded
+            ? new ClusterPlacement
+            {
+                Replicas = catalog.Replicas,
+                IsBalancing = catalog.IsBalancing,
+                Groups = [.. catalog.Groups.Select(Describe)],
+            }
+            : null;
+    }
+
+    private GroupStatus Group(ReplicaStatus replica) =>
+        new()
+        {
+            Group = replica.Group,
+            Role = replica.Role.ToString(),
+            Term = replica.Term,
+            Leader = replica.Leader,
+            Commit = replica.Commit,
+            EarlierCommit = replica.EarlierCommit,
+            Applied = replica.Applied.Index,
+            LastIndex = replica.LastIndex,
+            LogBytes = replica.LogBytes,
+            StateBytes = host.Placement.UsageOf(replica.Group).Bytes,
+            Voters = [.. replica.Configuration.Voters],
+            Learners = [.. replica.Configuration.Learners],
+            Verification = replica.Verification.ToString(),
+            AgreedIndex = replica.AgreedIndex,
+            Serves = replica.Serves,
+            ClockAheadMs = (long)replica.ClockAheadMs,
+        };
+
+    private PeerLink Link(int peer)
+    {
+        PeerLinks.Link link = links.Of(peer);
+        return new PeerLink
+        {
+            Node = peer,
+            RoundTripUs = link.RoundTripUs,
+            FailedSends = link.FailedSends,
+            Alive = link.Alive,
+        };
+    }
+}

@@ -1,0 +1,13 @@
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Lattice.Node.Status;
+
+internal static class StatusServices
+{
+    public static IServiceCollection AddStatus(this IServiceCollection services) =>
+        services
+            .AddSingleton<NodeProblems>()
+            .AddSingleton<NodeDescription>()
+            .AddSingleton<NodeStatusSource>()
+            .AddSingleton<StatusCollector>();
+}

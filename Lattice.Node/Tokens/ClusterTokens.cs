@@ -1,0 +1,129 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Lattice.Core.Catalog;
+using Lattice.Grains.Access;
+
+namespace Lattice.Node.Tokens;
+
+/// <summary>Access tokens of the cluster, stored as one record of the system group. Immutable.</summary>
+internal sealed record ClusterTokens
+{
+    /// <summary>Maximum number of entries. Even with the largest tokens, the record stays below the 1 MiB limit of a value.</summary>
+    public const int MaxEntries = 3000;
+
+    private const int Format = 1;
+
+    private static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web)
+    {
+        Converters = { new JsonStringEnumConverter(JsonNamingPolicy.CamelCase) },
+        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+    };
+
+    public static ClusterTokens None { get; } = new();
+
+    /// <summary>Format version of the record.</summary>
+    public int Version { get; init; } = Format;
+
+    /// <summary>Tokens created in the cluster.</summary>
+    public IReadOnlyList<TokenRecord> Created { get; init; } = [];
+
+    /// <summary>
+    /// Revoked tokens from tokens files. They are kept until they expire because an old copy of a file may list them as valid.
+    /// </summary>
+    public IReadOnlyList<TokenRecord> RevokedOfFiles { get; init; } = [];
+
+    [JsonIgnore]
+    public IEnumerable<TokenRecord> All => Created.Concat(RevokedOfFiles);
+
+    /// <summary>Decodes the value of the record; an empty value contains no tokens.</summary>
+    /// <exception cref="CatalogFormatException">A newer version wrote it.</exception>
+    public static ClusterTokens Decode(ReadOnlyMemory<byte> value)
+    {
+        if (value.IsEmpty)
+        {
+            return None;
+        }
+
+        try
+        {
+            if (JsonSerializer.Deserialize<ClusterTokens>(value.Span, Options) is { Version: Format } read)
+            {
+                return read;
+            }
+        }
+        catch (JsonException e)
+        {
+            throw Unreadable(e);
+        }
+
+        throw Unreadable(inner: null);
+    }
+
+    public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, Options);
+
+    /// <summary>
+    /// Adds a token. Revoked and expired tokens of the same name are removed. If the record is full, so are the oldest ones of
+    /// any name.
+    /// </summary>
+    /// <returns>The new tokens; null if the record is full of valid ones.</returns>
+    public ClusterTokens? With(TokenRecord token, DateTimeOffset now)
+    {
+        List<TokenRecord> created = [.. Created.Where(t => t.Name != token.Name || t.RefusalAt(now) is null)];
+        List<TokenRecord> revoked = [.. RevokedOfFiles.Where(t => !(t.ExpiresAt <= now))];
+        while (created.Count + revoked.Count >= MaxEntries)
+        {
+            int ended = created.FindIndex(t => t.RefusalAt(now) is not null);
+            if (ended < 0)
+            {
+                return null;
+            }
+
+            created.RemoveAt(ended);
+        }
+
+        return this with
+        {
+            Created = [.. created, token],
+            RevokedOfFiles = revoked,
+        };
+    }
+
+    /// <summary>Revokes tokens that were created in the cluster or are listed in a file.</summary>
+    /// <returns>The new tokens; the same object if all were revoked already; null if the record is full.</returns>
+    public ClusterTokens? WithRevoked(IEnumerable<TokenRecord> tokens, DateTimeOffset now)
+    {
+        Dictionary<string, TokenRecord> left = tokens.ToDictionary(t => t.Hash, StringComparer.Ordinal);
+        foreach (TokenRecord known in All.Where(t => t.RevokedAt is not null))
+        {
+            left.Remove(known.Hash);
+        }
+
+        if (left.Count == 0)
+        {
+            return this;
+        }
+
+        List<TokenRecord> created = [.. Created.Select(t => left.Remove(t.Hash) ? t with { RevokedAt = now } : t)];
+        List<TokenRecord> revoked =
+        [
+            .. RevokedOfFiles.Where(t => !(t.ExpiresAt <= now)),
+            .. left.Values.Select(t => t with { RevokedAt = t.RevokedAt ?? now }),
+        ];
+        int surplus = created.Count + revoked.Count - MaxEntries;
+        if (surplus > 0)
+        {
+            // No file lists these tokens. Without an entry they are rejected as unknown.
+            HashSet<TokenRecord> dropped = [.. created.Where(t => t.RefusalAt(now) is not null).Take(surplus)];
+            created.RemoveAll(dropped.Contains);
+        }
+
+        return created.Count + revoked.Count > MaxEntries ? null : this with { Created = created, RevokedOfFiles = revoked };
+    }
+
+    private static CatalogFormatException Unreadable(JsonException? inner) =>
+        new(
+            $"The record '{SystemValue.TokensKey}' of the system group cannot be read by this version"
+                + $"{(inner is null ? "" : $" ({inner.Message})")}. Start this node with the version that the rest of the cluster runs.",
+            inner
+        );
+}

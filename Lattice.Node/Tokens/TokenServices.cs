@@ -1,0 +1,9 @@
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Lattice.Node.Tokens;
+
+internal static class TokenServices
+{
+    public static IServiceCollection AddTokens(this IServiceCollection services) =>
+        services.AddSingleton<TokenCollector>().AddSingleton<TokenService>();
+}

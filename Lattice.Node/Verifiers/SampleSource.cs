@@ -1,0 +1,14 @@
+using Lattice.Core.Hosting;
+using Lattice.Node.Hosting;
+using Lattice.Protocol.Peers;
+
+namespace Lattice.Node.Verifiers;
+
+internal sealed class SampleSource(NodeInfo node, ReplicaHost host, HaltNotices halts)
+{
+    /// <summary>Returns the status of the local replica; null if this node has no such group.</summary>
+    public async Task<ReplicaSample?> GetAsync(uint group, ulong index) =>
+        await host.Evidence.SampleAsync(group, index).ConfigureAwait(false) is { } sample
+            ? ReplicaSamples.Of(sample, node.StartedAt, halts.Of(group))
+            : null;
+}

@@ -1,0 +1,16 @@
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Lattice.Node.Verifiers;
+
+internal static class VerifierServices
+{
+    public static IServiceCollection AddVerifiers(this IServiceCollection services) =>
+        services
+            .AddSingleton<HaltNotices>()
+            .AddSingleton<SampleSource>()
+            .AddSingleton<SampleCollector>()
+            .AddSingleton<IncidentCollector>()
+            .AddSingleton<VerifierReports>()
+            .AddSingleton<FallbackVerifiers>()
+            .AddHostedService<VerifierScheduler>();
+}

@@ -1,0 +1,27 @@
+namespace Lattice.Protocol.Calls;
+
+internal sealed record EtcdCompaction(long Revision);
+
+/// <param name="Key">First key.</param>
+/// <param name="End">End of the range, as in etcd.</param>
+/// <param name="Revision">Revision to read; 0: the current one.</param>
+internal sealed record EtcdRead(byte[] Key, byte[] End, long Revision);
+
+/// <param name="Key">The key.</param>
+/// <param name="Value">Null deletes the key.</param>
+/// <param name="Expected">Required revision of the key's last change; 0: the key must not exist; null: any.</param>
+internal sealed record EtcdWrite(byte[] Key, byte[]? Value, long? Expected);
+
+internal sealed record EtcdRow(byte[] Key, byte[] Value, long CreateRevision, long ModRevision, long Version, long Lease);
+
+internal sealed record EtcdResult(long Revision, EtcdRow[] Rows)
+{
+    /// <summary>Whether the range has further keys.</summary>
+    public bool HasMore { get; init; }
+
+    /// <summary>Whether a write changed the key.</summary>
+    public bool HasChanged { get; init; }
+
+    /// <summary>etcd's text of the reason why the request was rejected without effect; null if it was executed.</summary>
+    public string? Rejection { get; init; }
+}

@@ -1,0 +1,13 @@
+using System.Net;
+
+namespace Lattice.Protocol.Peers;
+
+/// <summary>One start of a node. Serialized like Orleans' <c>SiloAddress</c>, which nodes up to version 0.3.0 send in its place.</summary>
+/// <param name="Address">Address for other nodes.</param>
+/// <param name="Port">Port for other nodes.</param>
+/// <param name="Generation">Increases with each start.</param>
+[GenerateSerializer(IncludePrimaryConstructorParameters = false), Immutable, Alias("lattice.peer-process")]
+internal sealed record PeerProcess([property: Id(0)] IPAddress Address, [property: Id(1)] ushort Port, [property: Id(2)] int Generation)
+{
+    public IPEndPoint Endpoint => new(Address, Port);
+}

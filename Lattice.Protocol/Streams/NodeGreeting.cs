@@ -1,0 +1,104 @@
+using System.Text;
+using Lattice.Grains;
+using Lattice.Grains.Requests;
+
+namespace Lattice.Protocol.Streams;
+
+/// <summary>Optional features of the protocol between clients and nodes.</summary>
+[Flags]
+internal enum NodeFeatures : uint
+{
+    None = 0,
+
+    /// <summary>The node accepts <see cref="RequestKind.Call"/>.</summary>
+    Calls = 1,
+
+    /// <summary>All nodes of the cluster accept <see cref="QueryKind.CheckSlots"/>, and slots can move to other groups.</summary>
+    SlotChecks = 2,
+
+    /// <summary>The node accepts <see cref="RequestKind.Topology"/>.</summary>
+    TopologyRequests = 4,
+}
+
+/// <summary>
+/// Response of a node to an accepted greeting (<c>docs/internals/wire-format.md</c>). It contains the topology, so a data client needs no
+/// Orleans call to route requests.
+/// </summary>
+/// <param name="Node">Node id.</param>
+/// <param name="Topology">Topology of the cluster.</param>
+/// <param name="Features">Optional features of the protocol that the node supports.</param>
+internal sealed record NodeGreeting(int Node, ClusterTopology Topology, NodeFeatures Features)
+{
+    private const byte Version = 1;
+
+    public byte[] Encode()
+    {
+        byte[] name = Encoding.UTF8.GetBytes(Topology.Name);
+        byte[][] addresses = [.. Topology.Gateways.Select(gateway => Encoding.UTF8.GetBytes(gateway.Address))];
+        byte[] bytes = new byte[
+            1 + 4 + 8 + 2 + name.Length + 4 + (8 * Topology.Slots.Count) + 4 + addresses.Sum(address => 4 + 2 + address.Length) + 4
+        ];
+        var writer = new FieldWriter(bytes);
+        writer.U8(Version);
+        writer.U32((uint)Node);
+        writer.U64(Topology.ClusterId);
+        writer.Bytes16(name);
+        writer.U32((uint)Topology.Slots.Count);
+        foreach (SlotRun run in Topology.Slots)
+        {
+            writer.U32((uint)run.First);
+            writer.U32(run.Group);
+        }
+
+        writer.U32((uint)addresses.Length);
+        for (int i = 0; i < addresses.Length; i++)
+        {
+            writer.U32((uint)Topology.Gateways[i].Node);
+            writer.Bytes16(addresses[i]);
+        }
+
+        writer.U32((uint)Features);
+        return bytes;
+    }
+
+    /// <summary>Decodes a greeting; null if it is empty or of an unknown version.</summary>
+    /// <exception cref="WireFormatException">The greeting is truncated.</exception>
+    public static NodeGreeting? Decode(ReadOnlyMemory<byte> bytes)
+    {
+        if (bytes.IsEmpty || bytes.Span[0] != Version)
+        {
+            return null;
+        }
+
+        var reader = new FieldReader(bytes[1..]);
+        int node = (int)reader.U32();
+        ulong cluster = reader.U64();
+        string name = reader.Text16();
+        var slots = new List<SlotRun>();
+        for (uint left = reader.U32(); left > 0; left--)
+        {
+            slots.Add(new SlotRun((int)reader.U32(), reader.U32()));
+        }
+
+        var gateways = new List<MemberGateway>();
+        for (uint left = reader.U32(); left > 0; left--)
+        {
+            gateways.Add(new MemberGateway((int)reader.U32(), reader.Text16()));
+        }
+
+        // Nodes up to version 0.2.0 end here. Their clients ignore what follows, so new fields can be added at the end.
+        NodeFeatures features = reader.Rest.IsEmpty ? NodeFeatures.None : (NodeFeatures)reader.U32();
+        return new NodeGreeting(
+            node,
+            new ClusterTopology
+            {
+                Name = name,
+                ClusterId = cluster,
+                Slots = slots,
+                Gateways = gateways,
+                HasSlotChecks = features.HasFlag(NodeFeatures.SlotChecks),
+            },
+            features
+        );
+    }
+}

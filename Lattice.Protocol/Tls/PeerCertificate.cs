@@ -1,0 +1,67 @@
+using System.Globalization;
+using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
+
+namespace Lattice.Protocol.Tls;
+
+/// <summary>Validates the certificate of a peer.</summary>
+internal static class PeerCertificate
+{
+    /// <summary>OID of serverAuth. Only certificates of nodes have it, which distinguishes them from clients.</summary>
+    private const string ServerPurpose = "1.3.6.1.5.5.7.3.1";
+
+    /// <summary>OID of clientAuth, which every certificate needs to open a connection.</summary>
+    public const string ClientPurpose = "1.3.6.1.5.5.7.3.2";
+
+    /// <summary>Returns why a certificate is rejected; null if it is accepted.</summary>
+    public static string? GetRejection(
+        X509Certificate? certificate,
+        X509Chain? chain,
+        SslPolicyErrors errors,
+        bool mustBeNode,
+        string whose = "its certificate"
+    )
+    {
+        if (certificate is null)
+        {
+            return "it presented no certificate";
+        }
+
+        X509Certificate2 shown = certificate as X509Certificate2 ?? new X509Certificate2(certificate);
+        string name = $"{whose} '{shown.Subject}'";
+
+        // The name is not checked because nodes are known by their addresses, which change. The cluster's own authority signs a
+        // certificate with serverAuth only for nodes.
+        if (errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors))
+        {
+            DateTime now = DateTime.UtcNow;
+            return shown.NotAfter.ToUniversalTime() < now ? $"{name} expired on {Day(shown.NotAfter)}"
+                : shown.NotBefore.ToUniversalTime() > now ? $"{name} is not valid before {Day(shown.NotBefore)}"
+                : $"{name} is not signed by the authority in tls_ca for this purpose "
+                    + $"({string.Join(", ", chain?.ChainStatus.Select(s => s.Status) ?? [])})";
+        }
+
+        return mustBeNode && !IsOfNode(shown) ? $"{name} is not that of a node: it lacks the purpose serverAuth" : null;
+    }
+
+    private static bool IsOfNode(X509Certificate2 certificate)
+    {
+        foreach (X509Extension extension in certificate.Extensions)
+        {
+            if (extension is X509EnhancedKeyUsageExtension usage)
+            {
+                foreach (System.Security.Cryptography.Oid purpose in usage.EnhancedKeyUsages)
+                {
+                    if (purpose.Value == ServerPurpose)
+                    {
+                        return true;
+                    }
+                }
+            }
+        }
+
+        return false;
+    }
+
+    private static string Day(DateTime moment) => moment.ToUniversalTime().ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
+}

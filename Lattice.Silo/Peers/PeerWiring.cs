@@ -1,0 +1,30 @@
+using Lattice.Node.Peers;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Configuration;
+
+namespace Lattice.Silo.Peers;
+
+/// <summary>Connects a node to its peers through the silo's port and Orleans' membership.</summary>
+internal static class PeerWiring
+{
+    public static void Configure(ISiloBuilder silo)
+    {
+        silo.Services.AddSingleton<IPeerConnector, FrameConnector>()
+            .AddSingleton<FrameReceiver>()
+            .AddSingleton<SiloDirectory>()
+            .AddSingleton<PeerDirectory>(static services => services.GetRequiredService<SiloDirectory>())
+            .AddSingleton<SiloFailureDetector>()
+            .AddSingleton<IFailureDetector>(static services => services.GetRequiredService<SiloFailureDetector>())
+            .AddSingleton<PeerFailureDetector>()
+            .AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(static services => services.GetRequiredService<PeerFailureDetector>())
+            .AddSingleton<ILifecycleParticipant<ISiloLifecycle>, StaleSiloCleanup>()
+            .AddHostedService<PeerConnectionLog>()
+            .AddHostedService<PeerShutdownListener>();
+        silo.Configure<SiloConnectionOptions>(o =>
+        {
+            o.ConfigureSiloInboundConnection(connection => connection.UseMiddleware<PeerFailureDetector>());
+            o.ConfigureSiloInboundConnection(connection => connection.UseMiddleware<FrameReceiver>());
+            o.ConfigureSiloOutboundConnection(connection => connection.UseMiddleware<PeerFailureDetector>());
+        });
+    }
+}

@@ -1,0 +1,129 @@
+using System.Collections.Frozen;
+using Lattice.Grains;
+using Lattice.Node.Hosting;
+using Lattice.Node.Peers;
+using Lattice.Protocol.Peers;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Runtime.Services;
+using Orleans.Services;
+
+namespace Lattice.Silo.Peers;
+
+/// <summary>
+/// Finds the current silos of the nodes. Membership lists the silo of node N as <c>node-N</c>; its address changes with each
+/// start. Keeps the last known snapshot so that nodes reach each other while the membership database is unavailable.
+/// </summary>
+internal sealed class SiloDirectory(IServiceProvider services, IPeerConnector connector, TimeProvider time)
+    : PeerDirectory(time),
+        IDisposable
+{
+    // Lazy, because the membership depends on the connections, whose middleware uses this class.
+    private readonly Lazy<IClusterMembershipService> _membership = new(services.GetRequiredService<IClusterMembershipService>);
+    private readonly Lock _renewal = new();
+    private PeerSnapshot? _snapshot;
+
+    public override IReadOnlyList<(int Node, PeerProcess Address)> Known =>
+        [.. Current().Values.Select(p => (p.Node, ProcessOf(p.Address)))];
+
+    public override IMembershipDatabase? Database => services.GetRequiredService<IMembershipTable>() as IMembershipDatabase;
+
+    public static PeerProcess ProcessOf(SiloAddress silo) => new(silo.Endpoint.Address, (ushort)silo.Endpoint.Port, silo.Generation);
+
+    public static SiloAddress SiloOf(PeerProcess process) => SiloAddress.New(process.Endpoint, process.Generation);
+
+    public override IReplicaCalls? Find(int node) => Current().GetValueOrDefault(node)?.Replica;
+
+    public override IOperatorCalls? FindOperator(int node) => Current().GetValueOrDefault(node)?.Operator;
+
+    public override Task DeclareDeadAsync(PeerProcess process) => _membership.Value.TryKill(SiloOf(process));
+
+    /// <summary>
+    /// Returns the route to a node's replicas; null if membership lists no live silo of it. Returns the same object until the
+    /// node restarts.
+    /// </summary>
+    internal IPeerRoute? Route(int node) => Current().GetValueOrDefault(node)?.Route;
+
+    public void Dispose()
+    {
+        foreach (Peer peer in _snapshot?.Peers.Values ?? [])
+        {
+            peer.Route.Dispose();
+        }
+    }
+
+    private FrozenDictionary<int, Peer> Current()
+    {
+        ClusterMembershipSnapshot snapshot = _membership.Value.CurrentSnapshot;
+        PeerSnapshot? known = Volatile.Read(ref _snapshot);
+        if (known is not null && known.Version == snapshot.Version)
+        {
+            return known.Peers;
+        }
+
+        lock (_renewal)
+        {
+            return Renew(snapshot, _snapshot);
+        }
+    }
+
+    private FrozenDictionary<int, Peer> Renew(ClusterMembershipSnapshot snapshot, PeerSnapshot? known)
+    {
+        if (known is not null && known.Version >= snapshot.Version)
+        {
+            return known.Peers;
+        }
+
+        var peers = new Dictionary<int, Peer>();
+        foreach (ClusterMember member in snapshot.Members.Values)
+        {
+            if (member.Status is SiloStatus.Dead or SiloStatus.None or SiloStatus.Created || !NodeInfo.TryParse(member.Name, out int node))
+            {
+                continue;
+            }
+
+            // Membership lists a restarted node twice until its old silo is declared dead. The newer one is used.
+            if (peers.TryGetValue(node, out Peer? other) && other.Address.Generation > member.SiloAddress.Generation)
+            {
+                continue;
+            }
+
+            Peer? former = known?.Peers.GetValueOrDefault(node);
+            if (former is not null && former.Address.Equals(member.SiloAddress))
+            {
+                peers[node] = former;
+                continue;
+            }
+
+            SiloAddress silo = member.SiloAddress;
+            peers[node] = new Peer(
+                node,
+                silo,
+                new Client<IReplicaService>(services).On(silo),
+                new Client<IOperatorService>(services).On(silo),
+                new AddressedRoute(() => connector.ConnectAsync(silo.Endpoint, NodeStream.Mark))
+            );
+        }
+
+        var renewed = new PeerSnapshot(snapshot.Version, peers.ToFrozenDictionary());
+        Volatile.Write(ref _snapshot, renewed);
+        foreach (Peer former in known?.Peers.Values ?? [])
+        {
+            if (!ReferenceEquals(renewed.Peers.GetValueOrDefault(former.Node), former))
+            {
+                former.Route.Dispose();
+            }
+        }
+
+        return renewed.Peers;
+    }
+
+    private sealed record Peer(int Node, SiloAddress Address, IReplicaCalls Replica, IOperatorCalls Operator, AddressedRoute Route);
+
+    private sealed class Client<T>(IServiceProvider services) : GrainServiceClient<T>(services)
+        where T : IGrainService
+    {
+        public T On(SiloAddress silo) => GetGrainService(silo);
+    }
+
+    private sealed record PeerSnapshot(MembershipVersion Version, FrozenDictionary<int, Peer> Peers);
+}
