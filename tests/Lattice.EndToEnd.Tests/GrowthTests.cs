@@ -8,13 +8,13 @@ using Xunit.Abstractions;
 namespace Lattice.EndToEnd.Tests;
 
 /// <summary>Clusters with three replicas of each group, whose nodes come and go.</summary>
-[Full(Part.Growth)]
 public sealed class GrowthTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
 
     [Fact]
+    [Full(Part.Growth)]
     public async Task A_cluster_grows_to_sixteen_groups_on_six_nodes_and_shrinks_to_three_others_under_load()
     {
         using var cluster = new TestCluster();
@@ -52,6 +52,7 @@ public sealed class GrowthTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Full(Part.Growth)]
     public async Task Six_nodes_store_half_of_the_data_each_and_replace_one_that_is_killed()
     {
         const int Records = 20_000;
@@ -83,6 +84,7 @@ public sealed class GrowthTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Full(Part.Scaling)]
     public async Task An_operator_splits_at_a_slot_moves_a_group_and_rebalances()
     {
         using var cluster = new TestCluster(nodes: 4);
@@ -113,6 +115,7 @@ public sealed class GrowthTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Full(Part.Scaling)]
     public async Task A_group_that_was_split_automatically_is_merged_after_its_records_were_deleted()
     {
         const int Records = 40_000;
@@ -137,6 +140,7 @@ public sealed class GrowthTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Full(Part.Scaling)]
     public async Task While_a_member_is_down_its_replicas_are_replaced_but_no_group_is_split()
     {
         using var cluster = new TestCluster(nodes: 4);
@@ -163,6 +167,7 @@ public sealed class GrowthTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Full(Part.Scaling)]
     public async Task A_group_whose_leader_keeps_a_core_busy_is_split()
     {
         using var cluster = new TestCluster(nodes: 1, extra: "[performance]\nworker_threads = 2\n");

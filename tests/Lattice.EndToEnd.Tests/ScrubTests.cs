@@ -78,9 +78,13 @@ public sealed class ScrubTests
         cluster.WaitUntilHealthy();
         int node = cluster.Follower();
         string folder = Path.Combine(cluster.DataOf(node), "snapshots");
-        cluster.Run("benchmark", "3", "--clients", "16").AssertSucceeded();
         string file = Eventually.Holds(
-            () => Directory.GetFiles(folder, "snapshot-*.snap").Order(StringComparer.Ordinal).LastOrDefault(),
+            () =>
+            {
+                // A busy machine needs several rounds for enough writes.
+                cluster.Run("benchmark", "3", "--clients", "16").AssertSucceeded();
+                return Directory.GetFiles(folder, "snapshot-*.snap").Order(StringComparer.Ordinal).LastOrDefault();
+            },
             f => f is not null,
             RoundTimeout
         )!;

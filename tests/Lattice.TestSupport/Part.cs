@@ -15,10 +15,10 @@ public enum Part
     /// <summary>Added and removed nodes, leadership, lost majorities, membership databases.</summary>
     Membership,
 
-    /// <summary>Splits and merges on three nodes.</summary>
+    /// <summary>Splits, merges and moves, by an operator and automatically.</summary>
     Scaling,
 
-    /// <summary>Groups that move between more nodes, and automatic splits and merges.</summary>
+    /// <summary>Clusters that grow to six nodes, lose one, and shrink.</summary>
     Growth,
 
     /// <summary>Backups and restores.</summary>
