@@ -3,11 +3,12 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Lattice.Cli.Backup;
 using Lattice.Cli.Benchmark;
+using Lattice.Cli.Cluster;
 using Lattice.Cli.Commands;
 using Lattice.Cli.Commands.Admin;
-using Lattice.Cli.Dev;
 using Lattice.Cli.Import;
 using Lattice.Cli.Operations;
+using Lattice.Cli.Output;
 using Lattice.Cli.Transactions;
 using Lattice.Node.Status;
 

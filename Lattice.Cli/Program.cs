@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Lattice.Cli;
+using Lattice.Cli.Cluster;
 using Lattice.Cli.Commands;
 
 EmbeddedLibraries.Register();

@@ -1,4 +1,4 @@
-using Lattice.Client.Groups;
+using Lattice.Client.Gateways;
 using Microsoft.Extensions.Logging;
 
 namespace Lattice.Client;

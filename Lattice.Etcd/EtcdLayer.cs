@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Grpc.Core;
+using Lattice.Etcd.Keys;
 using Lattice.Etcd.Mvcc;
 using Lattice.Etcd.Sequencing;
 using Lattice.Etcd.Storage;
@@ -115,7 +116,10 @@ internal sealed class EtcdLayer : IAsyncDisposable
     public bool FlipBit() =>
         Space.Read(store =>
         {
-            if (store.Index.Range(new KeyRange(KeyRange.Zero, KeyRange.Zero)).FirstOrDefault(key => !key.Value.IsEmpty) is not { } version)
+            if (
+                store.Index.Range(new EtcdRange(EtcdRange.Zero, EtcdRange.Zero)).FirstOrDefault(key => !key.Value.IsEmpty)
+                is not { } version
+            )
             {
                 return false;
             }

@@ -5,11 +5,16 @@ using Lattice.Core.Disk;
 using Lattice.Core.Divergences;
 using Lattice.Core.Hosting;
 using Lattice.Core.Reports;
+using Lattice.Core.Startup;
 using Lattice.Core.Tracing;
 using Lattice.Node.Status;
 using Lattice.Silo.Configuration;
+using Lattice.Silo.Connections;
+using Lattice.Silo.Divergences;
 using Lattice.Silo.Hosting;
+using Lattice.Silo.Logging;
 using Lattice.Silo.Membership;
+using Lattice.Silo.Monitoring;
 using Lattice.Silo.Page;
 using Lattice.Silo.Security;
 using Microsoft.AspNetCore.Builder;
@@ -229,8 +234,8 @@ public static class LatticeServer
     {
         try
         {
-            using var patience = new CancellationTokenSource(ShutdownTimeout);
-            await app.StopAsync(patience.Token).ConfigureAwait(false);
+            using var deadline = new CancellationTokenSource(ShutdownTimeout);
+            await app.StopAsync(deadline.Token).ConfigureAwait(false);
         }
         catch (Exception e)
         {

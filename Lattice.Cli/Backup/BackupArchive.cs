@@ -8,7 +8,8 @@ using System.Text;
 using System.Text.Json;
 using Lattice.Core.Catalog;
 using Lattice.Core.Disk;
-using Lattice.Core.Hosting;
+using Lattice.Core.Maintenance;
+using Lattice.Core.Sharding;
 using Lattice.Core.Snapshots;
 using Lattice.Core.State;
 

@@ -3,7 +3,7 @@ using System.Globalization;
 using Lattice.Client;
 using Lattice.Client.Groups;
 using Lattice.Core.Consensus;
-using Lattice.Core.Hosting;
+using Lattice.Core.Sharding;
 using Lattice.Core.Snapshots;
 using Lattice.Core.Upgrade;
 using Lattice.Grains;

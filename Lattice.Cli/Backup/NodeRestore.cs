@@ -1,10 +1,10 @@
 using System.Globalization;
 using Lattice.Core.Disk;
-using Lattice.Core.Hosting;
 using Lattice.Core.Reports;
 using Lattice.Core.Snapshots;
+using Lattice.Core.Startup;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Hosting;
+using Lattice.Silo.Divergences;
 
 namespace Lattice.Cli.Backup;
 

@@ -1,4 +1,3 @@
-using Lattice.Cli.Dev;
 using Lattice.Silo.Configuration;
 
 namespace Lattice.Cli.Cluster;

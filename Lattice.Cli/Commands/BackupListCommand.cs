@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Lattice.Cli.Backup;
+using Lattice.Cli.Cluster;
 using Lattice.Cli.Output;
 using Lattice.Grains.Requests;
 using Command = System.CommandLine.Command;

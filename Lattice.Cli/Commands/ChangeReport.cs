@@ -1,3 +1,4 @@
+using Lattice.Cli.Output;
 using Lattice.Client;
 using Lattice.Grains.Requests;
 

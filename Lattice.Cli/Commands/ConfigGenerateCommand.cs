@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Lattice.Cli.Cluster;
 using Lattice.Cli.Configuration;
 using Lattice.Core.Disk;
 using Lattice.Silo.Configuration;

@@ -35,7 +35,7 @@ internal static class CountCommand
     /// <summary>Counts the records whose keys have a prefix.</summary>
     public static async Task<long> CountAsync(LatticeClient client, byte[] prefix, CancellationToken cancellation)
     {
-        (byte[] from, byte[] to) = KeyRange.OfPrefix(prefix);
+        (ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) = KeyRange.Prefix(prefix);
         return await client
             .ScanAsync(from, to, keysOnly: true, cancellation: cancellation)
             .LongCountAsync(cancellation)

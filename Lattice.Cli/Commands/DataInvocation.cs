@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text;
 using System.Text.Json;
+using Lattice.Cli.Output;
 using Lattice.Client;
 using Lattice.Silo.Configuration;
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Lattice.Cli.Cluster;
 using Lattice.Cli.Dev;
 
 namespace Lattice.Cli.Commands;

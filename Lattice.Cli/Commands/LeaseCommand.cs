@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using System.Globalization;
 using System.Text.Json;
+using Lattice.Cli.Output;
 using Lattice.Client;
 using Lattice.Client.Coordination;
 
@@ -25,17 +25,11 @@ internal static class LeaseCommand
             ForLease(shell, "revoke", "Ends a lease, and deletes its records.", RevokeAsync),
         };
 
-    /// <exception cref="FormatException">The text is no id.</exception>
-    public static ulong IdOf(string text) =>
-        ulong.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong id) && id != 0
-            ? id
-            : throw new FormatException($"'{text}' is no lease. Use the hexadecimal digits that 'lattice lease grant' printed.");
-
     public static ulong ParseId(ArgumentResult result)
     {
         try
         {
-            return IdOf(result.Tokens[0].Value);
+            return LeaseText.Parse(result.Tokens[0].Value);
         }
         catch (FormatException e)
         {

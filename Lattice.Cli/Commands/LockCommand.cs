@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.ComponentModel;
 using System.Diagnostics;
+using Lattice.Cli.Output;
 using Lattice.Client;
 
 namespace Lattice.Cli.Commands;

@@ -58,7 +58,7 @@ internal static class PrefixDeletion
 
     private static async Task<long> RemoveAsync(LatticeClient client, byte[] prefix, string which, CancellationToken cancellation)
     {
-        (byte[] from, byte[] to) = KeyRange.OfPrefix(prefix);
+        (ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) = KeyRange.Prefix(prefix);
         long removed = 0;
         try
         {

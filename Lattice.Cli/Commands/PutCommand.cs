@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Lattice.Cli.Output;
 using Operation = Lattice.Grains.Requests.Operation;
 
 namespace Lattice.Cli.Commands;

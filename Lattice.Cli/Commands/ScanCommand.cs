@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using Lattice.Cli.Output;
+using Lattice.Client;
 using Lattice.Grains.Requests;
 using Command = System.CommandLine.Command;
 
@@ -24,9 +25,9 @@ internal static class ScanCommand
             async (call, cancellation) =>
             {
                 bool onlyKeys = call.Parsed.GetValue(keysOnly);
-                (byte[] first, byte[] end) = call.Parsed.GetValue(prefix) is { } begin
-                    ? KeyRange.OfPrefix(call.Key(begin))
-                    : (Bound(call, from), Bound(call, to));
+                (ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> end) = call.Parsed.GetValue(prefix) is { } begin
+                    ? KeyRange.Prefix(call.Key(begin))
+                    : new KeyRange(Bound(call, from), Bound(call, to));
                 int left = call.Parsed.GetValue(limit) ?? int.MaxValue;
                 var lines = new LineBuffer(call.Shell);
                 await using (lines.ConfigureAwait(false))

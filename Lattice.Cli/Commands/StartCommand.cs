@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Runtime.CompilerServices;
+using Lattice.Cli.Cluster;
 using Lattice.Cli.Dev;
 using Lattice.Silo;
 using Lattice.Silo.Configuration;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Lattice.Cli.Output;
 
 namespace Lattice.Cli.Commands;
 

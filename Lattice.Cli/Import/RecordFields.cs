@@ -1,7 +1,6 @@
 using System.Buffers.Text;
 using System.Globalization;
 using System.Text;
-using Lattice.Cli.Commands;
 using Lattice.Cli.Output;
 
 namespace Lattice.Cli.Import;

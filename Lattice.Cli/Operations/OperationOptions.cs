@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Lattice.Cli.Cluster;
 
 namespace Lattice.Cli.Operations;
 
@@ -6,13 +7,13 @@ namespace Lattice.Cli.Operations;
 internal sealed class OperationOptions
 {
     /// <summary><c>--config FILE</c>.</summary>
-    public Option<string?> Config { get; } = Commands.CommonOptions.Config();
+    public Option<string?> Config { get; } = CommonOptions.Config();
 
     /// <summary><c>--json</c>.</summary>
-    public Option<bool> Json { get; } = Commands.CommonOptions.Json();
+    public Option<bool> Json { get; } = CommonOptions.Json();
 
     /// <summary><c>--timeout SECONDS</c>.</summary>
-    public Option<double> Timeout { get; } = Commands.CommonOptions.Timeout();
+    public Option<double> Timeout { get; } = CommonOptions.Timeout();
 
     /// <summary>Adds the options to a command.</summary>
     public Command On(Command command)

@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Lattice.Cli.Commands;
 using Lattice.Cli.Import;
 using Lattice.Cli.Output;
 using Lattice.Grains.Requests;
@@ -118,7 +117,7 @@ internal sealed record OperationInput
             ({ By: null, Ttl: null, Lease: { } lease } put, null, null, null, null) => Operation.PutWithLease(
                 put.KeyBytes,
                 put.ValueBytes,
-                LeaseCommand.IdOf(lease)
+                LeaseText.Parse(lease)
             ),
             (null, { IsKeyOnly: true } delete, null, null, null) => Operation.Delete(delete.KeyBytes),
             (null, null, { IsKeyOnly: true } get, null, null) => Operation.Get(get.KeyBytes),

@@ -1,4 +1,4 @@
-using Lattice.Cli.Commands;
+using Lattice.Cli.Output;
 using Lattice.Client;
 using Lattice.Grains.Requests;
 

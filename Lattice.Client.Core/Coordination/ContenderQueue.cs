@@ -1,3 +1,4 @@
+using Lattice.Client.Recipes;
 using Lattice.Grains.Requests;
 
 namespace Lattice.Client.Coordination;

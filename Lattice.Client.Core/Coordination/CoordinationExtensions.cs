@@ -1,4 +1,5 @@
 using Lattice.Client.Coordination;
+using Lattice.Client.Recipes;
 
 namespace Lattice.Client;
 

@@ -1,4 +1,5 @@
 using Lattice.Client.Coordination;
+using Lattice.Client.Recipes;
 using Lattice.Grains.Requests;
 
 namespace Lattice.Client;

@@ -1,4 +1,3 @@
-using Lattice.Client.Groups;
 using Lattice.Protocol.Calls;
 
 namespace Lattice.Client.Gateways;

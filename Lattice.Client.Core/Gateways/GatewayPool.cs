@@ -140,13 +140,13 @@ internal sealed class GatewayPool : IGatewayPool
     /// <summary>Waits for the first successful attempt. After a rejection, the others have only a short time left.</summary>
     private static async Task FirstOfAsync(List<Task> attempts, CancellationToken cancellation)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         Task? refused = null;
         try
         {
             while (attempts.Count > 0)
             {
-                Task first = await Task.WhenAny(attempts).WaitAsync(patience.Token).ConfigureAwait(false);
+                Task first = await Task.WhenAny(attempts).WaitAsync(deadline.Token).ConfigureAwait(false);
                 if (first.IsCompletedSuccessfully)
                 {
                     return;
@@ -154,7 +154,7 @@ internal sealed class GatewayPool : IGatewayPool
 
                 attempts.Remove(first);
                 refused ??= first;
-                patience.CancelAfter(RejectionGrace);
+                deadline.CancelAfter(RejectionGrace);
             }
         }
         catch (OperationCanceledException) when (refused is not null && !cancellation.IsCancellationRequested)

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Lattice.Client.Gateways;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Transactions;
 

@@ -9,7 +9,7 @@ namespace Lattice.Client.Groups;
 internal sealed class GroupSession(Guid id)
 {
     private readonly Lock _gate = new();
-    private readonly SortedSet<ulong> _underWay = [];
+    private readonly SortedSet<ulong> _inFlight = [];
     private ulong _last;
 
     /// <summary>Assigns numbers to commands, and encodes them as a batch.</summary>
@@ -22,8 +22,8 @@ internal sealed class GroupSession(Guid id)
         {
             first = _last + 1;
             _last += (ulong)commands.Count;
-            _underWay.Add(first);
-            lowest = _underWay.Min;
+            _inFlight.Add(first);
+            lowest = _inFlight.Min;
         }
 
         var numbered = new (ulong, Command)[commands.Count];
@@ -40,7 +40,7 @@ internal sealed class GroupSession(Guid id)
     {
         lock (_gate)
         {
-            return WriteBatch.Encode(id, _underWay.Min, [.. sequences.Select(sequence => (sequence, new Command([], [])))]);
+            return WriteBatch.Encode(id, _inFlight.Min, [.. sequences.Select(sequence => (sequence, new Command([], [])))]);
         }
     }
 
@@ -49,7 +49,7 @@ internal sealed class GroupSession(Guid id)
     {
         lock (_gate)
         {
-            _underWay.Remove(first);
+            _inFlight.Remove(first);
         }
     }
 }

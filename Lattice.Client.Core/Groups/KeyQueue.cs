@@ -1,5 +1,3 @@
-using Lattice.Client.Recipes;
-
 namespace Lattice.Client.Groups;
 
 /// <summary>

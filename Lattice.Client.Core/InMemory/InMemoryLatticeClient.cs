@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
-using Lattice.Client.Coordination;
 using Lattice.Client.Groups;
 using Lattice.Client.InMemory;
+using Lattice.Client.Recipes;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
 

@@ -1,5 +1,4 @@
 using Lattice.Client.Groups;
-using Lattice.Client.Recipes;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Transactions;
 

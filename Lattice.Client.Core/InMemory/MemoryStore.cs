@@ -1,4 +1,4 @@
-using Lattice.Client.Recipes;
+using Lattice.Client.Groups;
 using Lattice.Grains.Requests;
 
 namespace Lattice.Client.InMemory;

@@ -1,4 +1,3 @@
-using Lattice.Client.Coordination;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
 

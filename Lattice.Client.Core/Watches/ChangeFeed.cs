@@ -1,3 +1,4 @@
+using Lattice.Client.Gateways;
 using Lattice.Client.Groups;
 using Lattice.Grains;
 using Lattice.Grains.Requests;

@@ -8,6 +8,7 @@ using Lattice.Protocol.Calls;
 namespace Lattice.Client.Compatibility;
 
 /// <summary>Calls to a node of version 0.2.0 or earlier. This folder can go when feature level 2 is no longer supported.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "CloseAsync disposes of the connection.")]
 internal sealed class OrleansCalls(string address, IPEndPoint endpoint, LatticeClientOptions options, ConnectionActivity activity)
     : FormerNode(address)
 {

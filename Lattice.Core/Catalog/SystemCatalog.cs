@@ -98,7 +98,7 @@ public sealed record SystemCatalog
     public StateLimits Limits { get; init; } = new();
 
     /// <summary>Whether the cluster is bootstrapped.</summary>
-    public bool IsFounded => ClusterId != 0;
+    public bool IsBootstrapped => ClusterId != 0;
 
     /// <summary>The current shard map, ordered by slot.</summary>
     [JsonIgnore]

@@ -1,4 +1,6 @@
+using Lattice.Core.Groups;
 using Lattice.Core.Replication;
+using Lattice.Core.Startup;
 
 namespace Lattice.Core.Hosting;
 

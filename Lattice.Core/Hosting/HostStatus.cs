@@ -1,6 +1,8 @@
 using Lattice.Core.Catalog;
+using Lattice.Core.Groups;
 using Lattice.Core.Log;
 using Lattice.Core.Replication;
+using Lattice.Core.Startup;
 
 namespace Lattice.Core.Hosting;
 

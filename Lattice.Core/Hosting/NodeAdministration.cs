@@ -3,7 +3,11 @@ using Lattice.Core.Catalog;
 using Lattice.Core.Consensus;
 using Lattice.Core.Disk;
 using Lattice.Core.Divergences;
+using Lattice.Core.Groups;
+using Lattice.Core.Maintenance;
+using Lattice.Core.Monitoring;
 using Lattice.Core.Replication;
+using Lattice.Core.Startup;
 using Lattice.Core.Tracing;
 
 namespace Lattice.Core.Hosting;

@@ -1,5 +1,6 @@
 using Lattice.Core.Consensus;
 using Lattice.Core.Divergences;
+using Lattice.Core.Groups;
 using Lattice.Core.Replication;
 using Lattice.Core.Reports;
 using Lattice.Core.State;

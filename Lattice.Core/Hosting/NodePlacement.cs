@@ -1,6 +1,8 @@
 using System.Diagnostics.Metrics;
 using Lattice.Core.Balancing;
 using Lattice.Core.Consensus;
+using Lattice.Core.Groups;
+using Lattice.Core.Maintenance;
 using Lattice.Core.Replication;
 using Lattice.Core.Storage;
 using Lattice.Core.Telemetry;

@@ -19,7 +19,7 @@ internal sealed class SnapshotSender : IDisposable
     private readonly ReplicaSettings _settings;
     private readonly GroupSnapshot _source;
     private readonly IEnumerator<ReadOnlyMemory<byte>> _blocks;
-    private readonly Queue<ReadOnlyMemory<byte>> _underWay = new();
+    private readonly Queue<ReadOnlyMemory<byte>> _inFlight = new();
     private readonly Action<Message> _send;
     private readonly int _to;
     private readonly ulong _stream;
@@ -55,7 +55,7 @@ internal sealed class SnapshotSender : IDisposable
     }
 
     /// <summary>Whether the follower has received everything.</summary>
-    public bool Done => _ended && _underWay.Count == 0;
+    public bool Done => _ended && _inFlight.Count == 0;
 
     /// <summary>Whether the stream has to be aborted.</summary>
     public bool Failed { get; private set; }
@@ -76,13 +76,13 @@ internal sealed class SnapshotSender : IDisposable
         if (reply.Index == SnapshotReceiver.AlreadyCommitted)
         {
             _ended = true;
-            _underWay.Clear();
+            _inFlight.Clear();
             return;
         }
 
-        while (_acknowledged < reply.Index && _underWay.Count > 0)
+        while (_acknowledged < reply.Index && _inFlight.Count > 0)
         {
-            _underWay.Dequeue();
+            _inFlight.Dequeue();
             _acknowledged++;
             WaitFor(Math.Max(3 * _ticksWithoutProgress, _ticksBeforeResend * 7 / 8));
 
@@ -108,7 +108,7 @@ internal sealed class SnapshotSender : IDisposable
             _ticksSinceResend = 0;
             WaitFor(2 * _ticksBeforeResend);
             ulong number = _acknowledged;
-            foreach (ReadOnlyMemory<byte> block in _underWay.Take(_hasRepeated ? _underWay.Count : 1))
+            foreach (ReadOnlyMemory<byte> block in _inFlight.Take(_hasRepeated ? _inFlight.Count : 1))
             {
                 Send(number++, block);
             }
@@ -128,7 +128,7 @@ internal sealed class SnapshotSender : IDisposable
 
     private void Fill()
     {
-        while (!_ended && _underWay.Count < _settings.SnapshotWindow && _allowance >= 1)
+        while (!_ended && _inFlight.Count < _settings.SnapshotWindow && _allowance >= 1)
         {
             if (!_blocks.MoveNext())
             {
@@ -137,8 +137,8 @@ internal sealed class SnapshotSender : IDisposable
             }
 
             _allowance--;
-            _underWay.Enqueue(_blocks.Current);
-            Send(_acknowledged + (ulong)_underWay.Count - 1, _blocks.Current);
+            _inFlight.Enqueue(_blocks.Current);
+            Send(_acknowledged + (ulong)_inFlight.Count - 1, _blocks.Current);
         }
     }
 

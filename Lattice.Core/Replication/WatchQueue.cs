@@ -189,7 +189,7 @@ internal sealed class WatchQueue(StateMachine state, HistoryRetention retention,
             : null;
     }
 
-    private bool IsForOtherCluster(ChangeQuery query) => context.Catalog is { IsFounded: true } own && own.ClusterId != query.Cluster;
+    private bool IsForOtherCluster(ChangeQuery query) => context.Catalog is { IsBootstrapped: true } own && own.ClusterId != query.Cluster;
 
     private Outcome Done(ChangePage page, int leader) => new(OutcomeKind.Done, page.Encode(state.Applied.Index), leader);
 

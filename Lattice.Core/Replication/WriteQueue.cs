@@ -22,7 +22,7 @@ internal sealed class WriteQueue(
 {
     // Number of entries in flight from which writes are batched. Two keep disk and network busy: while one entry is being synced,
     // the next is already being sent to the followers.
-    private const int EntriesUnderWay = 2;
+    private const int EntriesInFlight = 2;
 
     // Maximum size of an entry's results, which every replica holds in memory until the entry is applied. A single batch may
     // exceed it.
@@ -88,7 +88,7 @@ internal sealed class WriteQueue(
         while (
             _waiting.Count > 0
             && _heldTicks == 0
-            && (_inFlight.Count < EntriesUnderWay || _waiting.Count >= settings.BatchSize || time.GetTimestamp() >= Deadline)
+            && (_inFlight.Count < EntriesInFlight || _waiting.Count >= settings.BatchSize || time.GetTimestamp() >= Deadline)
         )
         {
             int count = TakeBatch();

@@ -66,15 +66,15 @@ internal static class RequestRules
     /// Rejects a branch that puts a key twice, or puts and deletes it. Like etcd, it accepts a deletion without an end, and a nested one
     /// after a nested put.
     /// </summary>
-    private static (HashSet<ByteString> Puts, List<KeyRange> Deletes) WritesOf(IList<RequestOp> branch)
+    private static (HashSet<ByteString> Puts, List<EtcdRange> Deletes) WritesOf(IList<RequestOp> branch)
     {
         var puts = new HashSet<ByteString>(KeyComparer.Instance);
-        List<KeyRange> deletes =
+        List<EtcdRange> deletes =
         [
             .. branch
                 .Select(op => op.RequestDeleteRange)
                 .OfType<DeleteRangeRequest>()
-                .Select(delete => new KeyRange(delete.Key, delete.RangeEnd))
+                .Select(delete => new EtcdRange(delete.Key, delete.RangeEnd))
                 .Where(range => !range.IsUnbounded),
         ];
         foreach (TxnRequest nested in branch.Select(op => op.RequestTxn).OfType<TxnRequest>())

@@ -67,7 +67,7 @@ internal sealed class Store
                 Put(mutation.Put, mutation.Revision);
                 break;
             case Mutation.KindOneofCase.Delete:
-                var range = new KeyRange(mutation.Delete.Key, mutation.Delete.RangeEnd);
+                var range = new EtcdRange(mutation.Delete.Key, mutation.Delete.RangeEnd);
                 Delete([.. Index.Range(range).Select(version => version.Checked().Key)], mutation.Revision);
                 break;
             case Mutation.KindOneofCase.Grant:

@@ -58,7 +58,7 @@ internal sealed class Transaction(Store store, StoreState start, long maxRespons
     private bool Succeeds(TxnRequest txn) =>
         txn.Compare.All(compare =>
             store
-                .Index.Range(new KeyRange(compare.Key, compare.RangeEnd), start.Revision)
+                .Index.Range(new EtcdRange(compare.Key, compare.RangeEnd), start.Revision)
                 .DefaultIfEmpty()
                 .All(version =>
                     (version is not null || compare.Target != CompareTarget.Value) && Holds(compare, version?.Checked() ?? new KeyValue())
@@ -89,7 +89,7 @@ internal sealed class Transaction(Store store, StoreState start, long maxRespons
     {
         CheckRevision(request.Revision);
         long revision = request.Revision > 0 ? request.Revision : Revision;
-        RangeResponse response = RangeQuery.Execute(request, store.Index.Range(new KeyRange(request.Key, request.RangeEnd), revision));
+        RangeResponse response = RangeQuery.Execute(request, store.Index.Range(new EtcdRange(request.Key, request.RangeEnd), revision));
         response.Header = Header;
         foreach (KeyValue version in response.Kvs)
         {
@@ -113,7 +113,7 @@ internal sealed class Transaction(Store store, StoreState start, long maxRespons
     private DeleteRangeResponse Delete(DeleteRangeRequest request)
     {
         var response = new DeleteRangeResponse();
-        foreach (KeyValue version in store.Index.Range(new KeyRange(request.Key, request.RangeEnd)))
+        foreach (KeyValue version in store.Index.Range(new EtcdRange(request.Key, request.RangeEnd)))
         {
             response.Deleted++;
             if (request.PrevKv)

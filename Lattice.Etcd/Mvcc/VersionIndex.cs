@@ -31,7 +31,7 @@ internal sealed class VersionIndex
     public KeyValue? Get(ByteString key, long revision = long.MaxValue) => _versions.GetValueOrDefault(key)?.At(revision);
 
     /// <summary>Returns the keys that existed at a revision, in order.</summary>
-    public IEnumerable<KeyValue> Range(KeyRange range, long revision = long.MaxValue)
+    public IEnumerable<KeyValue> Range(EtcdRange range, long revision = long.MaxValue)
     {
         if (range.IsSingle)
         {

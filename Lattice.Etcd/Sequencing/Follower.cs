@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Lattice.Etcd.Storage;
+using Lattice.Etcd.Keys;
 
 namespace Lattice.Etcd.Sequencing;
 

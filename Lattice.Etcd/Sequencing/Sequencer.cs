@@ -1,3 +1,4 @@
+using Lattice.Etcd.Keys;
 using Lattice.Etcd.Mvcc;
 using Lattice.Etcd.Storage;
 using Lattice.Grains.Requests;

@@ -74,8 +74,8 @@ internal sealed class AuthService(EtcdLayer layer, IEtcdAdministration administr
         var all = new Permission
         {
             PermType = type,
-            Key = KeyRange.Zero,
-            RangeEnd = KeyRange.Zero,
+            Key = EtcdRange.Zero,
+            RangeEnd = EtcdRange.Zero,
         };
         return Roles.Contains(role) ? new PermissionsResponse { Header = layer.Header(), Perm = { all } } : throw Errors.RoleNotFound;
     }

@@ -1,5 +1,5 @@
 using System.Text;
-using Lattice.Etcd.Watches;
+using Lattice.Etcd.Keys;
 using static Lattice.Etcd.Protos.RangeRequest.Types;
 
 namespace Lattice.Etcd.Services;

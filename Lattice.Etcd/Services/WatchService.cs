@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Lattice.Etcd.Watches;
+using Lattice.Etcd.Keys;
 
 namespace Lattice.Etcd.Services;
 

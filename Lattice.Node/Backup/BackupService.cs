@@ -1,5 +1,6 @@
 using System.Globalization;
 using Lattice.Core.Hosting;
+using Lattice.Core.Maintenance;
 using Lattice.Core.Replication;
 using Lattice.Core.Verification;
 using Lattice.Grains.Requests;

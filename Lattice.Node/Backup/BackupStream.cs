@@ -1,5 +1,5 @@
 using System.Threading.Channels;
-using Lattice.Core.Hosting;
+using Lattice.Core.Maintenance;
 using Lattice.Core.Threading;
 
 namespace Lattice.Node.Backup;

@@ -1,6 +1,8 @@
 using System.Globalization;
 using Lattice.Core.Consensus;
+using Lattice.Core.Groups;
 using Lattice.Core.Hosting;
+using Lattice.Core.Maintenance;
 using Lattice.Core.Replication;
 using Lattice.Core.Upgrade;
 using Lattice.Core.Verification;
@@ -117,10 +119,10 @@ internal sealed partial class OperatorCalls(
             return "its configuration file names no database.";
         }
 
-        using var patience = new CancellationTokenSource(MoveTimeout);
+        using var deadline = new CancellationTokenSource(MoveTimeout);
         try
         {
-            await database.MoveAsync(toDatabase, patience.Token);
+            await database.MoveAsync(toDatabase, deadline.Token);
             return null;
         }
         catch (Exception e)

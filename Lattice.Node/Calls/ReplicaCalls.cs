@@ -1,5 +1,6 @@
 using Lattice.Core.Divergences;
 using Lattice.Core.Hosting;
+using Lattice.Core.Maintenance;
 using Lattice.Core.Reports;
 using Lattice.Node.Backup;
 using Lattice.Node.Hosting;

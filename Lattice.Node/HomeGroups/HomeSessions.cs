@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using Lattice.Core.Catalog;
-using Lattice.Core.State;
 using Lattice.Grains.Requests;
 using Lattice.Node.Routing;
 

@@ -69,9 +69,9 @@ internal sealed class AddNodeOperation(
 
     /// <summary>Replaces an operation that adds the node with a wrong address, or one that removes it.</summary>
     /// <inheritdoc/>
-    public bool Replaces(OperationRequest underWay) =>
-        underWay.Node == request.Node
-        && (underWay.Kind == OperationKind.RemoveNode || (underWay.Kind == OperationKind.AddNode && underWay.Address != request.Address));
+    public bool Replaces(OperationRequest running) =>
+        running.Node == request.Node
+        && (running.Kind == OperationKind.RemoveNode || (running.Kind == OperationKind.AddNode && running.Address != request.Address));
 
     /// <inheritdoc/>
     public async Task<string> RollBackAsync(StepProgress progress, CancellationToken cancellation)

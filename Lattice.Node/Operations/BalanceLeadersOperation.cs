@@ -42,7 +42,7 @@ internal sealed class BalanceLeadersOperation(ClusterObserver observer, Leadersh
     }
 
     /// <inheritdoc/>
-    public bool Replaces(OperationRequest underWay) => underWay.Kind == OperationKind.TransferLeadership;
+    public bool Replaces(OperationRequest running) => running.Kind == OperationKind.TransferLeadership;
 
     /// <inheritdoc/>
     public Task<string> RollBackAsync(StepProgress progress, CancellationToken cancellation) =>

@@ -24,7 +24,7 @@ internal interface IOperation
     /// Returns whether the operation replaces a running one instead of waiting for it. Its steps can continue from any step of
     /// the other one.
     /// </summary>
-    bool Replaces(OperationRequest underWay) => false;
+    bool Replaces(OperationRequest running) => false;
 
     /// <summary>Rolls back the completed steps of a cancelled operation. May be repeated, as steps may.</summary>
     /// <returns>The resulting state of the cluster, and the remedy for steps that cannot be rolled back.</returns>

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Lattice.Grains.Requests;
 using Lattice.Node.Hosting;
 using Lattice.Node.Telemetry;
 using Microsoft.Extensions.Logging;

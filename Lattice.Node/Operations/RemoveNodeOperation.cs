@@ -84,7 +84,7 @@ internal sealed class RemoveNodeOperation(
 
     /// <summary>Replaces an operation that is adding the node.</summary>
     /// <inheritdoc/>
-    public bool Replaces(OperationRequest underWay) => underWay.Kind == OperationKind.AddNode && underWay.Node == request.Node;
+    public bool Replaces(OperationRequest running) => running.Kind == OperationKind.AddNode && running.Node == request.Node;
 
     /// <inheritdoc/>
     public async Task<string> RollBackAsync(StepProgress progress, CancellationToken cancellation)

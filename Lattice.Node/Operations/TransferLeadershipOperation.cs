@@ -79,9 +79,8 @@ internal sealed class TransferLeadershipOperation(
     }
 
     /// <inheritdoc/>
-    public bool Replaces(OperationRequest underWay) =>
-        underWay.Kind == OperationKind.BalanceLeaders
-        || (underWay.Kind == OperationKind.TransferLeadership && underWay.Node != request.Node);
+    public bool Replaces(OperationRequest running) =>
+        running.Kind == OperationKind.BalanceLeaders || (running.Kind == OperationKind.TransferLeadership && running.Node != request.Node);
 
     /// <inheritdoc/>
     public async Task<string> RollBackAsync(StepProgress progress, CancellationToken cancellation)

@@ -1,4 +1,4 @@
-using Lattice.Core.Hosting;
+using Lattice.Core.Groups;
 using Lattice.Core.Replication;
 
 namespace Lattice.Node.Routing;

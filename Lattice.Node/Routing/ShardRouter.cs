@@ -175,7 +175,7 @@ internal sealed class ShardRouter : IHostedService
 
     // The replica of a new group exists shortly after the catalog names it.
     private ShardReply? ReplyTo(uint group, Outcome outcome) =>
-        outcome.Kind == OutcomeKind.NotLeader || (outcome.Kind == OutcomeKind.NoSuchGroup && _host.Catalog.IsFounded)
+        outcome.Kind == OutcomeKind.NotLeader || (outcome.Kind == OutcomeKind.NoSuchGroup && _host.Catalog.IsBootstrapped)
             ? null
             : ShardReplies.From(group, outcome);
 
@@ -200,7 +200,8 @@ internal sealed class ShardRouter : IHostedService
     /// Returns whether a group exists. Before this node knows the catalog, every valid id is accepted. The check bounds the state
     /// that the forwarder and the metrics keep per group id.
     /// </summary>
-    private bool Exists(uint group) => group <= (_host.Catalog.IsFounded ? (uint)_host.Catalog.Groups.Length : SystemCatalog.MaxGroups);
+    private bool Exists(uint group) =>
+        group <= (_host.Catalog.IsBootstrapped ? (uint)_host.Catalog.Groups.Length : SystemCatalog.MaxGroups);
 
     private static Activity? Begin(string name, uint group, ActivityContext caller) =>
         LatticeActivity.Source.StartActivity(name, ActivityKind.Server, caller)?.SetTag("lattice.group", group);

@@ -1,5 +1,4 @@
 using Lattice.Core.Catalog;
-using Lattice.Grains.Requests;
 
 namespace Lattice.Node.Status;
 

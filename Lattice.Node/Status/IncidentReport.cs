@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using Lattice.Core.Replication;
 
 namespace Lattice.Node.Status;
 

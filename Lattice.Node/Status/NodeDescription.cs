@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Lattice.Core.Commands;
 using Lattice.Core.Divergences;
 using Lattice.Core.Hosting;
+using Lattice.Core.Startup;
 using Lattice.Node.Hosting;
 
 namespace Lattice.Node.Status;

@@ -67,7 +67,7 @@ internal sealed class NodeStatusSource(
                 Slots = slots[group.Id],
                 SlotsMoveTo = catalog.NextMove is { } move && move.From == group.Id ? move.To : 0,
             };
-        return catalog.IsFounded
+        return catalog.IsBootstrapped
             ? new ClusterPlacement
             {
                 Replicas = catalog.Replicas,

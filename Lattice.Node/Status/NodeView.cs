@@ -1,5 +1,3 @@
-using Lattice.Grains.Requests;
-
 namespace Lattice.Node.Status;
 
 /// <summary>Evaluated state of a node.</summary>

@@ -1,4 +1,5 @@
 using Lattice.Core.Hosting;
+using Lattice.Core.Maintenance;
 using Lattice.Core.Telemetry;
 using Lattice.Node.Hosting;
 using Lattice.Protocol.Peers;

@@ -1,4 +1,3 @@
-using Lattice.Core.Replication;
 using Lattice.Core.Verification;
 using Lattice.Node.Hosting;
 using Lattice.Protocol.Peers;

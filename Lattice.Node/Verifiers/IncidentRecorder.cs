@@ -1,5 +1,4 @@
 using System.Globalization;
-using Lattice.Core.Replication;
 using Lattice.Core.Verification;
 using Lattice.Protocol.Peers;
 

@@ -235,7 +235,7 @@ internal static class SettingsSchema
             10_000,
             16,
             1_000_000,
-            "Maximum number of client connections. A client uses two, and one remote address may use half of them. Never more "
+            "Maximum number of client connections. A client has one to each node, and one remote address may use half of them. Never more "
                 + "than half of the files that the process may open."
         ),
         Choice(

@@ -110,14 +110,14 @@ internal sealed class PortGuard(NodePort port, ConnectionLimits limits, Connecti
     /// <summary>Waits for the first byte without consuming it.</summary>
     private async ValueTask<bool> HasSpokenAsync(ConnectionContext context)
     {
-        using var patience = new CancellationTokenSource(silence);
+        using var deadline = new CancellationTokenSource(silence);
         try
         {
-            ReadResult read = await context.Transport.Input.ReadAsync(patience.Token).ConfigureAwait(false);
+            ReadResult read = await context.Transport.Input.ReadAsync(deadline.Token).ConfigureAwait(false);
             context.Transport.Input.AdvanceTo(read.Buffer.Start);
             return !read.Buffer.IsEmpty;
         }
-        catch (OperationCanceledException) when (patience.IsCancellationRequested)
+        catch (OperationCanceledException) when (deadline.IsCancellationRequested)
         {
             log.Refused(port, RefusalReason.Silent, context.RemoteEndPoint);
             return false;

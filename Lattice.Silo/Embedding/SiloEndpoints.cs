@@ -1,6 +1,6 @@
 using System.Net;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Hosting;
+using Lattice.Silo.Connections;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 

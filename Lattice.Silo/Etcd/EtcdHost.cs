@@ -1,4 +1,5 @@
 using System.Net;
+using Lattice.Core.Groups;
 using Lattice.Core.Hosting;
 using Lattice.Node.Hosting;
 using Lattice.Protocol.Calls;

@@ -8,7 +8,6 @@ using Lattice.Node.Hosting;
 using Lattice.Protocol.Tls;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Connections;
-using Lattice.Silo.Hosting;
 using Lattice.Silo.Security;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;

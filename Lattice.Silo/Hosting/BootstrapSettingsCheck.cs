@@ -2,7 +2,6 @@ using Lattice.Core.Catalog;
 using Lattice.Core.Hosting;
 using Lattice.Core.Threading;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Embedding;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -23,7 +22,7 @@ internal sealed partial class BootstrapSettingsCheck(
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        while (!host.Catalog.IsFounded)
+        while (!host.Catalog.IsBootstrapped)
         {
             await Task.Delay(Interval, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (stoppingToken.IsCancellationRequested)

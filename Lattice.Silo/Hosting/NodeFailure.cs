@@ -1,8 +1,8 @@
 using System.Collections.Frozen;
 using Lattice.Core.Catalog;
 using Lattice.Core.Disk;
-using Lattice.Core.Hosting;
 using Lattice.Core.Log;
+using Lattice.Core.Startup;
 using Lattice.Core.State;
 using Lattice.Core.Storage;
 using Lattice.Core.Upgrade;

@@ -1,4 +1,5 @@
 using System.Net;
+using Lattice.Silo.Membership;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 

@@ -4,6 +4,7 @@ using Lattice.Grains;
 using Lattice.Node.Hosting;
 using Lattice.Node.Routing;
 using Lattice.Silo.Configuration;
+using Lattice.Silo.Connections;
 using Lattice.Silo.Membership;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;

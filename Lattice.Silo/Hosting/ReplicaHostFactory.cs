@@ -3,11 +3,13 @@ using Lattice.Core.Disk;
 using Lattice.Core.Hosting;
 using Lattice.Core.Log;
 using Lattice.Core.Replication;
+using Lattice.Core.Startup;
 using Lattice.Core.Storage;
 using Lattice.Core.Telemetry;
 using Lattice.Core.Tracing;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Connections;
+using Lattice.Silo.Divergences;
 using Lattice.Silo.Membership;
 using Microsoft.Extensions.Logging;
 

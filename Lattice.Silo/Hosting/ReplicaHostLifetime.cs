@@ -1,6 +1,7 @@
 using Lattice.Core.Divergences;
 using Lattice.Core.Hosting;
 using Lattice.Node.Peers;
+using Lattice.Silo.Divergences;
 using Lattice.Silo.Membership;
 using Lattice.Silo.Peers;
 using Microsoft.Extensions.DependencyInjection;
@@ -56,10 +57,10 @@ internal sealed class ReplicaHostLifetime(
     {
         if (StopsLast && _hasStarted)
         {
-            using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-            patience.CancelAfter(OtherSilosTimeout);
-            await WaitForStoppingSilosAsync(patience.Token)
-                .WaitAsync(patience.Token)
+            using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+            deadline.CancelAfter(OtherSilosTimeout);
+            await WaitForStoppingSilosAsync(deadline.Token)
+                .WaitAsync(deadline.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 

@@ -26,13 +26,13 @@ internal sealed class SystemdWatchdog(ISystemdNotifier systemd, TimeProvider tim
                 Environment.GetEnvironmentVariable(Variable),
                 NumberStyles.None,
                 CultureInfo.InvariantCulture,
-                out long patience
+                out long deadline
             )
-            && patience > 0
+            && deadline > 0
         )
         {
             // Several notifications per timeout, so that a late one does no harm.
-            _timer = time.CreateTimer(_ => systemd.Notify(Alive), null, TimeSpan.Zero, TimeSpan.FromMicroseconds(patience) / 4);
+            _timer = time.CreateTimer(_ => systemd.Notify(Alive), null, TimeSpan.Zero, TimeSpan.FromMicroseconds(deadline) / 4);
         }
     }
 

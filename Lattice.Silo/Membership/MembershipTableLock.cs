@@ -61,11 +61,11 @@ internal sealed class MembershipTableLock(NodeSettings settings, TimeProvider ti
 
     private async Task AcquireForStopAsync(CancellationToken cancellation)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        patience.CancelAfter(StopTimeout);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        deadline.CancelAfter(StopTimeout);
         try
         {
-            await AcquireAsync(StopTimeout, patience.Token).ConfigureAwait(false);
+            await AcquireAsync(StopTimeout, deadline.Token).ConfigureAwait(false);
         }
         catch (Exception e) when (e is DbException or IOException or SocketException or TimeoutException or OperationCanceledException)
         {

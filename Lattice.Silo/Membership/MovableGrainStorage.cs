@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Lattice.Silo.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Storage;

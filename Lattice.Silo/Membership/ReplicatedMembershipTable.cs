@@ -198,9 +198,9 @@ internal sealed partial class ReplicatedMembershipTable(
 
     private async Task<(SiloRecord Record, SystemValue Stored)?> ReadAsync(TimeSpan within, CancellationToken cancellation)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        patience.CancelAfter(within);
-        if (await system.ReadAsync(SiloRecord.Key, patience.Token).ConfigureAwait(false) is not { } stored)
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        deadline.CancelAfter(within);
+        if (await system.ReadAsync(SiloRecord.Key, deadline.Token).ConfigureAwait(false) is not { } stored)
         {
             return null;
         }
@@ -263,10 +263,10 @@ internal sealed partial class ReplicatedMembershipTable(
     /// <returns>Whether the table has the wanted content.</returns>
     private async Task<bool> WriteAsync(Func<SiloRecord, SiloRecord?> change, TimeSpan within, CancellationToken cancellation)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        patience.CancelAfter(within);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        deadline.CancelAfter(within);
         while (
-            !patience.IsCancellationRequested && await ReadAsync(within, patience.Token).ConfigureAwait(false) is ({ } record, var stored)
+            !deadline.IsCancellationRequested && await ReadAsync(within, deadline.Token).ConfigureAwait(false) is ({ } record, var stored)
         )
         {
             SiloRecord? changed = change(record);
@@ -276,7 +276,7 @@ internal sealed partial class ReplicatedMembershipTable(
             }
 
             if (
-                await system.WriteAsync(SiloRecord.Key, changed.Encode(), stored, patience.Token).ConfigureAwait(false) is
+                await system.WriteAsync(SiloRecord.Key, changed.Encode(), stored, deadline.Token).ConfigureAwait(false) is
                 { Status: CommandStatus.Done }
             )
             {

@@ -128,15 +128,15 @@ internal sealed partial class ResilientMembershipTable(
     /// <summary>Logs the start and the end of an outage. Orleans retries failed accesses.</summary>
     private async Task<T> WatchAsync<T>(Func<CancellationToken, Task<T>> access, CancellationToken cancellation)
     {
-        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         if (IsStopping)
         {
-            patience.CancelAfter(LastPatience);
+            deadline.CancelAfter(LastPatience);
         }
 
         try
         {
-            T result = await access(patience.Token).ConfigureAwait(false);
+            T result = await access(deadline.Token).ConfigureAwait(false);
             if (Interlocked.Exchange(ref _outage, null) is not null)
             {
                 LogReachable();

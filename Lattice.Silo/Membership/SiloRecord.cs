@@ -10,7 +10,7 @@ namespace Lattice.Silo.Membership;
 /// <summary>Orleans' membership table as one record of the system group, so that rows and version change atomically. Immutable.</summary>
 internal sealed record SiloRecord
 {
-    private const int FormerLives = 3;
+    private const int KeptGenerations = 3;
 
     /// <summary>Key of the record.</summary>
     public static ReadOnlyMemory<byte> Key { get; } = "cluster/silos"u8.ToArray();
@@ -62,7 +62,7 @@ internal sealed record SiloRecord
         int version = Math.Max(Version, above) + 1;
         IEnumerable<SiloRow> former = Silos
             .Where(row => row.IsSameSilo(entry) && row.Generation < entry.SiloAddress.Generation)
-            .TakeLast(FormerLives)
+            .TakeLast(KeptGenerations)
             .Select(row => row.Status == nameof(SiloStatus.Dead) ? row : row with { Status = nameof(SiloStatus.Dead), Changed = version });
         return this with
         {

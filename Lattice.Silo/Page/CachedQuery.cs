@@ -13,7 +13,7 @@ internal sealed class CachedQuery<T>(Func<Task<T?>> look, TimeSpan fresh, TimePr
     private static readonly TimeSpan LongAgo = TimeSpan.FromSeconds(15);
 
     private readonly Lock _gate = new();
-    private Task<T?>? _underWay;
+    private Task<T?>? _inFlight;
     private T? _last;
     private long _seenAt;
 
@@ -29,7 +29,7 @@ internal sealed class CachedQuery<T>(Func<Task<T?>> look, TimeSpan fresh, TimePr
                 return _last;
             }
 
-            looking = _underWay ??= LookAsync();
+            looking = _inFlight ??= LookAsync();
         }
 
         if (await Task.WhenAny(looking, Task.Delay(timeout, time)).ConfigureAwait(false) == looking)
@@ -56,7 +56,7 @@ internal sealed class CachedQuery<T>(Func<Task<T?>> look, TimeSpan fresh, TimePr
         {
             lock (_gate)
             {
-                (_last, _seenAt, _underWay) = (seen, time.GetTimestamp(), null);
+                (_last, _seenAt, _inFlight) = (seen, time.GetTimestamp(), null);
             }
         }
 

@@ -20,7 +20,7 @@ internal sealed class DataBrowser(ReplicaHost host, ShardRouter router, TimeProv
     );
 
     private SystemCatalog Catalog =>
-        host.Catalog is { IsFounded: true } catalog ? catalog : throw new LatticeUnavailableException("The cluster is starting.");
+        host.Catalog is { IsBootstrapped: true } catalog ? catalog : throw new LatticeUnavailableException("The cluster is starting.");
 
     public async Task<DataReport> GetAsync(byte[] key)
     {

@@ -57,13 +57,13 @@ internal sealed partial class FrameConnector : IPeerConnector
     /// <inheritdoc/>
     public async Task<FrameConnection?> ConnectAsync(EndPoint peer, ReadOnlyMemory<byte> beginning)
     {
-        using var patience = new CancellationTokenSource(Timeout);
+        using var deadline = new CancellationTokenSource(Timeout);
         try
         {
             return await OpenAsync<FrameConnection>(
                     peer,
                     (context, socket, opened) => HoldOpenAsync(context, socket, beginning, opened),
-                    patience.Token
+                    deadline.Token
                 )
                 .ConfigureAwait(false);
         }

@@ -64,10 +64,10 @@ internal sealed partial class SiloFailureDetector(
     internal async Task<PortState> ProbeAsync(IPEndPoint endpoint)
     {
         using var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-        using var patience = new CancellationTokenSource(ConnectTimeout, time);
+        using var deadline = new CancellationTokenSource(ConnectTimeout, time);
         try
         {
-            await socket.ConnectAsync(endpoint, patience.Token).ConfigureAwait(false);
+            await socket.ConnectAsync(endpoint, deadline.Token).ConfigureAwait(false);
             await Task.Delay(Settling, time).ConfigureAwait(false);
             return PortState.Listens;
         }

@@ -42,8 +42,8 @@ internal sealed class RequestConversation(
 {
     // A client has few concurrent requests for each group. More than this number wait in the network, because each reply may have
     // megabytes.
-    private const int MaxUnderWay = 64;
-    private const int MaxUnderWayIfScarce = 4;
+    private const int MaxInFlight = 64;
+    private const int MaxInFlightIfScarce = 4;
 
     // Requests that wait for changes have a limit of their own, so that they hold up no other request.
     private const int MaxLongPolls = 4096;
@@ -62,13 +62,13 @@ internal sealed class RequestConversation(
 
     private TaskCompletionSource? _room;
     private Task _lastRepetition = Task.CompletedTask;
-    private int _underWay;
+    private int _inFlight;
     private int _longPolls;
     private string? _token;
     private bool _followsSlots;
     private Func<bool>? _isAdministrator;
 
-    private int UnderWayLimit => memory.IsScarce ? MaxUnderWayIfScarce : MaxUnderWay;
+    private int InFlightLimit => memory.IsScarce ? MaxInFlightIfScarce : MaxInFlight;
 
     /// <summary>Serves requests until the connection ends.</summary>
     /// <exception cref="InvalidDataException">The client sent an invalid request.</exception>
@@ -89,10 +89,10 @@ internal sealed class RequestConversation(
 
     private async Task<bool> IsGreetedAsync()
     {
-        using var patience = new CancellationTokenSource(GreetingTimeout);
+        using var deadline = new CancellationTokenSource(GreetingTimeout);
         while (true)
         {
-            ReadResult read = await _input.ReadAsync(patience.Token).ConfigureAwait(false);
+            ReadResult read = await _input.ReadAsync(deadline.Token).ConfigureAwait(false);
             ReadOnlySequence<byte> buffer = read.Buffer;
             bool isWhole = FrameStream.TryTake(ref buffer, RequestStream.LongestGreeting, out byte[] frame);
             _input.AdvanceTo(buffer.Start, isWhole ? buffer.Start : buffer.End);
@@ -155,7 +155,7 @@ internal sealed class RequestConversation(
                 }
 
                 await RoomAsync().ConfigureAwait(false);
-                Interlocked.Increment(ref _underWay);
+                Interlocked.Increment(ref _inFlight);
                 _ = AnswerAsync(request, isLongPoll: false);
             }
 
@@ -213,7 +213,7 @@ internal sealed class RequestConversation(
             {
                 Interlocked.Decrement(ref _longPolls);
             }
-            else if (Interlocked.Decrement(ref _underWay) < UnderWayLimit)
+            else if (Interlocked.Decrement(ref _inFlight) < InFlightLimit)
             {
                 Volatile.Read(ref _room)?.TrySetResult();
             }
@@ -247,14 +247,14 @@ internal sealed class RequestConversation(
     /// </summary>
     private ValueTask RoomAsync()
     {
-        if (Volatile.Read(ref _underWay) < UnderWayLimit)
+        if (Volatile.Read(ref _inFlight) < InFlightLimit)
         {
             return ValueTask.CompletedTask;
         }
 
         var made = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Interlocked.Exchange(ref _room, made);
-        return Volatile.Read(ref _underWay) < UnderWayLimit ? ValueTask.CompletedTask : new ValueTask(made.Task);
+        return Volatile.Read(ref _inFlight) < InFlightLimit ? ValueTask.CompletedTask : new ValueTask(made.Task);
     }
 
     private async ValueTask<ReplyFrame> ServeAsync(RequestFrame request)

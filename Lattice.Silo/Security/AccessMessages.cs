@@ -1,3 +1,5 @@
+using Lattice.Node.Calls;
+
 namespace Lattice.Silo.Security;
 
 /// <summary>
@@ -7,7 +9,7 @@ namespace Lattice.Silo.Security;
 /// </summary>
 internal static class AccessMessages
 {
-    private static readonly string[] Owners = [typeof(AccessLog).FullName!, "Lattice.Grains.FaultInjectionService"];
+    private static readonly string[] Owners = [typeof(AccessLog).FullName!, typeof(FaultInjectionService).FullName!];
 
     /// <summary>Returns the text as it may appear in a log line of the category.</summary>
     public static string ForLog(string category, string text) => Owners.Contains(category) ? text : Elsewhere(text);

@@ -68,9 +68,9 @@ internal sealed class ClusterSecret
     /// <returns>The reason for a rejection; null: the peer knows the secret. Empty: the peer sent nothing.</returns>
     public async Task<string?> AcceptAsync(ConnectionContext context, IPEndPoint own)
     {
-        using var patience = new CancellationTokenSource(Timeout);
+        using var deadline = new CancellationTokenSource(Timeout);
         byte[] greeting = new byte[Mark.Length + NonceBytes];
-        int said = await ReadAsync(context.Transport.Input, greeting, patience.Token).ConfigureAwait(false);
+        int said = await ReadAsync(context.Transport.Input, greeting, deadline.Token).ConfigureAwait(false);
         if (said == 0)
         {
             return "";
@@ -83,10 +83,10 @@ internal sealed class ClusterSecret
 
         byte[] second = RandomNumberGenerator.GetBytes(NonceBytes);
         byte[] asked = CreateChallenge(greeting[Mark.Length..], second, own);
-        await context.Transport.Output.WriteAsync(second.Concat(Proof("accept", asked)).ToArray(), patience.Token).ConfigureAwait(false);
+        await context.Transport.Output.WriteAsync(second.Concat(Proof("accept", asked)).ToArray(), deadline.Token).ConfigureAwait(false);
         byte[] proof = new byte[ProofBytes];
         return
-            await ReadAsync(context.Transport.Input, proof, patience.Token).ConfigureAwait(false) == ProofBytes
+            await ReadAsync(context.Transport.Input, proof, deadline.Token).ConfigureAwait(false) == ProofBytes
             && CryptographicOperations.FixedTimeEquals(proof, Proof("connect", asked))
             ? null
             : "it does not know the cluster's secret";
@@ -96,11 +96,11 @@ internal sealed class ClusterSecret
     /// <returns>The reason for a rejection; null: the peer knows the secret.</returns>
     public async Task<string?> ConnectAsync(ConnectionContext context)
     {
-        using var patience = new CancellationTokenSource(Timeout);
+        using var deadline = new CancellationTokenSource(Timeout);
         byte[] first = RandomNumberGenerator.GetBytes(NonceBytes);
-        await context.Transport.Output.WriteAsync(Mark.ToArray().Concat(first).ToArray(), patience.Token).ConfigureAwait(false);
+        await context.Transport.Output.WriteAsync(Mark.ToArray().Concat(first).ToArray(), deadline.Token).ConfigureAwait(false);
         byte[] answer = new byte[NonceBytes + ProofBytes];
-        if (await ReadAsync(context.Transport.Input, answer, patience.Token).ConfigureAwait(false) < answer.Length)
+        if (await ReadAsync(context.Transport.Input, answer, deadline.Token).ConfigureAwait(false) < answer.Length)
         {
             return "it did not prove that it knows the cluster's secret";
         }
@@ -111,7 +111,7 @@ internal sealed class ClusterSecret
             return "it does not know the cluster's secret";
         }
 
-        await context.Transport.Output.WriteAsync(Proof("connect", asked), patience.Token).ConfigureAwait(false);
+        await context.Transport.Output.WriteAsync(Proof("connect", asked), deadline.Token).ConfigureAwait(false);
         return null;
     }
 

@@ -84,8 +84,8 @@ internal sealed class GatewayGuard(
             log.Connection(AccessReason.Protocol, "a connection to the gateway", context.RemoteEndPoint, problem)
         );
         context.Transport = new Pipes(reader, answers);
-        using var patience = new CancellationTokenSource(Timeout);
-        using CancellationTokenRegistration strangers = patience.Token.Register(() =>
+        using var deadline = new CancellationTokenSource(Timeout);
+        using CancellationTokenRegistration strangers = deadline.Token.Register(() =>
         {
             if (!inspector.IsIdentified)
             {

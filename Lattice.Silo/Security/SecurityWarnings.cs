@@ -1,7 +1,6 @@
 using Lattice.Grains.Access;
 using Lattice.Node.Hosting;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Embedding;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 

@@ -35,7 +35,7 @@ internal sealed partial class TokenFileWatch(
         {
             while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
             {
-                if (host.LeaderOf(0) == 0 || !host.Catalog.IsFounded)
+                if (host.LeaderOf(0) == 0 || !host.Catalog.IsBootstrapped)
                 {
                     continue;
                 }

@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Commands;
-using Lattice.Cli.Dev;
 using Lattice.Cli.Output;
 using Lattice.Silo.Configuration;
 

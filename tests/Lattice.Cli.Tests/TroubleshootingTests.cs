@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Lattice.Cli.Commands;
 using Lattice.Core.Storage;
+using Lattice.Silo.Divergences;
 using Lattice.Silo.Hosting;
 
 namespace Lattice.Cli.Tests;

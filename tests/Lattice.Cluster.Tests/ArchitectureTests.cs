@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using System.Xml.Linq;
+using Lattice.Cluster.Tests.Harness;
 
 namespace Lattice.Cluster.Tests;
 
@@ -27,62 +28,45 @@ public sealed class ArchitectureTests
         ["Lattice.AppHost"] = ["Lattice.Aspire.Hosting"],
     };
 
-    // Folders of Lattice.Core in layers, lowest first: each may use only those before it.
-    private static readonly string[] Floors =
-    [
-        "Disk",
-        "Threading",
-        "Telemetry",
-        "Upgrade",
-        "Wire",
-        "Consensus",
-        "Tracing",
-        "Divergences",
-        "Log",
-        "Storage",
-        "Commands",
-        "State",
-        "Snapshots",
-        "Verification",
-        "Reports",
-        "Catalog",
-        "Balancing",
-        "Replication",
-        "Hosting",
-    ];
+    // The folders of each project, lowest first: each may use only those before it. Files in a project's root are its public face.
+    private static readonly Dictionary<string, string> Layers = new(StringComparer.Ordinal)
+    {
+        ["Lattice.Protocol"] = "Access Administration Requests Changes Transactions Calls Peers Streams Tls",
+        ["Lattice.Core"] =
+            "Disk Threading Telemetry Upgrade Wire Consensus Tracing Divergences Log Storage Commands State Snapshots Verification "
+            + "Reports Catalog Balancing Replication Startup Sharding Groups Maintenance Monitoring Hosting",
+        ["Lattice.Node"] = "Hosting Peers Telemetry Routing HomeGroups Verifiers Status Operations Backup Tokens Calls",
+        ["Lattice.Grains.Abstractions"] = "Access Connections",
+        ["Lattice.Grains"] = "Placement",
+        ["Lattice.Etcd"] = "Mvcc Snapshots Storage Keys Sequencing Services Transport",
+        ["Lattice.Silo"] =
+            "Configuration Connections Security Peers Requests Membership Analysis Divergences Logging Page Monitoring Etcd Hosting "
+            + "Embedding",
+        ["Lattice.Client.Core"] = "Gateways Groups Watches Recipes Coordination InMemory",
+        ["Lattice.Client"] = "Compatibility",
+        ["Lattice.Orleans"] = "Connections Membership Directories Streams Storage Reminders Transactions Hosting",
+        ["Lattice.Cli"] = "Output Cluster Configuration Operations Benchmark Import Status Dev Transactions Backup Commands",
+    };
 
     private static readonly TimeSpan RegexTimeout = TimeSpan.FromSeconds(10);
 
-    [Fact]
-    public void Every_folder_of_the_core_is_a_floor()
+    public static TheoryData<string> Projects => [.. Allowed.Keys];
+
+    [Theory]
+    [MemberData(nameof(Projects))]
+    public void Folders_use_only_the_folders_below(string project)
     {
-        IEnumerable<string> folders = Sources("Lattice.Core")
-            .Select(f => Path.GetRelativePath(Path.Combine(Repository.Root, "Lattice.Core"), f).Split('/')[0]);
+        string[] layers = Layers.GetValueOrDefault(project, "").Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        SourceFile[] files = [.. Sources(project).Select(file => SourceFile.Read(project, file)).Where(file => file.Folder.Length > 0)];
 
-        Assert.Equal(Floors.Order(), folders.Distinct().Order());
-    }
-
-    [Fact]
-    public void Folders_of_the_core_use_only_the_floors_below()
-    {
-        var upwards = new List<string>();
-        foreach (string file in Sources("Lattice.Core"))
-        {
-            string folder = Path.GetRelativePath(Path.Combine(Repository.Root, "Lattice.Core"), file).Split('/')[0];
-            string text = File.ReadAllText(file);
-            Assert.Contains($"\nnamespace Lattice.Core.{folder};\n", '\n' + text, StringComparison.Ordinal);
-
-            // Finds using directives and qualified names such as Consensus.Entry.
-            IEnumerable<string> used = Floors.Where(floor =>
-                Regex.IsMatch(text, $@"^using (static )?Lattice\.Core\.{floor}[.;]", RegexOptions.Multiline, RegexTimeout)
-                || Regex
-                    .Matches(text, $@"(?<![\w.""/])(Lattice\.)?(Core\.)?{floor}\.(?<type>[A-Z]\w+)", RegexOptions.None, RegexTimeout)
-                    .Any(m => File.Exists(Path.Combine(Repository.Root, "Lattice.Core", floor, m.Groups["type"].Value + ".cs")))
-            );
-            upwards.AddRange(used.Where(f => Array.IndexOf(Floors, f) > Array.IndexOf(Floors, folder)).Select(f => $"{file} uses {f}"));
-        }
-
-        Assert.Empty(upwards);
+        Assert.Equal(layers.Order(), files.Select(file => file.Folder).Distinct().Order());
+        IEnumerable<string> upwards =
+            from file in files
+            from other in files
+            where Array.IndexOf(layers, other.Folder) > Array.IndexOf(layers, file.Folder)
+            from type in file.UsesOf(other)
+            select $"{file.Path} uses {type} of {other.Folder}";
+        Assert.True(!upwards.Any(), string.Join('\n', upwards));
     }
 
     [Fact]

@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using Lattice.Client;
+using Lattice.Etcd.Keys;
 using Lattice.Etcd.Mvcc;
 using Lattice.Etcd.Protos;
 using Lattice.Etcd.Services;
 using Lattice.Etcd.Storage;
-using Lattice.Etcd.Watches;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Calls;

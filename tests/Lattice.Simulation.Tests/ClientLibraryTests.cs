@@ -21,7 +21,7 @@ public sealed class ClientLibraryTests
     public ClientLibraryTests()
     {
         _cluster = QuietCluster.Start(1, _clock, profile => profile with { Shards = 2 }, rule: _requests);
-        Until(() => _cluster.Catalog.IsFounded && _cluster.Machines.All(m => m.Process!.Core.Level >= FeatureLevels.SlotMoves));
+        Until(() => _cluster.Catalog.IsBootstrapped && _cluster.Machines.All(m => m.Process!.Core.Level >= FeatureLevels.SlotMoves));
         Merge(2, into: 1);
     }
 

@@ -214,12 +214,12 @@ public sealed class FullDiskTests
     {
         Create(seed);
         Machine full = _cluster.Machines[0];
-        Assert.True(_clock.RunUntil(Timeout, () => full.Process is { Alive: true } process && process.Core.Catalog.IsFounded));
+        Assert.True(_clock.RunUntil(Timeout, () => full.Process is { Alive: true } process && process.Core.Catalog.IsBootstrapped));
         Replica system = full.Process!.Core.Find(0)!;
-        ulong founded = system.Status.LastIndex;
+        ulong bootstrapped = system.Status.LastIndex;
 
         // The log still had space for the entry that sets the level.
-        Assert.True(_clock.RunUntil(_clock.Now + Timeout, () => system.Status.LastIndex > founded));
+        Assert.True(_clock.RunUntil(_clock.Now + Timeout, () => system.Status.LastIndex > bootstrapped));
         Assert.Equal(0, full.Process.Core.Identity.Level);
         Fill(full.Id);
         _clock.RunUntil(_clock.Now + Timeout);

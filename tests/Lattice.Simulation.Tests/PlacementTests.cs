@@ -29,7 +29,7 @@ public sealed class PlacementTests
     public PlacementTests()
     {
         _cluster = QuietCluster.Start(1, _clock, profile => profile with { Nodes = 6, CacheSize = 1_000 }, rule: _stuck);
-        Until(() => _cluster.Catalog.IsFounded && _cluster.Machines.All(m => m.Process!.Core.Level >= 3), "the cluster is ready");
+        Until(() => _cluster.Catalog.IsBootstrapped && _cluster.Machines.All(m => m.Process!.Core.Level >= 3), "the cluster is ready");
         Put("first");
         MoveTo(1, 2, 3);
     }

@@ -77,7 +77,7 @@ public sealed class SlotMoveTests
     public void A_leader_with_an_outdated_catalog_does_not_repeat_a_completed_move(int seed)
     {
         SimulatedCluster cluster = QuietCluster.Start(seed, _clock, profile => profile with { Nodes = 5 }, rule: _outdated);
-        Until(() => cluster.Catalog.IsFounded && cluster.Machines.All(m => m.Process!.Core.Level >= 3), "the cluster is ready");
+        Until(() => cluster.Catalog.IsBootstrapped && cluster.Machines.All(m => m.Process!.Core.Level >= 3), "the cluster is ready");
         cluster.Order(_clock, (catalog, members) => ShardPlan.Split(catalog, 1, at: null, members, id: 1));
 
         // It leads neither group yet, nor the system group.
@@ -105,7 +105,7 @@ public sealed class SlotMoveTests
     public void The_former_owner_does_not_remember_changes_after_a_move()
     {
         SimulatedCluster cluster = QuietCluster.Start(1, _clock, rule: _outdated);
-        Until(() => cluster.Catalog.IsFounded && cluster.Machines.All(m => m.Process!.Core.Level >= 3), "the cluster is ready");
+        Until(() => cluster.Catalog.IsBootstrapped && cluster.Machines.All(m => m.Process!.Core.Level >= 3), "the cluster is ready");
         cluster.Order(_clock, (catalog, members) => ShardPlan.Split(catalog, 1, at: null, members, id: 1));
         Until(() => cluster.Catalog.LastMove == 1, "the slots have moved");
         _clock.RunUntil(_clock.Now + VirtualClock.Second);
@@ -136,7 +136,7 @@ public sealed class SlotMoveTests
             : [sent, Operation.ImportRecord(other, sent.Value, 1, 0)]
         );
         cluster = QuietCluster.Start(1, _clock, rule: rule);
-        Until(() => cluster.Catalog.IsFounded && cluster.Machines.All(m => m.Process!.Core.Level >= 3), "the cluster is ready");
+        Until(() => cluster.Catalog.IsBootstrapped && cluster.Machines.All(m => m.Process!.Core.Level >= 3), "the cluster is ready");
         cluster.WriteUntilDone(_clock, 1, SystemRecordBatch.Write(key, "first"u8.ToArray()));
         cluster.Order(_clock, (catalog, members) => ShardPlan.Split(catalog, 1, at: null, members, id: 1));
         Until(() => StateOf(1).Journal is { Next: null }, "the record was read for the copy");
@@ -165,7 +165,7 @@ public sealed class SlotMoveTests
     {
         string tag = Enumerable.Range(0, 100).Select(i => $"{{{i}}}").First(k => SlotHash.SlotOf(Encoding.UTF8.GetBytes(k)) > 9000);
         SimulatedCluster cluster = QuietCluster.Start(1, _clock);
-        Until(() => cluster.Catalog.IsFounded && cluster.Machines.All(m => m.Process!.Core.Level >= 3), "the cluster is ready");
+        Until(() => cluster.Catalog.IsBootstrapped && cluster.Machines.All(m => m.Process!.Core.Level >= 3), "the cluster is ready");
         byte[] value = new byte[valueBytes];
         (int written, long longest, bool isRejected) = (0, 0, false);
         cluster.Order(_clock, (catalog, members) => ShardPlan.Split(catalog, 1, at: null, members, id: 1));

@@ -188,7 +188,7 @@ internal sealed class SimulationRun
             () => _clients.TrueForAll(c => c.Working == 0),
             () =>
                 $"The cluster makes no progress {circumstances}. "
-                + $"Pending: {string.Join("; ", _clients.SelectMany(c => c.UnderWay).Take(5))}."
+                + $"Pending: {string.Join("; ", _clients.SelectMany(c => c.InFlight).Take(5))}."
         );
 
     private void ServeWithBrokenMinority()

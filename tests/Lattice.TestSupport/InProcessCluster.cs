@@ -131,7 +131,7 @@ public sealed class InProcessCluster : IAsyncDisposable
         Eventually.HoldsAsync(
             () =>
                 _running.Values.All(node =>
-                    node.Host.Catalog.IsFounded
+                    node.Host.Catalog.IsBootstrapped
                     && Enumerable
                         .Range(0, node.Host.Catalog.Groups.Length + 1)
                         .All(group =>

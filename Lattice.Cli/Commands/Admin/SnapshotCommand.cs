@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Lattice.Cli.Cluster;
 using Lattice.Cli.Operations;
 using Lattice.Cli.Output;
 using Lattice.Grains;

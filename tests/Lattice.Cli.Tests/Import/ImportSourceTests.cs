@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
-using Lattice.Cli.Commands;
 using Lattice.Cli.Import;
+using Lattice.Cli.Output;
 
 namespace Lattice.Cli.Tests.Import;
 

@@ -3,7 +3,7 @@ using Lattice.Core.Disk;
 using Lattice.Core.Divergences;
 using Lattice.Core.Reports;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Hosting;
+using Lattice.Silo.Divergences;
 
 namespace Lattice.Cluster.Tests.Analysis;
 

@@ -4,6 +4,7 @@ using Lattice.Cluster.Tests.Harness;
 using Lattice.Core.Disk;
 using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
+using Lattice.Core.Startup;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
 using Lattice.Node.Routing;

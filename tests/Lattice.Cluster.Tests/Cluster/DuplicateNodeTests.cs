@@ -32,6 +32,6 @@ public sealed class DuplicateNodeTests
             "the status names it"
         );
         Assert.Equal(cluster[3].Host.Status().Identity.Incarnation, cluster[1].Host.StatusOf(0)!.Configuration.IncarnationOf(3));
-        Assert.False(second.Host.Catalog.IsFounded);
+        Assert.False(second.Host.Catalog.IsBootstrapped);
     }
 }

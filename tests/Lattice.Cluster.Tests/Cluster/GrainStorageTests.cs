@@ -4,7 +4,7 @@ using Lattice.Cluster.Tests.Membership;
 using Lattice.Core.Catalog;
 using Lattice.Grains;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Hosting;
+using Lattice.Silo.Membership;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Storage;

@@ -1,4 +1,4 @@
-using Lattice.Silo.Hosting;
+using Lattice.Silo.Monitoring;
 
 namespace Lattice.Cluster.Tests.Cluster;
 

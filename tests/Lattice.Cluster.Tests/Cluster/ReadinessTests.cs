@@ -1,5 +1,6 @@
+using Lattice.Core.Groups;
 using Lattice.Core.Hosting;
-using Lattice.Silo.Hosting;
+using Lattice.Silo.Monitoring;
 
 namespace Lattice.Cluster.Tests.Cluster;
 

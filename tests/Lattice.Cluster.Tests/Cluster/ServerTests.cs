@@ -6,7 +6,7 @@ using Lattice.Client;
 using Lattice.Cluster.Tests.Membership;
 using Lattice.Silo;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Hosting;
+using Lattice.Silo.Connections;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Cluster.Tests.Cluster;

@@ -1,5 +1,5 @@
 using System.Net;
-using Lattice.Silo.Hosting;
+using Lattice.Silo.Connections;
 
 namespace Lattice.Cluster.Tests.Configuration;
 

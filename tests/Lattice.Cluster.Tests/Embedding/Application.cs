@@ -58,7 +58,7 @@ internal sealed class Application : IAsyncDisposable
     public Task WaitUntilLedAsync() =>
         Eventually.HoldsAsync(
             () =>
-                Services.GetRequiredService<Lattice.Core.Hosting.ReplicaHost>() is { Catalog.IsFounded: true } host
+                Services.GetRequiredService<Lattice.Core.Hosting.ReplicaHost>() is { Catalog.IsBootstrapped: true } host
                 && Enumerable.Range(0, host.Catalog.Groups.Length + 1).All(group => host.LeaderOf((uint)group) != 0),
             TimeSpan.FromSeconds(60),
             "every group has a leader"

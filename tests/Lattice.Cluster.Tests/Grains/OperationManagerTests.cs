@@ -177,7 +177,7 @@ public sealed class OperationManagerTests : IAsyncDisposable
                     : OperationPlan.Go
             );
 
-        public bool Replaces(OperationRequest underWay) => request.Title == $"correct {underWay.Title}";
+        public bool Replaces(OperationRequest inFlight) => request.Title == $"correct {inFlight.Title}";
 
         public async Task<string> RollBackAsync(StepProgress progress, CancellationToken cancellation)
         {

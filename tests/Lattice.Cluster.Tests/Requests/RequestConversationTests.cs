@@ -404,13 +404,13 @@ public sealed class RequestConversationTests
         /// <summary>The next reply; null: the node closed the connection.</summary>
         public async Task<ReplyFrame?> ReadAsync()
         {
-            using var patience = new CancellationTokenSource(Timeout);
+            using var deadline = new CancellationTokenSource(Timeout);
             while (true)
             {
                 ReadResult read;
                 try
                 {
-                    read = await _input.ReadAsync(patience.Token);
+                    read = await _input.ReadAsync(deadline.Token);
                 }
                 catch (IOException)
                 {

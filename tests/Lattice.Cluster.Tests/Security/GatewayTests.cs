@@ -25,8 +25,8 @@ public sealed class GatewayTests
             client.Configure<ClusterOptions>(o => (o.ClusterId, o.ServiceId) = ("test", "test"));
         });
         using IHost host = builder.Build();
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(3));
-        await Assert.ThrowsAnyAsync<Exception>(() => host.StartAsync(patience.Token).WaitAsync(patience.Token));
+        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(3));
+        await Assert.ThrowsAnyAsync<Exception>(() => host.StartAsync(deadline.Token).WaitAsync(deadline.Token));
 
         string[] calls = [.. forwarder.Openings];
         Assert.NotEmpty(calls);

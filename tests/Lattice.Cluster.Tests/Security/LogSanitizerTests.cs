@@ -1,4 +1,4 @@
-using Lattice.Silo.Hosting;
+using Lattice.Silo.Logging;
 using Lattice.Silo.Security;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,4 +1,6 @@
-using Lattice.Core.Hosting;
+using Lattice.Core.Groups;
+using Lattice.Core.Maintenance;
+using Lattice.Core.Startup;
 using Lattice.Core.Tests.State;
 
 namespace Lattice.Core.Tests.Replication;

@@ -1,6 +1,6 @@
 using System.Text;
 using Lattice.Core.Disk;
-using Lattice.Core.Hosting;
+using Lattice.Core.Startup;
 using Lattice.Core.Tests.Disk;
 
 namespace Lattice.Core.Tests.Replication;

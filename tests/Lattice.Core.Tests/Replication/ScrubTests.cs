@@ -3,6 +3,7 @@ using Lattice.Core.Consensus;
 using Lattice.Core.Disk;
 using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
+using Lattice.Core.Startup;
 using Lattice.Core.Storage;
 using Lattice.Core.Telemetry;
 using Lattice.Core.Tracing;

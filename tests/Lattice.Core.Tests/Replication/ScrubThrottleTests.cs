@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Lattice.Core.Hosting;
+using Lattice.Core.Maintenance;
 
 namespace Lattice.Core.Tests.Replication;
 

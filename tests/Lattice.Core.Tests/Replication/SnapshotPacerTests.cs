@@ -1,4 +1,4 @@
-using Lattice.Core.Hosting;
+using Lattice.Core.Maintenance;
 
 namespace Lattice.Core.Tests.Replication;
 

@@ -1,5 +1,5 @@
 using Lattice.Core.Disk;
-using Lattice.Core.Hosting;
+using Lattice.Core.Startup;
 using Lattice.Core.Storage;
 using Lattice.Core.Tests.Disk;
 using Lattice.Core.Tests.Verification;

@@ -3,7 +3,7 @@ using System.Text;
 using Lattice.Core.Catalog;
 using Lattice.Core.Commands;
 using Lattice.Core.Consensus;
-using Lattice.Core.Hosting;
+using Lattice.Core.Sharding;
 using Lattice.Core.State;
 using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;

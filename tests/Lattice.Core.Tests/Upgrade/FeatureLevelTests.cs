@@ -1,5 +1,6 @@
 using Lattice.Core.Catalog;
-using Lattice.Core.Hosting;
+using Lattice.Core.Groups;
+using Lattice.Core.Startup;
 using Lattice.Core.Storage;
 using Lattice.Core.Tests.Disk;
 using Lattice.Core.Tracing;

@@ -1,7 +1,7 @@
 using Lattice.Core.Consensus;
 using Lattice.Core.Divergences;
-using Lattice.Core.Hosting;
 using Lattice.Core.Reports;
+using Lattice.Core.Startup;
 using Lattice.Core.State;
 using Lattice.Core.Storage;
 using Lattice.Core.Tests.State;

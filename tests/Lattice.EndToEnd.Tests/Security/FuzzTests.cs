@@ -79,10 +79,10 @@ public sealed class FuzzTests
         await socket.ConnectAsync(IPEndPoint.Parse(cluster.GatewayOf(1)));
         await socket.SendAsync((byte[])[.. conversation.AsSpan(0, body), .. nested]);
 
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(20));
         try
         {
-            while (await socket.ReceiveAsync(new byte[4096], SocketFlags.None, patience.Token) > 0)
+            while (await socket.ReceiveAsync(new byte[4096], SocketFlags.None, deadline.Token) > 0)
             {
                 // The node's greeting.
             }
@@ -189,10 +189,10 @@ public sealed class FuzzTests
             try
             {
                 await socket.ConnectAsync(IPEndPoint.Parse(address));
-                using var patience = new CancellationTokenSource(Timeout);
-                await socket.SendAsync(bytes, SocketFlags.None, patience.Token);
+                using var deadline = new CancellationTokenSource(Timeout);
+                await socket.SendAsync(bytes, SocketFlags.None, deadline.Token);
                 byte[] answer = new byte[4096];
-                while (await socket.ReceiveAsync(answer, SocketFlags.None, patience.Token) > 0)
+                while (await socket.ReceiveAsync(answer, SocketFlags.None, deadline.Token) > 0)
                 {
                     // Any reply is accepted.
                 }

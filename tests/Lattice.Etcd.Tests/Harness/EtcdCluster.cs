@@ -30,7 +30,7 @@ internal sealed class EtcdCluster : IAsyncDisposable
     {
         var cluster = new EtcdCluster(nodes, configure ?? (static settings => settings));
         await cluster.Nodes.StartAsync();
-        await Eventually.HoldsAsync(() => cluster.Nodes[1].Host.Catalog.IsFounded, Deadline, "the cluster is bootstrapped");
+        await Eventually.HoldsAsync(() => cluster.Nodes[1].Host.Catalog.IsBootstrapped, Deadline, "the cluster is bootstrapped");
         return cluster;
     }
 

@@ -1,4 +1,4 @@
-using Lattice.Core.Hosting;
+using Lattice.Core.Startup;
 
 namespace Lattice.Simulation.Breaks;
 

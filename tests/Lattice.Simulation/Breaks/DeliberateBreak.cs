@@ -1,6 +1,6 @@
 using Lattice.Core.Consensus;
-using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
+using Lattice.Core.Startup;
 using Lattice.Core.Upgrade;
 using Lattice.Simulation.Cluster;
 using Lattice.Simulation.Runtime;

@@ -7,7 +7,7 @@ internal interface IClient
     int Working { get; }
 
     /// <summary>Pending calls, for error messages.</summary>
-    IEnumerable<string> UnderWay { get; }
+    IEnumerable<string> InFlight { get; }
 
     /// <summary>Starts the lanes that are not running.</summary>
     void Start();

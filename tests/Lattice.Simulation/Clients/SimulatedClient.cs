@@ -33,7 +33,7 @@ internal sealed class SimulatedClient : IClient
 
     public int Working { get; private set; }
 
-    public IEnumerable<string> UnderWay => _calls.Select(c => c.ToString());
+    public IEnumerable<string> InFlight => _calls.Select(c => c.ToString());
 
     private readonly HashSet<PendingCall> _calls = [];
 

@@ -1,5 +1,5 @@
 using Lattice.Core.Disk;
-using Lattice.Core.Hosting;
+using Lattice.Core.Groups;
 using Lattice.Simulation.Runtime;
 
 namespace Lattice.Simulation.Cluster;

@@ -2,9 +2,9 @@ using Lattice.Core.Catalog;
 using Lattice.Core.Consensus;
 using Lattice.Core.Disk;
 using Lattice.Core.Divergences;
-using Lattice.Core.Hosting;
 using Lattice.Core.Log;
 using Lattice.Core.Replication;
+using Lattice.Core.Startup;
 using Lattice.Core.Upgrade;
 using Lattice.Core.Wire;
 using Lattice.Simulation.Breaks;
@@ -92,7 +92,7 @@ internal sealed class SimulatedCluster : ICluster
                     machine.Process is { Alive: true } process
                     && process.Core.Find(0) is { } system
                     && system.Status.Applied.Index > _catalogAt
-                    && process.Core.Catalog.IsFounded
+                    && process.Core.Catalog.IsBootstrapped
                 )
                 {
                     (_catalogAt, field) = (system.Status.Applied.Index, process.Core.Catalog);

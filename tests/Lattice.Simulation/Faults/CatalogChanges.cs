@@ -17,7 +17,7 @@ internal static class CatalogChanges
         SystemCatalog catalog = cluster.Catalog;
         if (
             cluster.LeaderOf(SystemCatalog.Group, out int leader) is not { Configuration: { IsJoint: false } members }
-            || !catalog.IsFounded
+            || !catalog.IsBootstrapped
             || cluster[leader].Process!.Core.Level < FeatureLevels.SlotMoves
             || change(catalog, members) is not { } next
         )

@@ -39,7 +39,7 @@ internal static class MembershipFaults
 
     private static Healing? Add(SimulatedCluster cluster, SeededRandom random)
     {
-        if (cluster.Machines.Count >= MaxNodes || !IsFounded(cluster))
+        if (cluster.Machines.Count >= MaxNodes || !IsBootstrapped(cluster))
         {
             return null;
         }
@@ -74,6 +74,6 @@ internal static class MembershipFaults
     }
 
     /// <summary>During the bootstrap, a new node could not tell which cluster to join.</summary>
-    private static bool IsFounded(SimulatedCluster cluster) =>
-        cluster.Machines.All(m => m.Process is { Alive: true } process && process.Core.Catalog.IsFounded);
+    private static bool IsBootstrapped(SimulatedCluster cluster) =>
+        cluster.Machines.All(m => m.Process is { Alive: true } process && process.Core.Catalog.IsBootstrapped);
 }

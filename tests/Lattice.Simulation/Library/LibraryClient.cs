@@ -16,7 +16,7 @@ internal sealed class LibraryClient(int id, Workload workload, SimulatedCluster 
     private const int ScannedKeys = 8;
 
     private readonly CommandMix _mix = new(id, workload.Keys, workload.Options, random);
-    private readonly SortedSet<string> _underWay = new(StringComparer.Ordinal);
+    private readonly SortedSet<string> _inFlight = new(StringComparer.Ordinal);
     private readonly LatticeClient _client = SimulatedGatewayPool.CreateClient(cluster, random.Fork(), options =>
     {
         options.AttemptTimeout = TimeSpan.FromMicroseconds(workload.Options.AttemptTimeout);
@@ -27,7 +27,7 @@ internal sealed class LibraryClient(int id, Workload workload, SimulatedCluster 
 
     public int Working { get; private set; }
 
-    public IEnumerable<string> UnderWay => _underWay;
+    public IEnumerable<string> InFlight => _inFlight;
 
     public void Start()
     {
@@ -48,7 +48,7 @@ internal sealed class LibraryClient(int id, Workload workload, SimulatedCluster 
         }
 
         string label = FormattableString.Invariant($"library{id}.{++_labels}");
-        _underWay.Add(label);
+        _inFlight.Add(label);
         try
         {
             await (
@@ -69,7 +69,7 @@ internal sealed class LibraryClient(int id, Workload workload, SimulatedCluster 
             workload.Clock.After(0, () => throw e as SimulationFailure ?? new SimulationFailure($"{label} failed: {e.Message}", e));
         }
 
-        _underWay.Remove(label);
+        _inFlight.Remove(label);
         Think();
     }
 

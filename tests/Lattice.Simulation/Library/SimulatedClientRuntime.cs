@@ -1,4 +1,4 @@
-using Lattice.Client.Groups;
+using Lattice.Client.Gateways;
 using Lattice.Simulation.Runtime;
 
 namespace Lattice.Simulation.Library;

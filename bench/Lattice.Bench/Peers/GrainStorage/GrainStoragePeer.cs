@@ -54,9 +54,9 @@ internal sealed class GrainStoragePeer(string name, string folder, LatticeSetup 
                 $"The first write of {name}",
                 async () =>
                 {
-                    using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-                    patience.CancelAfter(TimeSpan.FromSeconds(5));
-                    GrainStorageClient client = await GrainStorageClient.ConnectAsync(Address, patience.Token).ConfigureAwait(false);
+                    using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+                    deadline.CancelAfter(TimeSpan.FromSeconds(5));
+                    GrainStorageClient client = await GrainStorageClient.ConnectAsync(Address, deadline.Token).ConfigureAwait(false);
                     await using (client.ConfigureAwait(false))
                     {
                         await client.WriteAsync("ready"u8.ToArray(), "yes"u8.ToArray(), cancellation).ConfigureAwait(false);

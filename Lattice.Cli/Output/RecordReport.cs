@@ -1,0 +1,39 @@
+namespace Lattice.Cli.Output;
+
+/// <summary>
+/// JSON output for a record or the result of a write, documented in <c>docs/cli.md</c>. Keys and values are text if they are
+/// UTF-8, else base64.
+/// </summary>
+internal sealed record RecordReport
+{
+    public string? Key { get; init; }
+
+    public string? KeyBase64 { get; init; }
+
+    /// <summary>Whether the record exists (<c>get</c>, failed <c>cas</c>).</summary>
+    public bool? Found { get; init; }
+
+    public bool? Deleted { get; init; }
+
+    public bool? Succeeded { get; init; }
+
+    public ulong? Revision { get; init; }
+
+    public string? Value { get; init; }
+
+    public string? ValueBase64 { get; init; }
+
+    public DateTimeOffset? Expires { get; init; }
+
+    public static RecordReport Of(ReadOnlySpan<byte> key)
+    {
+        string? text = ByteText.Utf8OrNull(key);
+        return new RecordReport { Key = text, KeyBase64 = text is null ? Convert.ToBase64String(key) : null };
+    }
+
+    public RecordReport WithValue(ReadOnlySpan<byte> value)
+    {
+        string? text = ByteText.Utf8OrNull(value);
+        return this with { Value = text, ValueBase64 = text is null ? Convert.ToBase64String(value) : null };
+    }
+}

@@ -1,9 +1,0 @@
-namespace Lattice.Client.Coordination;
-
-/// <summary>A client with a clock of its own. Its locks and leases are renewed by that clock.</summary>
-internal interface IClientClock
-{
-    TimeProvider Time { get; }
-
-    static TimeProvider Of(ILatticeClient client) => (client as IClientClock)?.Time ?? TimeProvider.System;
-}

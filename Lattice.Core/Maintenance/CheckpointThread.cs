@@ -1,0 +1,157 @@
+using Lattice.Core.Disk;
+using Lattice.Core.Groups;
+using Lattice.Core.Replication;
+using Lattice.Core.Startup;
+
+namespace Lattice.Core.Maintenance;
+
+/// <summary>
+/// Creates checkpoints after a number of entries, when the log has grown by some segments, or after many deletions. Afterwards writes a
+/// snapshot file if one is due.
+/// </summary>
+internal sealed class CheckpointThread : IDisposable
+{
+    private const int SegmentsBetween = 2;
+
+    // The engine frees the space of deleted records only after a flush, which a quiet node would not reach.
+    private const long RemovedBytesBetween = 16 << 20;
+    private static readonly TimeSpan PauseForRemovals = TimeSpan.FromSeconds(5);
+
+    private readonly NodeCore _core;
+    private readonly ReplicaHostOptions _options;
+    private readonly SnapshotFileStore _snapshots;
+    private readonly BallastFile _ballast;
+    private readonly Func<long> _loggedBytes;
+    private readonly Action<Exception> _fatal;
+    private readonly Dictionary<uint, ulong> _reached = [];
+    private readonly ManualResetEventSlim _stop = new();
+    private readonly SnapshotPacer _pacer = new();
+    private readonly Thread _thread;
+    private int _segmentsAfterLast;
+    private long _removedAtLast;
+    private TimeSpan _sinceLast;
+    private bool _started;
+
+    public CheckpointThread(
+        NodeCore core,
+        ReplicaHostOptions options,
+        SnapshotFileStore snapshots,
+        BallastFile ballast,
+        Func<long> loggedBytes,
+        Action<Exception> fatal
+    )
+    {
+        _core = core;
+        _options = options;
+        _snapshots = snapshots;
+        _ballast = ballast;
+        _loggedBytes = loggedBytes;
+        _fatal = fatal;
+        _segmentsAfterLast = core.Log.SegmentCount;
+        _thread = new Thread(Work) { Name = "lattice-checkpoints", IsBackground = true };
+    }
+
+    private long RemovedBytes => _core.Replicas.Sum(replica => replica.Loop.State.RemovedBytes);
+
+    public void Start()
+    {
+        _started = true;
+        _thread.Start();
+    }
+
+    public void Dispose()
+    {
+        _stop.Set();
+        if (_started)
+        {
+            _thread.Join();
+        }
+
+        _stop.Dispose();
+    }
+
+    private void Work()
+    {
+        try
+        {
+            while (!_stop.Wait(_options.CheckpointInterval))
+            {
+                _ballast.Fill(_core.Space.Latest);
+                _sinceLast += _options.CheckpointInterval;
+                if (IsDue())
+                {
+                    TryCheckpoint();
+                }
+
+                if (_pacer.TryTake(_options.CheckpointInterval))
+                {
+                    WriteSnapshotIfDue();
+                }
+            }
+        }
+        catch (Exception e)
+        {
+            // If the state cannot be made durable, the log would grow without limit, or a disk failure would stay hidden.
+            _fatal(e);
+        }
+    }
+
+    private void TryCheckpoint()
+    {
+        try
+        {
+            long removed = RemovedBytes;
+            _core.Checkpoints.Run();
+            (_removedAtLast, _sinceLast) = (removed, TimeSpan.Zero);
+            Note();
+            _pacer.Request();
+        }
+        catch (DiskFullException)
+        {
+            // No log entry is dropped before the state is durable. The next interval retries; until then, writes are rejected.
+            _core.Checkpoints.DiskFull = true;
+        }
+    }
+
+    private void WriteSnapshotIfDue()
+    {
+        long before = _snapshots.Written;
+        _snapshots.WriteIfDue(_loggedBytes());
+        if (_snapshots.Written > before && _snapshots.Latest is { } latest)
+        {
+            _pacer.Written(latest.Took);
+        }
+    }
+
+    private bool IsDue()
+    {
+        if (_core.Log.SegmentCount >= _segmentsAfterLast + SegmentsBetween)
+        {
+            return true;
+        }
+
+        if (_sinceLast >= PauseForRemovals && Math.Abs(RemovedBytes - _removedAtLast) >= RemovedBytesBetween)
+        {
+            return true;
+        }
+
+        foreach (Replica replica in _core.Replicas)
+        {
+            if (replica.Status.Applied.Index >= _reached.GetValueOrDefault(replica.Group) + (ulong)_options.Node.SnapshotInterval)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private void Note()
+    {
+        _segmentsAfterLast = _core.Log.SegmentCount;
+        foreach (Replica replica in _core.Replicas)
+        {
+            _reached[replica.Group] = replica.Status.Applied.Index;
+        }
+    }
+}

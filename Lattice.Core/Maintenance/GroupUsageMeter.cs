@@ -1,0 +1,45 @@
+using System.Runtime.CompilerServices;
+using Lattice.Core.Balancing;
+using Lattice.Core.Groups;
+using Lattice.Core.Replication;
+using Lattice.Core.Storage;
+
+namespace Lattice.Core.Maintenance;
+
+/// <summary>Measures size and load of a node's replicas on request, at most every few seconds. Thread-safe.</summary>
+internal sealed class GroupUsageMeter(NodeCore core, IStateEngine engine, SpaceReclaimer reclaimer, TimeProvider time)
+{
+    private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan LoadWindow = TimeSpan.FromMinutes(1);
+
+    private readonly ConditionalWeakTable<Replica, Sample> _samples = [];
+
+    public GroupUsage Of(uint group)
+    {
+        if (core.Find(group) is not { } replica)
+        {
+            return default;
+        }
+
+        bool isShrinking = reclaimer.IsShrinking(group);
+        if (_samples.TryGetValue(replica, out Sample? last) && time.GetElapsedTime(last.At) < MaxAge)
+        {
+            return last.Usage with { IsShrinking = last.Usage.IsShrinking || isShrinking };
+        }
+
+        var now = new Sample(time.GetTimestamp(), replica.Counters.Busy, Environment.CpuUsage.TotalTime, default);
+        now = now with { Usage = new GroupUsage(engine.ApproximateSize(group), last is null ? 0 : MeanLoad(last, now), isShrinking) };
+        _samples.AddOrUpdate(replica, now);
+        return now.Usage;
+    }
+
+    private double MeanLoad(Sample last, Sample now)
+    {
+        // A loop also runs long if its thread waits for a core. More groups would not help then.
+        TimeSpan elapsed = time.GetElapsedTime(last.At, now.At);
+        double load = Math.Min((now.Loop - last.Loop) / elapsed, (now.Process - last.Process) / elapsed);
+        return double.Lerp(load, last.Usage.Busy, Math.Exp(-(elapsed / LoadWindow)));
+    }
+
+    private sealed record Sample(long At, TimeSpan Loop, TimeSpan Process, GroupUsage Usage);
+}

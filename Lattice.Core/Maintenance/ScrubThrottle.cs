@@ -1,0 +1,69 @@
+using Lattice.Core.Disk;
+
+namespace Lattice.Core.Maintenance;
+
+/// <summary>Limits the read rate of a scrub.</summary>
+internal sealed class ScrubThrottle(long bytesPerSecond, TimeProvider time, CancellationToken stop)
+{
+    private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(100);
+
+    private long _sliceBegan = time.GetTimestamp();
+    private long _sliceBytes;
+    private long _bytes;
+    private volatile bool _isHeld = true;
+
+    /// <summary>Whether the limit applies.</summary>
+    public bool IsHeld
+    {
+        set => _isHeld = value;
+    }
+
+    /// <summary>Bytes read in this round.</summary>
+    public long Bytes => Interlocked.Read(ref _bytes);
+
+    /// <summary>Starts a round.</summary>
+    public void Begin() => Interlocked.Exchange(ref _bytes, 0);
+
+    /// <summary>Records bytes read. Blocks if the rate is too high.</summary>
+    /// <exception cref="OperationCanceledException">The node is stopping.</exception>
+    public void Read(int count)
+    {
+        Interlocked.Add(ref _bytes, count);
+        _sliceBytes += count;
+        if (_sliceBytes < bytesPerSecond * Slice.TotalSeconds)
+        {
+            return;
+        }
+
+        stop.ThrowIfCancellationRequested();
+        while (_isHeld && bytesPerSecond > 0 && Due() is var due && due > TimeSpan.Zero)
+        {
+            // In steps, because the limit may be lifted meanwhile.
+            stop.WaitHandle.WaitOne(due < Slice ? due : Slice);
+            stop.ThrowIfCancellationRequested();
+        }
+
+        _sliceBegan = time.GetTimestamp();
+        _sliceBytes = 0;
+    }
+
+    private TimeSpan Due() => TimeSpan.FromSeconds((double)_sliceBytes / bytesPerSecond) - time.GetElapsedTime(_sliceBegan);
+}
+
+/// <summary>A file whose reads are throttled.</summary>
+internal sealed class ThrottledFile(IDiskFile file, ScrubThrottle throttle) : ReadOnlyFile
+{
+    /// <inheritdoc/>
+    public override long Length => file.Length;
+
+    /// <inheritdoc/>
+    public override int Read(long offset, Span<byte> buffer)
+    {
+        int read = file.Read(offset, buffer);
+        throttle.Read(read);
+        return read;
+    }
+
+    /// <inheritdoc/>
+    public override void Dispose() => file.Dispose();
+}

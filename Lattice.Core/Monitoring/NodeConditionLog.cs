@@ -1,0 +1,54 @@
+using Lattice.Core.Groups;
+using Microsoft.Extensions.Logging;
+
+namespace Lattice.Core.Monitoring;
+
+/// <summary>Logs once when the log stalls or recovers, and once for each peer of another cluster. Used by the tick thread.</summary>
+internal sealed partial class NodeConditionLog(NodeCore core, string directory, ILogger logger)
+{
+    private readonly HashSet<int> _strangers = [];
+    private bool _wasStalled;
+
+    public void LogChanges()
+    {
+        if (core.Stall.IsRecent != _wasStalled)
+        {
+            _wasStalled = !_wasStalled;
+            if (_wasStalled)
+            {
+                LogStalled(directory, core.Stall.Duration.TotalSeconds);
+            }
+            else
+            {
+                LogRecovered(directory);
+            }
+        }
+
+        if (core.Strangers.Any || _strangers.Count > 0)
+        {
+            IReadOnlyDictionary<int, ulong> strangers = core.Strangers.All;
+            _strangers.IntersectWith(strangers.Keys);
+            foreach ((int node, ulong cluster) in strangers.Where(peer => _strangers.Add(peer.Key)))
+            {
+                LogStranger(node, cluster, core.Identity.ClusterId);
+            }
+        }
+    }
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "The disk of {Directory} has not completed a write of the log for {Seconds:0.#} s. "
+            + "Nodes with working disks take over this node's groups. Check the disk and its file system"
+    )]
+    private partial void LogStalled(string directory, double seconds);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "The disk of {Directory} completes writes in time again")]
+    private partial void LogRecovered(string directory);
+
+    [LoggerMessage(
+        Level = LogLevel.Error,
+        Message = "Node {Node} has the data of another cluster ({Cluster:x16}, not {Own:x16}), so its messages are ignored. "
+            + "Check which backup was restored there, and the peers in its configuration file"
+    )]
+    private partial void LogStranger(int node, ulong cluster, ulong own);
+}

@@ -1,0 +1,63 @@
+using System.Text;
+using Lattice.Core.Catalog;
+using Lattice.Core.Replication;
+using Lattice.Grains.Requests;
+
+namespace Lattice.Core.Sharding;
+
+/// <summary>Changes the catalog in the system group.</summary>
+/// <param name="send">Sends a write batch to the system group.</param>
+/// <param name="pause">Completes when it is time for another attempt.</param>
+internal sealed class CatalogClient(Func<ReadOnlyMemory<byte>, Task<Outcome>> send, Func<Task> pause)
+{
+    private static readonly byte[] Key = Encoding.UTF8.GetBytes(SystemCatalog.Key);
+
+    /// <summary>Changes the catalog; repeats the change if another one was faster.</summary>
+    /// <param name="change">Returns the new catalog; null if nothing is to change.</param>
+    public async Task ChangeAsync(Func<SystemCatalog, SystemCatalog?> change)
+    {
+        while (true)
+        {
+            LatticeRecord record = await ReadRecordAsync().ConfigureAwait(false);
+            if (change(SystemCatalog.Decode(record.Value.Span)) is not { } next)
+            {
+                return;
+            }
+
+            CommandResult written = await ExecuteAsync(
+                    new Command([Condition.HasRevision(Key, record.Revision)], [Operation.Put(Key, next.Encode())])
+                )
+                .ConfigureAwait(false);
+            if (written.Status == CommandStatus.Done)
+            {
+                return;
+            }
+        }
+    }
+
+    /// <summary>Reads the current catalog. The one that this node has applied may be older.</summary>
+    public async Task<SystemCatalog> ReadAsync() => SystemCatalog.Decode((await ReadRecordAsync().ConfigureAwait(false)).Value.Span);
+
+    private async Task<LatticeRecord> ReadRecordAsync()
+    {
+        CommandResult read = await ExecuteAsync(new Command([Condition.IsAbsent(Key)], [])).ConfigureAwait(false);
+        return read.Status == CommandStatus.ConditionFailed && read.Records[0] is { } record
+            ? record
+            : throw new InvalidOperationException("The system group has no catalog.");
+    }
+
+    private async Task<CommandResult> ExecuteAsync(Command command)
+    {
+        byte[] batch = WriteBatch.Encode([command]);
+        while (true)
+        {
+            Outcome outcome = await send(batch).ConfigureAwait(false);
+            if (outcome.Kind == OutcomeKind.Done)
+            {
+                return WriteBatch.DecodeResults(outcome.Result)[0];
+            }
+
+            await pause().ConfigureAwait(false);
+        }
+    }
+}

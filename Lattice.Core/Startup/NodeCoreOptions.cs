@@ -1,0 +1,79 @@
+using Lattice.Core.Commands;
+using Lattice.Core.Log;
+using Lattice.Core.Replication;
+using Lattice.Core.Tracing;
+using Lattice.Core.Upgrade;
+
+namespace Lattice.Core.Startup;
+
+/// <summary>Settings of a node's replicas. Immutable.</summary>
+public sealed record NodeCoreOptions
+{
+    /// <summary>The node's data directory, with <c>identity</c>, <c>wal/</c> and <c>snapshots/</c>.</summary>
+    public required string DataDirectory { get; init; }
+
+    /// <summary>Directory of the state engine.</summary>
+    public string StateDirectory => Path.Combine(DataDirectory, "state");
+
+    public required int Node { get; init; }
+
+    /// <summary>Ids of all nodes in the configuration file, including this one. They can bootstrap the cluster or join it.</summary>
+    public required IReadOnlyList<int> Peers { get; init; }
+
+    public string ClusterName { get; init; } = "lattice";
+
+    /// <summary>Data groups of a new cluster (<c>[cluster] shards</c>). An existing cluster uses its catalog instead.</summary>
+    public int Shards { get; init; } = 1;
+
+    /// <summary>Nodes that store each data group of a new cluster (<c>[cluster] replicas</c>); 0: all.</summary>
+    public int Replicas { get; init; }
+
+    public ReplicaSettings Replica { get; init; } = new();
+
+    public LogOptions Log { get; init; } = new();
+
+    /// <summary>Limits of commands and queries in a new cluster. An existing cluster uses its catalog instead.</summary>
+    public StateLimits Limits { get; init; } = new();
+
+    /// <summary>Records in the node's cache (<c>cache_size</c>).</summary>
+    public int CacheSize { get; init; } = 10_000;
+
+    /// <summary>
+    /// Size in bytes at which the memtable is flushed to the engine. 4 MiB costs about 5 % of the write throughput; 8 MiB takes
+    /// 80 to 170 MiB more memory.
+    /// </summary>
+    public long MemTableBytes { get; init; } = 8 << 20;
+
+    /// <summary>Entries per group between checkpoints, and that log compaction retains (<c>snapshot_interval</c>).</summary>
+    public int SnapshotInterval { get; init; } = 10_000;
+
+    /// <summary>Snapshot files to retain (<c>keep_snapshots</c>).</summary>
+    public int KeepSnapshots { get; init; } = 5;
+
+    /// <summary>Free bytes that the data directory's volume needs for the node to accept writes (<c>reserve_mb</c>); 0: none.</summary>
+    public long ReserveBytes { get; init; }
+
+    /// <summary>
+    /// Whether the node verifies the whole state against its digests before it serves (<c>[verification] boot_check</c>).
+    /// Otherwise each record is verified at its first read, and the whole state in the background.
+    /// </summary>
+    public bool CheckStateAtBoot { get; init; } = true;
+
+    /// <summary>
+    /// Log segments above which a group is compacted up to its durable state, regardless of <see cref="SnapshotInterval"/>.
+    /// Otherwise an idle group would retain the log of the busy ones.
+    /// </summary>
+    public int MaxSegments { get; init; } = 8;
+
+    /// <summary>Feature levels that the binary supports. Only simulations set other levels than its own.</summary>
+    public LevelRange Levels { get; init; } = FeatureLevels.OfThisBinary;
+
+    /// <summary>
+    /// How long all members must run a newer version before its feature level is finalized automatically. Zero: only an operator
+    /// finalizes it.
+    /// </summary>
+    public TimeSpan FinalizeAfter { get; init; } = TimeSpan.FromDays(1);
+
+    /// <summary>Per-batch events in the causal trace, a power of two. Of all other events it keeps a quarter as many.</summary>
+    public int TraceCapacity { get; init; } = CausalTrace.DefaultCapacity;
+}

@@ -1,0 +1,34 @@
+namespace Lattice.Etcd.Mvcc;
+
+/// <param name="Key">First key.</param>
+/// <param name="End">Exclusive end. Empty: only the first key. One zero byte: no end.</param>
+internal readonly record struct EtcdRange(ByteString Key, ByteString End)
+{
+    public static ByteString Zero { get; } = ByteString.CopyFrom(0);
+
+    public bool IsSingle => End.IsEmpty;
+
+    public bool IsUnbounded => End.Span is [0];
+
+    public bool IsEmpty => !IsSingle && !Contains(Key);
+
+    public bool Contains(ByteString key) =>
+        IsSingle ? key == Key : key.Span.SequenceCompareTo(Key.Span) >= 0 && (IsUnbounded || key.Span.SequenceCompareTo(End.Span) < 0);
+}
+
+/// <summary>Orders keys by their bytes. Unlike that of <see cref="ByteString"/>, its hash is randomized.</summary>
+internal sealed class KeyComparer : IComparer<ByteString>, IEqualityComparer<ByteString>
+{
+    public static KeyComparer Instance { get; } = new();
+
+    public int Compare(ByteString? x, ByteString? y) => x!.Span.SequenceCompareTo(y!.Span);
+
+    public bool Equals(ByteString? x, ByteString? y) => x == y;
+
+    public int GetHashCode(ByteString obj)
+    {
+        var hash = new HashCode();
+        hash.AddBytes(obj.Span);
+        return hash.ToHashCode();
+    }
+}

@@ -1,0 +1,190 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Sockets;
+using Lattice.Grains.Connections;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using Orleans.Networking.Shared;
+
+namespace Lattice.Silo.Connections;
+
+/// <summary>
+/// TCP transport for Orleans. It replaces Orleans' own transport, which reads 4 KiB at a time, polls for data before each read,
+/// and hands the data to another thread.
+/// </summary>
+internal sealed partial class SocketTransport(IOptions<SocketConnectionOptions> options, ILogger<SocketTransport> logger)
+    : IConnectionListenerFactory,
+        IConnectionFactory,
+        IDisposable
+{
+    private readonly ConcurrentDictionary<Listener, bool> _listeners = new();
+    private readonly ConcurrentDictionary<SocketConnection, bool> _connections = new();
+
+    /// <summary>Registers the transport for the silo port, the gateway and connections to other silos.</summary>
+    public static void Use(IServiceCollection services)
+    {
+        foreach (
+            ServiceDescriptor orleans in services
+                .Where(s => s.ServiceType == typeof(IConnectionListenerFactory) || s.ServiceType == typeof(IConnectionFactory))
+                .ToList()
+        )
+        {
+            services.Remove(orleans);
+            services.Add(
+                new ServiceDescriptor(orleans.ServiceType, orleans.ServiceKey, typeof(SocketTransport), ServiceLifetime.Singleton)
+            );
+        }
+    }
+
+    public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
+    {
+        var listener = new Listener((IPEndPoint)endpoint, this);
+        _listeners.TryAdd(listener, true);
+
+        // The configured host name may have several addresses.
+        LogListening(listener.EndPoint);
+        return ValueTask.FromResult<IConnectionListener>(listener);
+    }
+
+    public async ValueTask<ConnectionContext> ConnectAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
+    {
+        var socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            await socket.ConnectAsync(endpoint, cancellationToken).ConfigureAwait(false);
+            return Connection(socket);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>
+    /// Closes open listeners and connections. Orleans does not stop a silo whose start failed, and the next silo in this process
+    /// could not listen.
+    /// </summary>
+    public void Dispose()
+    {
+        foreach ((Listener listener, _) in _listeners)
+        {
+            listener.Close();
+        }
+
+        foreach ((SocketConnection connection, _) in _connections)
+        {
+            connection.Abort();
+        }
+    }
+
+    private SocketConnection Connection(Socket socket)
+    {
+        SocketConnectionOptions wanted = options.Value;
+        socket.NoDelay = wanted.NoDelay;
+        if (wanted.KeepAlive)
+        {
+            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, wanted.KeepAliveTimeSeconds);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, wanted.KeepAliveIntervalSeconds);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, wanted.KeepAliveRetryCount);
+        }
+
+        var connection = new SocketConnection(socket);
+        _connections.TryAdd(connection, true);
+        connection.ConnectionClosed.Register(() => _connections.TryRemove(connection, out _));
+        return connection;
+    }
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "Listening at {Address}")]
+    private partial void LogListening(EndPoint address);
+
+    private sealed class Listener : IConnectionListener
+    {
+        private const int Backlog = 512;
+        private static readonly TimeSpan WhenFull = TimeSpan.FromMilliseconds(100);
+
+        private readonly SocketTransport _transport;
+        private readonly Socket _listening;
+
+        public Listener(IPEndPoint endpoint, SocketTransport transport)
+        {
+            _transport = transport;
+            _listening = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+            try
+            {
+                // A restarted node can bind its port while connections of the previous process are in TIME_WAIT.
+                _listening.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, true);
+                if (endpoint.Address.Equals(IPAddress.IPv6Any))
+                {
+                    _listening.DualMode = true;
+                }
+
+                _listening.Bind(endpoint);
+                _listening.Listen(Backlog);
+            }
+            catch (Exception e)
+            {
+                _listening.Dispose();
+                throw e is SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse }
+                    ? new AddressInUseException(e.Message, e)
+                    : e;
+            }
+
+            EndPoint = _listening.LocalEndPoint!;
+        }
+
+        public EndPoint EndPoint { get; }
+
+        public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
+        {
+            while (true)
+            {
+                Socket socket;
+                try
+                {
+                    socket = await _listening.AcceptAsync(cancellationToken).ConfigureAwait(false);
+                }
+                catch (Exception e) when (e is ObjectDisposedException or SocketException { SocketErrorCode: SocketError.OperationAborted })
+                {
+                    // The listener is closed.
+                    return null;
+                }
+                catch (SocketException e) when (e.SocketErrorCode is SocketError.TooManyOpenSockets)
+                {
+                    // Connections wait in the backlog until the process may open files again. Until then, every attempt fails
+                    // immediately.
+                    await Task.Delay(WhenFull, cancellationToken).ConfigureAwait(false);
+                    continue;
+                }
+                catch (SocketException)
+                {
+                    // The client has already disconnected.
+                    continue;
+                }
+
+                try
+                {
+                    return _transport.Connection(socket);
+                }
+                catch (Exception e) when (e is SocketException or IOException)
+                {
+                    // The client has disconnected in the meantime.
+                    socket.Dispose();
+                }
+            }
+        }
+
+        public ValueTask UnbindAsync(CancellationToken cancellationToken = default)
+        {
+            Close();
+            return ValueTask.CompletedTask;
+        }
+
+        public void Close() => _listening.Dispose();
+
+        public ValueTask DisposeAsync() => UnbindAsync();
+    }
+}

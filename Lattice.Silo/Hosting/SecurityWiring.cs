@@ -1,0 +1,114 @@
+using Lattice.Core.Hosting;
+using Lattice.Node.Hosting;
+using Lattice.Protocol.Tls;
+using Lattice.Silo.Configuration;
+using Lattice.Silo.Requests;
+using Lattice.Silo.Security;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Orleans.Configuration;
+
+namespace Lattice.Silo.Hosting;
+
+/// <summary>Configures authentication and TLS of a silo from <c>[security]</c>.</summary>
+internal static partial class SecurityWiring
+{
+    public static void Configure(ISiloBuilder silo, SecuritySettings security)
+    {
+        silo.Services.AddSingleton<GatewayCallers>();
+        silo.Services.AddSingleton<ClusterAddresses>();
+        silo.Services.AddSingleton<GatewayGuard>();
+        silo.Services.AddSingleton<RequestReceiver>();
+        silo.Services.AddSingleton<INodeCredentials>(services => new NodeCredentials(
+            security,
+            services.GetRequiredService<NodeInfo>(),
+            services.GetRequiredService<TimeProvider>(),
+            services.GetService<TokenStore>()
+        ));
+        silo.Services.AddHostedService<SecurityWarnings>();
+        GuardConnections(silo, security);
+        if (security.TokensFile.Length > 0)
+        {
+            silo.Services.AddSingleton(new TokenFile(security.TokensFile));
+
+            silo.Services.AddSingleton(services =>
+            {
+                // The replicas are opened after the file is validated.
+                var host = new Lazy<ReplicaHost>(services.GetRequiredService<ReplicaHost>);
+                return new TokenStore(
+                    services.GetRequiredService<TokenFile>(),
+                    services.GetRequiredService<TimeProvider>(),
+                    services.GetRequiredService<ILogger<TokenStore>>(),
+                    () => host.Value.Tokens
+                );
+            });
+            silo.Services.AddHostedService<TokenFileWatch>();
+            silo.Services.AddSingleton<RefusalAudit>();
+            silo.Services.AddSingleton<TokenAuthorizer>();
+            silo.Services.AddHostedService(services => services.GetRequiredService<RefusalAudit>());
+            silo.AddIncomingGrainCallFilter<AccessFilter>();
+        }
+
+        silo.Configure<SiloConnectionOptions>(o =>
+        {
+            o.ConfigureGatewayInboundConnection(connection => connection.UseMiddleware<RequestReceiver>());
+
+            // Required even without authentication, because some invalid messages would end the process.
+            o.ConfigureGatewayInboundConnection(connection => connection.UseMiddleware<GatewayGuard>());
+        });
+    }
+
+    /// <summary>Encrypts the silo's connections and requires the cluster's secret, also on silos that are no nodes.</summary>
+    public static void GuardConnections(ISiloBuilder silo, SecuritySettings security)
+    {
+        silo.Services.AddSingleton<AccessLog>();
+        if (security.Tls is not null)
+        {
+            // First, so that TLS is the outermost layer.
+            AddTls(silo, security.Tls);
+        }
+
+        if (security.ClusterSecretFile.Length > 0)
+        {
+            silo.Services.AddSingleton(_ => ClusterSecret.Read(security.ClusterSecretFile));
+            silo.Services.AddSingleton<SiloConnectionGuard>();
+            silo.Services.AddSingleton<OutgoingSiloConnectionGuard>();
+            silo.Configure<SiloConnectionOptions>(o =>
+            {
+                o.ConfigureSiloInboundConnection(connection => connection.UseMiddleware<SiloConnectionGuard>());
+                o.ConfigureSiloOutboundConnection(connection => connection.UseMiddleware<OutgoingSiloConnectionGuard>());
+            });
+        }
+    }
+
+    /// <summary>Reads all files, so that errors are reported before the node listens.</summary>
+    public static void Check(IServiceProvider services)
+    {
+        services.GetService<TlsFiles>()?.RequireAccepted();
+        services.GetService<ClusterSecret>();
+        services.GetService<TokenStore>();
+    }
+
+    private static void AddTls(ISiloBuilder silo, TlsSettings tls)
+    {
+        silo.Services.AddSingleton(services =>
+        {
+            ILogger logger = services.GetRequiredService<ILoggerFactory>().CreateLogger(typeof(TlsFiles).FullName!);
+            return new TlsFiles(tls.CertificateFile, tls.KeyFile, tls.AuthorityFile, problem => LogNotRenewed(logger, problem));
+        });
+        silo.Services.AddSingleton<TlsEndpoints>();
+        silo.Configure<SiloConnectionOptions>(o =>
+        {
+            o.ConfigureSiloInboundConnection(c =>
+                c.ApplicationServices.GetRequiredService<TlsEndpoints>().Guard(c, TlsPeer.Node, "a connection to the port of nodes")
+            );
+            o.ConfigureSiloOutboundConnection(c => c.ApplicationServices.GetRequiredService<TlsEndpoints>().Encrypt(c));
+            o.ConfigureGatewayInboundConnection(c =>
+                c.ApplicationServices.GetRequiredService<TlsEndpoints>().Guard(c, TlsPeer.Client, "a connection to the gateway")
+            );
+        });
+    }
+
+    [LoggerMessage(Level = LogLevel.Error, Message = "{Problem} The previous certificates stay in use")]
+    private static partial void LogNotRenewed(ILogger logger, string problem);
+}

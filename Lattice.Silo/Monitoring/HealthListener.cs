@@ -1,0 +1,54 @@
+using System.Net;
+using Lattice.Silo.Configuration;
+using Lattice.Silo.Connections;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+
+namespace Lattice.Silo.Monitoring;
+
+/// <summary>
+/// Listener for <c>/health</c> only, with its own connection limit. If probes shared the endpoint for metrics and the status
+/// page, clients could exhaust its connections, and the orchestrator would restart the node.
+/// </summary>
+internal sealed class HealthListener
+{
+    private static readonly HealthListener Mark = new();
+
+    private HealthListener() { }
+
+    public static void Configure(KestrelServerOptions kestrel, NodeSettings settings)
+    {
+        (string host, int port) = HostPort.Parse(settings.HealthAddress);
+        kestrel.Listen(new IPEndPoint(HostAddress.Resolve(host), port), listen =>
+        {
+            listen.Protocols = HttpProtocols.Http1;
+            listen.Use(next =>
+                context =>
+                {
+                    context.Features.Set(Mark);
+                    return next(context);
+                }
+            );
+        });
+    }
+
+    /// <summary>Rejects all other paths on this listener.</summary>
+    public static void Restrict(WebApplication app) =>
+        app.Use(
+            (context, next) =>
+            {
+                if (
+                    context.Features.Get<HealthListener>() is null
+                    || context.Request.Path.StartsWithSegments("/health", StringComparison.Ordinal)
+                )
+                {
+                    return next(context);
+                }
+
+                context.Response.StatusCode = StatusCodes.Status404NotFound;
+                return Task.CompletedTask;
+            }
+        );
+}

@@ -1,0 +1,75 @@
+using Lattice.Core.Hosting;
+using Lattice.Core.Replication;
+using Lattice.Core.Startup;
+using Lattice.Grains.Requests;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+
+namespace Lattice.Silo.Monitoring;
+
+/// <summary>Answers the probes. A rolling restart stops the next node when this one is ready, so it must vote by then.</summary>
+internal sealed class NodeHealth(ReplicaHost host)
+{
+    // Below the default timeout of a probe in Kubernetes.
+    private static readonly TimeSpan ReadTimeout = TimeSpan.FromMilliseconds(800);
+
+    // Groups that come later begin without a vote on all their nodes at once. That must not take these out of service.
+    private volatile bool _hasCaughtUp;
+
+    public void Map(WebApplication app)
+    {
+        app.MapGet("/health/live", () => Results.Text("live"));
+        app.MapGet("/health/ready", async () =>
+            await FindObstacleAsync().ConfigureAwait(false) is { } obstacle
+                ? Results.Text(obstacle, statusCode: StatusCodes.Status503ServiceUnavailable)
+                : Results.Text("ready")
+        );
+    }
+
+    /// <summary>Returns why the node is not ready; null if it is.</summary>
+    public async Task<string?> FindObstacleAsync()
+    {
+        HostStatus status = host.Status();
+        if (host.LeaderOf(0) == 0 || !status.Catalog.IsBootstrapped)
+        {
+            return "This node knows no leader of the system group.";
+        }
+
+        if (status.LogStall > TimeSpan.Zero)
+        {
+            return "The disk of this node completes no writes.";
+        }
+
+        if (_hasCaughtUp)
+        {
+            return null;
+        }
+
+        uint[] groups = [0, .. status.Catalog.Groups.Select(g => g.Id).Where(group => status.Catalog.IsOn(group, status.Identity.Node))];
+        string?[] obstacles = await Task.WhenAll(groups.Select(group => CheckAsync(group, status.Identity))).ConfigureAwait(false);
+        string? obstacle = obstacles
+            .Append(host.Layer?.IsLoading == false ? null : "This node is loading its data.")
+            .FirstOrDefault(o => o is not null);
+        _hasCaughtUp |= obstacle is null;
+        return obstacle;
+    }
+
+    private async Task<string?> CheckAsync(uint group, NodeIdentity self)
+    {
+        if (
+            host.StatusOf(group)?.Configuration is not { } members
+            || !members.IsVoter(self.Node)
+            || !members.Accepts(self.Node, self.Incarnation)
+        )
+        {
+            return $"This node has no vote in group {group} yet.";
+        }
+
+        // A linearizable read waits until the replica has all committed entries.
+        Task<Outcome> read = host.QueryAsync(group, QueryBatch.EncodeGets([]), linearizable: true);
+        await ((Task)read).WaitAsync(ReadTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return read.IsCompleted && (await read.ConfigureAwait(false)).Kind == OutcomeKind.Done
+            ? null
+            : $"This node has not caught up in group {group} yet.";
+    }
+}
