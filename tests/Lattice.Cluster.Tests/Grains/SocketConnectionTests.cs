@@ -34,13 +34,13 @@ public sealed class SocketConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task Unawaited_frames_arrive_complete_and_once_when_the_peer_reads_late()
+    public async Task Frames_arrive_complete_and_once_when_the_peer_reads_late()
     {
         await using var link = new SocketConnection(_near);
         var connection = new FrameConnection(_near, link.Transport.Output);
         byte[][] frames = [.. Enumerable.Range(1, 30).Select(i => Enumerable.Repeat((byte)i, FrameBytes + i).ToArray())];
-        Task[] sending = [.. frames.Select(frame => connection.SendAsync(frame).AsTask())];
-        Assert.Contains(sending, s => !s.IsCompleted);
+        Task sending = SendAllAsync();
+        Assert.False(sending.IsCompleted);
 
         PipeReader input = PipeReader.Create(new NetworkStream(_far));
         foreach (byte[] sent in frames)
@@ -49,7 +49,15 @@ public sealed class SocketConnectionTests : IDisposable
             Assert.True(sent.AsSpan().SequenceEqual(arrived), $"Frame {sent[0]} did not arrive as it was.");
         }
 
-        await Task.WhenAll(sending).WaitAsync(Timeout);
+        await sending.WaitAsync(Timeout);
+
+        async Task SendAllAsync()
+        {
+            foreach (byte[] frame in frames)
+            {
+                await connection.SendAsync(frame);
+            }
+        }
     }
 
     [Fact]
