@@ -70,7 +70,9 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         WaitForMore(client, "client ");
         WaitForMore(client, "grain ");
         cluster.RunBinary(release.Binary, [], "put", "former/command", "works").AssertSucceeded();
-        Assert.Equal("works", cluster.RunBinary(release.Binary, [], "get", "former/command").Output);
+        ProcessResult read = cluster.RunBinary(release.Binary, [], "get", "former/command");
+        read.AssertSucceeded();
+        Assert.Equal("works", read.Output);
         Eventually.Holds(() => cluster.RunBinary(release.Binary, [], "status"), status => status.ExitCode == 0, Timeout, cluster.Logs);
         client.Kill();
         await (application?.StopAsync() ?? Task.CompletedTask);
