@@ -10,7 +10,7 @@ internal static class UnansweredCall
     /// </summary>
     public static bool Is(Exception e) => e is TimeoutException or OperationCanceledException || IsOfOrleans(e.GetType());
 
-    /// <summary>Observes the later failure of a call that nobody waits for.</summary>
+    /// <summary>Observes the later failure of a call that is no longer awaited.</summary>
     public static void Abandon(Task call) =>
         _ = call.ContinueWith(
             static c => c.Exception,
