@@ -18,13 +18,4 @@ internal static class DetachedTask
             return Task.Run(work);
         }
     }
-
-    /// <summary>Observes a later exception of an abandoned task, so that it does not surface as an unobserved one.</summary>
-    public static void Observe(Task? task) =>
-        _ = task?.ContinueWith(
-            static t => _ = t.Exception,
-            CancellationToken.None,
-            TaskContinuationOptions.OnlyOnFaulted | TaskContinuationOptions.ExecuteSynchronously,
-            TaskScheduler.Default
-        );
 }

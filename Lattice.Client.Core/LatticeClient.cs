@@ -234,6 +234,8 @@ public sealed partial class LatticeClient : ILatticeClient, IAsyncDisposable
         return _pool.DisposeAsync();
     }
 
+    internal ClientRuntime Runtime => _options.Runtime;
+
     internal TransactionBarrier CreateBarrier() => new(_map, _writer, _router.Value, _options);
 
     /// <summary>The first key after all keys with the prefix; empty if there is none.</summary>

@@ -1,10 +1,10 @@
-using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Grpc.Core;
 using Lattice.Etcd.Keys;
 using Lattice.Etcd.Mvcc;
 using Lattice.Etcd.Sequencing;
 using Lattice.Etcd.Storage;
+using Lattice.Protocol.Threading;
 using Microsoft.Extensions.Logging;
 
 namespace Lattice.Etcd;
@@ -32,7 +32,7 @@ internal sealed class EtcdLayer : IAsyncDisposable
         var journal = new Journal(group, options.RequestTimeout, _stopping.Token);
         Log = new FailureLog(group, logger, _stopping.Token);
         Space = new KeySpace(journal);
-        Barrier = new ReadBarrier(Space, Log, options.RequestTimeout, _stopping.Token);
+        Barrier = new ReadBarrier(Space, Log, options.RequestTimeout, group.Time, _stopping.Token);
         _sequencer = new Sequencer(group, journal, Space, options, Log);
         _forwarder = new Forwarder(group, options.RequestTimeout);
         _follower = new Follower(group, Space, Barrier, options.RequestTimeout);
@@ -138,14 +138,13 @@ internal sealed class EtcdLayer : IAsyncDisposable
 
         bool isIdempotent =
             proposal.KindCase is Proposal.KindOneofCase.Renew or Proposal.KindOneofCase.TimeToLive or Proposal.KindOneofCase.Leases;
-        long began = Stopwatch.GetTimestamp();
-        for (TimeSpan left = Options.RequestTimeout; left > TimeSpan.Zero; left = Options.RequestTimeout - Stopwatch.GetElapsedTime(began))
+        for (var retry = new RetryTimer(Group.Time, Options.RequestTimeout, cancellation); !retry.IsOver; )
         {
             int leader = Group.Leader;
             if (leader != 0)
             {
                 PendingProposal pending = (leader == Group.Node ? _sequencer.Queue : _forwarder.Queue).Add(proposal);
-                await ((Task)pending.Task).WaitAsync(left, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await pending.Task.WaitAtMostAsync(retry.Left, Group.Time, cancellation);
                 if (pending.TrySetCanceled(cancellation))
                 {
                     break;
@@ -158,7 +157,7 @@ internal sealed class EtcdLayer : IAsyncDisposable
                 }
             }
 
-            await Task.Delay(RetryDelay, cancellation);
+            await retry.NextAsync();
             if (_draining.IsCancellationRequested)
             {
                 throw Errors.Stopped;
@@ -182,7 +181,7 @@ internal sealed class EtcdLayer : IAsyncDisposable
             Task advanced = Space.Advanced.Next;
             if (Group.Leader == Group.Node && Space.Position?.Hash == request.Hash)
             {
-                await advanced.WaitAtMostAsync(Follower.PollTime, _draining.Token);
+                await advanced.WaitAtMostAsync(Follower.PollTime, Group.Time, _draining.Token);
             }
         }
 
@@ -193,7 +192,7 @@ internal sealed class EtcdLayer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _draining.CancelAsync();
-        await _loops.WaitAtMostAsync(DrainTimeout, CancellationToken.None);
+        await _loops.WaitAtMostAsync(DrainTimeout, Group.Time, CancellationToken.None);
         await _stopping.CancelAsync();
         await _loops;
         Space.Dispose();
@@ -222,7 +221,7 @@ internal sealed class EtcdLayer : IAsyncDisposable
                     catch (Exception e)
                     {
                         _ = Log.Report(e);
-                        await Task.Delay(RetryDelay, CancellationToken.None);
+                        await Task.Delay(RetryDelay, Group.Time, CancellationToken.None);
                     }
                 } while (!_draining.IsCancellationRequested);
             },

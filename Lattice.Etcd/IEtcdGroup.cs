@@ -13,6 +13,11 @@ internal interface IEtcdGroup
 
     ulong ClusterId { get; }
 
+    /// <summary>Clock of the timeouts.</summary>
+    TimeProvider Time => TimeProvider.System;
+
+    Random Random => Random.Shared;
+
     /// <summary>Position of the local replica; zero if there is none.</summary>
     (ulong Term, ulong Commit, ulong Applied) Raft { get; }
 

@@ -21,10 +21,3 @@ internal sealed class Signal
 
     public void Pulse() => Interlocked.Exchange(ref _next, null)?.SetResult();
 }
-
-internal static class TaskWaits
-{
-    /// <summary>Waits for the task, the timeout or the cancellation, and never throws.</summary>
-    public static async Task WaitAtMostAsync(this Task task, TimeSpan timeout, CancellationToken cancellation) =>
-        await task.WaitAsync(timeout, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-}

@@ -32,7 +32,7 @@ internal sealed class AdminGrain(
         _manager = new OperationManager(
             catalog.Find,
             new GrainStateStore<JournalContent>(
-                services,
+                LatticeStorage.Find(services),
                 this.GetGrainId(),
                 "operations",
                 "The journal of operations is unavailable: operations continue without it.",

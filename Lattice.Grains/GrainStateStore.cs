@@ -1,5 +1,4 @@
 using Lattice.Node.Hosting;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Storage;
 
@@ -7,7 +6,7 @@ namespace Lattice.Grains;
 
 /// <summary>Persists the state of a grain in Orleans' grain storage.</summary>
 internal sealed partial class GrainStateStore<TContent>(
-    IServiceProvider services,
+    IGrainStorage? storage,
     GrainId owner,
     string name,
     string withoutIt,
@@ -21,7 +20,6 @@ internal sealed partial class GrainStateStore<TContent>(
     // Keeps frequent status requests from querying an unavailable database.
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromSeconds(5);
 
-    private readonly IGrainStorage? _storage = services.GetKeyedService<IGrainStorage>(LatticeStorage.Name);
     private readonly SemaphoreSlim _turn = new(1);
     private GrainState<TContent> _stored = new(new TContent());
     private bool _isRead;
@@ -31,7 +29,7 @@ internal sealed partial class GrainStateStore<TContent>(
     public string? Failure { get; private set; }
 
     /// <inheritdoc/>
-    public bool MayHaveUnreadState => _storage is not null && !_isRead;
+    public bool MayHaveUnreadState => storage is not null && !_isRead;
 
     /// <inheritdoc/>
     public async Task<TContent?> ReadAsync()
@@ -41,7 +39,7 @@ internal sealed partial class GrainStateStore<TContent>(
         {
             // A separate object: a read that timed out may still complete later, and its result must be discarded.
             var read = new GrainState<TContent>(new TContent());
-            if (_isRead || !await TryAsync(() => _storage!.ReadStateAsync(name, owner, read)))
+            if (_isRead || !await TryAsync(() => storage!.ReadStateAsync(name, owner, read)))
             {
                 return null;
             }
@@ -66,7 +64,7 @@ internal sealed partial class GrainStateStore<TContent>(
                 && await TryAsync(async () =>
                 {
                     _stored.State = content();
-                    await _storage!.WriteStateAsync(name, owner, _stored);
+                    await storage!.WriteStateAsync(name, owner, _stored);
                 });
         }
         finally
@@ -80,7 +78,7 @@ internal sealed partial class GrainStateStore<TContent>(
 
     private async Task<bool> TryAsync(Func<Task> access)
     {
-        if (_storage is null)
+        if (storage is null)
         {
             Failure = "this cluster has no grain storage for it.";
             return false;

@@ -1,3 +1,6 @@
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Storage;
+
 namespace Lattice.Grains;
 
 /// <summary>
@@ -8,4 +11,6 @@ namespace Lattice.Grains;
 internal static class LatticeStorage
 {
     public const string Name = "lattice-internal";
+
+    public static IGrainStorage? Find(IServiceProvider services) => services.GetKeyedService<IGrainStorage>(Name);
 }

@@ -15,7 +15,14 @@ internal sealed class VerifierGrains(IGrainFactory grains, IServiceProvider serv
     public ValueTask<IncidentHistory> IncidentsAsync(uint group) => Of(group).Incidents();
 
     public IStateStore<IncidentContent> OpenStore(uint group) =>
-        new GrainStateStore<IncidentContent>(services, Of(group).GetGrainId(), "incidents", WithoutStorage, time, logger);
+        new GrainStateStore<IncidentContent>(
+            LatticeStorage.Find(services),
+            Of(group).GetGrainId(),
+            "incidents",
+            WithoutStorage,
+            time,
+            logger
+        );
 
     private IVerifierGrain Of(uint group) => grains.GetGrain<IVerifierGrain>(group);
 }

@@ -22,7 +22,7 @@ internal static class NodeServices
     /// </summary>
     public static IServiceCollection AddLatticeNode(this IServiceCollection services) =>
         services
-            .AddSingleton(BackgroundTimeProvider.Shared)
+            .AddSingleton(static _ => BackgroundTimeProvider.Shared)
             .AddPeers()
             .AddTelemetry()
             .AddRouting()

@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using Lattice.Core.Consensus;
 using Lattice.Core.Disk;
 using Lattice.Core.Divergences;
-using Lattice.Core.Hosting;
 using Lattice.Core.Reports;
 using Lattice.Core.Startup;
 using Lattice.Core.Tracing;
@@ -324,10 +323,10 @@ public static class LatticeServer
             SecurityWiring.Check(app.Services);
 
             // Opened before any port, so that errors in the data are reported first.
-            ReplicaHost host = app.Services.GetRequiredService<ReplicaHost>();
+            Readiness readiness = app.Services.GetRequiredService<Readiness>();
             HealthListener.Restrict(app);
             HttpGuard.Use(app);
-            new NodeHealth(host).Map(app);
+            HealthListener.Map(app, readiness);
             MetricsEndpoint.Map(app);
             OperatorPage.Map(app, settings);
             OrleansDashboard.Map(app, settings);

@@ -1,25 +1,23 @@
 using System.Runtime.CompilerServices;
 using Lattice.Cli.Output;
 using Lattice.Client;
+using Lattice.Client.Gateways;
 using Lattice.Grains;
 
 namespace Lattice.Cli.Backup;
 
 /// <summary>A backup that is open on one node. It stays open while other nodes are read and the file is checked.</summary>
-internal sealed class BackupSource : IAsyncDisposable
+internal sealed class BackupSource(LatticeAdminClient client, ClientRuntime runtime, int node, string who) : IAsyncDisposable
 {
     // The node drops a backup whose reader is silent for a minute.
     private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(15);
 
-    private readonly LatticeAdminClient _client;
-    private readonly Guid _id = Guid.NewGuid();
+    private readonly Guid _id = runtime.NewGuid();
     private readonly CancellationTokenSource _closed = new();
     private Task _keepAlive = Task.CompletedTask;
     private long _lastPart;
 
-    public BackupSource(LatticeAdminClient client, int node) => (_client, Node) = (client, node);
-
-    public int Node { get; }
+    public int Node => node;
 
     public BackupTicket Ticket { get; private set; } = new();
 
@@ -32,8 +30,8 @@ internal sealed class BackupSource : IAsyncDisposable
     public async Task OpenAsync(uint[]? groups, CancellationToken cancellation)
     {
         Ticket = groups is null
-            ? await _client.OpenBackupAsync(Node, _id, Shell.Operator, cancellation).ConfigureAwait(false)
-            : await _client.OpenGroupBackupAsync(Node, _id, Shell.Operator, groups, cancellation).ConfigureAwait(false);
+            ? await client.OpenBackupAsync(Node, _id, who, cancellation).ConfigureAwait(false)
+            : await client.OpenGroupBackupAsync(Node, _id, who, groups, cancellation).ConfigureAwait(false);
         if (Ticket.Refusal is { } refusal)
         {
             throw new CommandFailedException(ExitCodes.Unavailable, $"No backup was made: {refusal}");
@@ -46,7 +44,7 @@ internal sealed class BackupSource : IAsyncDisposable
     public async IAsyncEnumerable<byte[]> ReadAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
         long bytes = 0;
-        Task<BackupPart>? next = _client.ReadBackupAsync(Node, _id, 0, cancellation);
+        Task<BackupPart>? next = client.ReadBackupAsync(Node, _id, 0, cancellation);
         for (long number = 0; next is not null; number++)
         {
             BackupPart part = await next.ConfigureAwait(false);
@@ -62,7 +60,7 @@ internal sealed class BackupSource : IAsyncDisposable
             Volatile.Write(ref _lastPart, number);
 
             // The next part is read while this one is written.
-            next = part.IsLast ? null : _client.ReadBackupAsync(Node, _id, number + 1, cancellation);
+            next = part.IsLast ? null : client.ReadBackupAsync(Node, _id, number + 1, cancellation);
             foreach (byte[] piece in part.Pieces)
             {
                 bytes += piece.Length;
@@ -78,7 +76,7 @@ internal sealed class BackupSource : IAsyncDisposable
         _closed.Dispose();
         try
         {
-            await _client.CloseBackupAsync(Node, _id, IsStored, CancellationToken.None).ConfigureAwait(false);
+            await client.CloseBackupAsync(Node, _id, IsStored, CancellationToken.None).ConfigureAwait(false);
         }
         catch (LatticeException)
         {
@@ -93,8 +91,8 @@ internal sealed class BackupSource : IAsyncDisposable
         {
             try
             {
-                await Task.Delay(KeepAliveInterval, _closed.Token).ConfigureAwait(false);
-                _ = await _client.ReadBackupAsync(Node, _id, Volatile.Read(ref _lastPart), _closed.Token).ConfigureAwait(false);
+                await Task.Delay(KeepAliveInterval, runtime.Time, _closed.Token).ConfigureAwait(false);
+                _ = await client.ReadBackupAsync(Node, _id, Volatile.Read(ref _lastPart), _closed.Token).ConfigureAwait(false);
             }
             catch (Exception e) when (e is LatticeException or OperationCanceledException)
             {

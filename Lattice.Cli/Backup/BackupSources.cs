@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using Lattice.Client;
 using Lattice.Client.Groups;
@@ -7,23 +6,22 @@ using Lattice.Core.Sharding;
 using Lattice.Core.Snapshots;
 using Lattice.Core.Upgrade;
 using Lattice.Grains;
+using Lattice.Node.Status;
+using Lattice.Protocol.Threading;
 
 namespace Lattice.Cli.Backup;
 
 /// <summary>The snapshots that make up one backup: that of a node, or one of each group of the cluster.</summary>
-internal sealed class BackupSources(LatticeAdminClient client) : IAsyncDisposable
+internal sealed class BackupSources(LatticeClient client, string who) : IAsyncDisposable
 {
     private const int StatusTimeoutMs = 2000;
-
-    // The moment at which slots change their group takes milliseconds.
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     private readonly List<BackupSource> _sources = [];
 
     // 0: the backup is of the cluster.
     private int _node;
 
-    public BackupDoubts Doubts { get; set; }
+    public BackupDoubts Doubts { get; private set; }
 
     private BackupTicket First => _sources[0].Ticket;
 
@@ -31,7 +29,14 @@ internal sealed class BackupSources(LatticeAdminClient client) : IAsyncDisposabl
 
     private DateTimeOffset TakenAt => _sources.Min(source => source.Ticket.TakenAt);
 
-    /// <summary>Takes the snapshots of one node, or else of the cluster. Returns their positions.</summary>
+    /// <summary>Takes the snapshots of one node, or else of the cluster, while transactions and moves are held.</summary>
+    public async Task TakeAsync(int? node, TimeSpan timeout, CancellationToken cancellation) =>
+        Doubts = await client
+            .CreateBarrier()
+            .RunAsync(() => OpenAsync(node, timeout, cancellation), timeout, cancellation)
+            .ConfigureAwait(false);
+
+    /// <summary>Takes the snapshots in place of earlier ones, and returns their positions.</summary>
     public async Task<IEnumerable<(uint Group, ulong Applied)>> OpenAsync(int? node, TimeSpan timeout, CancellationToken cancellation)
     {
         await DisposeAsync().ConfigureAwait(false);
@@ -43,10 +48,10 @@ internal sealed class BackupSources(LatticeAdminClient client) : IAsyncDisposabl
     /// <summary>Takes a snapshot of each group on one node. Repeats that until the snapshots have every slot exactly once.</summary>
     private async Task OpenClusterAsync(TimeSpan timeout, CancellationToken cancellation)
     {
-        long began = Stopwatch.GetTimestamp();
+        var retry = new RetryTimer(client.Runtime.Time, timeout, cancellation);
         while (true)
         {
-            ClusterStatus status = await client.StatusAsync(StatusTimeoutMs, cancellation).ConfigureAwait(false);
+            ClusterStatus status = await client.Administration.StatusAsync(StatusTimeoutMs, cancellation).ConfigureAwait(false);
             await Task.WhenAll(Choose(status).Select(share => OpenAsync(share.Key, [.. share], cancellation))).ConfigureAwait(false);
             var coverage = new SlotCoverage(
                 _sources.SelectMany(s => s.Ticket.Groups.Select(group => group.Group).Zip(s.Ticket.Layouts)).ToDictionary()
@@ -56,7 +61,7 @@ internal sealed class BackupSources(LatticeAdminClient client) : IAsyncDisposabl
                 return;
             }
 
-            if (Stopwatch.GetElapsedTime(began) >= timeout)
+            if (retry.IsOver)
             {
                 throw new CommandFailedException(
                     ExitCodes.Unavailable,
@@ -69,7 +74,7 @@ internal sealed class BackupSources(LatticeAdminClient client) : IAsyncDisposabl
             }
 
             await DisposeAsync().ConfigureAwait(false);
-            await Task.Delay(Pause, cancellation).ConfigureAwait(false);
+            await retry.NextAsync().ConfigureAwait(false);
         }
     }
 
@@ -129,14 +134,14 @@ internal sealed class BackupSources(LatticeAdminClient client) : IAsyncDisposabl
 
         return status
             .Nodes.SelectMany(node => node.Groups.Select(replica => (node.Node, Replica: replica)))
-            .Where(r => r.Replica is { Applied: > 0, Role: not nameof(RaftRole.Removed) })
+            .Where(r => r.Replica is { Applied: > 0, RaftRole: not RaftRole.Removed })
             .GroupBy(r => r.Replica.Group)
             .OrderBy(group => group.Key)
             .Select(group =>
             {
                 // A leader of an earlier term has been replaced.
                 ulong term = group.Max(r => r.Replica.Term);
-                return group.MaxBy(r => (r.Replica.Role == nameof(RaftRole.Leader) && r.Replica.Term == term, r.Replica.Applied));
+                return group.MaxBy(r => (r.Replica.RaftRole == RaftRole.Leader && r.Replica.Term == term, r.Replica.Applied));
             })
             .GroupBy(r => r.Node, r => r.Replica.Group);
     }
@@ -152,7 +157,7 @@ internal sealed class BackupSources(LatticeAdminClient client) : IAsyncDisposabl
 
     private Task OpenAsync(int node, uint[]? groups, CancellationToken cancellation)
     {
-        _sources.Add(new BackupSource(client, node));
+        _sources.Add(new BackupSource(client.Administration, client.Runtime, node, who));
         return _sources[^1].OpenAsync(groups, cancellation);
     }
 }

@@ -92,14 +92,11 @@ internal static class BackupCommand
     {
         long began = Stopwatch.GetTimestamp();
         ClusterConnection connection = await ClusterConnection.OpenAsync(location, timeout, cancellation).ConfigureAwait(false);
-        var sources = new BackupSources(connection.Administration);
+        var sources = new BackupSources(connection.Client, Shell.Operator);
         await using (connection.ConfigureAwait(false))
         await using (sources.ConfigureAwait(false))
         {
-            sources.Doubts = await connection
-                .Client.CreateBarrier()
-                .RunAsync(() => sources.OpenAsync(what.Node, timeout, cancellation), timeout, cancellation)
-                .ConfigureAwait(false);
+            await sources.TakeAsync(what.Node, timeout, cancellation).ConfigureAwait(false);
             if (sources.Doubts != BackupDoubts.None && !what.IsForced)
             {
                 throw new CommandFailedException(

@@ -1,8 +1,8 @@
 using System.CommandLine;
-using System.Diagnostics;
 using System.Net.Sockets;
 using Lattice.Cli.Cluster;
 using Lattice.Grains;
+using Lattice.Protocol.Threading;
 using Lattice.Silo.Configuration;
 
 namespace Lattice.Cli.Commands;
@@ -10,8 +10,6 @@ namespace Lattice.Cli.Commands;
 /// <summary><c>lattice stop N</c>: shuts a node down gracefully, and waits until it no longer listens.</summary>
 internal static class StopCommand
 {
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
-
     private enum PortState
     {
         Open,
@@ -72,7 +70,7 @@ internal static class StopCommand
             return ExitCodes.Success;
         }
 
-        long began = Stopwatch.GetTimestamp();
+        var poll = new RetryTimer(TimeProvider.System, timeout, cancellation);
         if (!await AskAsync(location, node, timeout, cancellation).ConfigureAwait(false))
         {
             string seen = door == PortState.Open ? $"accepts connections at {address}" : $"cannot be reached from here at {address}";
@@ -95,7 +93,7 @@ internal static class StopCommand
 
         while (await ProbeAsync(address, cancellation).ConfigureAwait(false) == PortState.Open)
         {
-            if (Stopwatch.GetElapsedTime(began) > timeout)
+            if (!await poll.NextAsync().ConfigureAwait(false))
             {
                 throw new CommandFailedException(
                     ExitCodes.Unavailable,
@@ -103,8 +101,6 @@ internal static class StopCommand
                         + "See its log. As a last resort, end its process with SIGKILL: acknowledged writes are not lost."
                 );
             }
-
-            await Task.Delay(PollInterval, cancellation).ConfigureAwait(false);
         }
 
         await shell.Out.WriteLineAsync($"Node {node} has stopped.").ConfigureAwait(false);

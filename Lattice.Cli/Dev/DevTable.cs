@@ -27,7 +27,7 @@ internal static class DevTable
             bool reachable = node.Status.Reachable;
             table.AddRow(
                 Number(node.Status.Node),
-                $"[{Colour(node.Condition)}]{node.Role}[/]",
+                $"[{Colour(node.Condition)}]{node.RoleText}[/]",
                 Markup.Escape(node.Status.Address),
                 Markup.Escape(process is null ? "" : ProcessText(process)),
                 reachable ? Number(node.Applied) : "",
@@ -47,7 +47,7 @@ internal static class DevTable
     private static string Word(NodeView node, IReadOnlyList<DevNode> nodes)
     {
         string ended = nodes.FirstOrDefault(n => n.Id == node.Status.Node)?.ExitCode is { } code ? $" (ended with {code})" : "";
-        return node.Condition == NodeCondition.CatchingUp ? $"{node.Role} catching up" : $"{node.Role}{ended}";
+        return node.Condition == NodeCondition.CatchingUp ? $"{node.RoleText} catching up" : $"{node.RoleText}{ended}";
     }
 
     private static string ProcessText(DevNode node) => node.ExitCode is { } code ? $"ended with {code}" : Number(node.Pid);

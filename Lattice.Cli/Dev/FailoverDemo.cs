@@ -158,7 +158,7 @@ internal sealed class FailoverDemo(DevCluster cluster, TextWriter output)
                     NodeView? node = v.Nodes.FirstOrDefault(n => n.Status.Node == victim.Id);
                     string line = node is not { Status.Reachable: true }
                         ? ""
-                        : $"node {victim.Id}: {node.Role}, applied {node.Applied}, lag {node.Lag}";
+                        : $"node {victim.Id}: {node.RoleText}, applied {node.Applied}, lag {node.Lag}";
                     if (line.Length > 0 && !string.Equals(line, shown, StringComparison.Ordinal))
                     {
                         Say($"  {line}");

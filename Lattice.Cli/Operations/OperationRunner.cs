@@ -5,6 +5,7 @@ using Lattice.Cli.Cluster;
 using Lattice.Client;
 using Lattice.Grains;
 using Lattice.Node.Status;
+using Lattice.Protocol.Threading;
 
 namespace Lattice.Cli.Operations;
 
@@ -15,8 +16,6 @@ namespace Lattice.Cli.Operations;
 internal sealed class OperationRunner
 {
     private const int MaxRestarts = 2;
-
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     // Planning waits a moment for groups that are electing a leader.
     private static readonly TimeSpan Attempt = TimeSpan.FromSeconds(10);
@@ -184,12 +183,13 @@ internal sealed class OperationRunner
 
     private async Task<OperationReport> WatchAsync(LatticeAdminClient client, OperationReport report, CancellationToken cancellation)
     {
+        var poll = new RetryTimer(TimeProvider.System, Timeout.InfiniteTimeSpan, cancellation);
         try
         {
             return await OperationProgress
                 .ShowAsync(_shell, report, async () =>
                 {
-                    await Task.Delay(PollInterval, cancellation).ConfigureAwait(false);
+                    await poll.NextAsync().ConfigureAwait(false);
                     return await GetReportAsync(client, report.Request, cancellation).ConfigureAwait(false);
                 })
                 .ConfigureAwait(false);

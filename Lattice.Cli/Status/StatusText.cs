@@ -20,7 +20,7 @@ internal static class StatusText
         var text = new StringBuilder();
         text.Append("Cluster").Append(view.Name.Length > 0 ? " " : "").Append(view.Name).Append(": ").Append(view.Health).Append('\n');
         text.Append(MajorityText.Of(view)).Append('\n');
-        int width = view.Nodes.Select(n => n.Role.Length).Append("Follower".Length).Max();
+        int width = view.Nodes.Select(n => n.RoleText.Length).Append("Follower".Length).Max();
         int addressWidth = view.Nodes.Select(n => n.Status.Address.Length).DefaultIfEmpty().Max();
         foreach (NodeView node in view.Nodes.Where(n => onlyNode is null || n.Status.Node == onlyNode))
         {
@@ -89,7 +89,7 @@ internal static class StatusText
     private static string WaitReason(ClusterView view, NodeView node) =>
         node switch
         {
-            { Role: "Recovering" } when !view.HasMajority && Silent(view) is [_, ..] silent =>
+            { Role: NodeRole.Recovering } when !view.HasMajority && Silent(view) is [_, ..] silent =>
                 $"waits for node {string.Join(", ", silent)}",
             _ when !view.IsBootstrapped => "waits for the others",
             _ when node.Status.Groups.Any(g => g.Leader == 0) && !view.HasMajority => "no leader",
@@ -111,7 +111,7 @@ internal static class StatusText
     {
         string line =
             $"Node {(node.Status.Node == 0 ? "?" : node.Status.Node)}: {Sign(node.Condition)} "
-            + $"{node.Role.PadRight(roleWidth)}   {node.Status.Address.PadRight(addressWidth)}";
+            + $"{node.RoleText.PadRight(roleWidth)}   {node.Status.Address.PadRight(addressWidth)}";
         if (node.Status.Reachable)
         {
             line += string.Create(

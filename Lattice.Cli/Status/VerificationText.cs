@@ -1,4 +1,5 @@
 using Lattice.Cli.Output;
+using Lattice.Core.Verification;
 using Lattice.Grains;
 using Lattice.Node.Status;
 
@@ -58,18 +59,18 @@ internal static class VerificationText
             return $"no verifier compares group {Join(missing)}";
         }
 
-        if (view.Verifiers.Where(v => v.Verdict == "NoCommonEntry").Select(v => v.Group).ToArray() is [_, ..] apart)
+        if (view.Verifiers.Where(v => v.Agreement == DigestAgreement.NoCommonEntry).Select(v => v.Group).ToArray() is [_, ..] apart)
         {
             return $"the replicas of group {Join(apart)} have no entry in common at which they could be compared";
         }
 
-        if (view.Verifiers.All(v => v.Verdict == "NothingToCompare"))
+        if (view.Verifiers.All(v => v.Agreement == DigestAgreement.NothingToCompare))
         {
             return "there are no two replicas to compare";
         }
 
         double? longest = view
-            .Verifiers.Where(v => v.Verdict is not "NothingToCompare")
+            .Verifiers.Where(v => v.Agreement is not DigestAgreement.NothingToCompare)
             .Select(v => v.AgreedAgeSeconds ?? double.PositiveInfinity)
             .Max();
         return double.IsFinite(longest.Value)

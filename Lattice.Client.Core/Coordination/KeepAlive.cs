@@ -1,4 +1,5 @@
 using Lattice.Client.Groups;
+using Lattice.Protocol.Threading;
 
 namespace Lattice.Client.Coordination;
 
@@ -39,8 +40,8 @@ internal sealed class KeepAlive : IDisposable
         _deadline = time.CreateTimer(_ => Dispose(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _renewal =
             time == TimeProvider.System
-                ? new RenewalTimer(() => DetachedTask.Observe(UrgentCalls.Start(RenewAsync)))
-                : time.CreateTimer(_ => DetachedTask.Observe(RenewAsync()), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+                ? new RenewalTimer(() => TaskWaits.Observe(UrgentCalls.Start(RenewAsync)))
+                : time.CreateTimer(_ => TaskWaits.Observe(RenewAsync()), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         Schedule(sent);
     }
 
@@ -74,7 +75,7 @@ internal sealed class KeepAlive : IDisposable
     {
         lock (_gate)
         {
-            DetachedTask.Observe(_lost.CancelAsync());
+            TaskWaits.Observe(_lost.CancelAsync());
             _deadline.Dispose();
             _renewal.Dispose();
         }

@@ -19,6 +19,8 @@ internal class ClientRuntime
     /// <summary>A random number above 0.</summary>
     public virtual ulong NextId() => (ulong)Random.Shared.NextInt64(1, long.MaxValue);
 
+    public virtual Guid NewGuid() => Guid.NewGuid();
+
     public virtual Guid NewSession(ulong applied) => WriteBatch.NewSession(applied);
 
     /// <summary>Creates a source that is cancelled after the timeout, or by the caller.</summary>

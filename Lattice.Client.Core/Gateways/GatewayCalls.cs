@@ -1,4 +1,5 @@
 using Lattice.Protocol.Calls;
+using Lattice.Protocol.Threading;
 
 namespace Lattice.Client.Gateways;
 
@@ -74,7 +75,7 @@ internal sealed class GatewayCalls(IGatewayPool pool, LatticeClientOptions optio
             {
                 gateway = next;
                 asked.Add(AskOneAsync(ask, gateway));
-                DetachedTask.Observe(asked[^1]);
+                TaskWaits.Observe(asked[^1]);
             }
             else if (pool.Refusal is { } refusal)
             {

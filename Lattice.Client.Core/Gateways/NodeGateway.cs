@@ -3,6 +3,7 @@ using Lattice.Grains;
 using Lattice.Grains.Access;
 using Lattice.Protocol.Calls;
 using Lattice.Protocol.Streams;
+using Lattice.Protocol.Threading;
 using Lattice.Protocol.Tls;
 
 namespace Lattice.Client.Gateways;
@@ -277,7 +278,7 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
     {
         lock (_gate)
         {
-            DetachedTask.Observe(_outcome.Task);
+            TaskWaits.Observe(_outcome.Task);
             _outcome.TrySetException(rejection);
             _outcome = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         }

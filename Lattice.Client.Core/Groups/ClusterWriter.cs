@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Threading;
 using Lattice.Protocol.Transactions;
 
 namespace Lattice.Client.Groups;
@@ -74,7 +75,7 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
         }
         catch (OperationCanceledException)
         {
-            DetachedTask.Observe(running);
+            TaskWaits.Observe(running);
             throw;
         }
 
@@ -167,7 +168,7 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
             }
             catch (Exception e) when (e is LatticeException or TimeoutException or OperationCanceledException or ObjectDisposedException)
             {
-                DetachedTask.Observe(resolution);
+                TaskWaits.Observe(resolution);
             }
         }
     }

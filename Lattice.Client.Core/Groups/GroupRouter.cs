@@ -3,6 +3,7 @@ using Lattice.Client.Gateways;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Changes;
+using Lattice.Protocol.Threading;
 using Polly;
 using Polly.Retry;
 
@@ -179,7 +180,7 @@ internal sealed class GroupRouter
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
-            DetachedTask.Observe(call);
+            TaskWaits.Observe(call);
             throw;
         }
         catch (LatticeAccessException e)
@@ -195,7 +196,7 @@ internal sealed class GroupRouter
         catch (Exception e)
         {
             // The attempt timed out or lost its connection. The outcome is unknown.
-            DetachedTask.Observe(call);
+            TaskWaits.Observe(call);
             gateway.Failed();
             attempt.FailedGateway = gateway;
             _leaders.TryRemove(group, out _);

@@ -2,6 +2,7 @@ using Lattice.Client.Gateways;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Streams;
+using Lattice.Protocol.Threading;
 
 namespace Lattice.Client.Groups;
 
@@ -70,7 +71,7 @@ internal sealed class ShardMap(IGatewayPool pool, GatewayCalls calls, LatticeCli
     }
 
     /// <summary>Fetches the map again in the background, for later requests.</summary>
-    public void Refresh() => DetachedTask.Observe(ShareAsync(_known, () => FetchCurrentAsync(waitMs: 0), CancellationToken.None));
+    public void Refresh() => TaskWaits.Observe(ShareAsync(_known, () => FetchCurrentAsync(waitMs: 0), CancellationToken.None));
 
     /// <summary>Repeats a read while its slots move or its keys are locked.</summary>
     public async Task<T> ReadAsync<T>(Func<Topology, Task<T>> read, CancellationToken cancellation)

@@ -1,5 +1,6 @@
 using Lattice.Grains;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Threading;
 
 namespace Lattice.Client.Groups;
 
@@ -94,7 +95,7 @@ internal sealed class TransactionBarrier(ShardMap map, ClusterWriter writer, Gro
         }
         catch (Exception e) when (e is LatticeException or TimeoutException)
         {
-            DetachedTask.Observe(all);
+            TaskWaits.Observe(all);
             return false;
         }
     }

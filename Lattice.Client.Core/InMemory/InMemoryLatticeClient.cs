@@ -4,6 +4,7 @@ using Lattice.Client.InMemory;
 using Lattice.Client.Recipes;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Threading;
 
 namespace Lattice.Client;
 
@@ -192,7 +193,7 @@ public sealed class InMemoryLatticeClient : ILatticeClient, IClientClock
                 await waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
 
-            DetachedTask.Observe(waiting);
+            TaskWaits.Observe(waiting);
         }
     }
 

@@ -4,6 +4,7 @@ using Lattice.Client.Gateways;
 using Lattice.Grains;
 using Lattice.Grains.Access;
 using Lattice.Protocol.Calls;
+using Lattice.Protocol.Threading;
 
 namespace Lattice.Client.Compatibility;
 
@@ -75,7 +76,7 @@ internal sealed class OrleansCalls(string address, IPEndPoint endpoint, LatticeC
         }
         catch (OperationCanceledException e) when (open.Ended.IsCancellationRequested)
         {
-            DetachedTask.Observe(answer);
+            TaskWaits.Observe(answer);
             throw new LatticeUnavailableException($"The connection to node {open.Node} at {Address} was lost.", e);
         }
     }

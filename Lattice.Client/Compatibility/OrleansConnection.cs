@@ -1,6 +1,7 @@
 using System.Net;
 using Lattice.Client.Gateways;
 using Lattice.Grains;
+using Lattice.Protocol.Threading;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -45,7 +46,7 @@ internal sealed class OrleansConnection : IAsyncDisposable
     {
         // Fails with the first rejection that a call or the connection reports.
         var refused = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
-        DetachedTask.Observe(refused.Task);
+        TaskWaits.Observe(refused.Task);
         var end = new CancellationTokenSource();
 
         // Until the connection is attempted, delays are local and do not count as silence of the node.
@@ -54,7 +55,7 @@ internal sealed class OrleansConnection : IAsyncDisposable
         try
         {
             Task<int> starting = StartAsync(made, deadline);
-            DetachedTask.Observe(starting);
+            TaskWaits.Observe(starting);
             Task<int> first = await Task.WhenAny(starting, refused.Task).ConfigureAwait(false);
             return new OrleansConnection(made, await first.ConfigureAwait(false), end.Token);
         }

@@ -54,6 +54,9 @@ public interface IDisk
 
     /// <summary>Capacity of that volume for an unprivileged user, in bytes: used and free space.</summary>
     long TotalBytes(string path);
+
+    /// <summary>Size of all files below a directory, in bytes; 0 if the disk does not count them.</summary>
+    long UsedBytes(string directory) => 0;
 }
 
 public enum DiskFileMode

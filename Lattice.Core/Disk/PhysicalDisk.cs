@@ -1,3 +1,5 @@
+using System.IO.Enumeration;
+
 namespace Lattice.Core.Disk;
 
 /// <summary>The file system of this machine. Stateless and thread-safe.</summary>
@@ -110,4 +112,13 @@ public sealed class PhysicalDisk : IDisk
         var volume = new DriveInfo(path);
         return volume.TotalSize - volume.TotalFreeSpace + volume.AvailableFreeSpace;
     }
+
+    /// <inheritdoc/>
+    public long UsedBytes(string directory) =>
+        // A file that is deleted during the enumeration has the length 0.
+        new FileSystemEnumerable<long>(
+            directory,
+            static (ref entry) => entry.IsDirectory ? 0 : entry.Length,
+            new EnumerationOptions { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.None }
+        ).Sum();
 }

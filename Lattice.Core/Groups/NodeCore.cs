@@ -71,7 +71,9 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
         _transport.UseLevel(_level);
         _transport.UseCluster(Identity.ClusterId);
         Stall = new LogStall(wal, options.Replica);
-        Strangers = new Strangers(options, _transport, devices.Time);
+        Strangers = new Strangers(options, _transport, devices.Time, node =>
+            Find(0)?.Status.Configuration.Incarnations.GetValueOrDefault(node) ?? 0
+        );
     }
 
     public WriteAheadLog Log { get; }

@@ -9,17 +9,21 @@ namespace Lattice.Core.Groups;
 /// The peers that have the data of another cluster, for example from its backup. Their frames are dropped. A node stops if most of its
 /// cluster's nodes agree on another id, because it is the stranger then. Thread-safe.
 /// </summary>
-internal sealed class Strangers(NodeCoreOptions options, IReplicaTransport transport, TimeProvider time)
+internal sealed class Strangers(NodeCoreOptions options, IReplicaTransport transport, TimeProvider time, Func<int, ulong> incarnationOf)
 {
     private static readonly TimeSpan ReplyInterval = TimeSpan.FromSeconds(1);
 
     // A stranger stops at once, and status has to name it until an operator looks.
-    private readonly ConcurrentDictionary<int, (ulong Cluster, long HeardAt)> _peers = new();
+    private readonly ConcurrentDictionary<int, (ulong Cluster, long HeardAt, ulong Incarnation)> _peers = new();
 
     public bool Any => !_peers.IsEmpty;
 
-    /// <summary>The peers whose last frame was of another cluster, with its id.</summary>
-    public IReadOnlyDictionary<int, ulong> All => _peers.ToDictionary(peer => peer.Key, peer => peer.Value.Cluster);
+    /// <summary>
+    /// The peers whose last frame was of another cluster, with its id. Followers get no frames from each other, so a peer also counts as
+    /// repaired when the cluster has accepted another incarnation of it.
+    /// </summary>
+    public IReadOnlyDictionary<int, ulong> All =>
+        _peers.Where(peer => peer.Value.Incarnation == incarnationOf(peer.Key)).ToDictionary(peer => peer.Key, peer => peer.Value.Cluster);
 
     /// <summary>Whether a frame has to be dropped. Ids are 0 for a node without a cluster, and for earlier versions.</summary>
     public bool IsForeign(int sender, ulong cluster, ulong own)
@@ -34,7 +38,7 @@ internal sealed class Strangers(NodeCoreOptions options, IReplicaTransport trans
         if (!isRepeated && options.Peers.Contains(sender))
         {
             // The reply is dropped in turn, but its frame tells the sender this cluster's id.
-            _peers[sender] = (cluster, time.GetTimestamp());
+            _peers[sender] = (cluster, time.GetTimestamp(), incarnationOf(sender));
             transport.Send(
                 0,
                 new Message

@@ -87,9 +87,9 @@ public sealed class NodeAdministration
         _core.Find(group)?.Do(r => r.Raft.ForceRecovery());
     }
 
-    /// <summary>Takes a view of all groups, for a backup. Blocks until all their loops have answered.</summary>
+    /// <summary>Takes a view of all groups, for a backup.</summary>
     /// <returns>The view; null: a loop did not answer in time.</returns>
-    public NodeSnapshot? TakeSnapshot() => NodeSnapshot.Take(_core, _options, _devices.Time);
+    public Task<NodeSnapshot?> TakeSnapshotAsync() => NodeSnapshot.TakeAsync(_core, _options, _devices.Time);
 
     /// <summary>Writes a snapshot file of all groups into <c>snapshots/</c> and renews <c>latest.snap</c>. Blocks.</summary>
     /// <param name="written">Called with the size of the file as it grows.</param>

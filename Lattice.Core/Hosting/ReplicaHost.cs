@@ -44,7 +44,7 @@ public sealed class ReplicaHost : IAsyncDisposable
     private ReplicaHost(ReplicaHostOptions options, ReplicaHostDevices devices)
     {
         _options = options;
-        _time = devices.Time;
+        (_time, Disk, Random) = (devices.Time, devices.Disk, devices.Random);
         _log = new ReplicaHostLog(devices.Logger, devices.Time);
         _metrics = new NodeMetrics(devices.Meter, devices.Time);
         _workers = new ReplicaWorkers(options.WorkerThreads, devices.Time, devices.Transport, Fail);
@@ -59,7 +59,7 @@ public sealed class ReplicaHost : IAsyncDisposable
                 devices.Time,
                 devices.Random,
                 devices.Transport,
-                new Scheduler(this),
+                devices.Intercept(new Scheduler(this)),
                 devices.Lamport
             )
             {
@@ -111,6 +111,13 @@ public sealed class ReplicaHost : IAsyncDisposable
         get => _core.Layer;
         set => _core.Layer = value;
     }
+
+    public IDisk Disk { get; }
+
+    public Random Random { get; }
+
+    /// <summary>Whether the replicas have stopped to answer, because the node shuts down.</summary>
+    public bool HasLeft { get; private set; }
 
     /// <summary>Operators' actions.</summary>
     public NodeAdministration Administration { get; }
@@ -361,6 +368,7 @@ public sealed class ReplicaHost : IAsyncDisposable
         }
 
         clock.Dispose();
+        HasLeft = true;
         if (!Fatal.IsCompleted)
         {
             await shutdown.ShutDownReplicasAsync().ConfigureAwait(false);

@@ -1,5 +1,6 @@
 using Lattice.Core.Disk;
 using Lattice.Core.Replication;
+using Lattice.Core.Startup;
 using Lattice.Core.Storage;
 using Lattice.Core.Telemetry;
 using Lattice.Core.Tracing;
@@ -21,4 +22,8 @@ public sealed record ReplicaHostDevices(
     ILogger Logger,
     LamportClock Lamport,
     LatticeMeter Meter
-);
+)
+{
+    /// <summary>For the simulator, which never starts the host's threads: schedules in their place, and passes the events on.</summary>
+    internal Func<INodeScheduler, INodeScheduler> Intercept { get; init; } = static scheduler => scheduler;
+}

@@ -8,6 +8,7 @@ using Lattice.Core.Sharding;
 using Lattice.Core.Snapshots;
 using Lattice.Core.Startup;
 using Lattice.Core.State;
+using Lattice.Protocol.Threading;
 
 namespace Lattice.Core.Maintenance;
 
@@ -19,12 +20,11 @@ public sealed class NodeSnapshot : IDisposable
 {
     private static readonly TimeSpan LongestWaitForReplica = TimeSpan.FromSeconds(10);
 
-    // The moment at which slots change their group takes milliseconds.
-    private const int MaxAttempts = 100;
-    private static readonly TimeSpan PauseWhileSlotsMove = TimeSpan.FromMilliseconds(50);
-
     // A new group is opened within milliseconds. A replica that waits for a snapshot may stay empty for minutes.
-    private const int AttemptsForNewReplicas = 5;
+    private static readonly TimeSpan LongestWaitForNewReplica = TimeSpan.FromMilliseconds(250);
+
+    // The moment at which slots change their group takes milliseconds.
+    private static readonly TimeSpan LongestWaitForMove = TimeSpan.FromSeconds(5);
 
     private readonly List<GroupSnapshot> _groups;
 
@@ -48,15 +48,17 @@ public sealed class NodeSnapshot : IDisposable
     public IEnumerable<ReadOnlyMemory<byte>> Parts() => SnapshotFileWriter.Parts(Info, _groups);
 
     /// <summary>
-    /// Opens snapshots of all replicas that have a state, each in its loop. Blocks; null: a loop did not respond in time, or the replicas
+    /// Opens snapshots of all replicas that have a state, each in its loop. Null: a loop did not respond in time, or the replicas
     /// are too far behind a move of slots.
     /// </summary>
-    internal static NodeSnapshot? Take(NodeCore core, NodeCoreOptions options, TimeProvider time, ulong lowestNumber = 0)
+    internal static async Task<NodeSnapshot?> TakeAsync(NodeCore core, NodeCoreOptions options, TimeProvider time, ulong lowestNumber = 0)
     {
-        for (int attempt = 1; attempt <= MaxAttempts && OpenAll(core) is [_, ..] views; attempt++)
+        var retry = new RetryTimer(time, LongestWaitForMove);
+        while (await OpenAllAsync(core, time).ConfigureAwait(false) is [_, ..] views)
         {
             SlotCoverage coverage = SlotCoverage.Of(views);
-            bool expectsMore = attempt < AttemptsForNewReplicas && coverage.Missing.Any(group => core.Catalog.IsOn(group, options.Node));
+            bool expectsMore =
+                retry.Elapsed < LongestWaitForNewReplica && coverage.Missing.Any(group => core.Catalog.IsOn(group, options.Node));
             if (coverage.IsConsistent && !expectsMore)
             {
                 ulong number = Math.Max(lowestNumber, views.Aggregate(0UL, (sum, group) => sum + group.Metadata.Position.Index));
@@ -66,7 +68,10 @@ public sealed class NodeSnapshot : IDisposable
             }
 
             views.ForEach(group => group.Dispose());
-            Thread.Sleep(PauseWhileSlotsMove);
+            if (!await retry.NextAsync().ConfigureAwait(false))
+            {
+                break;
+            }
         }
 
         return null;
@@ -87,51 +92,20 @@ public sealed class NodeSnapshot : IDisposable
         SnapshotFile.Write(disk, directory, Info, _groups, written);
 
     /// <inheritdoc/>
-    public void Dispose()
+    public void Dispose() => Retain([]);
+
+    private static async Task<List<GroupSnapshot>> OpenAllAsync(NodeCore core, TimeProvider time)
     {
-        foreach (GroupSnapshot group in _groups)
+        Task<GroupSnapshot?>[] views = [.. core.Replicas.Select(replica => core.CallAsync(replica.Group, Open, absent: null))];
+        Task<GroupSnapshot?[]> all = Task.WhenAll(views);
+        if (!await all.WaitAtMostAsync(LongestWaitForReplica, time).ConfigureAwait(false))
         {
-            group.Dispose();
-        }
-    }
-
-    private static List<GroupSnapshot> OpenAll(NodeCore core)
-    {
-        var taken = new List<GroupSnapshot>();
-        bool abandoned = false;
-        Replica[] replicas = [.. core.Replicas];
-        int waiting = replicas.Length;
-        foreach (Replica replica in replicas)
-        {
-            replica.Do(loop => Answer(loop.State), ifRetired: () => Answer(null));
+            Array.ForEach(views, view => _ = view.ContinueWith(static late => late.Result?.Dispose(), TaskScheduler.Default));
         }
 
-        lock (taken)
-        {
-            while (waiting > 0 && Monitor.Wait(taken, LongestWaitForReplica)) { }
+        return all.IsCompleted ? [.. (await all.ConfigureAwait(false)).OfType<GroupSnapshot>().OrderBy(group => group.Group)] : [];
 
-            abandoned = true;
-            if (waiting > 0)
-            {
-                taken.ForEach(group => group.Dispose());
-                return [];
-            }
-
-            return [.. taken.OrderBy(group => group.Group)];
-        }
-
-        void Answer(StateMachine? state)
-        {
-            lock (taken)
-            {
-                if (!abandoned && state is { Applied.Index: > 0 } or { Group: SystemCatalog.Group })
-                {
-                    taken.Add(state.OpenSnapshot());
-                }
-
-                waiting--;
-                Monitor.Pulse(taken);
-            }
-        }
+        static GroupSnapshot? Open(ReplicaLoop loop) =>
+            loop.State is { Applied.Index: > 0 } or { Group: SystemCatalog.Group } ? loop.State.OpenSnapshot() : null;
     }
 }

@@ -99,7 +99,10 @@ internal sealed class SnapshotFileStore
         long began = _time.GetTimestamp();
 
         // The sum of the applied indexes falls when a group leaves the node, but the newest file needs the highest number.
-        using NodeSnapshot? snapshot = NodeSnapshot.Take(_core, _options, _time, _core.Catalog.Replicas > 0 ? _lastNumber + 1 : 0);
+        using NodeSnapshot? snapshot = NodeSnapshot
+            .TakeAsync(_core, _options, _time, _core.Catalog.Replicas > 0 ? _lastNumber + 1 : 0)
+            .GetAwaiter()
+            .GetResult();
         if (snapshot is null)
         {
             return null;

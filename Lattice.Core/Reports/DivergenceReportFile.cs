@@ -17,19 +17,8 @@ public static class DivergenceReportFile
     /// Writes the report durably, replacing an existing one. Only under the default name, in a data directory, it keeps the node
     /// from starting.
     /// </summary>
-    public static void Write(IDisk disk, string directory, DivergenceReport report, string name = FileName)
-    {
-        string unfinished = Path.Combine(directory, name + ".tmp");
-        disk.Delete(unfinished);
-        using (IDiskFile file = disk.Open(unfinished, DiskFileMode.Create))
-        {
-            file.Write(0, Encoding.UTF8.GetBytes(DivergenceReportJson.Write(report) + "\n"));
-            file.Sync();
-        }
-
-        disk.Rename(unfinished, Path.Combine(directory, name));
-        disk.SyncDirectory(directory);
-    }
+    public static void Write(IDisk disk, string directory, DivergenceReport report, string name = FileName) =>
+        disk.ReplaceText(Path.Combine(directory, name), DivergenceReportJson.Write(report) + "\n");
 
     /// <param name="mistake">Why the report cannot be read, and what to do.</param>
     public static bool TryRead(

@@ -14,7 +14,6 @@ public sealed record NodeIdentity
 {
     public const string FileName = "identity";
 
-    private const string UnfinishedName = FileName + ".tmp";
     private const int Version = 1;
     private const int MaxBytes = 32 << 10;
     private const string ChecksumKey = "checksum";
@@ -48,31 +47,11 @@ public sealed record NodeIdentity
     public static NodeIdentity? Load(IDisk disk, string directory)
     {
         string path = Path.Combine(directory, FileName);
-        if (!disk.Exists(path))
-        {
-            return null;
-        }
-
-        using IDiskFile file = disk.Open(path, DiskFileMode.Read);
-        byte[] content = new byte[Math.Min(file.Length, MaxBytes)];
-        int read = file.Read(0, content);
-        return Parse(path, Encoding.UTF8.GetString(content, 0, read));
+        return disk.ReadText(path, MaxBytes) is { } text ? Parse(path, text) : null;
     }
 
     /// <summary>Writes the identity durably and atomically.</summary>
-    public void Save(IDisk disk, string directory)
-    {
-        string unfinished = Path.Combine(directory, UnfinishedName);
-        disk.Delete(unfinished);
-        using (IDiskFile file = disk.Open(unfinished, DiskFileMode.Create))
-        {
-            file.Write(0, Encoding.UTF8.GetBytes(Format()));
-            file.Sync();
-        }
-
-        disk.Rename(unfinished, Path.Combine(directory, FileName));
-        disk.SyncDirectory(directory);
-    }
+    public void Save(IDisk disk, string directory) => disk.ReplaceText(Path.Combine(directory, FileName), Format());
 
     private string Format()
     {

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using Lattice.Core.Disk;
 using Lattice.Core.Storage;
 using Lattice.Core.Upgrade;
@@ -109,7 +108,7 @@ internal sealed record StartupIdentity(NodeIdentity Identity, bool MayBootstrap)
         };
 
         // The marker is written first: an identity without a marker would mean a lost log after a crash at this point.
-        WriteMarker(devices.Disk, LogDirectory(options), incarnation);
+        devices.Disk.ReplaceText(Path.Combine(LogDirectory(options), Marker), incarnation.ToString("x16", CultureInfo.InvariantCulture));
         identity.Save(devices.Disk, options.DataDirectory);
         return new StartupIdentity(identity, MayBootstrap: isFresh && seed is null);
     }
@@ -122,38 +121,11 @@ internal sealed record StartupIdentity(NodeIdentity Identity, bool MayBootstrap)
         engine.Flush();
     }
 
-    private static ulong? ReadMarker(IDisk disk, string directory)
-    {
-        string path = Path.Combine(directory, Marker);
-        if (!disk.Exists(path))
-        {
-            return null;
-        }
-
-        using IDiskFile file = disk.Open(path, DiskFileMode.Read);
-        byte[] text = new byte[16];
-        return
-            file.Length == text.Length
-            && file.Read(0, text) == text.Length
-            && ulong.TryParse(Encoding.ASCII.GetString(text), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong value)
+    private static ulong? ReadMarker(IDisk disk, string directory) =>
+        disk.ReadText(Path.Combine(directory, Marker), maxBytes: 17) is { Length: 16 } text
+        && ulong.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong value)
             ? value
             : null;
-    }
-
-    private static void WriteMarker(IDisk disk, string directory, ulong incarnation)
-    {
-        string path = Path.Combine(directory, Marker);
-        string temporary = path + ".new";
-        disk.Delete(temporary);
-        using (IDiskFile file = disk.Open(temporary, DiskFileMode.Create))
-        {
-            file.Write(0, Encoding.ASCII.GetBytes(incarnation.ToString("x16", CultureInfo.InvariantCulture)));
-            file.Sync();
-        }
-
-        disk.Rename(temporary, path);
-        disk.SyncDirectory(directory);
-    }
 }
 
 /// <summary>A node cannot start or continue. The message contains the cause, its consequence and the remedy.</summary>

@@ -5,7 +5,7 @@ namespace Lattice.Core.Threading;
 /// one thread. .NET's own timers wake their thread about three times per due timer, which was a quarter of the activity of an idle
 /// node.
 /// </summary>
-public sealed class BackgroundTimeProvider : TimeProvider
+public class BackgroundTimeProvider : TimeProvider
 {
     /// <summary>Maximum delay of a timer.</summary>
     public static readonly TimeSpan Slack = TimeSpan.FromMilliseconds(100);
@@ -18,10 +18,10 @@ public sealed class BackgroundTimeProvider : TimeProvider
     private readonly ThreadParker _parker = new();
     private long _wakesAt = long.MaxValue;
 
-    private BackgroundTimeProvider() => new Thread(Work) { Name = "lattice-timers", IsBackground = true }.Start();
+    private protected BackgroundTimeProvider() { }
 
     /// <summary>The instance of this process.</summary>
-    public static BackgroundTimeProvider Shared { get; } = new();
+    public static BackgroundTimeProvider Shared { get; } = Start();
 
     /// <inheritdoc/>
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
@@ -29,6 +29,13 @@ public sealed class BackgroundTimeProvider : TimeProvider
         var timer = new BackgroundTimer(this, callback, state);
         timer.Change(dueTime, period);
         return timer;
+    }
+
+    private static BackgroundTimeProvider Start()
+    {
+        var provider = new BackgroundTimeProvider();
+        new Thread(provider.Work) { Name = "lattice-timers", IsBackground = true }.Start();
+        return provider;
     }
 
     private void Work()

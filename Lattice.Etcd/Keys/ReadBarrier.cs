@@ -1,7 +1,9 @@
+using Lattice.Protocol.Threading;
+
 namespace Lattice.Etcd.Keys;
 
 /// <summary>Makes reads linearizable. All reads that wait share one synchronization, which begins after their arrival.</summary>
-internal sealed class ReadBarrier(KeySpace space, FailureLog log, TimeSpan timeout, CancellationToken stopping)
+internal sealed class ReadBarrier(KeySpace space, FailureLog log, TimeSpan timeout, TimeProvider time, CancellationToken stopping)
 {
     private readonly Lock _lock = new();
     private TaskCompletionSource<Grpc.Core.Status?>? _next;
@@ -11,7 +13,7 @@ internal sealed class ReadBarrier(KeySpace space, FailureLog log, TimeSpan timeo
     {
         try
         {
-            if (await Join().WaitAsync(timeout, cancellation) is { } failure)
+            if (await Join().WaitAsync(timeout, time, cancellation) is { } failure)
             {
                 throw new Grpc.Core.RpcException(failure);
             }
@@ -25,7 +27,7 @@ internal sealed class ReadBarrier(KeySpace space, FailureLog log, TimeSpan timeo
     public async Task<bool> TryPassAsync(TimeSpan within, CancellationToken cancellation)
     {
         Task<Grpc.Core.Status?> round = Join();
-        await round.WaitAtMostAsync(within, cancellation);
+        await round.WaitAtMostAsync(within, time, cancellation);
         return round.IsCompleted && await round is null;
     }
 

@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using Lattice.Etcd.Keys;
+using Lattice.Protocol.Threading;
 
 namespace Lattice.Etcd.Sequencing;
 
@@ -12,10 +12,10 @@ internal sealed class Follower(IEtcdGroup group, KeySpace space, ReadBarrier bar
     // Without watchers, reading many entries at once costs less. Linearizable reads do not wait for this.
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
-    private long _lastContact = Stopwatch.GetTimestamp();
+    private long _lastContact = group.Time.GetTimestamp();
 
     /// <summary>Whether this node has had no contact with a leader for the timeout of a request.</summary>
-    public bool IsIsolated => Stopwatch.GetElapsedTime(Volatile.Read(ref _lastContact)) > timeout + PollTime;
+    public bool IsIsolated => group.Time.GetElapsedTime(Volatile.Read(ref _lastContact)) > timeout + PollTime;
 
     public async Task RunAsync(CancellationToken draining)
     {
@@ -25,14 +25,14 @@ internal sealed class Follower(IEtcdGroup group, KeySpace space, ReadBarrier bar
             Task change = group.LeaderChange(leader);
             if (leader == group.Node)
             {
-                Volatile.Write(ref _lastContact, Stopwatch.GetTimestamp());
+                Volatile.Write(ref _lastContact, group.Time.GetTimestamp());
                 if (space.Position is null || space.Damage is not null)
                 {
                     // Finds out whether the journal is damaged.
                     await barrier.TryPassAsync(timeout, draining);
                 }
 
-                await change.WaitAtMostAsync(PollTime, draining);
+                await change.WaitAtMostAsync(PollTime, group.Time, draining);
                 continue;
             }
 
@@ -40,13 +40,13 @@ internal sealed class Follower(IEtcdGroup group, KeySpace space, ReadBarrier bar
             bool isCurrent = before is not null && await PollAsync(leader, before.Hash, change, draining) == space.Position?.Hash;
             if (isCurrent || await barrier.TryPassAsync(timeout, draining))
             {
-                Volatile.Write(ref _lastContact, Stopwatch.GetTimestamp());
+                Volatile.Write(ref _lastContact, group.Time.GetTimestamp());
             }
 
             Task watched = space.Watchers.Added.Next;
             if (space.Watchers.Count == 0 || (!isCurrent && ReferenceEquals(before, space.Position)))
             {
-                await watched.WaitAtMostAsync(space.Position is null ? PollTime : Pause, draining);
+                await watched.WaitAtMostAsync(space.Position is null ? PollTime : Pause, group.Time, draining);
             }
         }
     }
@@ -56,7 +56,7 @@ internal sealed class Follower(IEtcdGroup group, KeySpace space, ReadBarrier bar
     {
         if (group.Send(leader, new PeerRequest { Hash = hash }.ToByteArray()) is { } call)
         {
-            await Task.WhenAny(call, change).WaitAtMostAsync(2 * PollTime, draining);
+            await Task.WhenAny(call, change).WaitAtMostAsync(2 * PollTime, group.Time, draining);
             if (call.IsCompletedSuccessfully && PeerResponse.Parser.ParseFrom((await call).Span) is { Leads: true } response)
             {
                 return response.Hash;

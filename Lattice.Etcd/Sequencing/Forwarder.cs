@@ -1,3 +1,5 @@
+using Lattice.Protocol.Threading;
+
 namespace Lattice.Etcd.Sequencing;
 
 /// <summary>Sends batches of proposals to the leader's sequencer.</summary>
@@ -43,8 +45,8 @@ internal sealed class Forwarder(IEtcdGroup group, TimeSpan timeout)
         PeerResponse? response = null;
         if (call is not null)
         {
-            await Task.WhenAny(call, change).WaitAtMostAsync(timeout, draining);
-            await call.WaitAtMostAsync(Grace, draining);
+            await Task.WhenAny(call, change).WaitAtMostAsync(timeout, group.Time, draining);
+            await call.WaitAtMostAsync(Grace, group.Time, draining);
             response = call.IsCompletedSuccessfully ? PeerResponse.Parser.ParseFrom((await call).Span) : null;
         }
 

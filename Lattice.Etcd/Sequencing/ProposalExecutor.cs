@@ -20,12 +20,12 @@ internal sealed class ProposalExecutor
     private readonly LayerOptions _options;
     private readonly FailureLog _log;
     private readonly LeaseTimers _timers;
-    private readonly ulong _member;
+    private readonly IEtcdGroup _group;
     private readonly int _maxMutationBytes;
 
-    public ProposalExecutor(Store store, int node, int maxMutationBytes, LayerOptions options, FailureLog log)
+    public ProposalExecutor(Store store, IEtcdGroup group, int maxMutationBytes, LayerOptions options, FailureLog log)
     {
-        (_store, _member, _maxMutationBytes, _options, _log) = (store, (ulong)node, maxMutationBytes, options, log);
+        (_store, _group, _maxMutationBytes, _options, _log) = (store, group, maxMutationBytes, options, log);
         _timers = new LeaseTimers(options.Time);
         foreach (Lease lease in store.Leases.Values)
         {
@@ -62,7 +62,7 @@ internal sealed class ProposalExecutor
     public void SkipAbandonedRevisions()
     {
         long revision = Math.Max(
-            (DateTime.UtcNow - DateTime.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond,
+            (_options.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond,
             _store.Latest.Revision + (1 << 20)
         );
 
@@ -135,7 +135,7 @@ internal sealed class ProposalExecutor
     {
         if (_store.Latest.Alarm == 0)
         {
-            _store.Apply(new Mutation { Alarm = _member });
+            _store.Apply(new Mutation { Alarm = (ulong)_group.Node });
             _log.QuotaExceeded(_options.QuotaBytes);
         }
 
@@ -168,7 +168,7 @@ internal sealed class ProposalExecutor
         var lease = new Lease { ID = request.ID, TTL = Math.Max(request.TTL, MinLeaseSeconds) };
         while (lease.ID == 0 || _store.Leases.ContainsKey(lease.ID))
         {
-            lease.ID = Random.Shared.NextInt64();
+            lease.ID = _group.Random.NextInt64();
         }
 
         _store.Apply(new Mutation { Grant = lease });
@@ -224,7 +224,7 @@ internal sealed class ProposalExecutor
             case (AlarmAction.Get, AlarmType.None or AlarmType.Nospace):
                 break;
             case (AlarmAction.Activate, AlarmType.Nospace):
-                member = request.MemberID == 0 ? _member : request.MemberID;
+                member = request.MemberID == 0 ? (ulong)_group.Node : request.MemberID;
                 _store.Apply(new Mutation { Alarm = member });
                 break;
             case (AlarmAction.Activate, _):

@@ -23,7 +23,7 @@ internal sealed class Sequencer(IEtcdGroup group, Journal journal, KeySpace spac
     /// <summary>Runs until the cancellation, and completes the current entry.</summary>
     public async Task RunAsync(CancellationToken draining)
     {
-        await using ITimer ticks = TimeProvider.System.CreateTimer(_ => Queue.Added.Pulse(), null, Tick, Tick);
+        await using ITimer ticks = group.Time.CreateTimer(_ => Queue.Added.Pulse(), null, Tick, Tick);
         await using CancellationTokenRegistration closing = draining.Register(Queue.Close);
         while (!draining.IsCancellationRequested)
         {
@@ -94,14 +94,14 @@ internal sealed class Sequencer(IEtcdGroup group, Journal journal, KeySpace spac
     {
         Task leaderChange = group.LeaderChange(group.Node);
         Head before = await space.CatchUpAsync(await journal.ReadHeadAsync());
-        var after = new Head(before) { Epoch = (ulong)Random.Shared.NextInt64(1, long.MaxValue) };
+        var after = new Head(before) { Epoch = (ulong)group.Random.NextInt64(1, long.MaxValue) };
         WriteStatus status = await journal.WriteAsync(before, after, []);
         if (status != WriteStatus.Executed)
         {
             return status;
         }
 
-        var executor = new ProposalExecutor(space.Store, group.Node, journal.MaxMutationBytes, options, log);
+        var executor = new ProposalExecutor(space.Store, group, journal.MaxMutationBytes, options, log);
         _epoch = new Epoch(space.Store, executor, new Checkpointer(journal, options), leaderChange) { Head = after };
         if (after.Incarnations.Count == 0 || after.Incarnations.Intersect(group.Incarnations).Any())
         {

@@ -1,7 +1,7 @@
-using System.Diagnostics;
 using System.Text;
 using Grpc.Core;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Threading;
 
 namespace Lattice.Etcd.Storage;
 
@@ -21,7 +21,6 @@ internal sealed class Journal(IEtcdGroup group, TimeSpan timeout, CancellationTo
     private const int EntryOverhead = 64;
 
     private static readonly byte[] HeadKey = Encoding.ASCII.GetBytes($"{Prefix}head");
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(20);
 
     public static int Slot { get; } = SlotHash.SlotOf(HeadKey);
 
@@ -47,7 +46,7 @@ internal sealed class Journal(IEtcdGroup group, TimeSpan timeout, CancellationTo
     public async Task<LatticeRecord?[]> ReadAsync(IReadOnlyList<ReadOnlyMemory<byte>> keys)
     {
         byte[] batch = QueryBatch.EncodeGets(keys);
-        for (long began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < timeout; await Task.Delay(RetryDelay, stopping))
+        for (var retry = new RetryTimer(group.Time, timeout, stopping); !retry.IsOver; await retry.NextAsync())
         {
             try
             {
@@ -77,7 +76,7 @@ internal sealed class Journal(IEtcdGroup group, TimeSpan timeout, CancellationTo
             [Operation.Put(HeadKey, after.ToByteArray()), .. operations]
         );
         bool mayBeExecuted = false;
-        for (long began = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(began) < timeout; await Task.Delay(RetryDelay, stopping))
+        for (var retry = new RetryTimer(group.Time, timeout, stopping); !retry.IsOver; await retry.NextAsync())
         {
             (WriteStatus status, CommandResult? result) = await group.WriteAsync(command, timeout).WaitAsync(stopping);
             mayBeExecuted |= status == WriteStatus.Unknown;

@@ -1,5 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Globalization;
+using Lattice.Core.Disk;
+using Lattice.Core.Hosting;
 using Lattice.Core.Telemetry;
 using Lattice.Node.Hosting;
 using Lattice.Node.Operations;
@@ -12,7 +14,7 @@ namespace Lattice.Node.Backup;
 /// Records the backups of this node. Each backup is an operation in the cluster's journal, which reads its progress here. A small
 /// file keeps the time of the last success so that the metric survives a restart. Backups work without this record.
 /// </summary>
-internal sealed partial class BackupHistory : IDisposable
+internal sealed partial class BackupHistory
 {
     private const string FileName = "last-backup";
     private const int Remembered = 16;
@@ -24,19 +26,26 @@ internal sealed partial class BackupHistory : IDisposable
     private readonly IOperations _operations;
     private readonly TimeProvider _time;
     private readonly ILogger<BackupHistory> _logger;
-    private readonly Meter _meter = new(LatticeMeter.Name);
+    private readonly IDisk _disk;
     private readonly string _file;
     private readonly Lock _gate = new();
     private readonly Queue<(Guid Id, NodeTask Task)> _ended = new();
     private long _lastSuccess;
 
     /// <summary>Reads the time of the last successful backup.</summary>
-    public BackupHistory(NodeInfo node, IOperations operations, TimeProvider time, ILogger<BackupHistory> logger)
+    public BackupHistory(
+        NodeInfo node,
+        ReplicaHost host,
+        IOperations operations,
+        LatticeMeter meter,
+        TimeProvider time,
+        ILogger<BackupHistory> logger
+    )
     {
-        (_node, _operations, _time, _logger) = (node, operations, time, logger);
+        (_node, _disk, _operations, _time, _logger) = (node, host.Disk, operations, time, logger);
         _file = Path.Combine(node.DataDirectory, FileName);
         _lastSuccess = ReadLastSuccess();
-        _meter.CreateObservableGauge(
+        meter.CreateObservableGauge(
             "lattice_backup_last_success_timestamp_seconds",
             LastSuccess,
             description: "Unix time of the last successful backup of this node. Absent if none is known."
@@ -83,9 +92,6 @@ internal sealed partial class BackupHistory : IDisposable
         return null;
     }
 
-    /// <inheritdoc/>
-    public void Dispose() => _meter.Dispose();
-
     private IEnumerable<Measurement<double>> LastSuccess() =>
         Interlocked.Read(ref _lastSuccess) is var known and > 0 ? [new Measurement<double>(known)] : [];
 
@@ -129,9 +135,7 @@ internal sealed partial class BackupHistory : IDisposable
         Interlocked.Exchange(ref _lastSuccess, at);
         try
         {
-            string unfinished = _file + ".tmp";
-            File.WriteAllText(unfinished, at.ToString(CultureInfo.InvariantCulture));
-            File.Move(unfinished, _file, overwrite: true);
+            _disk.ReplaceText(_file, at.ToString(CultureInfo.InvariantCulture));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -143,8 +147,7 @@ internal sealed partial class BackupHistory : IDisposable
     {
         try
         {
-            return
-                File.Exists(_file) && long.TryParse(File.ReadAllText(_file), NumberStyles.None, CultureInfo.InvariantCulture, out long at)
+            return long.TryParse(_disk.ReadText(_file, maxBytes: 20), NumberStyles.None, CultureInfo.InvariantCulture, out long at)
                 ? at
                 : 0;
         }

@@ -6,6 +6,7 @@ using Lattice.Core.Verification;
 using Lattice.Grains.Requests;
 using Lattice.Node.Hosting;
 using Lattice.Protocol.Peers;
+using Lattice.Protocol.Threading;
 using Microsoft.Extensions.Logging;
 
 namespace Lattice.Node.Backup;
@@ -15,6 +16,7 @@ internal sealed partial class BackupService(
     NodeInfo node,
     ReplicaHost host,
     BackupHistory history,
+    BackgroundWork background,
     TimeProvider time,
     ILogger<BackupService> logger
 ) : IAsyncDisposable
@@ -72,21 +74,24 @@ internal sealed partial class BackupService(
 
     private async Task<BackupTicket> BeginAsync(Guid id, string who, uint[]? groups, BackupStream? abandoned)
     {
+        if (!host.Catalog.IsBootstrapped)
+        {
+            return new BackupTicket
+            {
+                Refusal = $"Node {node.Node} has no data yet. Wait until 'lattice status' shows it as ready, or back up another node.",
+            };
+        }
+
         // Linearizable reads bring the replicas up to date. A node that is cut off is backed up as it is.
         Task<Outcome[]> reads = Task.WhenAll(
             host.Catalog.Groups.Where(group => groups?.Contains(group.Id) != false)
                 .Select(group => host.QueryAsync(group.Id, QueryBatch.EncodeGets([]), linearizable: true))
         );
-        await ((Task)reads).WaitAsync(LongestCatchUp, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        bool isCurrent = reads.IsCompleted && (await reads).All(read => read.Kind is OutcomeKind.Done or OutcomeKind.NoSuchGroup);
+        bool isCurrent =
+            await reads.WaitAtMostAsync(LongestCatchUp, time)
+            && (await reads).All(read => read.Kind is OutcomeKind.Done or OutcomeKind.NoSuchGroup);
 
-        // Waits for the groups' loops, so it must not block a thread of the silo's scheduler.
-        NodeSnapshot? snapshot = await Task.Factory.StartNew(
-            host.Administration.TakeSnapshot,
-            CancellationToken.None,
-            TaskCreationOptions.LongRunning,
-            TaskScheduler.Default
-        );
+        NodeSnapshot? snapshot = await host.Administration.TakeSnapshotAsync();
         if (abandoned is not null)
         {
             await abandoned.DisposeAsync();
@@ -120,7 +125,7 @@ internal sealed partial class BackupService(
         };
         lock (_gate)
         {
-            _current = new BackupStream(id, snapshot, time, host.ReportFatal);
+            _current = new BackupStream(id, snapshot, background, time, host.ReportFatal);
             _canRestoreCluster = isCurrent && (groups is not null || ticket.MissingGroups.Count == 0);
             _recordStart = () =>
             {

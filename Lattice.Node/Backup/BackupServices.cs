@@ -1,3 +1,4 @@
+using Lattice.Node.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Node.Backup;
@@ -5,5 +6,5 @@ namespace Lattice.Node.Backup;
 internal static class BackupServices
 {
     public static IServiceCollection AddBackup(this IServiceCollection services) =>
-        services.AddSingleton<BackupHistory>().AddSingleton<BackupService>();
+        services.AddSingleton<BackgroundWork>().AddSingleton<BackupHistory>().AddSingleton<BackupService>();
 }

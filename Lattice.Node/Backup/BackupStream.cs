@@ -1,10 +1,9 @@
-using System.Threading.Channels;
 using Lattice.Core.Maintenance;
-using Lattice.Core.Threading;
+using Lattice.Node.Hosting;
 
 namespace Lattice.Node.Backup;
 
-/// <summary>A running backup. A background thread with low CPU priority produces the parts, a few ahead of the client.</summary>
+/// <summary>A running backup. The next part is produced in the background while the client gets the present one.</summary>
 internal sealed class BackupStream : IAsyncDisposable
 {
     /// <summary>Time without a request after which the backup ends.</summary>
@@ -13,23 +12,23 @@ internal sealed class BackupStream : IAsyncDisposable
     // Below the size of .NET's large object heap.
     private const int PieceSize = 64 << 10;
     private const int PiecesOfPart = 16;
-    private const int PartsAhead = 4;
 
     private readonly NodeSnapshot _snapshot;
+    private readonly BackgroundWork _background;
     private readonly Action<Exception> _fatal;
-    private readonly Channel<BackupPart> _parts = Channel.CreateBounded<BackupPart>(PartsAhead);
-    private readonly CancellationTokenSource _stop = new();
+    private readonly IEnumerator<BackupPart> _parts;
     private readonly SemaphoreSlim _turn = new(1, 1);
-    private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ITimer _idle;
+    private Task<BackupPart> _next;
     private BackupPart? _last;
     private long _nextNumber;
 
-    public BackupStream(Guid id, NodeSnapshot snapshot, TimeProvider time, Action<Exception> fatal)
+    public BackupStream(Guid id, NodeSnapshot snapshot, BackgroundWork background, TimeProvider time, Action<Exception> fatal)
     {
-        (Id, _snapshot, _fatal) = (id, snapshot, fatal);
-        _idle = time.CreateTimer(_ => Abandon(), null, Timeout, System.Threading.Timeout.InfiniteTimeSpan);
-        new Thread(Produce) { Name = "lattice-backup", IsBackground = true }.Start();
+        (Id, _snapshot, _background, _fatal) = (id, snapshot, background, fatal);
+        _parts = Parts().GetEnumerator();
+        _next = ProduceAsync();
+        _idle = time.CreateTimer(state => _ = AbandonAsync(), null, Timeout, System.Threading.Timeout.InfiniteTimeSpan);
     }
 
     public Guid Id { get; }
@@ -38,7 +37,7 @@ internal sealed class BackupStream : IAsyncDisposable
     public long Bytes { get; private set; }
 
     /// <summary>Whether the client has disconnected.</summary>
-    public bool IsAbandoned => _stop.IsCancellationRequested;
+    public bool IsAbandoned { get; private set; }
 
     /// <summary>Reads a part: the next one, or the previous one again if its response was lost.</summary>
     public async ValueTask<BackupPart> ReadAsync(long number)
@@ -52,27 +51,21 @@ internal sealed class BackupStream : IAsyncDisposable
                 return _last;
             }
 
-            if (number != _nextNumber || _last is { IsLast: true })
+            if (IsAbandoned)
             {
-                return new BackupPart(
-                    [],
-                    IsLast: true,
-                    $"Part {number} of a backup was requested, but part {_nextNumber} is the next one. Start a new backup."
-                );
+                return Failed("The backup was cancelled. Start a new backup.");
             }
 
-            _last = await _parts.Reader.ReadAsync(_stop.Token);
+            if (number != _nextNumber || _last is { IsLast: true })
+            {
+                return Failed($"Part {number} of a backup was requested, but part {_nextNumber} is the next one. Start a new backup.");
+            }
+
+            _last = await _next;
+            _next = _last.IsLast ? _next : ProduceAsync();
             _nextNumber++;
             Bytes += _last.Pieces.Sum(piece => (long)piece.Length);
             return _last;
-        }
-        catch (OperationCanceledException)
-        {
-            return new BackupPart([], IsLast: true, "The backup was cancelled. Start a new backup.");
-        }
-        catch (ChannelClosedException e)
-        {
-            return new BackupPart([], IsLast: true, (e.InnerException ?? e).Message);
         }
         finally
         {
@@ -82,40 +75,34 @@ internal sealed class BackupStream : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _stop.CancelAsync();
-        await _ended.Task;
         await _idle.DisposeAsync();
+        await AbandonAsync();
     }
 
-    private void Abandon() => _stop.Cancel();
+    private static BackupPart Failed(string why) => new([], IsLast: true, why);
 
-    private void Produce()
+    private async Task AbandonAsync()
+    {
+        IsAbandoned = true;
+        await _turn.WaitAsync();
+        await _next;
+        _parts.Dispose();
+        _snapshot.Dispose();
+        _turn.Release();
+    }
+
+    private async Task<BackupPart> ProduceAsync()
     {
         try
         {
-            // Queued outside of the low-priority section: the write may start a thread, which would inherit the priority.
-            using IEnumerator<BackupPart> made = Parts().GetEnumerator();
-            while (BackgroundThread.Run(made.MoveNext))
-            {
-                Offer(made.Current);
-            }
-
-            _parts.Writer.Complete();
-        }
-        catch (OperationCanceledException)
-        {
-            // The client has disconnected.
+            await _background.RunAsync(_parts.MoveNext);
+            return _parts.Current;
         }
         catch (Exception e)
         {
             // Data that is unreadable or corrupt for a backup must not be served to clients either.
-            _parts.Writer.Complete(e);
             _fatal(e);
-        }
-        finally
-        {
-            _snapshot.Dispose();
-            _ended.SetResult();
+            return Failed(e.Message);
         }
     }
 
@@ -145,9 +132,8 @@ internal sealed class BackupStream : IAsyncDisposable
             }
         }
 
+        _snapshot.Dispose();
         part.Add(piece[..filled]);
         yield return new BackupPart(part, IsLast: true, Failure: null);
     }
-
-    private void Offer(BackupPart part) => _parts.Writer.WriteAsync(part, _stop.Token).AsTask().GetAwaiter().GetResult();
 }

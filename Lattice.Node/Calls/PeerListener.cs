@@ -19,7 +19,7 @@ internal sealed partial class PeerListener(
     PeerLinks links,
     PeerRoutes peers,
     DuplicateNodes duplicates,
-    SystemGroup system,
+    GroupRoutes system,
     MajorityRecovery recovery,
     NodeStatusSource status,
     ILogger<PeerListener> logger

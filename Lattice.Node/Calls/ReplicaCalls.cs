@@ -18,7 +18,7 @@ namespace Lattice.Node.Calls;
 internal sealed class ReplicaCalls(
     ReplicaHost host,
     PeerListener frames,
-    HostShards shards,
+    GroupRoutes shards,
     NodeInfo info,
     NodeStatusSource status,
     NodeDescription description,

@@ -10,15 +10,6 @@ internal static class UnansweredCall
     /// </summary>
     public static bool Is(Exception e) => e is TimeoutException or OperationCanceledException || IsOfOrleans(e.GetType());
 
-    /// <summary>Observes the later failure of a call that is no longer awaited.</summary>
-    public static void Abandon(Task call) =>
-        _ = call.ContinueWith(
-            static c => c.Exception,
-            CancellationToken.None,
-            TaskContinuationOptions.OnlyOnFaulted,
-            TaskScheduler.Default
-        );
-
     // By name, because this project does not reference Orleans.
     private static bool IsOfOrleans(Type? type) =>
         type is not null && (type.FullName == "Orleans.Runtime.OrleansException" || IsOfOrleans(type.BaseType));

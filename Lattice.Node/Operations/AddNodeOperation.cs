@@ -134,17 +134,14 @@ internal sealed class AddNodeOperation(
 
     private async Task TakeInAsync(StepProgress progress, CancellationToken cancellation)
     {
-        ulong incarnation = 0;
-        bool isKnown = await observer.WaitForAsync(
-            snapshot =>
-            {
-                incarnation = snapshot.Nodes.GetValueOrDefault(request.Node)?.Incarnation ?? 0;
-                return Task.FromResult(incarnation != 0);
-            },
-            MembershipChanges.Timeout,
-            cancellation
+        ulong IncarnationOf(ClusterSnapshot snapshot) => snapshot.Nodes.GetValueOrDefault(request.Node)?.Incarnation ?? 0;
+        ulong incarnation = IncarnationOf(
+            await observer.WaitUntilAsync(s => IncarnationOf(s) != 0, MembershipChanges.Timeout, cancellation)
         );
-        Require(isKnown ? await changes.TakeInAsync(request.Node, incarnation, progress, cancellation) : [0], "could not be added to");
+        Require(
+            incarnation != 0 ? await changes.TakeInAsync(request.Node, incarnation, progress, cancellation) : [0],
+            "could not be added to"
+        );
     }
 
     private async Task CatchUpAsync(StepProgress progress, CancellationToken cancellation)

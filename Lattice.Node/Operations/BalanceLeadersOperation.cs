@@ -21,17 +21,8 @@ internal sealed class BalanceLeadersOperation(ClusterObserver observer, Leadersh
     /// <inheritdoc/>
     public async Task<OperationPlan> PlanAsync(bool isCorrection, CancellationToken cancellation)
     {
-        IReadOnlyList<uint> leaderless = [];
-        bool isLed = await observer.WaitForAsync(
-            snapshot =>
-            {
-                leaderless = snapshot.Leaderless;
-                return Task.FromResult(leaderless.Count == 0);
-            },
-            0.4 * Timeout,
-            cancellation
-        );
-        return isLed
+        IReadOnlyList<uint> leaderless = (await observer.WaitForLeadersAsync(0.4 * Timeout, cancellation)).Leaderless;
+        return leaderless.Count == 0
             ? OperationPlan.Go
             : new OperationPlan
             {

@@ -109,7 +109,7 @@ internal sealed class Balancer(
     private static bool PlacesGroups(OperationKind kind) =>
         kind is OperationKind.RemoveNode or OperationKind.MoveGroup or OperationKind.Rebalance;
 
-    private static OperationRequest? Move(IReadOnlyList<PlacementChange> plan) =>
+    private OperationRequest? Move(IReadOnlyList<PlacementChange> plan) =>
         PlacementChanges.NextOf(plan) is [var first, .. var others] moves
             ? Request(OperationKind.Rebalance, "rebalance", others.Length == 0 ? $"{first}" : $"{first}; and {others.Length} more") with
             {
@@ -127,10 +127,17 @@ internal sealed class Balancer(
             var (group, into, why) => Request(OperationKind.MergeGroups, $"merge {group} {into}", why) with { Group = group, Into = into },
         };
 
-    private static OperationRequest Request(OperationKind kind, string title, string reason) =>
+    private Guid NewId()
+    {
+        Span<byte> id = stackalloc byte[16];
+        host.Random.NextBytes(id);
+        return new Guid(id);
+    }
+
+    private OperationRequest Request(OperationKind kind, string title, string reason) =>
         new()
         {
-            Id = Guid.NewGuid(),
+            Id = NewId(),
             Kind = kind,
             Who = Name,
             Title = title,

@@ -2,6 +2,7 @@ using Lattice.Core.Hosting;
 using Lattice.Node.Hosting;
 using Lattice.Node.Peers;
 using Lattice.Protocol.Peers;
+using Lattice.Protocol.Threading;
 
 namespace Lattice.Node.Operations;
 
@@ -9,9 +10,6 @@ namespace Lattice.Node.Operations;
 internal sealed class ClusterObserver(PeerDirectory peers, ReplicaHost host, TimeProvider time)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(700);
-
-    /// <summary>Delay between two queries.</summary>
-    internal static TimeSpan Pause { get; } = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Returns a snapshot from the nodes that respond.</summary>
     internal async Task<ClusterSnapshot> GetSnapshotAsync()
@@ -29,39 +27,88 @@ internal sealed class ClusterObserver(PeerDirectory peers, ReplicaHost host, Tim
     /// <returns>Whether the condition held in time.</returns>
     internal async Task<bool> WaitForAsync(Func<ClusterSnapshot, Task<bool>> wanted, TimeSpan within, CancellationToken cancellation)
     {
-        long began = time.GetTimestamp();
-        for (; ; )
+        for (var poll = new RetryTimer(time, within, cancellation); !await wanted(await GetSnapshotAsync()); )
         {
-            if (await wanted(await GetSnapshotAsync()))
-            {
-                return true;
-            }
-
-            if (time.GetElapsedTime(began) >= within)
+            if (!await poll.NextAsync())
             {
                 return false;
             }
+        }
 
-            await Task.Delay(Pause, time, cancellation);
+        return true;
+    }
+
+    /// <summary>Takes snapshots until a condition holds or the time is over, and returns the last one.</summary>
+    internal async Task<ClusterSnapshot> WaitUntilAsync(Func<ClusterSnapshot, bool> holds, TimeSpan within, CancellationToken cancellation)
+    {
+        ClusterSnapshot latest = null!;
+        await WaitForAsync(snapshot => Task.FromResult(holds(latest = snapshot)), within, cancellation);
+        return latest;
+    }
+
+    internal Task<ClusterSnapshot> WaitForLeadersAsync(TimeSpan within, CancellationToken cancellation) =>
+        WaitUntilAsync(static snapshot => snapshot.Leaderless.Count == 0, within, cancellation);
+
+    /// <summary>Waits until no responding node is behind. Returns false if the time is over.</summary>
+    internal async Task<bool> WaitForNodesAsync(
+        Func<ClusterSnapshot, NodeMembership, bool> isBehind,
+        StepProgress progress,
+        TimeSpan within,
+        CancellationToken cancellation
+    )
+    {
+        return HaveFollowed(await WaitUntilAsync(HaveFollowed, within, cancellation));
+
+        bool HaveFollowed(ClusterSnapshot snapshot) =>
+            progress.ReportWaiting(
+                "node",
+                [.. snapshot.Nodes.Values.Where(node => isBehind(snapshot, node)).Select(node => node.Node)],
+                snapshot.Nodes.Count
+            );
+    }
+
+    /// <summary>Calls the leader of each open group, again at an interval, until no group is open.</summary>
+    /// <param name="isOpen">Whether a group is not as wanted yet.</param>
+    /// <param name="call">Makes the call, given the open groups; false if it was not made or not answered.</param>
+    /// <returns>The groups that are still open when the time is over.</returns>
+    internal async Task<IReadOnlyList<uint>> ChangeGroupsAsync(
+        Func<GroupObservation, bool> isOpen,
+        Func<GroupObservation, IReadOnlyList<uint>, Task<bool>> call,
+        (TimeSpan Interval, TimeSpan Within) pace,
+        StepProgress progress,
+        CancellationToken cancellation
+    )
+    {
+        var asked = new Dictionary<uint, long>();
+        uint[] open = [];
+        await WaitForAsync(ChangeAsync, pace.Within, cancellation);
+        return open;
+
+        async Task<bool> ChangeAsync(ClusterSnapshot snapshot)
+        {
+            open = [.. snapshot.Groups.Where(isOpen).Select(group => group.Group)];
+            bool isDone = progress.ReportWaiting("group", open, snapshot.Groups.Count);
+            foreach (GroupObservation group in snapshot.Groups.Where(isOpen))
+            {
+                bool isDue = !asked.TryGetValue(group.Group, out long last) || time.GetElapsedTime(last) >= pace.Interval;
+                long now = time.GetTimestamp();
+                if (isDue && await call(group, open))
+                {
+                    asked[group.Group] = now;
+                }
+            }
+
+            return isDone;
         }
     }
 
-    /// <summary>Waits until all groups have a leader.</summary>
-    /// <returns>The last snapshot.</returns>
-    internal async Task<ClusterSnapshot> WaitForLeadersAsync(TimeSpan within, CancellationToken cancellation)
-    {
-        ClusterSnapshot latest = null!;
-        await WaitForAsync(
-            snapshot =>
-            {
-                latest = snapshot;
-                return Task.FromResult(snapshot.Leaderless.Count == 0);
-            },
+    /// <summary>Calls the leader of the system group until it has committed a change. Returns false if the time is over.</summary>
+    internal Task<bool> CommitAsync(Func<IOperatorCalls, ValueTask<bool>> change, TimeSpan within, CancellationToken cancellation) =>
+        WaitForAsync(
+            snapshot => peers.AskOperatorAsync(snapshot.System.Leader, change, System.Threading.Timeout.InfiniteTimeSpan),
             within,
             cancellation
         );
-        return latest;
-    }
 
     /// <summary>Calls a node.</summary>
     /// <returns>Whether it responded.</returns>

@@ -55,6 +55,9 @@ internal sealed class ClusterSnapshot
     /// <summary>Members that did not respond, or cannot vote yet.</summary>
     public IReadOnlyList<int> MissingMembers => [.. System.Members.Voters.Except(System.AvailableVoters), .. System.Members.Learners];
 
+    /// <summary>Members that did not respond.</summary>
+    public IReadOnlyList<int> SilentMembers => [.. System.Members.Voters.Concat(System.Members.Learners).Except(Nodes.Keys)];
+
     /// <summary>Why groups and slots cannot move with the versions of these nodes; null if they can.</summary>
     public string? UpgradeRefusal =>
         Nodes.Values.Any(node => node.Level < FeatureLevels.SlotMoves)

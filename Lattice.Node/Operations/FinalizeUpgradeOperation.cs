@@ -22,13 +22,8 @@ internal sealed class FinalizeUpgradeOperation(ClusterObserver observer) : IOper
     /// <inheritdoc/>
     public async Task<OperationPlan> PlanAsync(bool isCorrection, CancellationToken cancellation)
     {
-        ClusterSnapshot latest = null!;
-        await observer.WaitForAsync(
-            snapshot =>
-            {
-                latest = snapshot;
-                return Task.FromResult(snapshot.System.Leader != 0 && Silent(snapshot).Count == 0);
-            },
+        ClusterSnapshot latest = await observer.WaitUntilAsync(
+            static s => s is { System.Leader: not 0, SilentMembers: [] },
             0.4 * AgreementTimeout,
             cancellation
         );
@@ -40,7 +35,7 @@ internal sealed class FinalizeUpgradeOperation(ClusterObserver observer) : IOper
             );
         }
 
-        if (Silent(latest) is { Count: > 0 } silent)
+        if (latest.SilentMembers is { Count: > 0 } silent)
         {
             return Refused(
                 $"Node {string.Join(", ", silent)} does not respond, so its version is unknown. "
@@ -85,22 +80,9 @@ internal sealed class FinalizeUpgradeOperation(ClusterObserver observer) : IOper
     private static IEnumerable<int> Members(ClusterSnapshot snapshot) =>
         snapshot.System.Members.Voters.Concat(snapshot.System.Members.Learners);
 
-    private static List<int> Silent(ClusterSnapshot snapshot) => [.. Members(snapshot).Where(n => !snapshot.Nodes.ContainsKey(n))];
-
     private async Task RaiseAsync(StepProgress progress, CancellationToken cancellation)
     {
-        bool isRaised = await observer.WaitForAsync(
-            async snapshot =>
-            {
-                bool agreed = false;
-                return snapshot.System.Leader != 0
-                    && await observer.CallAsync(snapshot.System.Leader, async service => agreed = await service.RaiseLevel())
-                    && agreed;
-            },
-            AgreementTimeout,
-            cancellation
-        );
-        if (!isRaised)
+        if (!await observer.CommitAsync(static leader => leader.RaiseLevel(), AgreementTimeout, cancellation))
         {
             throw new OperationFailedException(
                 "The system group did not raise the feature level: a member is unreachable or runs an earlier version. "
@@ -112,23 +94,14 @@ internal sealed class FinalizeUpgradeOperation(ClusterObserver observer) : IOper
 
     private async Task FollowAsync(StepProgress progress, CancellationToken cancellation)
     {
-        bool isFollowed = await observer.WaitForAsync(
-            snapshot =>
-            {
-                int level = snapshot.Nodes.Values.Max(n => n.Level);
-                int[] behind = [.. snapshot.Nodes.Values.Where(n => n.Level < level).Select(n => n.Node)];
-                progress.Report(
-                    behind.Length == 0 ? "" : $"waiting for node {string.Join(", ", behind)}",
-                    snapshot.Nodes.Count - behind.Length,
-                    snapshot.Nodes.Count
-                );
-                progress.SetFact("level", level.ToString(CultureInfo.InvariantCulture));
-                return Task.FromResult(behind.Length == 0);
-            },
-            AgreementTimeout,
-            cancellation
-        );
-        if (!isFollowed)
+        bool IsBehind(ClusterSnapshot snapshot, NodeMembership node)
+        {
+            int level = snapshot.Nodes.Values.Max(n => n.Level);
+            progress.SetFact("level", level.ToString(CultureInfo.InvariantCulture));
+            return node.Level < level;
+        }
+
+        if (!await observer.WaitForNodesAsync(IsBehind, progress, AgreementTimeout, cancellation))
         {
             throw new OperationFailedException(
                 "The feature level is raised, but some nodes do not use it yet because they are behind or unreachable. "

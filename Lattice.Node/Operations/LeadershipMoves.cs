@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Lattice.Node.Operations;
 
 /// <summary>Transfers leaderships and waits for completion.</summary>
-internal sealed class LeadershipMoves(ClusterObserver observer, TimeProvider time)
+internal sealed class LeadershipMoves(ClusterObserver observer)
 {
     // Name of the fact that stores the previous preferred leader; 0 if none.
     private const string Before = "leaderBefore";
@@ -17,38 +17,21 @@ internal sealed class LeadershipMoves(ClusterObserver observer, TimeProvider tim
     /// <param name="within">Timeout.</param>
     /// <param name="cancellation">Cancels the transfers.</param>
     /// <returns>Groups that another node still leads.</returns>
-    public async Task<IReadOnlyList<uint>> MoveAsync(
+    public Task<IReadOnlyList<uint>> MoveAsync(
         Func<GroupObservation, int> wanted,
         StepProgress progress,
         TimeSpan within,
         CancellationToken cancellation
-    )
-    {
-        var asked = new Dictionary<uint, long>();
-        IReadOnlyList<uint> left = [];
-        await observer.WaitForAsync(
-            async snapshot =>
-            {
-                List<GroupObservation> elsewhere = [.. snapshot.Groups.Where(g => wanted(g) is not 0 and var node && g.Leader != node)];
-                left = [.. elsewhere.Select(g => g.Group)];
-                progress.Report(
-                    elsewhere.Count == 0 ? "" : $"waiting for group {string.Join(", ", left)}",
-                    snapshot.Groups.Count - elsewhere.Count,
-                    snapshot.Groups.Count
-                );
-                foreach (GroupObservation group in elsewhere.Where(g => g.Leader != 0 && IsDue(asked, g.Group)))
-                {
-                    asked[group.Group] = time.GetTimestamp();
-                    await observer.CallAsync(group.Leader, service => service.TransferLeadership(group.Group, wanted(group)));
-                }
-
-                return elsewhere.Count == 0;
-            },
-            within,
+    ) =>
+        observer.ChangeGroupsAsync(
+            group => wanted(group) is not 0 and var node && group.Leader != node,
+            async (group, _) =>
+                group.Leader != 0
+                && await observer.CallAsync(group.Leader, leader => leader.TransferLeadership(group.Group, wanted(group))),
+            (RetryInterval, within),
+            progress,
             cancellation
         );
-        return left;
-    }
 
     /// <summary>Sets the preferred leader and stores the previous one for a rollback.</summary>
     public async Task PreferAsync(int node, StepProgress progress, TimeSpan within, CancellationToken cancellation)
@@ -80,18 +63,7 @@ internal sealed class LeadershipMoves(ClusterObserver observer, TimeProvider tim
     /// <exception cref="OperationFailedException">The change was not committed.</exception>
     public async Task PreferAsync(int node, TimeSpan within, CancellationToken cancellation)
     {
-        bool isAgreed = await observer.WaitForAsync(
-            async snapshot =>
-            {
-                bool agreed = false;
-                return snapshot.System.Leader != 0
-                    && await observer.CallAsync(snapshot.System.Leader, async service => agreed = await service.PreferLeader(node))
-                    && agreed;
-            },
-            within,
-            cancellation
-        );
-        if (!isAgreed)
+        if (!await observer.CommitAsync(leader => leader.PreferLeader(node), within, cancellation))
         {
             throw new OperationFailedException(
                 "The preferred leader could not be set: the system group has no majority. 'lattice status' shows which nodes are missing. "
@@ -99,7 +71,4 @@ internal sealed class LeadershipMoves(ClusterObserver observer, TimeProvider tim
             );
         }
     }
-
-    private bool IsDue(Dictionary<uint, long> asked, uint group) =>
-        !asked.TryGetValue(group, out long last) || time.GetElapsedTime(last) >= RetryInterval;
 }

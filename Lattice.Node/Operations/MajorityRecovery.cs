@@ -3,9 +3,11 @@ using System.Text.Json;
 using Lattice.Core.Catalog;
 using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
+using Lattice.Core.Upgrade;
 using Lattice.Node.Hosting;
 using Lattice.Node.Peers;
 using Lattice.Protocol.Peers;
+using Lattice.Protocol.Threading;
 
 namespace Lattice.Node.Operations;
 
@@ -24,27 +26,23 @@ internal sealed class MajorityRecovery(
     TimeProvider time
 )
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
-
     /// <summary>Returns the plan of a forced election; null if the admin grain has to plan the operation.</summary>
     public async Task<OperationPlan?> PlanAsync(OperationRequest request)
     {
-        ClusterSnapshot? snapshot = null;
-        for (long began = time.GetTimestamp(); time.GetElapsedTime(began) < TransferLeadershipOperation.ElectionTimeout; )
+        var poll = new RetryTimer(time, TransferLeadershipOperation.ElectionTimeout);
+        while (
+            Handles(request)
+            && host.LeaderOf(SystemCatalog.Group) == 0
+            && await ObserveAsync().ConfigureAwait(false) is { System.Leader: 0 } snapshot
+        )
         {
-            if (
-                !Handles(request)
-                || host.LeaderOf(SystemCatalog.Group) != 0
-                || (snapshot = await ObserveAsync().ConfigureAwait(false)) is not { System.Leader: 0 }
-            )
+            if (!await poll.NextAsync().ConfigureAwait(false))
             {
-                return null;
+                return TransferLeadershipOperation.PlanFor(request, snapshot);
             }
-
-            await Task.Delay(Pause, time).ConfigureAwait(false);
         }
 
-        return TransferLeadershipOperation.PlanFor(request, snapshot!);
+        return null;
     }
 
     /// <summary>Forces the elections of a confirmed request, if that is necessary. The operation reports whether they succeeded.</summary>
@@ -112,11 +110,20 @@ internal sealed class MajorityRecovery(
         return answers.Any(answer => answer.Kind == OutcomeKind.Malformed) ? null : new ClusterSnapshot(responding, host.Catalog);
     }
 
-    private Task ForceAsync(GroupObservation group)
+    /// <summary>Forces an election on the most up-to-date voter of a group.</summary>
+    public async Task ForceAsync(GroupObservation group)
     {
+        int node = group.MostUpToDate(group.Members.Voters);
         byte[] id = new byte[sizeof(uint)];
         BinaryPrimitives.WriteUInt32LittleEndian(id, group.Group);
-        return AskAsync(group.MostUpToDate(group.Members.Voters), PeerRequest.ForceElection, id);
+        if (
+            (await AskAsync(node, PeerRequest.ForceElection, id).ConfigureAwait(false)).Kind != OutcomeKind.Done
+            && host.Level < FeatureLevels.SlotMoves
+        )
+        {
+            // Nodes up to version 0.2.0 know only this call.
+            await observer.CallAsync(node, former => former.ForceElection(group.Group)).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Declares the silos of the lost nodes dead, for which the remaining ones may have too few votes.</summary>

@@ -3,7 +3,7 @@ using Lattice.Protocol.Peers;
 namespace Lattice.Node.Operations;
 
 /// <summary>Changes the membership of groups and waits for completion.</summary>
-internal sealed class MembershipChanges(ClusterObserver observer, TimeProvider time)
+internal sealed class MembershipChanges(ClusterObserver observer)
 {
     // A group commits one membership change at a time. Rejected and lost proposals are repeated at this interval.
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(200);
@@ -15,51 +15,26 @@ internal sealed class MembershipChanges(ClusterObserver observer, TimeProvider t
     /// <param name="isWanted">Returns whether a group has the wanted membership.</param>
     /// <param name="ask">Proposes the change to the leader.</param>
     /// <param name="progress">Receives the progress.</param>
-    /// <param name="within">Timeout.</param>
     /// <param name="cancellation">Cancels the changes.</param>
     /// <returns>Groups without the wanted membership.</returns>
-    public async Task<IReadOnlyList<uint>> ChangeAsync(
+    public Task<IReadOnlyList<uint>> ChangeAsync(
         Func<GroupObservation, bool> isWanted,
         Func<GroupObservation, IOperatorCalls, ValueTask> ask,
         StepProgress progress,
-        TimeSpan within,
         CancellationToken cancellation
-    )
-    {
-        var asked = new Dictionary<uint, long>();
-        IReadOnlyList<uint> left = [];
-        await observer.WaitForAsync(
-            async snapshot =>
-            {
-                // The system group is changed last because it defines the membership of the cluster, so it shows an incomplete
-                // change.
-                List<GroupObservation> open =
-                [
-                    .. snapshot.Groups.Where(g => g.Leader == 0 || g.Members.IsJoint || !isWanted(g)).OrderByDescending(g => g.Group),
-                ];
-                left = [.. open.Select(g => g.Group)];
-                progress.Report(
-                    open.Count == 0 ? "" : $"waiting for group {string.Join(", ", left.Order())}",
-                    snapshot.Groups.Count - open.Count,
-                    snapshot.Groups.Count
-                );
-                foreach (
-                    GroupObservation group in open.Where(g =>
-                        g.Leader != 0 && !g.Members.IsJoint && (g.Group != 0 || open.Count == 1) && IsDue(asked, g.Group)
-                    )
-                )
-                {
-                    asked[group.Group] = time.GetTimestamp();
-                    await observer.CallAsync(group.Leader, service => ask(group, service));
-                }
-
-                return open.Count == 0 && snapshot.Nodes.Count > 0;
-            },
-            within,
+    ) =>
+        observer.ChangeGroupsAsync(
+            group => group.Leader == 0 || group.Members.IsJoint || !isWanted(group),
+            // The system group is changed last because it defines the membership of the cluster, so it shows an incomplete change.
+            async (group, open) =>
+                group.Leader != 0
+                && !group.Members.IsJoint
+                && (group.Group != 0 || open.Count == 1)
+                && await observer.CallAsync(group.Leader, leader => ask(group, leader)),
+            (RetryInterval, Timeout),
+            progress,
             cancellation
         );
-        return left;
-    }
 
     /// <summary>Clears the record of a node's removal in all groups.</summary>
     /// <returns>Groups that did not commit the change.</returns>
@@ -68,7 +43,6 @@ internal sealed class MembershipChanges(ClusterObserver observer, TimeProvider t
             group => group.IsPlaced || !group.Members.Removed.Contains(node),
             (group, service) => service.ChangeMembers(group.Group, MembershipStep.Readmit, node, 0),
             progress,
-            Timeout,
             cancellation
         );
 
@@ -79,7 +53,6 @@ internal sealed class MembershipChanges(ClusterObserver observer, TimeProvider t
             group => group.IsPlaced || group.Has(node),
             (group, service) => service.ChangeMembers(group.Group, MembershipStep.Learn, node, incarnation),
             progress,
-            Timeout,
             cancellation
         );
 
@@ -116,7 +89,4 @@ internal sealed class MembershipChanges(ClusterObserver observer, TimeProvider t
             );
         }
     }
-
-    private bool IsDue(Dictionary<uint, long> asked, uint group) =>
-        !asked.TryGetValue(group, out long last) || time.GetElapsedTime(last) >= RetryInterval;
 }

@@ -22,13 +22,8 @@ internal sealed class MoveMembershipOperation(bool toDatabase, ClusterObserver o
     /// <inheritdoc/>
     public async Task<OperationPlan> PlanAsync(bool isCorrection, CancellationToken cancellation)
     {
-        ClusterSnapshot latest = null!;
-        await observer.WaitForAsync(
-            snapshot =>
-            {
-                latest = snapshot;
-                return Task.FromResult(snapshot.System.Leader != 0 && Silent(snapshot).Count == 0 && Old(snapshot).Count == 0);
-            },
+        ClusterSnapshot latest = await observer.WaitUntilAsync(
+            static s => s is { System.Leader: not 0, SilentMembers: [] } && Old(s).Count == 0,
             NodesTimeout,
             cancellation
         );
@@ -40,7 +35,7 @@ internal sealed class MoveMembershipOperation(bool toDatabase, ClusterObserver o
             );
         }
 
-        if (Silent(latest) is { Count: > 0 } silent)
+        if (latest.SilentMembers is { Count: > 0 } silent)
         {
             return Refused(
                 $"Node {List(silent)} does not respond, and all nodes have to follow the move. "
@@ -79,9 +74,6 @@ internal sealed class MoveMembershipOperation(bool toDatabase, ClusterObserver o
 
     private static OperationPlan Refused(string why) => new() { Refusal = $"{why} Nothing was done." };
 
-    private static List<int> Silent(ClusterSnapshot snapshot) =>
-        [.. snapshot.System.Members.Voters.Concat(snapshot.System.Members.Learners).Where(n => !snapshot.Nodes.ContainsKey(n))];
-
     private static List<int> Old(ClusterSnapshot snapshot) =>
         [.. snapshot.Nodes.Values.Where(n => n.Level < FeatureLevels.MembershipInCluster).Select(n => n.Node)];
 
@@ -118,21 +110,7 @@ internal sealed class MoveMembershipOperation(bool toDatabase, ClusterObserver o
 
     private async Task FollowAsync(StepProgress progress, CancellationToken cancellation)
     {
-        bool isFollowed = await observer.WaitForAsync(
-            snapshot =>
-            {
-                int[] behind = [.. snapshot.Nodes.Values.Where(n => n.UsesDatabase != toDatabase).Select(n => n.Node)];
-                progress.Report(
-                    behind.Length == 0 ? "" : $"waiting for node {List(behind)}",
-                    snapshot.Nodes.Count - behind.Length,
-                    snapshot.Nodes.Count
-                );
-                return Task.FromResult(behind.Length == 0);
-            },
-            Timeout,
-            cancellation
-        );
-        if (!isFollowed)
+        if (!await observer.WaitForNodesAsync((_, node) => node.UsesDatabase != toDatabase, progress, Timeout, cancellation))
         {
             throw new OperationFailedException(
                 "The membership table was moved, but some nodes have not switched yet. They switch as soon as they can reach it; "

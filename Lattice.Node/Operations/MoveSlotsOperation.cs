@@ -6,6 +6,7 @@ using Lattice.Core.Consensus;
 using Lattice.Core.Hosting;
 using Lattice.Grains.Requests;
 using Lattice.Node.HomeGroups;
+using Lattice.Protocol.Threading;
 
 namespace Lattice.Node.Operations;
 
@@ -132,16 +133,18 @@ internal sealed class MoveSlotsOperation(
     {
         // After a failure of the node that planned the move, this one may not have applied it yet.
         await store.ChangeAsync(static _ => null);
-        for (long began = time.GetTimestamp(); host.Catalog.Moves.FirstOrDefault(order => order.Id == _id) is { } move; )
+        for (
+            var poll = new RetryTimer(time, MoveTimeout, cancellation);
+            host.Catalog.Moves.FirstOrDefault(order => order.Id == _id) is { } move;
+
+        )
         {
             _move = move;
-            if (time.GetElapsedTime(began) > MoveTimeout)
+            progress.Report($"moving slots from group {move.From} to group {move.To}");
+            if (!await poll.NextAsync())
             {
                 throw new OperationFailedException("The slots are still moving. 'lattice status' shows when the move is complete.");
             }
-
-            progress.Report($"moving slots from group {move.From} to group {move.To}");
-            await Task.Delay(ClusterObserver.Pause, time, cancellation);
         }
 
         progress.Report("");

@@ -1,7 +1,7 @@
 using System.Globalization;
-using Lattice.Node.Hosting;
 using Lattice.Node.Peers;
 using Lattice.Protocol.Peers;
+using Lattice.Protocol.Threading;
 
 namespace Lattice.Node.Operations;
 
@@ -14,8 +14,6 @@ internal sealed class NodeTaskOperation(
     Func<IOperatorCalls, Guid, ValueTask<NodeTask?>> ask
 ) : IOperation
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
-
     // After a restart, the node starts the task again. If it stays unresponsive, the operation fails.
     private static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(30);
 
@@ -40,7 +38,7 @@ internal sealed class NodeTaskOperation(
     /// <inheritdoc/>
     public async Task<string> RollBackAsync(StepProgress progress, CancellationToken cancellation)
     {
-        for (long began = time.GetTimestamp(); time.GetElapsedTime(began) < SilenceTimeout; await Task.Delay(Pause, time, cancellation))
+        for (var poll = new RetryTimer(time, SilenceTimeout, cancellation); !poll.IsOver; await poll.NextAsync())
         {
             if (await AskAsync(service => service.CancelTask(request.Id)) is { IsDone: true } task)
             {
@@ -59,7 +57,7 @@ internal sealed class NodeTaskOperation(
     private async Task RunAsync(StepProgress progress, CancellationToken cancellation)
     {
         long answered = time.GetTimestamp();
-        for (; ; )
+        for (var poll = new RetryTimer(time, Timeout.InfiniteTimeSpan, cancellation); ; await poll.NextAsync())
         {
             if (await AskAsync(service => ask(service, request.Id)) is { } task)
             {
@@ -88,8 +86,6 @@ internal sealed class NodeTaskOperation(
             {
                 progress.Report($"waiting for node {request.Node} to respond");
             }
-
-            await Task.Delay(Pause, time, cancellation);
         }
     }
 
@@ -101,21 +97,7 @@ internal sealed class NodeTaskOperation(
         }
     }
 
-    private async Task<NodeTask?> AskAsync(Func<IOperatorCalls, ValueTask<NodeTask?>> what)
-    {
-        if (peers.FindOperator(request.Node) is not { } service)
-        {
-            return null;
-        }
-
-        try
-        {
-            return await what(service);
-        }
-        catch (Exception e) when (UnansweredCall.Is(e))
-        {
-            // The node may be restarting. The caller limits the time without a response.
-            return null;
-        }
-    }
+    // The node may be restarting. The caller limits the time without a response.
+    private Task<NodeTask?> AskAsync(Func<IOperatorCalls, ValueTask<NodeTask?>> what) =>
+        peers.AskOperatorAsync(request.Node, what, Timeout.InfiniteTimeSpan);
 }

@@ -12,14 +12,15 @@ internal sealed class OperationCatalog(
     ReplicaHost host,
     SystemRecordStore store,
     HomeSessions sessions,
+    MajorityRecovery recovery,
     TimeProvider time
 )
 {
     /// <summary>Resource of operations that affect the whole cluster, which run one at a time.</summary>
     internal const string Cluster = "cluster";
 
-    private readonly LeadershipMoves _moves = new(observer, time);
-    private readonly MembershipChanges _changes = new(observer, time);
+    private readonly LeadershipMoves _moves = new(observer);
+    private readonly MembershipChanges _changes = new(observer);
 
     private CatalogStore Catalog => new(store);
 
@@ -44,7 +45,7 @@ internal sealed class OperationCatalog(
             OperationKind.Backup => new NodeTaskOperation(request, peers, time, "stream backup", static async (service, id) =>
                 await service.Backup(id)
             ),
-            OperationKind.TransferLeadership => new TransferLeadershipOperation(request, observer, _moves, time),
+            OperationKind.TransferLeadership => new TransferLeadershipOperation(request, observer, _moves, recovery.ForceAsync),
             OperationKind.BalanceLeaders => new BalanceLeadersOperation(observer, _moves),
             OperationKind.RemoveNode => Removal(request),
             OperationKind.FinalizeUpgrade => new FinalizeUpgradeOperation(observer),

@@ -1,5 +1,6 @@
 using Lattice.Core.Balancing;
 using Lattice.Core.Catalog;
+using Lattice.Protocol.Threading;
 
 namespace Lattice.Node.Operations;
 
@@ -9,7 +10,6 @@ internal sealed class PlacementChanges(ClusterObserver observer, CatalogStore ca
     // A busy node may miss a snapshot. A plan without it would take it for down.
     private const int Retries = 5;
 
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan MoveTimeout = TimeSpan.FromDays(2);
 
     // Maximum time without a leader, or without the node that receives a group.
@@ -86,8 +86,8 @@ internal sealed class PlacementChanges(ClusterObserver observer, CatalogStore ca
         bool waitsForAbsent = false
     )
     {
-        long began = time.GetTimestamp();
-        for (long possible = began; ; await Task.Delay(Pause, time, cancellation))
+        var poll = new RetryTimer(time, MoveTimeout, cancellation);
+        for (long possible = time.GetTimestamp(); ; await poll.NextAsync())
         {
             ClusterSnapshot snapshot = await observer.GetSnapshotAsync();
             bool IsUp(int node) => snapshot.Nodes.GetValueOrDefault(node)?.UsableBytes > 0;
@@ -103,7 +103,7 @@ internal sealed class PlacementChanges(ClusterObserver observer, CatalogStore ca
             }
 
             possible = open.Leader != 0 && open.Placement.Except(open.Members.Voters).All(IsUp) ? time.GetTimestamp() : possible;
-            if (time.GetElapsedTime(possible) > AbsenceTimeout || time.GetElapsedTime(began) > MoveTimeout)
+            if (time.GetElapsedTime(possible) > AbsenceTimeout || poll.IsOver)
             {
                 throw new OperationFailedException(
                     $"Group {open.Group} has not moved to the nodes {string.Join(", ", open.Placement)}: it has no leader, or one of them "

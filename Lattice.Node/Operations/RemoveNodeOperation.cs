@@ -38,17 +38,8 @@ internal sealed class RemoveNodeOperation(
     /// <inheritdoc/>
     public async Task<OperationPlan> PlanAsync(bool isCorrection, CancellationToken cancellation)
     {
-        ClusterSnapshot latest = null!;
-        bool isLed = await observer.WaitForAsync(
-            snapshot =>
-            {
-                latest = snapshot;
-                return Task.FromResult(snapshot.Leaderless.Count == 0 && snapshot.Groups.Count > 0);
-            },
-            ElectionTimeout,
-            cancellation
-        );
-        if (!isLed)
+        ClusterSnapshot latest = await observer.WaitForLeadersAsync(ElectionTimeout, cancellation);
+        if (latest.Leaderless.Count > 0)
         {
             return Refused(
                 $"Group {string.Join(", ", latest.Leaderless)} has no leader, and no node can be removed without a majority. "
@@ -89,16 +80,7 @@ internal sealed class RemoveNodeOperation(
     /// <inheritdoc/>
     public async Task<string> RollBackAsync(StepProgress progress, CancellationToken cancellation)
     {
-        ClusterSnapshot latest = null!;
-        await observer.WaitForAsync(
-            snapshot =>
-            {
-                latest = snapshot;
-                return Task.FromResult(snapshot.Nodes.ContainsKey(request.Node));
-            },
-            ResponseTimeout,
-            cancellation
-        );
+        ClusterSnapshot latest = await observer.WaitUntilAsync(Responds, ResponseTimeout, cancellation);
         string repeat =
             $"'lattice admin add-node {request.Node} ADDRESS' adds it again, 'lattice admin remove-node {request.Node}' removes it.";
         if (!latest.Groups.Any(g => g.Has(request.Node)))
@@ -123,6 +105,8 @@ internal sealed class RemoveNodeOperation(
     }
 
     private static OperationPlan Refused(string why) => new() { Refusal = why };
+
+    private bool Responds(ClusterSnapshot snapshot) => snapshot.Nodes.ContainsKey(request.Node);
 
     /// <summary>Returns why the remaining nodes could not continue; null if they can.</summary>
     private string? DescribeQuorumLoss(ClusterSnapshot latest)
@@ -201,7 +185,6 @@ internal sealed class RemoveNodeOperation(
             group => !group.Has(request.Node) && (group.IsPlaced || group.Members.Removed.Contains(request.Node)),
             (group, service) => service.ChangeMembers(group.Group, MembershipStep.Remove, request.Node, 0),
             progress,
-            MembershipChanges.Timeout,
             cancellation
         );
         if (left.Count > 0)
@@ -217,13 +200,9 @@ internal sealed class RemoveNodeOperation(
     private async Task StopAsync(StepProgress progress, CancellationToken cancellation)
     {
         // Sent once, since the node still responds while it shuts down. The response may be lost when its connections close.
-        bool wasThere = (await observer.GetSnapshotAsync()).Nodes.ContainsKey(request.Node);
+        bool wasThere = Responds(await observer.GetSnapshotAsync());
         await observer.CallAsync(request.Node, service => service.Leave(request.Who));
-        bool isGone = await observer.WaitForAsync(
-            snapshot => Task.FromResult(!snapshot.Nodes.ContainsKey(request.Node)),
-            StopTimeout,
-            cancellation
-        );
+        bool isGone = !Responds(await observer.WaitUntilAsync(snapshot => !Responds(snapshot), StopTimeout, cancellation));
         progress.Report(wasThere && isGone ? "" : $"it does not {(wasThere ? "stop" : "respond")}, so stop its service if it runs");
     }
 }

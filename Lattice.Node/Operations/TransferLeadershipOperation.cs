@@ -12,7 +12,7 @@ internal sealed class TransferLeadershipOperation(
     OperationRequest request,
     ClusterObserver observer,
     LeadershipMoves moves,
-    TimeProvider time
+    Func<GroupObservation, Task> force
 ) : IOperation
 {
     // A new leader is normally elected within this time after a failure.
@@ -128,31 +128,18 @@ internal sealed class TransferLeadershipOperation(
 
     private async Task ElectAsync(StepProgress progress, CancellationToken cancellation)
     {
-        var asked = new Dictionary<uint, long>();
-        IReadOnlyList<uint> leaderless = [];
-        bool isLed = await observer.WaitForAsync(
-            async snapshot =>
+        IReadOnlyList<uint> leaderless = await observer.ChangeGroupsAsync(
+            static group => group.Leader == 0,
+            async (group, _) =>
             {
-                leaderless = snapshot.Leaderless;
-                progress.Report(
-                    leaderless.Count == 0 ? "" : $"waiting for group {string.Join(", ", leaderless)}",
-                    snapshot.Groups.Count - leaderless.Count,
-                    snapshot.Groups.Count
-                );
-                foreach (
-                    GroupObservation group in snapshot.Groups.Where(g => g.Leader == 0 && request.IsConfirmed && IsDue(asked, g.Group))
-                )
-                {
-                    asked[group.Group] = time.GetTimestamp();
-                    await observer.CallAsync(group.MostUpToDate(group.Members.Voters), service => service.ForceElection(group.Group));
-                }
-
-                return leaderless.Count == 0 && snapshot.Groups.Count > 0;
+                await (request.IsConfirmed ? force(group) : Task.CompletedTask);
+                return true;
             },
-            request.IsConfirmed ? ForcedTimeout : ElectionTimeout,
+            (RetryInterval, request.IsConfirmed ? ForcedTimeout : ElectionTimeout),
+            progress,
             cancellation
         );
-        if (!isLed)
+        if (leaderless.Count > 0)
         {
             throw new OperationFailedException(
                 request.IsConfirmed
@@ -182,7 +169,4 @@ internal sealed class TransferLeadershipOperation(
             );
         }
     }
-
-    private bool IsDue(Dictionary<uint, long> asked, uint group) =>
-        !asked.TryGetValue(group, out long last) || time.GetElapsedTime(last) >= RetryInterval;
 }

@@ -35,6 +35,9 @@ internal sealed class MemberDirectory(NodeInfo info, ReplicaHost host)
     /// <summary>Returns the members, and nodes that an operator added but that have not joined yet.</summary>
     public SortedSet<int> Expected() => [.. Members(), .. host.Registry.Addresses.Keys];
 
+    /// <summary>Returns the <see cref="Expected"/> nodes without this one.</summary>
+    public IEnumerable<int> Others() => Expected().Where(node => node != info.Node);
+
     /// <summary>
     /// Returns all known silo addresses of a node. The registered and the configured address can differ while a node moves.
     /// </summary>

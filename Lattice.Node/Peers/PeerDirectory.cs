@@ -1,10 +1,11 @@
 using Lattice.Node.Hosting;
 using Lattice.Protocol.Peers;
+using Microsoft.Extensions.Logging;
 
 namespace Lattice.Node.Peers;
 
 /// <summary>The running nodes as the membership lists them, including this one, and the way to call them.</summary>
-internal abstract class PeerDirectory(TimeProvider time)
+internal abstract class PeerDirectory(TimeProvider time, ILogger logger)
 {
     public abstract IReadOnlyList<(int Node, PeerProcess Address)> Known { get; }
 
@@ -35,9 +36,10 @@ internal abstract class PeerDirectory(TimeProvider time)
         {
             return calls is null ? default : await query(calls).AsTask().WaitAsync(timeout, time).ConfigureAwait(false);
         }
-        catch (Exception)
+        catch (Exception e)
         {
             // Callers report the node as silent.
+            logger.LogDebug(e, "A call to another node failed");
             return default;
         }
     }

@@ -28,20 +28,26 @@ internal sealed record PeerGreeting(string Cluster, int From, int To, string Add
     /// <summary>Time that a peer has for a response.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
+    // A leader's disk may be slow. The caller stops waiting when there is another leader.
+    private static readonly TimeSpan CommitTimeout = TimeSpan.FromSeconds(10);
+
     /// <summary>Sends this greeting and a request to the first of the peer's addresses that responds.</summary>
+    /// <returns>Without a response <see cref="OutcomeKind.NotLeader"/>, or an unknown outcome for a write that may have arrived.</returns>
     public async Task<Outcome> AskAsync(
         IPeerConnector connector,
         IEnumerable<EndPoint> addresses,
         PeerRequest kind,
         ReadOnlyMemory<byte> body,
+        TimeProvider time,
         CancellationToken deadline
     )
     {
         var output = new ArrayBufferWriter<byte>();
         output.Write(Encode().Span);
         FrameStream.Write(output, [(byte)kind, .. body.Span]);
-        using var attempt = CancellationTokenSource.CreateLinkedTokenSource(deadline);
-        attempt.CancelAfter(Timeout);
+        using var timeout = new CancellationTokenSource(kind == PeerRequest.WriteHere ? CommitTimeout : Timeout, time);
+        using var attempt = CancellationTokenSource.CreateLinkedTokenSource(deadline, timeout.Token);
+        bool mayBeDone = false;
         foreach (EndPoint address in addresses)
         {
             try
@@ -51,11 +57,11 @@ internal sealed record PeerGreeting(string Cluster, int From, int To, string Add
             }
             catch (Exception e) when (e is IOException or OperationCanceledException or SocketException)
             {
-                // A query can be repeated. Whether a write arrived is unknown, but its condition detects that when it is repeated.
+                mayBeDone |= e is not SocketException && kind is PeerRequest.Write or PeerRequest.WriteHere;
             }
         }
 
-        return Outcome.Failed(OutcomeKind.NotLeader);
+        return Outcome.Failed(mayBeDone ? OutcomeKind.Unknown : OutcomeKind.NotLeader);
     }
 
     /// <summary>Encodes the magic number and the greeting.</summary>

@@ -50,6 +50,9 @@ internal sealed class PeerLinks(TimeProvider time)
         /// <summary>Whether the latest ping succeeded.</summary>
         public bool Alive { get; private set; }
 
+        /// <summary>Null while the peer answers, and before the first ping.</summary>
+        public Silence? Silence { get; private set; }
+
         public void SendFailed() => Interlocked.Increment(ref _failedSends);
 
         public void Sent(int messages, int bytes)
@@ -69,7 +72,7 @@ internal sealed class PeerLinks(TimeProvider time)
         /// <summary>Records a successful ping. Not thread-safe.</summary>
         public void RecordRoundTrip(TimeSpan roundTrip)
         {
-            Alive = true;
+            (Alive, Silence) = (true, null);
             double former = _roundTripUs;
             Volatile.Write(
                 ref _roundTripUs,
@@ -77,7 +80,11 @@ internal sealed class PeerLinks(TimeProvider time)
             );
         }
 
-        /// <summary>Records a failed ping.</summary>
-        public void RecordTimeout() => Alive = false;
+        /// <summary>Records a failed ping or the end of the process. The first time and the most specific cause are kept.</summary>
+        public void RecordSilence(SilenceCause cause) =>
+            (Alive, Silence) = (
+                false,
+                Silence is { } known ? known with { Cause = known.Cause > cause ? known.Cause : cause } : new(time.GetUtcNow(), cause)
+            );
     }
 }

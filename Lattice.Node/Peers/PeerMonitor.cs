@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Lattice.Core.Threading;
 using Lattice.Node.Hosting;
 using Microsoft.Extensions.Hosting;
@@ -63,19 +62,19 @@ internal sealed partial class PeerMonitor(
         PeerLinks.Link link = links.Of(peer);
         if (peers.Find(peer) is not { } service)
         {
-            link.RecordTimeout();
+            link.RecordSilence(SilenceCause.NotListed);
             return;
         }
 
-        long began = Stopwatch.GetTimestamp();
+        long began = time.GetTimestamp();
         try
         {
             await service.Ping().AsTask().WaitAsync(Interval, time).ConfigureAwait(false);
-            link.RecordRoundTrip(Stopwatch.GetElapsedTime(began));
+            link.RecordRoundTrip(time.GetElapsedTime(began));
         }
         catch (Exception e) when (UnansweredCall.Is(e))
         {
-            link.RecordTimeout();
+            link.RecordSilence(SilenceCause.NoReply);
             link.SendFailed();
         }
     }

@@ -10,7 +10,8 @@ namespace Lattice.Node.Peers;
 /// Routes to peers through addresses from configuration files, operators and the peers themselves. They work before Orleans'
 /// membership is available. Raft and the records of the system group depend on that.
 /// </summary>
-internal sealed class PeerRoutes(NodeInfo self, MemberDirectory members, IPeerConnector connector) : IDisposable
+internal sealed class PeerRoutes(NodeInfo self, MemberDirectory members, PeerDirectory peers, IPeerConnector connector, TimeProvider time)
+    : IDisposable
 {
     private readonly ConcurrentDictionary<int, AddressedRoute> _routes = new();
 
@@ -59,9 +60,9 @@ internal sealed class PeerRoutes(NodeInfo self, MemberDirectory members, IPeerCo
         }
     }
 
-    /// <summary>Sends a request to another node. Without a response in time, the outcome is <see cref="OutcomeKind.NotLeader"/>.</summary>
-    internal Task<Outcome> AskAsync(int node, PeerRequest kind, ReadOnlyMemory<byte> body, CancellationToken deadline = default) =>
-        Greeting(node, asks: true).AskAsync(connector, AddressesOf(node), kind, body, deadline);
+    /// <inheritdoc cref="PeerGreeting.AskAsync"/>
+    internal Task<Outcome> AskAsync(int node, PeerRequest kind, ReadOnlyMemory<byte> body) =>
+        Greeting(node, asks: true).AskAsync(connector, AddressesOf(node), kind, body, time, CancellationToken.None);
 
     private async Task<FrameConnection?> ConnectAsync(int node)
     {
@@ -82,9 +83,14 @@ internal sealed class PeerRoutes(NodeInfo self, MemberDirectory members, IPeerCo
         members
             .AddressesOf(node)
             .Prepend(_announced.GetValueOrDefault(node, ""))
+            .Prepend(AddressInDatabase(node))
             .Where(a => a.Length > 0)
             .Distinct(StringComparer.Ordinal)
             .Select(Parse);
+
+    // With a membership database, frames go to this address without a greeting, so the configured one may be outdated.
+    private string AddressInDatabase(int node) =>
+        peers.Database is { IsInUse: true } ? peers.Known.FirstOrDefault(peer => peer.Node == node).Address?.Endpoint.ToString() ?? "" : "";
 
     private static EndPoint Parse(string address)
     {

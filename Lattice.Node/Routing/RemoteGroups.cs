@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using Lattice.Core.Catalog;
 using Lattice.Core.Hosting;
 using Lattice.Node.Peers;
 
@@ -15,10 +16,11 @@ internal sealed class RemoteGroups : IDisposable
     private readonly ConcurrentDictionary<int, TaskCompletionSource> _failures = new();
     private readonly ReplicaHost _host;
     private readonly PeerLinks _links;
+    private readonly MemberDirectory _members;
 
-    public RemoteGroups(ReplicaHost host, PeerLinks links)
+    public RemoteGroups(ReplicaHost host, PeerLinks links, MemberDirectory members)
     {
-        (_host, _links) = (host, links);
+        (_host, _links, _members) = (host, links, members);
         host.PeerFailed += OnPeerFailed;
     }
 
@@ -53,6 +55,12 @@ internal sealed class RemoteGroups : IDisposable
 
     private int Next(uint group, int after)
     {
+        if (group == SystemCatalog.Group)
+        {
+            // Pings need the membership, which needs this group.
+            return _members.Others().OrderBy(node => node <= after).FirstOrDefault();
+        }
+
         ImmutableArray<int> nodes = _host.Catalog.NodesOf(group);
         int first = nodes.IndexOf(after) + 1;
         for (int i = 0; i < nodes.Length; i++)

@@ -3,6 +3,7 @@ using Lattice.Core.Catalog;
 using Lattice.Core.Replication;
 using Lattice.Grains.Requests;
 using Lattice.Node.Peers;
+using Lattice.Protocol.Threading;
 
 namespace Lattice.Node.Routing;
 
@@ -18,8 +19,6 @@ internal sealed class RemoteSystemGroup(
     TimeProvider time
 ) : ISystemRecords
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
-
     // The node that answered last is asked first.
     private volatile int _preferred;
 
@@ -37,27 +36,29 @@ internal sealed class RemoteSystemGroup(
     {
         byte[] batch = SystemRecordBatch.Write(key, value, SystemRecordBatch.IsUnchanged(key, known.Revision));
         return await AskAsync(PeerRequest.Write, batch, deadline).ConfigureAwait(false) is { } result
-            ? SystemGroup.DecodeWrite(result)
+            ? SystemRecordStore.DecodeWrite(result)
             : null;
     }
 
     /// <summary>Asks the nodes in turn until one answers.</summary>
     private async Task<ReadOnlyMemory<byte>?> AskAsync(PeerRequest request, byte[] batch, CancellationToken deadline)
     {
-        while (!deadline.IsCancellationRequested)
+        for (
+            var retry = new RetryTimer(time, Timeout.InfiniteTimeSpan, CancellationToken.None);
+            !deadline.IsCancellationRequested;
+            await retry.NextAsync().ConfigureAwait(false)
+        )
         {
             foreach ((int node, EndPoint address) in nodes.OrderBy(n => n.Key != _preferred))
             {
                 var greeting = new PeerGreeting(cluster, PeerGreeting.NoNode, node, connector.Address, Asks: true);
-                Outcome answer = await greeting.AskAsync(connector, [address], request, batch, deadline).ConfigureAwait(false);
+                Outcome answer = await greeting.AskAsync(connector, [address], request, batch, time, deadline).ConfigureAwait(false);
                 if (answer.Kind == OutcomeKind.Done)
                 {
                     _preferred = node;
                     return answer.Result;
                 }
             }
-
-            await Task.Delay(Pause, time, deadline).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         return null;

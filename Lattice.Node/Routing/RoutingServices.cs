@@ -1,3 +1,4 @@
+using Lattice.Node.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Node.Routing;
@@ -8,9 +9,12 @@ internal static class RoutingServices
         services
             .AddSingleton<LeaderChangeNotifier>()
             .AddSingleton<RemoteGroups>()
-            .AddSingleton<HostShards>()
+            .AddSingleton<GroupRoutes>()
+            .AddSingleton(static provided => new LeaderRouter(
+                provided.GetRequiredService<NodeInfo>().Node,
+                provided.GetRequiredService<GroupRoutes>()
+            ))
             .AddSingleton<ShardRouter>()
-            .AddSingleton<SystemGroup>()
             .AddSingleton<SystemRecordStore>()
             .AddSingleton<GatewayDirectory>()
             .AddSingleton<TopologySource>()

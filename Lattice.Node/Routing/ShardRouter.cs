@@ -6,10 +6,9 @@ using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
 using Lattice.Core.Telemetry;
 using Lattice.Grains.Requests;
-using Lattice.Node.Hosting;
-using Lattice.Node.Peers;
 using Lattice.Node.Telemetry;
 using Lattice.Protocol.Changes;
+using Lattice.Protocol.Threading;
 using Microsoft.Extensions.Hosting;
 
 namespace Lattice.Node.Routing;
@@ -18,7 +17,7 @@ namespace Lattice.Node.Routing;
 /// Routes client requests that arrive through shard grains or client connections: writes to the leader, reads to the local
 /// replica, or to one of the group's nodes if there is none.
 /// </summary>
-internal sealed class ShardRouter : IHostedService
+internal sealed class ShardRouter(ReplicaHost host, LeaderRouter leaders, RequestMetrics metrics, TimeProvider time) : IHostedService
 {
     // Upper limit for the timeout that the caller requests.
     private static readonly TimeSpan LongestTimeout = TimeSpan.FromSeconds(25);
@@ -26,30 +25,10 @@ internal sealed class ShardRouter : IHostedService
     // A write of this node waits this long for a leader, and longer for a slow commit.
     private static readonly TimeSpan InternalTimeout = TimeSpan.FromSeconds(1);
 
-    // Delay before a read is retried when the leader did not confirm the read index.
-    private static readonly TimeSpan ReadPause = TimeSpan.FromMilliseconds(20);
-
-    private readonly ReplicaHost _host;
-    private readonly TimeProvider _time;
-    private readonly HostShards _shards;
-    private readonly PeerDirectory _peers;
-    private readonly LeaderForwarder _forwarder;
-    private readonly RequestMetrics _metrics;
-
-    public ShardRouter(NodeInfo node, ReplicaHost host, HostShards shards, PeerDirectory peers, RequestMetrics metrics, TimeProvider time)
-    {
-        _host = host;
-        _time = time;
-        _shards = shards;
-        _peers = peers;
-        _metrics = metrics;
-        _forwarder = new LeaderForwarder(node.Node, shards, (to, group, batch) => peers.Find(to)?.Write(group, batch), time);
-    }
-
     /// <summary>Lets this node move slots, which needs writes to other groups.</summary>
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        _host.WriteToLeader = WriteInternallyAsync;
+        host.WriteToLeader = WriteInternallyAsync;
         return Task.CompletedTask;
     }
 
@@ -59,7 +38,9 @@ internal sealed class ShardRouter : IHostedService
     /// <summary>Sends a write of this node to the group's leader.</summary>
     private async Task<Outcome> WriteInternallyAsync(uint group, ReadOnlyMemory<byte> batch)
     {
-        ShardReply reply = await _forwarder.WriteAsync(group, batch, InternalTimeout, commitTimeout: LongestTimeout).ConfigureAwait(false);
+        ShardReply reply = await leaders
+            .WriteAsync(group, batch, new RetryTimer(time, InternalTimeout), commitTimeout: LongestTimeout)
+            .ConfigureAwait(false);
         return reply.Status == ShardStatus.Ok
             ? new Outcome(OutcomeKind.Done, reply.Payload, reply.Leader)
             : Outcome.Failed(reply.Status == ShardStatus.Malformed ? OutcomeKind.Malformed : OutcomeKind.Unknown, reply.Leader);
@@ -94,11 +75,11 @@ internal sealed class ShardRouter : IHostedService
         }
 
         using Activity? activity = Begin("lattice.shard.write", group, caller);
-        long began = _time.GetTimestamp();
+        RetryTimer retry = TimerOf(request);
         int requests = RequestCount.OfWrites(request.Payload.Span);
-        _metrics.WritesBegin(requests);
-        ShardReply reply = await _forwarder.WriteAsync(group, TimeToLive.Limit(request.Payload), Timeout(request)).ConfigureAwait(false);
-        _metrics.WritesEnd(group, requests, reply.Status, _time.GetElapsedTime(began));
+        metrics.WritesBegin(requests);
+        ShardReply reply = await leaders.WriteAsync(group, TimeToLive.Limit(request.Payload), retry).ConfigureAwait(false);
+        metrics.WritesEnd(group, requests, reply.Status, retry.Elapsed);
         End(activity, requests, reply);
         return reply;
     }
@@ -128,34 +109,19 @@ internal sealed class ShardRouter : IHostedService
         // The wait of a watch is no latency.
         bool isMeasured = !RequestCount.IsLongPoll(request.Payload.Span);
         using Activity? activity = isMeasured ? Begin("lattice.shard.read", group, caller) : null;
-        long began = _time.GetTimestamp();
-        TimeSpan timeout = Timeout(request);
+        RetryTimer retry = TimerOf(request);
         int requests = isMeasured ? RequestCount.OfQueries(request.Payload.Span) : 0;
-        _metrics.ReadsBegin(requests);
+        metrics.ReadsBegin(requests);
         bool isLinearizable = request.Consistency == ReadConsistency.Linearizable;
-        for (TimeSpan left = timeout; ; )
+        ShardReply reply = await leaders.QueryAsync(group, request.Payload, isLinearizable, retry).ConfigureAwait(false)
+            ?? ShardReplies.Unavailable(group, host.LeaderOf(group));
+        if (isMeasured)
         {
-            // No reply: another attempt may succeed.
-            int leader = _shards.LeaderOf(group);
-            ShardReply? reply = _host.Placement.IsLocal(group)
-                ? ReplyTo(group, await _host.QueryAsync(group, request.Payload, isLinearizable).ConfigureAwait(false))
-                : await QueryRemoteAsync(leader, group, request.Payload, isLinearizable, left).ConfigureAwait(false);
-            left = timeout - _time.GetElapsedTime(began);
-            if (reply is not null || left <= TimeSpan.Zero)
-            {
-                reply ??= ShardReplies.Unavailable(group, _host.LeaderOf(group));
-                if (isMeasured)
-                {
-                    _metrics.ReadsEnd(group, requests, reply.Status, _time.GetElapsedTime(began));
-                }
-
-                End(activity, requests, reply);
-                return reply;
-            }
-
-            await Task.WhenAny(_shards.LeaderChange(group, leader), Task.Delay(leader == 0 ? left : ReadPause, _time))
-                .ConfigureAwait(false);
+            metrics.ReadsEnd(group, requests, reply.Status, retry.Elapsed);
         }
+
+        End(activity, requests, reply);
+        return reply;
     }
 
     /// <summary>Ends a watch of a group that a restore has removed. The linearizable read rules out that this node is behind.</summary>
@@ -163,7 +129,7 @@ internal sealed class ShardRouter : IHostedService
     {
         if (ChangeQuery.Is(batch.Span) && ChangeQuery.TryDecode(batch) is { From: > 0 })
         {
-            Outcome read = await _host.QueryAsync(SystemCatalog.Group, QueryBatch.EncodeGets([]), linearizable: true).ConfigureAwait(false);
+            Outcome read = await host.QueryAsync(SystemCatalog.Group, QueryBatch.EncodeGets([]), linearizable: true).ConfigureAwait(false);
             if (read.Kind == OutcomeKind.Done && !Exists(group))
             {
                 return new Outcome(OutcomeKind.Done, ChangePage.Expired.Encode(applied: 0), 0);
@@ -173,35 +139,11 @@ internal sealed class ShardRouter : IHostedService
         return Outcome.Failed(OutcomeKind.NoSuchGroup);
     }
 
-    // The replica of a new group exists shortly after the catalog names it.
-    private ShardReply? ReplyTo(uint group, Outcome outcome) =>
-        outcome.Kind == OutcomeKind.NotLeader || (outcome.Kind == OutcomeKind.NoSuchGroup && _host.Catalog.IsBootstrapped)
-            ? null
-            : ShardReplies.From(group, outcome);
-
-    private async Task<ShardReply?> QueryRemoteAsync(int node, uint group, ReadOnlyMemory<byte> batch, bool isLinearizable, TimeSpan left)
-    {
-        ShardReply? reply = null;
-        if (_peers.Find(node) is { } service)
-        {
-            Task failure = _shards.LeaderChange(group, node);
-            Task<ShardReply> call = service.Query(group, batch, isLinearizable).AsTask();
-            UnansweredCall.Abandon(call);
-            Task first = Task.WhenAny(call, failure);
-            await first.WaitAsync(left, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            reply = call.IsCompletedSuccessfully ? await call.ConfigureAwait(false) : null;
-        }
-
-        _shards.Observe(group, node, reply);
-        return reply?.Status is ShardStatus.Unavailable or ShardStatus.NoSuchGroup or ShardStatus.ShuttingDown ? null : reply;
-    }
-
     /// <summary>
     /// Returns whether a group exists. Before this node knows the catalog, every valid id is accepted. The check bounds the state
     /// that the forwarder and the metrics keep per group id.
     /// </summary>
-    private bool Exists(uint group) =>
-        group <= (_host.Catalog.IsBootstrapped ? (uint)_host.Catalog.Groups.Length : SystemCatalog.MaxGroups);
+    private bool Exists(uint group) => group <= (host.Catalog.IsBootstrapped ? (uint)host.Catalog.Groups.Length : SystemCatalog.MaxGroups);
 
     private static Activity? Begin(string name, uint group, ActivityContext caller) =>
         LatticeActivity.Source.StartActivity(name, ActivityKind.Server, caller)?.SetTag("lattice.group", group);
@@ -212,9 +154,6 @@ internal sealed class ShardRouter : IHostedService
             .SetTag("lattice.result", ResultNames.Of(reply.Status))
             .SetStatus(reply.Status == ShardStatus.Ok ? ActivityStatusCode.Ok : ActivityStatusCode.Error, reply.Message);
 
-    private static TimeSpan Timeout(ShardRequest request)
-    {
-        var asked = TimeSpan.FromMilliseconds(Math.Max(1, request.TimeoutMs));
-        return asked < LongestTimeout ? asked : LongestTimeout;
-    }
+    private RetryTimer TimerOf(ShardRequest request) =>
+        new(time, TimeSpan.FromMilliseconds(Math.Clamp(request.TimeoutMs, 1, LongestTimeout.TotalMilliseconds)));
 }

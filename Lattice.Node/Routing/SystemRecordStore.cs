@@ -3,20 +3,12 @@ using Lattice.Core.Catalog;
 using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
 using Lattice.Grains.Requests;
-using Lattice.Node.Hosting;
-using Lattice.Node.Peers;
+using Lattice.Protocol.Threading;
 
 namespace Lattice.Node.Routing;
 
 /// <summary>Reads and writes records of the system group from any node, with optimistic concurrency control.</summary>
-internal sealed class SystemRecordStore(
-    NodeInfo node,
-    ReplicaHost host,
-    HostShards shards,
-    LeaderChangeNotifier leaderChanges,
-    PeerDirectory peers,
-    TimeProvider time
-)
+internal sealed class SystemRecordStore(ReplicaHost host, LeaderRouter leaders, TimeProvider time) : ISystemRecords
 {
     private const string Unavailable =
         "The system group has no leader that this node can reach, so nothing was changed. "
@@ -24,39 +16,35 @@ internal sealed class SystemRecordStore(
     private const string Unknown =
         "The leader of the system group was lost during the change, whose outcome is unknown. Repeat the command.";
 
-    // Delay before a read is retried that the known leader did not confirm.
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
-
-    private readonly LeaderForwarder _forwarder = new(node.Node, shards, (to, group, batch) => peers.Find(to)?.Write(group, batch), time);
-
     /// <summary>Reads a record with linearizable consistency.</summary>
     /// <param name="key">Key of the record.</param>
     /// <param name="within">Timeout.</param>
     /// <returns>The record; null if the group has no majority.</returns>
-    public async Task<SystemValue?> ReadAsync(string key, TimeSpan within)
+    public Task<SystemValue?> ReadAsync(string key, TimeSpan within) =>
+        ReadAsync(Encoding.UTF8.GetBytes(key), new RetryTimer(time, within));
+
+    /// <inheritdoc/>
+    public Task<SystemValue?> ReadAsync(ReadOnlyMemory<byte> key, CancellationToken deadline) =>
+        UntilAsync(retry => ReadAsync(key, retry), deadline);
+
+    /// <inheritdoc/>
+    public async Task<SystemValue?> ReadHereAsync(ReadOnlyMemory<byte> key)
     {
-        byte[] query = SystemRecordBatch.Read(Encoding.UTF8.GetBytes(key));
-        for (long began = time.GetTimestamp(); ; )
-        {
-            int leader = host.LeaderOf(SystemCatalog.Group);
-            Outcome outcome = await host.QueryAsync(SystemCatalog.Group, query, linearizable: true).ConfigureAwait(false);
-            if (outcome.Kind == OutcomeKind.Done)
-            {
-                return SystemRecordBatch.DecodeRead(outcome.Result);
-            }
+        Outcome outcome = await host.QueryAsync(SystemCatalog.Group, SystemRecordBatch.Read(key), linearizable: false)
+            .ConfigureAwait(false);
+        return outcome.Kind == OutcomeKind.Done ? SystemRecordBatch.DecodeRead(outcome.Result) : null;
+    }
 
-            TimeSpan left = within - time.GetElapsedTime(began);
-            if (left <= TimeSpan.Zero)
-            {
-                return null;
-            }
+    /// <inheritdoc/>
+    public async Task<CommandResult?> WriteAsync(ReadOnlyMemory<byte> key, byte[]? value, SystemValue known, CancellationToken deadline)
+    {
+        byte[] batch = SystemRecordBatch.Write(key, value, SystemRecordBatch.IsUnchanged(key, known.Revision));
+        return await UntilAsync(TryAsync, deadline).ConfigureAwait(false);
 
-            await Task.WhenAny(
-                    leaderChanges.ChangeFrom(SystemCatalog.Group, leader),
-                    Task.Delay(leader == 0 || left < Pause ? left : Pause, time)
-                )
-                .ConfigureAwait(false);
-        }
+        async Task<CommandResult?> TryAsync(RetryTimer retry) =>
+            await leaders.WriteAsync(SystemCatalog.Group, batch, retry).ConfigureAwait(false) is { Status: ShardStatus.Ok } reply
+                ? DecodeWrite(reply.Payload)
+                : null;
     }
 
     /// <summary>
@@ -88,6 +76,41 @@ internal sealed class SystemRecordStore(
         }
     }
 
+    /// <summary>Decodes the result of a write.</summary>
+    internal static CommandResult DecodeWrite(ReadOnlyMemory<byte> result) =>
+        WriteBatch.DecodeResults(result)[0] switch
+        {
+            { Status: CommandStatus.Refused, Message: var why } => throw new InvalidOperationException(
+                $"The system group rejected a record: {why}"
+            ),
+            var written => written,
+        };
+
+    private async Task<SystemValue?> ReadAsync(ReadOnlyMemory<byte> key, RetryTimer retry) =>
+        await leaders.QueryAsync(SystemCatalog.Group, SystemRecordBatch.Read(key), isLinearizable: true, retry).ConfigureAwait(false)
+            is { Status: ShardStatus.Ok } reply
+            ? SystemRecordBatch.DecodeRead(reply.Payload)
+            : null;
+
+    /// <summary>Repeats an attempt until it has a result; the default value at the deadline.</summary>
+    private async Task<T?> UntilAsync<T>(Func<RetryTimer, Task<T?>> attempt, CancellationToken deadline)
+    {
+        try
+        {
+            for (var retry = new RetryTimer(time, Timeout.InfiniteTimeSpan, deadline); ; await retry.NextAsync().ConfigureAwait(false))
+            {
+                if (await attempt(retry).WaitAsync(deadline).ConfigureAwait(false) is { } result)
+                {
+                    return result;
+                }
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            return default;
+        }
+    }
+
     private static bool IsResult(SystemValue record, byte[]? value) =>
         value is null ? record.Revision == 0 : record.Revision != 0 && record.Value.Span.SequenceEqual(value);
 
@@ -95,7 +118,7 @@ internal sealed class SystemRecordStore(
     {
         byte[] name = Encoding.UTF8.GetBytes(key);
         byte[] batch = SystemRecordBatch.Write(name, value, SystemRecordBatch.IsUnchanged(name, revision));
-        ShardReply reply = await _forwarder.WriteAsync(SystemCatalog.Group, batch, within).ConfigureAwait(false);
+        ShardReply reply = await leaders.WriteAsync(SystemCatalog.Group, batch, new RetryTimer(time, within)).ConfigureAwait(false);
         switch (reply.Status)
         {
             case ShardStatus.OutcomeUnknown:

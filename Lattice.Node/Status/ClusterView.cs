@@ -1,4 +1,6 @@
 using Lattice.Core.Catalog;
+using Lattice.Core.Consensus;
+using Lattice.Core.Verification;
 
 namespace Lattice.Node.Status;
 
@@ -64,7 +66,7 @@ internal sealed record ClusterView
         [
             .. Nodes
                 .SelectMany(n => n.Status.Groups)
-                .Where(g => g.Role is "Leader" && g.ClockAheadMs > ClocksAgreeWithin.TotalMilliseconds)
+                .Where(g => g.RaftRole is RaftRole.Leader && g.ClockAheadMs > ClocksAgreeWithin.TotalMilliseconds)
                 .Select(g => (g.Group, TimeSpan.FromMilliseconds(g.ClockAheadMs)))
                 .DistinctBy(g => g.Group)
                 .OrderBy(g => g.Group),
@@ -83,7 +85,7 @@ internal sealed record ClusterView
     public int DataGroups { get; init; }
 
     /// <summary>The node with the role Leader (<see cref="NodeView.Role"/>); 0: none.</summary>
-    public int Leader => Nodes.FirstOrDefault(n => n.Role is "Leader")?.Status.Node ?? 0;
+    public int Leader => Nodes.FirstOrDefault(n => n.Role == NodeRole.Leader)?.Status.Node ?? 0;
 
     /// <summary>The data groups and their nodes; null if the node that answered does not know them.</summary>
     public PlacementReport? Placement { get; init; }
@@ -105,8 +107,8 @@ internal sealed record ClusterView
             [
                 .. nodes.Select(n =>
                     n.Refuses
-                        ? new NodeView(n.Node, NodeCondition.Unreachable, "Unreachable", 0, 0) { RefusesConnections = true }
-                        : new NodeView(n.Node, NodeCondition.Unknown, "No answer", 0, 0)
+                        ? new NodeView(n.Node, NodeCondition.Unreachable, NodeRole.Unreachable, 0, 0) { RefusesConnections = true }
+                        : new NodeView(n.Node, NodeCondition.Unknown, NodeRole.Unknown, 0, 0)
                 ),
             ],
         };
@@ -170,7 +172,12 @@ internal sealed record ClusterView
                 .Select(g => g.MinBy(v => v.AgeSeconds)!)
                 .OrderBy(v => v.Group),
         ];
-        string[] problems = [.. reachable.SelectMany(n => n.Problems).Concat(AbandonedHistories(reachable)).Distinct()];
+
+        // A removed node learns nothing any more, so its findings about others may be outdated.
+        List<NodeStatus> informed = reachable.FindAll(n =>
+            !n.Groups.Any(g => g is { Group: SystemCatalog.Group, RaftRole: RaftRole.Removed })
+        );
+        string[] problems = [.. informed.SelectMany(n => n.Problems).Concat(AbandonedHistories(reachable, verifiers)).Distinct()];
         bool complete =
             problems.Length == 0
             && verifiers.TrueForAll(v => v.OpenIncidents.Count == 0)
@@ -207,18 +214,36 @@ internal sealed record ClusterView
         };
     }
 
-    /// <summary>A replica that is no accepted member, and has a later term than the leader, ignores that leader for ever.</summary>
-    private static IEnumerable<string> AbandonedHistories(List<NodeStatus> nodes)
+    /// <summary>
+    /// A replica that is no accepted member ignores a leader with an earlier term for ever. Nor can it follow one that lacks entries
+    /// which it had committed seconds ago, or that has other ones in their place.
+    /// </summary>
+    private static IEnumerable<string> AbandonedHistories(List<NodeStatus> nodes, List<VerifierReport> verifiers)
     {
-        ILookup<uint, ulong> terms = nodes.SelectMany(n => n.Groups).Where(g => g.Role is "Leader").ToLookup(g => g.Group, g => g.Term);
+        ILookup<uint, GroupStatus> leaders = nodes
+            .SelectMany(n => n.Groups)
+            .Where(g => g.RaftRole is RaftRole.Leader)
+            .ToLookup(g => g.Group);
         return nodes
             .Where(n =>
-                n.Groups.Any(g => g is { Role: "Recovering", Leader: 0 } && terms.Contains(g.Group) && g.Term > terms[g.Group].Max())
+                n.Groups.Any(g =>
+                    g.RaftRole is RaftRole.Recovering
+                    && leaders[g.Group].MaxBy(l => l.Term) is { } leader
+                    && (IsAhead(g, leader) || Differs(n.Node, g.Group))
+                )
             )
             .Select(n =>
                 $"Node {n.Node} cannot join: its data is of a history that the cluster left when it was restored or recovered. "
                 + "Stop it, move its data directory aside, and start it again."
             );
+
+        bool Differs(int node, uint group) =>
+            verifiers
+                .SelectMany(v => v.OpenIncidents)
+                .Any(i => i.Kind == IncidentKind.Difference && i.Group == group && i.Nodes.Contains(node));
+
+        static bool IsAhead(GroupStatus replica, GroupStatus leader) =>
+            replica.Term > leader.Term ? replica.Leader == 0 : replica.EarlierCommit > leader.LastIndex;
     }
 
     /// <summary>Returns the lower median of the nodes' clocks, as the reference.</summary>
@@ -245,8 +270,8 @@ internal sealed record ClusterView
         if (!node.Reachable)
         {
             return isMember || !isBootstrapped
-                ? new NodeView(node, NodeCondition.Unreachable, "Unreachable", 0, 0) { IsMember = isMember }
-                : new NodeView(node, NodeCondition.NotStarted, "Not started", 0, 0);
+                ? new NodeView(node, NodeCondition.Unreachable, NodeRole.Unreachable, 0, 0) { IsMember = isMember }
+                : new NodeView(node, NodeCondition.NotStarted, NodeRole.NotStarted, 0, 0);
         }
 
         ulong applied = 0;
@@ -259,7 +284,9 @@ internal sealed record ClusterView
             applied += replica?.Applied ?? 0;
             lag += isMember ? group.LagOf(replica) : 0;
             ready &=
-                group.Voters.Contains(node.Node) && replica is { Role: "Leader" or "Follower", Leader: not 0 } && group.IsCaughtUp(replica);
+                group.Voters.Contains(node.Node)
+                && replica is { RaftRole: RaftRole.Leader or RaftRole.Follower, Leader: not 0 }
+                && group.IsCaughtUp(replica);
         }
 
         NodeCondition condition =
@@ -280,14 +307,16 @@ internal sealed record ClusterView
         return ready || (isMember && view.DifferingGroups.Count > 0) ? view with { Condition = ConditionOfState(view) } : view;
     }
 
-    private static string RoleOf(NodeStatus node, int leader) =>
-        node.Groups.FirstOrDefault(g => g.Group == SystemCatalog.Group)?.Role switch
+    private static NodeRole RoleOf(NodeStatus node, int leader) =>
+        node.Groups.FirstOrDefault(g => g.Group == SystemCatalog.Group)?.RaftRole switch
         {
-            _ when node.Node == leader => "Leader",
-            null => "Starting",
-            "Leader" => "Follower",
-            "PreCandidate" => "Candidate",
-            var role => role,
+            _ when node.Node == leader => NodeRole.Leader,
+            RaftRole.Leader or RaftRole.Follower => NodeRole.Follower,
+            RaftRole.PreCandidate or RaftRole.Candidate => NodeRole.Candidate,
+            RaftRole.Learner => NodeRole.Learner,
+            RaftRole.Recovering => NodeRole.Recovering,
+            RaftRole.Removed => NodeRole.Removed,
+            _ => NodeRole.Starting,
         };
 
     /// <summary>
@@ -297,7 +326,7 @@ internal sealed record ClusterView
         node switch
         {
             { DifferingGroups.Count: > 0 } => NodeCondition.Differs,
-            _ when node.Status.Groups.Any(g => g.Verification is "Unproven" && !g.Serves) => NodeCondition.Unproven,
+            _ when node.Status.Groups.Any(g => g.State is VerificationState.Unproven && !g.Serves) => NodeCondition.Unproven,
             { Status.HasNoRoom: true } => NodeCondition.NoRoom,
             _ when node.ClockAhead.Duration() > ClocksAgreeWithin => NodeCondition.ClockOff,
             _ => NodeCondition.Ready,

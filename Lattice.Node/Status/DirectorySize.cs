@@ -1,10 +1,12 @@
+using Lattice.Core.Disk;
+
 namespace Lattice.Node.Status;
 
 /// <summary>
 /// Total size of the files below a directory. Cached for ten seconds because there can be thousands of files and status requests
 /// are frequent.
 /// </summary>
-internal sealed class DirectorySize(string directory, TimeProvider time)
+internal sealed class DirectorySize(IDisk disk, string directory, TimeProvider time)
 {
     private static readonly TimeSpan Kept = TimeSpan.FromSeconds(10);
 
@@ -21,31 +23,12 @@ internal sealed class DirectorySize(string directory, TimeProvider time)
             {
                 if (_countedAt is not { } at || time.GetElapsedTime(at) >= Kept)
                 {
-                    _bytes = Count();
+                    _bytes = disk.UsedBytes(directory);
                     _countedAt = time.GetTimestamp();
                 }
 
                 return _bytes;
             }
         }
-    }
-
-    private long Count()
-    {
-        long sum = 0;
-        foreach (FileInfo file in new DirectoryInfo(directory).EnumerateFiles("*", SearchOption.AllDirectories))
-        {
-            try
-            {
-                sum += file.Length;
-            }
-            catch (FileNotFoundException)
-            {
-                // Files of the state engine are created and deleted during the enumeration.
-                continue;
-            }
-        }
-
-        return sum;
     }
 }

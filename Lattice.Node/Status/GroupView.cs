@@ -1,3 +1,6 @@
+using Lattice.Core.Consensus;
+using Lattice.Core.Verification;
+
 namespace Lattice.Node.Status;
 
 /// <summary>Evaluated state of a group, derived from the replicas that answered.</summary>
@@ -63,8 +66,8 @@ internal sealed record GroupView
 
         // A deposed leader that does not know its successor yet has the lower term.
         (int Node, GroupStatus Replica) leader = replicas
-            .Where(r => r.Replica.Role is "Leader")
-            .Where(r => r.Replica.Verification is not "Diverged")
+            .Where(r => r.Replica.RaftRole is RaftRole.Leader)
+            .Where(r => r.Replica.State is not VerificationState.Diverged)
             .OrderByDescending(r => r.Replica.Term)
             .FirstOrDefault();
         GroupStatus? informed = leader.Replica
@@ -73,7 +76,8 @@ internal sealed record GroupView
         List<GroupStatus> answered = [.. replicas.Where(r => voters.Contains(r.Node)).Select(r => r.Replica)];
         int leads = leader.Replica is null ? SilentLeader(replicas, reachable) : leader.Node;
         int able = answered.Count(r =>
-            r.Role is "Leader" or "Follower" or "Candidate" or "PreCandidate" && r.Verification is not "Diverged"
+            r.RaftRole is RaftRole.Leader or RaftRole.Follower or RaftRole.Candidate or RaftRole.PreCandidate
+            && r.State is not VerificationState.Diverged
         );
         return new GroupView
         {
@@ -86,10 +90,10 @@ internal sealed record GroupView
             Members = new HashSet<int>([.. voters, .. informed?.Learners ?? []]),
             ReachableVoters = answered.Count,
             AbleVoters = able,
-            RecoveringVoters = answered.Count(r => r.Role is "Recovering"),
+            RecoveringVoters = answered.Count(r => r.RaftRole is RaftRole.Recovering),
             Doubt =
                 leader.Replica is not { Serves: false } silent ? GroupDoubt.None
-                : silent.Verification is "Unproven" ? GroupDoubt.Unproven
+                : silent.State is VerificationState.Unproven ? GroupDoubt.Unproven
                 : GroupDoubt.Undecided,
             Commit = leader.Replica?.Commit ?? replicas.Select(r => r.Replica.Commit).DefaultIfEmpty().Max(),
             EarlierCommit = leader.Replica?.EarlierCommit ?? 0,

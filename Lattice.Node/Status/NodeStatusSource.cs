@@ -20,7 +20,7 @@ internal sealed class NodeStatusSource(
     TimeProvider time
 )
 {
-    private readonly DirectorySize _data = new(node.DataDirectory, time);
+    private readonly DirectorySize _data = new(host.Disk, node.DataDirectory, time);
 
     public NodeStatus Get()
     {

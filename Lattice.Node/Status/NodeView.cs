@@ -1,3 +1,5 @@
+using Lattice.Core.Verification;
+
 namespace Lattice.Node.Status;
 
 /// <summary>Evaluated state of a node.</summary>
@@ -9,8 +11,16 @@ namespace Lattice.Node.Status;
 /// </param>
 /// <param name="Applied">Sum of the applied indexes of all groups.</param>
 /// <param name="Lag">Sum over all groups of the committed entries that this node has not applied.</param>
-internal sealed record NodeView(NodeStatus Status, NodeCondition Condition, string Role, ulong Applied, ulong Lag)
+internal sealed record NodeView(NodeStatus Status, NodeCondition Condition, NodeRole Role, ulong Applied, ulong Lag)
 {
+    public string RoleText =>
+        Role switch
+        {
+            NodeRole.NotStarted => "Not started",
+            NodeRole.Unknown => "No answer",
+            _ => Role.ToString(),
+        };
+
     /// <summary>Whether the node is a voter or learner of any group.</summary>
     public bool IsMember { get; init; }
 
@@ -24,11 +34,16 @@ internal sealed record NodeView(NodeStatus Status, NodeCondition Condition, stri
     public IReadOnlyList<uint> GroupsWithoutVote { get; init; } = [];
 
     /// <summary>Groups in which no other replica has confirmed this node's state since its start.</summary>
-    public IReadOnlyList<uint> UnprovenGroups { get; } = [.. Status.Groups.Where(g => g.Verification is "Unproven").Select(g => g.Group)];
+    public IReadOnlyList<uint> UnprovenGroups { get; } =
+    [.. Status.Groups.Where(g => g.State is VerificationState.Unproven).Select(g => g.Group)];
 
     /// <summary>Groups in which this node's state differs from another replica's.</summary>
     public IReadOnlyList<uint> DifferingGroups { get; } =
-    [.. Status.Groups.Where(g => g.Verification is "Arbitrating" or "NoMajority" or "Diverged").Select(g => g.Group)];
+    [
+        .. Status
+            .Groups.Where(g => g.State is VerificationState.Arbitrating or VerificationState.NoMajority or VerificationState.Diverged)
+            .Select(g => g.Group),
+    ];
 
     /// <summary>
     /// Difference to the other nodes' clocks; negative: behind. Accurate to a few seconds, because nodes answer one after the
@@ -37,7 +52,22 @@ internal sealed record NodeView(NodeStatus Status, NodeCondition Condition, stri
     public TimeSpan ClockAhead { get; init; }
 
     /// <summary>Whether verification is off: <c>[verification] enabled = false</c>.</summary>
-    public bool IsUnverified { get; } = Status.Groups.Any(g => g.Verification is "Off");
+    public bool IsUnverified { get; } = Status.Groups.Any(g => g.State is VerificationState.Off);
+}
+
+/// <summary>The names are part of <c>lattice status --json</c>.</summary>
+internal enum NodeRole
+{
+    Leader,
+    Follower,
+    Candidate,
+    Learner,
+    Recovering,
+    Removed,
+    Starting,
+    Unreachable,
+    NotStarted,
+    Unknown,
 }
 
 /// <summary>Summary of a node's state.</summary>

@@ -169,15 +169,6 @@ internal sealed record NodeReport
 
     public required string MembershipFailure { get; init; }
 
-    /// <summary>Returns the role as one word, unlike the text output.</summary>
-    private static string RoleOf(NodeView node) =>
-        node.Condition switch
-        {
-            NodeCondition.NotStarted => "NotStarted",
-            NodeCondition.Unknown => "Unknown",
-            _ => node.Role,
-        };
-
     public static NodeReport Of(NodeView node) =>
         new()
         {
@@ -186,7 +177,7 @@ internal sealed record NodeReport
             CaughtUp = node.Condition is NodeCondition.Ready or NodeCondition.NoRoom or NodeCondition.ClockOff,
             Member = node.IsMember,
             GroupsWithoutVote = node.GroupsWithoutVote,
-            Role = RoleOf(node),
+            Role = node.Role.ToString(),
             Address = node.Status.Address,
             Zone = node.Status.Zone,
             Applied = node.Applied,

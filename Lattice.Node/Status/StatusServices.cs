@@ -7,6 +7,7 @@ internal static class StatusServices
     public static IServiceCollection AddStatus(this IServiceCollection services) =>
         services
             .AddSingleton<NodeProblems>()
+            .AddSingleton<Readiness>()
             .AddSingleton<NodeDescription>()
             .AddSingleton<NodeStatusSource>()
             .AddSingleton<StatusCollector>();

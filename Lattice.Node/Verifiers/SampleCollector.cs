@@ -3,6 +3,7 @@ using Lattice.Core.Verification;
 using Lattice.Node.Hosting;
 using Lattice.Node.Peers;
 using Lattice.Protocol.Peers;
+using Lattice.Protocol.Threading;
 
 namespace Lattice.Node.Verifiers;
 
@@ -40,18 +41,9 @@ internal sealed class SampleCollector(
         return [.. answers.OfType<ReplicaSample>()];
     }
 
-    private async Task<ReplicaSample?> AskAsync(int node, uint group, ulong index)
-    {
-        try
-        {
-            return node == info.Node ? await own.GetAsync(group, index).WaitAsync(Timeout, time)
-                : peers.Find(node) is { } service ? await service.Sample(group, index).AsTask().WaitAsync(Timeout, time)
-                : null;
-        }
-        catch (Exception)
-        {
-            // The node is unreachable, slow, or runs a version without this call. The verdict lists it as not compared.
-            return null;
-        }
-    }
+    /// <summary>Null if the node is unreachable or slow. The verdict lists it as not compared.</summary>
+    private async Task<ReplicaSample?> AskAsync(int node, uint group, ulong index) =>
+        node != info.Node ? await peers.AskAsync(node, peer => peer.Sample(group, index), Timeout)
+        : own.GetAsync(group, index) is var sample && await sample.WaitAtMostAsync(Timeout, time) ? await sample
+        : null;
 }

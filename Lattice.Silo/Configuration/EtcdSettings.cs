@@ -51,14 +51,6 @@ internal sealed record EtcdSettings(string Address, long QuotaBytes, long KeepRe
             ),
         ];
 
-    public static EtcdSettings Read(Func<string, object> get) =>
-        new(
-            (string)get("address"),
-            (long)get("quota_mb") << 20,
-            (long)get("keep_revisions"),
-            TimeSpan.FromSeconds((long)get("request_timeout_seconds"))
-        );
-
     public void Check(LimitSettings limits, IEnumerable<string> otherAddresses, Action<string, string> error)
     {
         if (Address.Length > 0 && otherAddresses.Contains(Address))

@@ -43,5 +43,6 @@ internal static class PlacementSchema
         ];
 
     public static SettingDefinition Zone =>
-        Optional("node", "zone", "Zone of this node, such as its rack or data center. The replicas of a group are spread over the zones.");
+        Optional("node", "zone", "Zone of this node, such as its rack or data center. The replicas of a group are spread over the zones.")
+            .In("Zone");
 }

@@ -32,11 +32,18 @@ internal sealed record SettingDefinition(
     /// <summary>Maximum of an integer.</summary>
     public long Max { get; init; } = long.MaxValue;
 
-    /// <summary>Allowed texts; empty: any.</summary>
-    public IReadOnlyList<string> Values { get; init; } = [];
+    /// <summary>Allowed texts, each with the value of its property; empty: any.</summary>
+    public IReadOnlyList<(string Text, object Value)> Choices { get; init; } = [];
+
+    public IReadOnlyList<string> Values => [.. Choices.Select(choice => choice.Text)];
+
+    /// <summary>Path of its property in <see cref="NodeSettings"/>, if that is not named after the key (<see cref="SettingBinding"/>).</summary>
+    public string? Property { get; init; }
 
     /// <summary>Whether an empty text is valid.</summary>
     public bool MayBeEmpty { get; init; }
+
+    public SettingDefinition In(string property) => this with { Property = property };
 
     public string Name => $"{Section}.{Key}";
 }

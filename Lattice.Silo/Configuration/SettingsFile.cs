@@ -1,5 +1,4 @@
 using System.Globalization;
-using Microsoft.Extensions.Logging;
 
 namespace Lattice.Silo.Configuration;
 
@@ -89,126 +88,22 @@ public static class SettingsFile
             : null;
     }
 
-    private static SecuritySettings Security(Func<string, string> text)
-    {
-        (string certificate, string key, string authority) = (text("tls_certificate"), text("tls_key"), text("tls_ca"));
-        return new SecuritySettings(
-            text("tokens_file"),
-            text("operator_token_file"),
-            text("cluster_secret_file"),
-            certificate.Length > 0 && key.Length > 0 && authority.Length > 0 ? new TlsSettings(certificate, key, authority) : null,
-            text("http") switch
-            {
-                "tls" => HttpSecurity.Tls,
-                "mutual-tls" => HttpSecurity.MutualTls,
-                _ => HttpSecurity.Plain,
-            }
-        );
-    }
-
-    /// <summary>A file with <c>connection</c> but without <c>provider</c> dates from version 0.1, whose default was SQLite.</summary>
-    private static MembershipProvider Provider(SettingsValues values, string name) =>
-        name switch
-        {
-            "postgresql" => MembershipProvider.PostgreSql,
-            "lattice" when values.LineOf("membership.provider") > 0 || values.LineOf("membership.connection") == 0 =>
-                MembershipProvider.Lattice,
-            _ => MembershipProvider.Sqlite,
-        };
-
     private static NodeSettings Build(string path, int node, IReadOnlyList<PeerSettings> peers, SettingsValues values, LatticePaths paths)
     {
         object Get(string section, string key) => values.Get(section, key, node, paths);
-        int Int(string section, string key) => (int)(long)Get(section, key);
-        string Text(string section, string key) => (string)Get(section, key);
-        return new NodeSettings
+        NodeSettings bound = SettingBinding.Bind(setting => Get(setting.Section, setting.Key));
+
+        // A file with a connection but without a provider dates from version 0.1, whose default was SQLite.
+        bool impliesSqlite = values.LineOf("membership.provider") == 0 && values.LineOf("membership.connection") > 0;
+        bool hasTls = bound.Security.Tls is { CertificateFile.Length: > 0, KeyFile.Length: > 0, AuthorityFile.Length: > 0 };
+        return bound with
         {
             Node = node,
             File = path,
-            Cluster = new ClusterSettings(Text("cluster", "name"), Int("cluster", "shards"), peers)
-            {
-                FinalizeUpgradeAfter = TimeSpan.FromHours(Int("cluster", "finalize_upgrade_hours")),
-                Replicas = Int("cluster", "replicas"),
-                ReplaceAfter = TimeSpan.FromMinutes(Int("cluster", "replace_after_minutes")),
-                SplitBytes = (long)Int("cluster", "split_mb") << 20,
-                MoveBytesPerSecond = (long)Int("cluster", "move_mb_per_second") << 20,
-            },
-            Zone = Text("node", "zone"),
-            Membership = new MembershipSettings(Provider(values, Text("membership", "provider")), Text("membership", "connection")),
-            Performance = new PerformanceSettings(
-                Int("performance", "batch_size"),
-                TimeSpan.FromMilliseconds(Int("performance", "batch_timeout_ms")),
-                Int("performance", "worker_threads"),
-                Int("performance", "cache_size")
-            ),
-            Consensus = new ConsensusSettings(
-                Int("consensus", "max_entries_per_append"),
-                TimeSpan.FromMilliseconds(Int("consensus", "heartbeat_ms")),
-                TimeSpan.FromMilliseconds(Int("consensus", "election_timeout_ms")),
-                Text("consensus", "read_mode") == "lease"
-            ),
-            Storage = new StorageSettings(
-                Path.GetFullPath(Text("storage", "data_dir")),
-                (bool)Get("storage", "sync_on_write"),
-                (long)Get("storage", "max_wal_size_mb") << 20,
-                Int("storage", "snapshot_interval"),
-                Int("storage", "keep_snapshots"),
-                (long)Get("storage", "reserve_mb") << 20
-            )
-            {
-                KeepChanges = TimeSpan.FromMinutes(Int("storage", "keep_changes_minutes")),
-                KeepChangesBytes = (long)Get("storage", "keep_changes_mb") << 20,
-            },
-            Verification = new VerificationSettings(
-                (bool)Get("verification", "enabled"),
-                Text("verification", "boot_check") == "full",
-                (long)Get("verification", "scrub_mb_per_second") << 20,
-                (bool)Get("verification", "allow_drills"),
-                (bool)Get("verification", "redact_values"),
-                (long)Get("verification", "keep_divergence_mb") << 20
-            ),
-            Limits = new LimitSettings(
-                Int("limits", "max_key_bytes"),
-                Int("limits", "max_value_bytes"),
-                Int("limits", "max_transaction_operations"),
-                Int("limits", "max_scan_records"),
-                Int("limits", "max_scan_bytes")
-            ),
-            TcpNoDelay = (bool)Get("network", "tcp_nodelay"),
-            MaxConnections = Int("network", "max_connections"),
-            Ai = new AiSettings(
-                Text("ai", "provider") switch
-                {
-                    "openai" => AiProvider.OpenAi,
-                    "anthropic" => AiProvider.Anthropic,
-                    "ollama" => AiProvider.Ollama,
-                    _ => AiProvider.None,
-                },
-                Uri.TryCreate(Text("ai", "endpoint"), UriKind.Absolute, out Uri? endpoint) ? endpoint : null,
-                Text("ai", "model"),
-                Text("ai", "api_key_env"),
-                TimeSpan.FromSeconds(Int("ai", "timeout_seconds"))
-            )
-            {
-                SendValues = (bool)Get("ai", "send_values"),
-            },
-            Security = Security(key => Text("security", key)),
-            Etcd = EtcdSettings.Read(key => Get("etcd", key)),
-            Telemetry = new TelemetrySettings(
-                Uri.TryCreate(Text("telemetry", "otlp_endpoint"), UriKind.Absolute, out Uri? collector) ? collector : null,
-                Text("telemetry", "otlp_protocol"),
-                Int("telemetry", "trace_one_in")
-            ),
-            MetricsAddress = Text("metrics", "address"),
-            HealthAddress = Text("metrics", "health_address"),
-            ShowsData = (bool)Get("metrics", "show_data"),
-            LogLevel = Text("telemetry", "log_level") switch
-            {
-                "debug" => LogLevel.Debug,
-                "warn" => LogLevel.Warning,
-                _ => LogLevel.Information,
-            },
-            OrleansDashboard = (bool)Get("telemetry", "orleans_dashboard"),
+            Cluster = bound.Cluster with { Peers = peers },
+            Membership = impliesSqlite ? bound.Membership with { Provider = MembershipProvider.Sqlite } : bound.Membership,
+            Storage = bound.Storage with { DataDirectory = Path.GetFullPath(bound.Storage.DataDirectory) },
+            Security = hasTls ? bound.Security : bound.Security with { Tls = null },
             Bootstrap = BootstrapSettings.Given(values, Get),
         };
     }

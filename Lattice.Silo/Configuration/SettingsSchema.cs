@@ -1,5 +1,6 @@
 using System.Globalization;
 using Lattice.Core.Catalog;
+using Microsoft.Extensions.Logging;
 
 namespace Lattice.Silo.Configuration;
 
@@ -28,14 +29,15 @@ internal static class SettingsSchema
         ),
         .. PlacementSchema.Cluster,
         Integer(
-            "cluster",
-            "finalize_upgrade_hours",
-            24,
-            0,
-            8760,
-            "Hours that all nodes must run a newer version before the cluster enables its new features. After that, a "
-                + "downgrade is impossible. 0: only 'lattice admin finalize-upgrade' enables them."
-        ),
+                "cluster",
+                "finalize_upgrade_hours",
+                24,
+                0,
+                8760,
+                "Hours that all nodes must run a newer version before the cluster enables its new features. After that, a "
+                    + "downgrade is impossible. 0: only 'lattice admin finalize-upgrade' enables them."
+            )
+            .In("Cluster.FinalizeUpgradeAfter"),
         PlacementSchema.Zone,
         new(
             "membership",
@@ -47,7 +49,12 @@ internal static class SettingsSchema
                 + "membership is migrated."
         )
         {
-            Values = ["lattice", "sqlite", "postgresql"],
+            Choices =
+            [
+                ("lattice", MembershipProvider.Lattice),
+                ("sqlite", MembershipProvider.Sqlite),
+                ("postgresql", MembershipProvider.PostgreSql),
+            ],
         },
         new(
             "membership",
@@ -97,23 +104,27 @@ internal static class SettingsSchema
                 + "be at least four times heartbeat_ms."
         ),
         Choice(
-            "consensus",
-            "read_mode",
-            ["read-index", "lease"],
-            "How a leader confirms its leadership before it serves a read. \"read-index\": by messages to a majority. "
-                + "\"lease\": by its lease, without messages. Leases require that all clocks run at nearly the same rate, and "
-                + "do not stop while a machine is suspended."
-        ),
-        new("storage", "data_dir", SettingKind.Text, (node, paths) => paths.DataOf(node), "Data directory of the node."),
-        new(
+                "consensus",
+                "read_mode",
+                [("read-index", false), ("lease", true)],
+                "How a leader confirms its leadership before it serves a read. \"read-index\": by messages to a majority. "
+                    + "\"lease\": by its lease, without messages. Leases require that all clocks run at nearly the same rate, and "
+                    + "do not stop while a machine is suspended."
+            )
+            .In("Consensus.LeaseReads"),
+        new("storage", "data_dir", SettingKind.Text, (node, paths) => paths.DataOf(node), "Data directory of the node.")
+        {
+            Property = "Storage.DataDirectory",
+        },
+        Flag(
             "storage",
             "sync_on_write",
-            SettingKind.Boolean,
-            (_, _) => true,
+            true,
             "true: a write is acknowledged after a majority has synced it to disk. false: nodes sync in the background, and a "
                 + "power failure of a majority may lose the latest writes."
         ),
-        Integer("storage", "max_wal_size_mb", 64, 1, 1024, "Size of a segment of the write-ahead log, in MiB."),
+        Integer("storage", "max_wal_size_mb", 64, 1, 1024, "Size of a segment of the write-ahead log, in MiB.")
+            .In("Storage.MaxSegmentBytes"),
         Integer(
             "storage",
             "snapshot_interval",
@@ -135,21 +146,21 @@ internal static class SettingsSchema
             "Minimum free space on the volume of the data directory, in MiB. Below it, the node rejects writes and transfers "
                 + "its leaderships until enough space is free. 0: no minimum."
         ),
-        new(
+        Flag(
             "verification",
             "enabled",
-            SettingKind.Boolean,
-            (_, _) => true,
+            true,
             "Execute every write a second time with an independent reference model before it is acknowledged, and compare the "
                 + "replicas' digests, possibly after the acknowledgement."
         ),
         Choice(
-            "verification",
-            "boot_check",
-            ["full", "background"],
-            "full: check the whole state against its digests before the node serves requests. background: check each record "
-                + "when it is read, and the whole state by the scrub. Use it if the full check makes starts too slow."
-        ),
+                "verification",
+                "boot_check",
+                [("full", true), ("background", false)],
+                "full: check the whole state against its digests before the node serves requests. background: check each record "
+                    + "when it is read, and the whole state by the scrub. Use it if the full check makes starts too slow."
+            )
+            .In("Verification.CheckStateAtBoot"),
         Integer(
             "verification",
             "scrub_mb_per_second",
@@ -158,18 +169,16 @@ internal static class SettingsSchema
             10_000,
             "Rate in MiB/s at which the background scrub reads and checks the node's data. 0: no scrub."
         ),
-        new(
+        Flag(
             "verification",
             "allow_drills",
-            SettingKind.Boolean,
-            (_, _) => false,
+            false,
             "Allow 'lattice admin drill' to inject real faults that stop this node, for exercises on test clusters."
         ),
-        new(
+        Flag(
             "verification",
             "redact_values",
-            SettingKind.Boolean,
-            (_, _) => false,
+            false,
             "Omit values from divergence reports. Keys, and the lengths and hashes of values, are always included."
         ),
         Integer(
@@ -222,26 +231,22 @@ internal static class SettingsSchema
             64 << 20,
             "Maximum total size of the keys and values in a page of a scan, in bytes. Fixed when the cluster is bootstrapped."
         ),
-        new(
-            "network",
-            "tcp_nodelay",
-            SettingKind.Boolean,
-            (_, _) => true,
-            "Send small messages immediately (TCP_NODELAY) instead of waiting to fill a packet."
-        ),
+        Flag("network", "tcp_nodelay", true, "Send small messages immediately (TCP_NODELAY) instead of waiting to fill a packet.")
+            .In("TcpNoDelay"),
         Integer(
-            "network",
-            "max_connections",
-            10_000,
-            16,
-            1_000_000,
-            "Maximum number of client connections. A client has one to each node, and one remote address may use half of them. Never more "
-                + "than half of the files that the process may open."
-        ),
+                "network",
+                "max_connections",
+                10_000,
+                16,
+                1_000_000,
+                "Maximum number of client connections. A client has one to each node, and one remote address may use half of them. Never more "
+                    + "than half of the files that the process may open."
+            )
+            .In("MaxConnections"),
         Choice(
             "ai",
             "provider",
-            ["none", "openai", "anthropic", "ollama"],
+            [("none", AiProvider.None), ("openai", AiProvider.OpenAi), ("anthropic", AiProvider.Anthropic), ("ollama", AiProvider.Ollama)],
             "Provider of a language model that also analyses divergence reports. \"openai\" is any endpoint with OpenAI's chat "
                 + "API. The rule-based analysis always runs and needs no model."
         ),
@@ -252,10 +257,11 @@ internal static class SettingsSchema
         ),
         Optional("ai", "model", "Name of the model. Required for every provider except \"none\"."),
         Optional(
-            "ai",
-            "api_key_env",
-            "Name of the environment variable that contains the API key. Do not write the key itself into this file. Empty: no key is sent."
-        ),
+                "ai",
+                "api_key_env",
+                "Name of the environment variable that contains the API key. Do not write the key itself into this file. Empty: no key is sent."
+            )
+            .In("Ai.ApiKeyVariable"),
         Integer(
             "ai",
             "timeout_seconds",
@@ -264,11 +270,10 @@ internal static class SettingsSchema
             600,
             "Timeout of a request to the model, in seconds. A diverged node stops serving before the request."
         ),
-        new(
+        Flag(
             "ai",
             "send_values",
-            SettingKind.Boolean,
-            (_, _) => false,
+            false,
             "Send stored values to a model on this machine, unless redact_values is set. A model elsewhere never receives values."
         ),
         Optional(
@@ -290,18 +295,20 @@ internal static class SettingsSchema
                 + "without the secret are rejected. Required with tokens_file, unless TLS is configured. Empty: none."
         ),
         Optional(
-            "security",
-            "tls_certificate",
-            "PEM file with the certificate of this node. Enables mutual TLS on the ports for nodes and clients. Certificates "
-                + "of nodes need the extended key usages serverAuth and clientAuth, those of clients clientAuth alone. Empty: "
-                + "no TLS."
-        ),
-        Optional("security", "tls_key", "PEM file with the private key of tls_certificate."),
-        Optional("security", "tls_ca", "PEM file with the certificate authority of nodes and clients. It must sign no other certificates."),
+                "security",
+                "tls_certificate",
+                "PEM file with the certificate of this node. Enables mutual TLS on the ports for nodes and clients. Certificates "
+                    + "of nodes need the extended key usages serverAuth and clientAuth, those of clients clientAuth alone. Empty: "
+                    + "no TLS."
+            )
+            .In("Security.Tls.CertificateFile"),
+        Optional("security", "tls_key", "PEM file with the private key of tls_certificate.").In("Security.Tls.KeyFile"),
+        Optional("security", "tls_ca", "PEM file with the certificate authority of nodes and clients. It must sign no other certificates.")
+            .In("Security.Tls.AuthorityFile"),
         Choice(
             "security",
             "http",
-            ["plain", "tls", "mutual-tls"],
+            [("plain", HttpSecurity.Plain), ("tls", HttpSecurity.Tls), ("mutual-tls", HttpSecurity.MutualTls)],
             "Transport security of the [metrics] endpoint. \"plain\": HTTP. \"tls\": HTTPS. \"mutual-tls\": HTTPS that "
                 + "requires a client certificate signed by tls_ca."
         ),
@@ -312,8 +319,11 @@ internal static class SettingsSchema
             SettingKind.Address,
             (node, _) => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{MetricsPortBase + node}"),
             "Address of the status page, metrics and health checks."
-        ),
-        new("metrics", "show_data", SettingKind.Boolean, (_, _) => false, "Show keys and values on the status page."),
+        )
+        {
+            Property = "MetricsAddress",
+        },
+        Flag("metrics", "show_data", false, "Show keys and values on the status page.").In("ShowsData"),
         new(
             "metrics",
             "health_address",
@@ -323,20 +333,23 @@ internal static class SettingsSchema
                 + "[metrics] endpoint has no free connections. Empty: none."
         )
         {
+            Property = "HealthAddress",
             MayBeEmpty = true,
         },
         Optional(
-            "telemetry",
-            "otlp_endpoint",
-            "OTLP endpoint for metrics, traces and logs, for example \"http://127.0.0.1:4317\". Empty: the value of "
-                + "OTEL_EXPORTER_OTLP_ENDPOINT, if set."
-        ),
+                "telemetry",
+                "otlp_endpoint",
+                "OTLP endpoint for metrics, traces and logs, for example \"http://127.0.0.1:4317\". Empty: the value of "
+                    + "OTEL_EXPORTER_OTLP_ENDPOINT, if set."
+            )
+            .In("Telemetry.Endpoint"),
         Choice(
-            "telemetry",
-            "otlp_protocol",
-            ["grpc", "http/protobuf"],
-            "Protocol of otlp_endpoint. Collectors usually listen on port 4317 for gRPC and on port 4318 for HTTP."
-        ),
+                "telemetry",
+                "otlp_protocol",
+                [("grpc", "grpc"), ("http/protobuf", "http/protobuf")],
+                "Protocol of otlp_endpoint. Collectors usually listen on port 4317 for gRPC and on port 4318 for HTTP."
+            )
+            .In("Telemetry.Protocol"),
         Integer(
             "telemetry",
             "trace_one_in",
@@ -346,20 +359,21 @@ internal static class SettingsSchema
             "Trace sampling: one request in this many starts a trace. 0: none. Requests that are part of a client's trace "
                 + "follow the client's sampling."
         ),
-        new(
-            "telemetry",
-            "orleans_dashboard",
-            SettingKind.Boolean,
-            (_, _) => false,
-            "Serve the Orleans dashboard at /orleans/ on the [metrics] address. It profiles every call and shows the state of "
-                + "grains. For developers of grains that run beside Lattice."
-        ),
+        Flag(
+                "telemetry",
+                "orleans_dashboard",
+                false,
+                "Serve the Orleans dashboard at /orleans/ on the [metrics] address. It profiles every call and shows the state of "
+                    + "grains. For developers of grains that run beside Lattice."
+            )
+            .In("OrleansDashboard"),
         Choice(
-            "telemetry",
-            "log_level",
-            ["info", "debug", "warn"],
-            "Minimum level of log events. A change takes effect within seconds, without a restart."
-        ),
+                "telemetry",
+                "log_level",
+                [("info", LogLevel.Information), ("debug", LogLevel.Debug), ("warn", LogLevel.Warning)],
+                "Minimum level of log events. A change takes effect within seconds, without a restart."
+            )
+            .In("LogLevel"),
     ];
 
     public static SettingDefinition? Find(string section, string key) => All.FirstOrDefault(d => d.Section == section && d.Key == key);
@@ -376,6 +390,9 @@ internal static class SettingsSchema
             MayBeEmpty = true,
         };
 
-    private static SettingDefinition Choice(string section, string key, string[] values, string meaning) =>
-        new(section, key, SettingKind.Text, (_, _) => values[0], meaning) { Values = values };
+    private static SettingDefinition Flag(string section, string key, bool value, string meaning) =>
+        new(section, key, SettingKind.Boolean, (_, _) => value, meaning);
+
+    private static SettingDefinition Choice(string section, string key, (string Text, object Value)[] choices, string meaning) =>
+        new(section, key, SettingKind.Text, (_, _) => choices[0].Text, meaning) { Choices = choices };
 }

@@ -3,48 +3,23 @@ namespace Lattice.Silo.Embedding;
 /// <summary><c>[ai]</c>: Language model that also analyses divergence reports.</summary>
 public sealed class AiOptions : OptionsSection
 {
-    internal AiOptions()
-        : base("ai") { }
+    internal AiOptions() { }
 
     /// <summary><c>provider</c>: "none", "openai", "anthropic" or "ollama".</summary>
-    public string? Provider
-    {
-        get => Get<string?>();
-        set => Set(value);
-    }
+    public string? Provider { get; set; }
 
     /// <summary><c>endpoint</c>: URL of the model's API.</summary>
-    public string? Endpoint
-    {
-        get => Get<string?>();
-        set => Set(value);
-    }
+    public string? Endpoint { get; set; }
 
     /// <summary><c>model</c>: Name of the model.</summary>
-    public string? Model
-    {
-        get => Get<string?>();
-        set => Set(value);
-    }
+    public string? Model { get; set; }
 
     /// <summary><c>api_key_env</c>: Name of the environment variable that contains the API key.</summary>
-    public string? ApiKeyEnv
-    {
-        get => Get<string?>();
-        set => Set(value);
-    }
+    public string? ApiKeyEnv { get; set; }
 
     /// <summary><c>timeout_seconds</c>: Timeout of a request to the model, in seconds.</summary>
-    public int? TimeoutSeconds
-    {
-        get => Get<int?>();
-        set => Set(value);
-    }
+    public int? TimeoutSeconds { get; set; }
 
     /// <summary><c>send_values</c>: Send stored values to a model on this machine.</summary>
-    public bool? SendValues
-    {
-        get => Get<bool?>();
-        set => Set(value);
-    }
+    public bool? SendValues { get; set; }
 }

@@ -41,7 +41,7 @@ internal static class EmbeddedNode
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, SecurityFilesStartCheck>();
         services.AddSingleton<IConfigurationValidator>(new SiloNameValidator(services));
         OrleansWiring.AddTransportAndClocks(services);
-        AddMembership(silo, settings, isChosen: options.Membership.Given.Any());
+        AddMembership(silo, settings, isChosen: options.Membership is not { Provider: null, Connection: null });
         silo.AddNode(settings.Security);
     }
 

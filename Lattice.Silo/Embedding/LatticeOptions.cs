@@ -82,8 +82,4 @@ public sealed class LatticeOptions
 
     /// <summary>Endpoint for etcd's clients.</summary>
     public EtcdOptions Etcd { get; } = new();
-
-    /// <summary>All sections.</summary>
-    internal IEnumerable<OptionsSection> Sections =>
-        [Membership, Performance, Consensus, Storage, Verification, Limits, Network, Ai, Security, Etcd];
 }

@@ -6,22 +6,13 @@ namespace Lattice.Silo.Embedding;
 /// </summary>
 public sealed class MembershipOptions : OptionsSection
 {
-    internal MembershipOptions()
-        : base("membership") { }
+    internal MembershipOptions() { }
 
     /// <summary>
     /// <c>provider</c>: "lattice": the cluster itself. "sqlite": a file, for nodes on one host. "postgresql": a database.
     /// </summary>
-    public string? Provider
-    {
-        get => Get<string?>();
-        set => Set(value);
-    }
+    public string? Provider { get; set; }
 
     /// <summary><c>connection</c>: ADO.NET connection string of the membership database.</summary>
-    public string? Connection
-    {
-        get => Get<string?>();
-        set => Set(value);
-    }
+    public string? Connection { get; set; }
 }

@@ -3,20 +3,11 @@ namespace Lattice.Silo.Embedding;
 /// <summary><c>[network]</c>: Connections.</summary>
 public sealed class NetworkOptions : OptionsSection
 {
-    internal NetworkOptions()
-        : base("network") { }
+    internal NetworkOptions() { }
 
     /// <summary><c>tcp_nodelay</c>: Whether small messages are sent immediately.</summary>
-    public bool? TcpNodelay
-    {
-        get => Get<bool?>();
-        set => Set(value);
-    }
+    public bool? TcpNodelay { get; set; }
 
     /// <summary><c>max_connections</c>: Maximum number of client connections.</summary>
-    public int? MaxConnections
-    {
-        get => Get<int?>();
-        set => Set(value);
-    }
+    public int? MaxConnections { get; set; }
 }

@@ -64,9 +64,10 @@ internal static class OptionSettings
     {
         List<TomlValue> values =
         [
-            .. options
-                .Sections.SelectMany(section => section.Given)
-                .Select(given => Value(given.Setting.Section, given.Setting.Key, given.Value)),
+            .. from setting in SettingsSchema.All
+            let given = setting.Name == "storage.data_dir" ? null : SettingBinding.Read(options, OptionNames.Of(setting))
+            where given is not null
+            select Value(setting.Section, setting.Key, given),
         ];
         if (!values.Exists(v => v.Section == "membership"))
         {
@@ -74,21 +75,10 @@ internal static class OptionSettings
             values.Add(Value("membership", "provider", "lattice"));
         }
 
-        (string Section, string Key, object? Value)[] others =
-        [
-            ("storage", "data_dir", string.IsNullOrWhiteSpace(data) ? "missing" : data),
-            ("cluster", "name", options.ClusterName),
-            ("cluster", "shards", options.Shards),
-            ("cluster", "finalize_upgrade_hours", options.FinalizeUpgradeHours),
-            ("cluster", "replicas", options.Replicas),
-            ("cluster", "replace_after_minutes", options.ReplaceAfterMinutes),
-            ("cluster", "split_mb", options.SplitMb),
-            ("cluster", "move_mb_per_second", options.MoveMbPerSecond),
-            ("node", "zone", options.Zone),
-            // An embedded node has no status page, so its default address may be in use.
-            ("metrics", "address", "localhost:1"),
-        ];
-        values.AddRange(others.Where(o => o.Value is not null).Select(o => Value(o.Section, o.Key, o.Value!)));
+        values.Add(Value("storage", "data_dir", string.IsNullOrWhiteSpace(data) ? "missing" : data));
+
+        // An embedded node has no status page, so its default address may be in use.
+        values.Add(Value("metrics", "address", "localhost:1"));
         return TomlDocument.Of(values, [.. PeersOf(options, node).Select(Element)]);
     }
 

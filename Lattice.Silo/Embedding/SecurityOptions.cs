@@ -3,43 +3,22 @@ namespace Lattice.Silo.Embedding;
 /// <summary><c>[security]</c>: Tokens, cluster secret and TLS.</summary>
 public sealed class SecurityOptions : OptionsSection
 {
-    internal SecurityOptions()
-        : base("security") { }
+    internal SecurityOptions() { }
 
     /// <summary>
     /// <c>tokens_file</c>: File with client tokens. If set, clients must send a token from this file or from the cluster.
     /// </summary>
-    public string? TokensFile
-    {
-        get => Get<string?>();
-        set => Set(value);
-    }
+    public string? TokensFile { get; set; }
 
     /// <summary><c>cluster_secret_file</c>: File with a secret that all silos of the cluster share.</summary>
-    public string? ClusterSecretFile
-    {
-        get => Get<string?>();
-        set => Set(value);
-    }
+    public string? ClusterSecretFile { get; set; }
 
     /// <summary><c>tls_certificate</c>: PEM file with the certificate of this node. Enables mutual TLS.</summary>
-    public string? TlsCertificate
-    {
-        get => Get<string?>();
-        set => Set(value);
-    }
+    public string? TlsCertificate { get; set; }
 
     /// <summary><c>tls_key</c>: PEM file with the private key of tls_certificate.</summary>
-    public string? TlsKey
-    {
-        get => Get<string?>();
-        set => Set(value);
-    }
+    public string? TlsKey { get; set; }
 
     /// <summary><c>tls_ca</c>: PEM file with the certificate authority of nodes and clients.</summary>
-    public string? TlsCa
-    {
-        get => Get<string?>();
-        set => Set(value);
-    }
+    public string? TlsCa { get; set; }
 }

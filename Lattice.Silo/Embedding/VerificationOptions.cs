@@ -3,56 +3,31 @@ namespace Lattice.Silo.Embedding;
 /// <summary><c>[verification]</c>: Checks of execution and data.</summary>
 public sealed class VerificationOptions : OptionsSection
 {
-    internal VerificationOptions()
-        : base("verification") { }
+    internal VerificationOptions() { }
 
     /// <summary>
     /// <c>enabled</c>: Whether every write is executed a second time with a reference model, and the replicas compare their
     /// digests.
     /// </summary>
-    public bool? Enabled
-    {
-        get => Get<bool?>();
-        set => Set(value);
-    }
+    public bool? Enabled { get; set; }
 
     /// <summary>
     /// <c>boot_check</c>: "full": the whole state is checked before the node serves requests. "background": the scrub checks
     /// it.
     /// </summary>
-    public string? BootCheck
-    {
-        get => Get<string?>();
-        set => Set(value);
-    }
+    public string? BootCheck { get; set; }
 
     /// <summary>
     /// <c>scrub_mb_per_second</c>: Rate in MiB/s at which the background scrub reads and checks the node's data. 0: no scrub.
     /// </summary>
-    public int? ScrubMbPerSecond
-    {
-        get => Get<int?>();
-        set => Set(value);
-    }
+    public int? ScrubMbPerSecond { get; set; }
 
     /// <summary><c>allow_drills</c>: Whether 'lattice admin drill' may inject real faults that stop this node.</summary>
-    public bool? AllowDrills
-    {
-        get => Get<bool?>();
-        set => Set(value);
-    }
+    public bool? AllowDrills { get; set; }
 
     /// <summary><c>redact_values</c>: Whether divergence reports omit values.</summary>
-    public bool? RedactValues
-    {
-        get => Get<bool?>();
-        set => Set(value);
-    }
+    public bool? RedactValues { get; set; }
 
     /// <summary><c>keep_divergence_mb</c>: Maximum size in MiB of the archived data of a cleared divergence.</summary>
-    public int? KeepDivergenceMb
-    {
-        get => Get<int?>();
-        set => Set(value);
-    }
+    public int? KeepDivergenceMb { get; set; }
 }

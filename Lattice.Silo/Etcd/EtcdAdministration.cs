@@ -4,8 +4,10 @@ using Lattice.Etcd.Protos;
 using Lattice.Grains;
 using Lattice.Grains.Access;
 using Lattice.Node.Hosting;
+using Lattice.Node.Operations;
 using Lattice.Node.Peers;
 using Lattice.Protocol.Peers;
+using Lattice.Protocol.Threading;
 using Lattice.Silo.Security;
 
 namespace Lattice.Silo.Etcd;
@@ -16,14 +18,13 @@ internal sealed class EtcdAdministration(
     IEtcdHost host,
     MemberDirectory members,
     PeerDirectory peers,
-    IGrainFactory grains,
+    IOperations operations,
     TimeProvider time,
     TokenStore? tokens = null,
     TokenAuthorizer? authorizer = null
 ) : IEtcdAdministration
 {
     private static readonly TimeSpan PeerTimeout = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     // A member that is down keeps its last known URL.
     private readonly ConcurrentDictionary<int, (IReplicaCalls Process, string Url)> _urls = new();
@@ -69,12 +70,11 @@ internal sealed class EtcdAdministration(
             Who = tokens?.Find(token ?? "") is { } bearer ? $"token '{bearer.Name}'" : "an etcd client",
             Title = $"transfer-leadership {node}",
         };
-        IAdminGrain admin = grains.GetGrain<IAdminGrain>(0);
-        OperationReport? report = await admin.Start(request).ConfigureAwait(false);
-        while (report is { Refusal: null, HasEnded: false })
+        OperationReport? report = await operations.StartAsync(request).ConfigureAwait(false);
+        var poll = new RetryTimer(time, Timeout.InfiniteTimeSpan, cancellation);
+        while (report is { Refusal: null, HasEnded: false } && await poll.NextAsync().ConfigureAwait(false))
         {
-            await Task.Delay(PollInterval, time, cancellation).ConfigureAwait(false);
-            report = await admin.Find(request.Id).ConfigureAwait(false);
+            report = await operations.FindAsync(request.Id).ConfigureAwait(false);
         }
 
         return report is null ? "The operation was lost. Check 'lattice status'." : report.Refusal ?? report.Failure;

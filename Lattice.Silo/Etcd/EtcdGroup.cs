@@ -11,11 +11,22 @@ using Lattice.Node.Routing;
 namespace Lattice.Silo.Etcd;
 
 /// <summary>Routes the requests of the etcd layer like those of a client.</summary>
-internal sealed class EtcdGroup(NodeInfo self, ReplicaHost host, HostShards shards, ShardRouter router, PeerDirectory peers) : IEtcdGroup
+internal sealed class EtcdGroup(
+    NodeInfo self,
+    ReplicaHost host,
+    GroupRoutes shards,
+    ShardRouter router,
+    PeerDirectory peers,
+    TimeProvider time
+) : IEtcdGroup
 {
     public int Node => self.Node;
 
     public int Leader => shards.LeaderOf(Group);
+
+    public TimeProvider Time => time;
+
+    public Random Random => host.Random;
 
     public ulong ClusterId => host.Catalog.ClusterId;
 

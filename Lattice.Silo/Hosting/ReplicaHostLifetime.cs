@@ -1,6 +1,7 @@
 using Lattice.Core.Divergences;
 using Lattice.Core.Hosting;
 using Lattice.Node.Peers;
+using Lattice.Protocol.Threading;
 using Lattice.Silo.Divergences;
 using Lattice.Silo.Membership;
 using Lattice.Silo.Peers;
@@ -26,7 +27,6 @@ internal sealed class ReplicaHostLifetime(
 {
     // Below the default of a host's ShutdownTimeout, 30 s.
     private static readonly TimeSpan OtherSilosTimeout = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     // Null: no membership database is configured.
     private readonly MovableMembershipTable? _table = services.GetService<MovableMembershipTable>();
@@ -71,7 +71,11 @@ internal sealed class ReplicaHostLifetime(
     private async Task WaitForStoppingSilosAsync(CancellationToken cancellation)
     {
         SiloAddress self = services.GetRequiredService<ILocalSiloDetails>().SiloAddress;
-        while (true)
+        for (
+            var poll = new RetryTimer(TimeProvider.System, Timeout.InfiniteTimeSpan, cancellation);
+            ;
+            await poll.NextAsync().ConfigureAwait(false)
+        )
         {
             await services.GetRequiredService<ReplicatedMembershipTable>().RefreshHereAsync().ConfigureAwait(false);
             MembershipTableData table = await services
@@ -82,8 +86,6 @@ internal sealed class ReplicaHostLifetime(
             {
                 return;
             }
-
-            await Task.Delay(PollInterval, cancellation).ConfigureAwait(false);
         }
     }
 

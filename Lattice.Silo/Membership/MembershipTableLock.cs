@@ -1,5 +1,6 @@
 using System.Data.Common;
 using System.Net.Sockets;
+using Lattice.Protocol.Threading;
 using Lattice.Silo.Configuration;
 using Microsoft.Data.Sqlite;
 
@@ -17,7 +18,6 @@ internal sealed class MembershipTableLock(NodeSettings settings, TimeProvider ti
 
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan StopTimeout = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(10);
 
     private IAsyncDisposable? _held;
 
@@ -101,11 +101,8 @@ internal sealed class MembershipTableLock(NodeSettings settings, TimeProvider ti
 
     private async Task UntilAsync(Func<Task<bool>> taken, TimeSpan timeout, CancellationToken cancellation)
     {
-        long began = time.GetTimestamp();
-        while (!await taken().ConfigureAwait(false) && time.GetElapsedTime(began) < timeout)
-        {
-            await Task.Delay(Interval, time, cancellation).ConfigureAwait(false);
-        }
+        var poll = new RetryTimer(time, timeout, cancellation);
+        while (!await taken().ConfigureAwait(false) && await poll.NextAsync().ConfigureAwait(false)) { }
     }
 
     /// <summary>Locks a file beside the database. The operating system releases the lock when the process ends.</summary>

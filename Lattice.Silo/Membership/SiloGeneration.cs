@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using Lattice.Core.Disk;
 
 namespace Lattice.Silo.Membership;
@@ -13,8 +12,6 @@ internal static class SiloGeneration
 {
     public const string FileName = "generation";
 
-    private const string UnfinishedName = FileName + ".tmp";
-
     /// <summary>Longest decimal 32-bit number, and a newline.</summary>
     private const int MaxBytes = 11;
 
@@ -26,57 +23,26 @@ internal static class SiloGeneration
     /// missing, for example after an upgrade from version 0.1.</param>
     public static int Next(IDisk disk, string directory, int clock, Func<int> listed)
     {
-        int next = Math.Max((Load(disk, directory) is > 0 and var last ? last : listed()) + 1, clock);
+        string path = Path.Combine(directory, FileName);
+        int next = Math.Max((Load(disk, path) is > 0 and var last ? last : listed()) + 1, clock);
         try
         {
-            Save(disk, directory, next);
+            disk.ReplaceText(path, string.Create(CultureInfo.InvariantCulture, $"{next}\n"));
         }
         catch (DiskFullException)
         {
             // A node must start on a full volume, because its compaction frees space. This generation is not stored, so the next
             // one is higher only if the clock advances.
-            disk.Delete(Path.Combine(directory, UnfinishedName));
+            disk.Delete(path + SmallFiles.Unfinished);
         }
 
         return next;
     }
 
-    private static int Load(IDisk disk, string directory)
-    {
-        string path = Path.Combine(directory, FileName);
-        if (!disk.Exists(path))
-        {
-            return 0;
-        }
-
-        using IDiskFile file = disk.Open(path, DiskFileMode.Read);
-        byte[] content = new byte[MaxBytes];
-        int read = file.Read(0, content);
-
-        // A damaged file counts as missing, because the generation from the clock is almost always high enough.
-        return
-            int.TryParse(
-                Encoding.ASCII.GetString(content, 0, read).TrimEnd('\n'),
-                NumberStyles.None,
-                CultureInfo.InvariantCulture,
-                out int last
-            )
-            && last < int.MaxValue
+    // A damaged file counts as missing, because the generation from the clock is almost always high enough.
+    private static int Load(IDisk disk, string path) =>
+        int.TryParse(disk.ReadText(path, MaxBytes)?.TrimEnd('\n'), NumberStyles.None, CultureInfo.InvariantCulture, out int last)
+        && last < int.MaxValue
             ? last
             : 0;
-    }
-
-    private static void Save(IDisk disk, string directory, int generation)
-    {
-        string unfinished = Path.Combine(directory, UnfinishedName);
-        disk.Delete(unfinished);
-        using (IDiskFile file = disk.Open(unfinished, DiskFileMode.Create))
-        {
-            file.Write(0, Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{generation}\n")));
-            file.Sync();
-        }
-
-        disk.Rename(unfinished, Path.Combine(directory, FileName));
-        disk.SyncDirectory(directory);
-    }
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using Lattice.Node.Status;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Connections;
 using Microsoft.AspNetCore.Builder;
@@ -32,6 +33,16 @@ internal sealed class HealthListener
                 }
             );
         });
+    }
+
+    public static void Map(WebApplication app, Readiness readiness)
+    {
+        app.MapGet("/health/live", () => Results.Text("live"));
+        app.MapGet("/health/ready", async () =>
+            await readiness.FindObstacleAsync().ConfigureAwait(false) is { } obstacle
+                ? Results.Text(obstacle, statusCode: StatusCodes.Status503ServiceUnavailable)
+                : Results.Text("ready")
+        );
     }
 
     /// <summary>Rejects all other paths on this listener.</summary>

@@ -2,6 +2,7 @@ using Lattice.Core.Telemetry;
 using Lattice.Grains;
 using Lattice.Node.Hosting;
 using Lattice.Node.Operations;
+using Lattice.Node.Peers;
 using Lattice.Node.Status;
 using Lattice.Node.Telemetry;
 using Lattice.Node.Verifiers;
@@ -32,6 +33,8 @@ internal sealed class ClusterPoller
     private readonly IOperations _manager;
     private readonly IncidentCollector _verifiers;
     private readonly LoadCollector _loads;
+    private readonly EventHistory _events;
+    private readonly PeerLinks _links;
     private readonly TimeProvider _time;
     private readonly LoadCache _remembered;
     private readonly CachedQuery<SeenCluster> _cluster;
@@ -44,10 +47,13 @@ internal sealed class ClusterPoller
         IOperations operations,
         IncidentCollector incidents,
         LoadCollector loads,
+        EventHistory events,
+        PeerLinks links,
         TimeProvider time
     )
     {
         (_node, _statuses, _manager, _verifiers, _loads, _time) = (node, statuses, operations, incidents, loads, time);
+        (_events, _links) = (events, links);
         _remembered = new LoadCache(time);
         _cluster = new CachedQuery<SeenCluster>(PollClusterAsync, Fresh, time);
         _operations = new CachedQuery<OperationsReport>(GetOperationsAsync, OperationsFresh, time);
@@ -78,6 +84,15 @@ internal sealed class ClusterPoller
                 .. seen
                     .Loads.Where(load => seen.View.Nodes.Any(n => n.Status.Node == load.Node))
                     .Select(load => LoadReport.Of(load, after)),
+            ],
+            Events = _events.Latest,
+            Silences =
+            [
+                .. from node in seen.View.Nodes
+                where !node.Status.Reachable
+                let silence = _links.Find(node.Status.Node)?.Silence
+                where silence is not null
+                select new SilenceReport(node.Status.Node, silence.Since.ToUnixTimeMilliseconds(), silence.Reason),
             ],
             Incidents = await incidentsKnown.ConfigureAwait(false),
             Operations = await operating.ConfigureAwait(false),

@@ -2,6 +2,7 @@ using System.Globalization;
 using Lattice.Client;
 using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
+using Lattice.Node.Status;
 using Lattice.Silo.Configuration;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -21,7 +22,12 @@ internal static class OperatorPage
         + "form-action 'none'; frame-ancestors 'none'";
 
     public static void AddTo(IServiceCollection services) =>
-        services.AddSingleton<ClusterPoller>().AddSingleton<DataBrowser>().AddSingleton<EtcdBrowser>();
+        services
+            .AddSingleton<EventHistory>()
+            .AddHostedService(static provided => provided.GetRequiredService<EventHistory>())
+            .AddSingleton<ClusterPoller>()
+            .AddSingleton<DataBrowser>()
+            .AddSingleton<EtcdBrowser>();
 
     public static void Map(WebApplication app, NodeSettings settings)
     {

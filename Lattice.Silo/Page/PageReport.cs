@@ -33,6 +33,10 @@ internal sealed record PageReport
     /// <summary>Load of the nodes, ordered by id. Nodes without any samples are omitted.</summary>
     public required IReadOnlyList<LoadReport> Loads { get; init; }
 
+    public required IReadOnlyList<ClusterEvent> Events { get; init; }
+
+    public required IReadOnlyList<SilenceReport> Silences { get; init; }
+
     /// <summary>Latest incidents, as in <c>lattice admin incidents --json</c>; null: currently unavailable.</summary>
     public required IncidentsReport? Incidents { get; init; }
 
@@ -102,3 +106,6 @@ internal sealed record VerificationReport(
 
 /// <summary>Operations, newest first.</summary>
 internal sealed record OperationsReport(IReadOnlyList<OperationOutput> Latest, string? JournalFailure);
+
+/// <summary>Since when a node does not answer, in milliseconds since 1970, and why.</summary>
+internal sealed record SilenceReport(int Node, long Since, string Reason);

@@ -94,7 +94,7 @@ internal sealed partial class PeerFailureDetector(
                 {
                     case PortState.Refuses:
                         _gone[node] = silo;
-                        links.Of(node).RecordTimeout();
+                        links.Of(node).RecordSilence(SilenceCause.Refuses);
                         host.PeerDown(node);
                         LogGone(node, silo.Endpoint);
                         _ = DeclareDeadAsync(node, silo);

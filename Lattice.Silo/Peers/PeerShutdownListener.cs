@@ -52,7 +52,7 @@ internal sealed class PeerShutdownListener(
             && peers.Known.Any(known => known.Node == peer && known.Address.Equals(SiloDirectory.ProcessOf(member.SiloAddress)))
         )
         {
-            links.Of(peer).RecordTimeout();
+            links.Of(peer).RecordSilence(SilenceCause.ShutDown);
             host.PeerDown(peer);
         }
     }

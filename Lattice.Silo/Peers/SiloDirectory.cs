@@ -4,6 +4,7 @@ using Lattice.Node.Hosting;
 using Lattice.Node.Peers;
 using Lattice.Protocol.Peers;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Orleans.Runtime.Services;
 using Orleans.Services;
 
@@ -13,8 +14,8 @@ namespace Lattice.Silo.Peers;
 /// Finds the current silos of the nodes. Membership lists the silo of node N as <c>node-N</c>; its address changes with each
 /// start. Keeps the last known snapshot so that nodes reach each other while the membership database is unavailable.
 /// </summary>
-internal sealed class SiloDirectory(IServiceProvider services, IPeerConnector connector, TimeProvider time)
-    : PeerDirectory(time),
+internal sealed class SiloDirectory(IServiceProvider services, IPeerConnector connector, TimeProvider time, ILogger<SiloDirectory> logger)
+    : PeerDirectory(time, logger),
         IDisposable
 {
     // Lazy, because the membership depends on the connections, whose middleware uses this class.

@@ -25,7 +25,7 @@ public sealed class ClusterViewTests
         var view = ClusterView.Of(Statuses.Healthy());
 
         Assert.Equal((ClusterHealth.Healthy, true, 3, 3), (view.Health, view.HasMajority, view.ReachableVoters, view.Voters));
-        Assert.Equal(["Leader", "Follower", "Follower"], view.Nodes.Select(n => n.Role));
+        Assert.Equal(["Leader", "Follower", "Follower"], view.Nodes.Select(n => n.RoleText));
     }
 
     [Fact]

@@ -16,7 +16,7 @@ public sealed class LeaderTests
         ClusterView view = ClusterView.Of(Led((leader, 16_384)));
 
         Assert.Equal(leader, StatusReport.Of(view).Leader);
-        Assert.Equal(leader, Assert.Single(view.Nodes, n => n.Role != "Follower").Status.Node);
+        Assert.Equal(leader, Assert.Single(view.Nodes, n => n.Role != NodeRole.Follower).Status.Node);
         Assert.DoesNotContain("leads", StatusText.Render(view), StringComparison.Ordinal);
     }
 

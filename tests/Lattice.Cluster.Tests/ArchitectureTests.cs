@@ -31,7 +31,7 @@ public sealed class ArchitectureTests
     // The folders of each project, lowest first: each may use only those before it. Files in a project's root are its public face.
     private static readonly Dictionary<string, string> Layers = new(StringComparer.Ordinal)
     {
-        ["Lattice.Protocol"] = "Access Administration Requests Changes Transactions Calls Peers Streams Tls",
+        ["Lattice.Protocol"] = "Threading Access Administration Requests Changes Transactions Calls Peers Streams Tls",
         ["Lattice.Core"] =
             "Disk Threading Telemetry Upgrade Wire Consensus Tracing Divergences Log Storage Commands State Snapshots Verification "
             + "Reports Catalog Balancing Replication Startup Sharding Groups Maintenance Monitoring Hosting",

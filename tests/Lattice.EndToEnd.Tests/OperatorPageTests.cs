@@ -60,6 +60,14 @@ public sealed class OperatorPageTests(ITestOutputHelper output)
             output.WriteLine($"the page showed the loss of the leader and the next one after {took.TotalMilliseconds:0} ms");
             Assert.True(took < Change, $"The page showed the change only after {took.TotalMilliseconds:0} ms.");
             Assert.NotEqual(Leader, cluster.LeaderOf());
+            await page.WaitForAsync(
+                $"/No answer since .*process has ended/.test(document.querySelector(\"[data-node='{Leader}']\").innerText)",
+                Timeout
+            );
+            await page.WaitForAsync(
+                $"/became the leader.*Node {Leader} stopped answering/s.test(document.getElementById('events').innerText)",
+                Timeout
+            );
             await SavePicturesAsync(browser, cluster, Asked, "leader-lost");
             await page.ShowAsync();
             await load.StopAsync();

@@ -14,6 +14,7 @@ Option<string?> breakRule = new("--break")
         "Breaks a rule on purpose, to check that the simulation detects it: "
         + string.Join("; ", DeliberateBreak.All.Select(b => $"{b.Name} ({b.What})")),
 };
+breakRule.AcceptOnlyFromAmong([.. DeliberateBreak.All.Select(b => b.Name)]);
 Option<bool> corrupt = new("--corrupt") { Description = "Corrupts memory and disks, and checks that the nodes detect it." };
 Option<string?> only = new("--only") { Description = "With --corrupt: the only kind of corruption, named as in the summary." };
 only.AcceptOnlyFromAmong([.. CorruptionFaults.All.Select(fault => fault.Name)]);
@@ -42,35 +43,26 @@ RootCommand root = new("Runs one simulated cluster per seed and checks the resul
     parallel,
 };
 root.SetAction(result =>
-{
-    try
-    {
-        return new SeedRunner(
-            new SeedRunnerOptions
+    new SeedRunner(
+        new SeedRunnerOptions
+        {
+            Seeds = result.GetValue(seeds),
+            First = new RunOptions
             {
-                Seeds = result.GetValue(seeds),
-                First = new RunOptions
-                {
-                    Seed = result.GetValue(start),
-                    Operations = result.GetValue(operations),
-                    Nodes = result.GetValue(nodes),
-                    Break = result.GetValue(breakRule),
-                    Corrupts = result.GetValue(corrupt),
-                    OnlyCorruption = result.GetValue(only),
-                    Without = result.GetValue(without) ?? [],
-                    MaxFaults = result.GetValue(faults),
-                    Trace = result.GetValue(trace) ? Console.Out.WriteLine : null,
-                },
-                Shrinks = result.GetValue(shrink),
-                GoOn = result.GetValue(all),
-                Parallel = result.GetValue(parallel),
-            }
-        ).Run();
-    }
-    catch (ArgumentException e)
-    {
-        Console.Error.WriteLine(e.Message);
-        return 2;
-    }
-});
+                Seed = result.GetValue(start),
+                Operations = result.GetValue(operations),
+                Nodes = result.GetValue(nodes),
+                Break = result.GetValue(breakRule),
+                Corrupts = result.GetValue(corrupt),
+                OnlyCorruption = result.GetValue(only),
+                Without = result.GetValue(without) ?? [],
+                MaxFaults = result.GetValue(faults),
+                Trace = result.GetValue(trace) ? Console.Out.WriteLine : null,
+            },
+            Shrinks = result.GetValue(shrink),
+            GoOn = result.GetValue(all),
+            Parallel = result.GetValue(parallel),
+        }
+    ).Run()
+);
 return root.Parse(args).Invoke();

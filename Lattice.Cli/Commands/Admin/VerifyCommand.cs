@@ -1,18 +1,16 @@
 using System.CommandLine;
-using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Output;
 using Lattice.Grains;
+using Lattice.Protocol.Threading;
 
 namespace Lattice.Cli.Commands.Admin;
 
 /// <summary><c>lattice admin verify N</c>: reads and checks all data of a node.</summary>
 internal static class VerifyCommand
 {
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
-
     public static Command Create(Shell shell)
     {
         Argument<int> node = CommonOptions.Node<int>("Id of the node");
@@ -58,13 +56,13 @@ internal static class VerifyCommand
         ClusterConnection connection = await ClusterConnection.OpenAsync(location, timeout, cancellation).ConfigureAwait(false);
         await using (connection.ConfigureAwait(false))
         {
-            long began = Stopwatch.GetTimestamp();
+            var poll = new RetryTimer(TimeProvider.System, Timeout.InfiniteTimeSpan, cancellation);
             VerifyProgress begun = await connection.Administration.VerifyAsync(node, begin: true, cancellation).ConfigureAwait(false);
             var progress = new TransferProgress(shell, $"Verifying node {node}");
             VerifyProgress now = begun;
             while (now.Failure is null && now.Difference is null && now.Completed < begun.Round)
             {
-                await Task.Delay(PollInterval, cancellation).ConfigureAwait(false);
+                await poll.NextAsync().ConfigureAwait(false);
                 now = await connection.Administration.VerifyAsync(node, begin: false, cancellation).ConfigureAwait(false);
                 progress.Report(now.Bytes, now.Part.Length > 0 ? $"{now.Part} ({now.PartsDone + 1} of {now.Parts})" : "");
             }
@@ -81,13 +79,7 @@ internal static class VerifyCommand
                 );
             }
 
-            var report = new VerifyReport(
-                node,
-                now.Difference is null,
-                now.Difference,
-                now.Bytes,
-                Stopwatch.GetElapsedTime(began).TotalSeconds
-            );
+            var report = new VerifyReport(node, now.Difference is null, now.Difference, now.Bytes, poll.Elapsed.TotalSeconds);
             await PrintAsync(shell, report, json).ConfigureAwait(false);
             return report.Sound ? ExitCodes.Success : ExitCodes.Negative;
         }

@@ -1,6 +1,7 @@
 // Requests the cluster's status from this node twice a second while the page is visible, and updates all parts of the page.
 
 import { showConnections } from "./connections.js";
+import { showEvents } from "./events.js";
 import { showGroups } from "./groups.js";
 import { History } from "./history.js";
 import { showLoad } from "./load.js";
@@ -11,7 +12,7 @@ import { showVerdict } from "./verdict.js";
 import { showVerification } from "./verification.js";
 
 const PAUSE_MS = 500;
-const PATIENCE_MS = 3000;
+const TIMEOUT_MS = 3000;
 
 const history = new History();
 let last = null;
@@ -20,7 +21,7 @@ let isLooking = false;
 let next = 0;
 
 async function ask() {
-  const answer = await fetch(`api/cluster?after=${history.askAfter()}`, { signal: AbortSignal.timeout(PATIENCE_MS) });
+  const answer = await fetch(`api/cluster?after=${history.askAfter()}`, { signal: AbortSignal.timeout(TIMEOUT_MS) });
   if (!answer.ok) {
     throw new Error(await answer.text());
   }
@@ -62,6 +63,7 @@ function render() {
   showGroups(document.getElementById("groups"), last);
   showVerification(document.getElementById("verification"), last);
   showOperations(document.getElementById("operations"), last);
+  showEvents(document.getElementById("events"), last);
   showConnections(document.getElementById("links"), last);
 }
 

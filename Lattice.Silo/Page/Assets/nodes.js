@@ -1,7 +1,7 @@
 // One card for each node.
 
 import { el, show } from "./dom.js";
-import { bytes, count, duration, groupName, microseconds, rate } from "./format.js";
+import { bytes, clock, count, duration, groupName, microseconds, rate } from "./format.js";
 import { COLUMN } from "./history.js";
 
 export function showNodes(container, report, history) {
@@ -24,7 +24,12 @@ function card(node, report, history) {
         : null),
     node.reachable
       ? facts(node, load, history.latestOf(node.node))
-      : el("p", null, node.role === "NotStarted" ? "Expected to join." : "No answer."));
+      : el("p", null, node.role === "NotStarted" ? "Expected to join." : silence(node, report)));
+}
+
+function silence(node, report) {
+  const known = report.silences.find(s => s.node === node.node);
+  return known ? `No answer since ${clock(known.since)} (${duration((report.at - known.since) / 1000)}): ${known.reason}.` : "No answer.";
 }
 
 /** CSS class, symbol and text. The text is sufficient without colours. */
@@ -66,7 +71,7 @@ function facts(node, load, latest) {
     fact("Write p99", latest === null || latest[COLUMN.writeP99] === 0 ? "–" : microseconds(latest[COLUMN.writeP99])),
     fact("Reads", latest === null ? "–" : rate(latest[COLUMN.reads])),
     fact("Leads", led.length === 0 ? "none" : led.join(", ")),
-    fact("Data", bytes(node.dataBytes)),
+    fact("On disk", bytes(node.dataBytes)),
     load?.diskFull ? fact("Disk", el("span", { class: "bad-text" }, "full: writes rejected")) : fact("Free", bytes(node.freeBytes)),
     fact("Watchers", count(node.watchers)),
     fact("Kept changes", bytes(node.historyBytes)),

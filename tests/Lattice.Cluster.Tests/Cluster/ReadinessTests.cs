@@ -1,6 +1,6 @@
 using Lattice.Core.Groups;
 using Lattice.Core.Hosting;
-using Lattice.Silo.Monitoring;
+using Lattice.Node.Status;
 
 namespace Lattice.Cluster.Tests.Cluster;
 
@@ -22,13 +22,18 @@ public sealed class ReadinessTests
 
         await cluster.StartAsync(3);
         ReplicaHost host = cluster[3].Host;
-        await Eventually.HoldsAsync(new NodeHealth(host).FindObstacleAsync, obstacle => obstacle is null, Timeout, "node 3 is ready");
+        await Eventually.HoldsAsync(
+            new Readiness(host, TimeProvider.System).FindObstacleAsync,
+            obstacle => obstacle is null,
+            Timeout,
+            "node 3 is ready"
+        );
 
         HostStatus status = host.Status();
         Assert.Equal([true, true, true], status.Replicas.Select(r => r.Configuration.Accepts(3, status.Identity.Incarnation)));
         host.Layer = new Loading();
         await Eventually.HoldsAsync(
-            new NodeHealth(host).FindObstacleAsync,
+            new Readiness(host, TimeProvider.System).FindObstacleAsync,
             obstacle => obstacle == "This node is loading its data.",
             Timeout,
             "it waits"

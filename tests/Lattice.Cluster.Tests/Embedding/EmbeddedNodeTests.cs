@@ -69,6 +69,7 @@ public sealed class EmbeddedNodeTests
     {
         using var folder = new TestFolder();
         string[] addresses = [.. Enumerable.Range(0, 3).Select(_ => Address())];
+        string[] gateways = [.. Enumerable.Range(0, 3).Select(_ => Address())];
         Application[] nodes = await Task.WhenAll(
             Enumerable
                 .Range(1, 3)
@@ -82,7 +83,7 @@ public sealed class EmbeddedNodeTests
                             o.DataDirectory = folder.File($"node-{node}");
                             for (int id = 1; id <= 3; id++)
                             {
-                                o.Peers.Add(id, addresses[id - 1], Gateway(addresses[id - 1]));
+                                o.Peers.Add(id, addresses[id - 1], gateways[id - 1]);
                             }
                         });
                         silo.Services.AddLatticeClient(o => o.RequestTimeout = Timeout);
@@ -193,8 +194,6 @@ public sealed class EmbeddedNodeTests
     }
 
     private static string Address() => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{Ports.Free()}");
-
-    private static string Gateway(string address) => PeerSettings.WithDefaultGateway(1, address).Gateway;
 
     private sealed class Cart
     {

@@ -1,3 +1,4 @@
+using Lattice.Core.Disk;
 using Lattice.Node.Status;
 
 namespace Lattice.Cluster.Tests.Grains;
@@ -10,7 +11,7 @@ public sealed class DirectorySizeTests
         using var folder = new TestFolder();
         var time = new ManualTime();
         File.WriteAllBytes(folder.File("a"), new byte[10]);
-        var size = new DirectorySize(folder.Path, time);
+        var size = new DirectorySize(new PhysicalDisk(), folder.Path, time);
         Assert.Equal(10, size.Bytes);
 
         File.WriteAllBytes(folder.File("b"), new byte[5]);

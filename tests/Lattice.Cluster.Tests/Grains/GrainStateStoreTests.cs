@@ -18,7 +18,7 @@ public sealed class GrainStateStoreTests
             .AddKeyedSingleton<IGrainStorage>(LatticeStorage.Name, storage)
             .BuildServiceProvider();
         using var store = new GrainStateStore<List<int>>(
-            services,
+            LatticeStorage.Find(services),
             GrainId.Create("admin", "0"),
             "operations",
             "",

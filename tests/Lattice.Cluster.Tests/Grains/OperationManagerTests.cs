@@ -142,7 +142,7 @@ public sealed class OperationManagerTests : IAsyncDisposable
                     ? known
                     : _operations[request.Id] = new LongOperation(request),
             new GrainStateStore<JournalContent>(
-                _services,
+                LatticeStorage.Find(_services),
                 GrainId.Create("admin", "0"),
                 "operations",
                 "",

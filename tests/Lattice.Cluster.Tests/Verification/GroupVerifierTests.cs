@@ -17,7 +17,7 @@ public sealed class GroupVerifierTests : IDisposable
     public GroupVerifierTests()
     {
         var store = new GrainStateStore<IncidentContent>(
-            _withoutStorage,
+            LatticeStorage.Find(_withoutStorage),
             GrainId.Create("verifier", "1"),
             "incidents",
             "",

@@ -46,6 +46,9 @@ internal class DeliberateBreak
             : throw new ArgumentException($"Unknown break '{name}'. Known ones: {string.Join(", ", Known.Keys)}.", nameof(name));
     }
 
+    /// <summary>Whether frames have the id of their cluster.</summary>
+    public virtual bool NamesCluster => true;
+
     public virtual void Install(Machine machine, VirtualClock clock) { }
 
     public virtual NodeCoreOptions Change(NodeCoreOptions options) => options;

@@ -15,6 +15,9 @@ internal sealed record ClusterProfile
     /// <summary>Number of data groups.</summary>
     public required int Shards { get; init; }
 
+    /// <summary>Nodes that store each data group; 0: all.</summary>
+    public int Replicas { get; init; }
+
     public required ReplicaSettings Replica { get; init; }
 
     public required LogOptions Log { get; init; }

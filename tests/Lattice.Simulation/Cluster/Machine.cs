@@ -45,8 +45,14 @@ internal sealed class Machine
     /// <summary>Whether its files were damaged, so that the node may refuse to start.</summary>
     public bool Damaged { get; set; }
 
-    /// <summary>Whether it has the data of another cluster, so that the node may stop.</summary>
-    public bool IsStranger { get; set; }
+    /// <summary>Whether it has the data of another cluster or of an abandoned history, so that the node may stop.</summary>
+    public bool IsStranger
+    {
+        get;
+        set => (field, WasStranger) = (value, WasStranger || value);
+    }
+
+    public bool WasStranger { get; private set; }
 
     /// <summary>An injected corruption that has not been detected yet, if any.</summary>
     public Corruption? Corruption { get; set; }

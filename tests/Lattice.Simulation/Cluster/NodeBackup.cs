@@ -9,7 +9,7 @@ internal sealed class NodeBackup
 {
     private readonly byte[] _file;
 
-    private NodeBackup(byte[] file) => _file = file;
+    public NodeBackup(byte[] file) => _file = file;
 
     /// <summary>Backs up all groups of a running node.</summary>
     public static NodeBackup Take(NodeProcess process)

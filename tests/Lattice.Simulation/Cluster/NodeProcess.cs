@@ -62,11 +62,17 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
 
     public bool Paused => _paused;
 
+    /// <summary>The rest of the node, if the run has more than its replicas.</summary>
+    public INodeScheduler? Host { get; set; }
+
+    public event Action? Died;
+
     /// <summary>Opens the node; throws the product's exception if it cannot start.</summary>
     public void Start()
     {
         SimulatedStateEngine engine = _machine.Store.Open();
-        _core = NodeCore.Open(
+        _core = _cluster.OpenNode(
+            this,
             _cluster.OptionsOf(_machine),
             new NodeDevices(
                 _machine.Disk,
@@ -90,6 +96,7 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
     {
         _dead = true;
         _held.Clear();
+        Died?.Invoke();
     }
 
     /// <summary>Stops the process like SIGSTOP: incoming events are queued.</summary>
@@ -229,7 +236,13 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
 
     void INodeScheduler.ReplicasOutdated() => After(_machine.Random.Between(20L, 20_000L), _disk.UpdateReplicas);
 
-    void IReplicaEvents.LeaderChanged(uint group, int leader) => _cluster.Trace.Line(_machine.Id, $"group {group}: the leader is {leader}");
+    void IReplicaEvents.LeaderChanged(uint group, int leader)
+    {
+        _cluster.Trace.Line(_machine.Id, $"group {group}: the leader is {leader}");
+        Host?.LeaderChanged(group, leader);
+    }
+
+    void INodeScheduler.SystemChanged() => Host?.SystemChanged();
 
     void IReplicaEvents.SnapshotWaits(uint group)
     {
@@ -292,7 +305,8 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
     void IReplicaTransport.UseLevel(int level) => _level = level;
 
     // Earlier versions name no cluster in their frames.
-    void IReplicaTransport.UseCluster(ulong clusterId) => _clusterId = _formerVersion is null ? clusterId : 0;
+    void IReplicaTransport.UseCluster(ulong clusterId) =>
+        _clusterId = _formerVersion is null && _cluster.Break.NamesCluster ? clusterId : 0;
 
     private void SendNow(List<(uint Group, Message Message)> messages)
     {
@@ -345,7 +359,7 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
             _cluster.Coverage.Count("node: turns of replicas suspended because their state is ahead of their log");
         }
 
-        if (_machine.Corruption is null)
+        if (_machine is { Corruption: null, IsStranger: false })
         {
             _cluster.Monitor.Ran(this, replica);
         }

@@ -2,6 +2,7 @@ using Lattice.Core.Catalog;
 using Lattice.Core.Consensus;
 using Lattice.Core.Disk;
 using Lattice.Core.Divergences;
+using Lattice.Core.Groups;
 using Lattice.Core.Log;
 using Lattice.Core.Replication;
 using Lattice.Core.Startup;
@@ -73,6 +74,10 @@ internal sealed class SimulatedCluster : ICluster
     /// <summary>Feature levels that nodes support when started from now on.</summary>
     public LevelRange Levels { get; set; } = FeatureLevels.OfThisBinary;
 
+    /// <summary>Opens the replicas of a process. A run of whole nodes builds the rest around them.</summary>
+    public Func<NodeProcess, NodeCoreOptions, NodeDevices, NodeCore> OpenNode { get; set; } =
+        (_, options, devices) => NodeCore.Open(options, devices);
+
     public IReadOnlyList<Machine> Machines => _machines;
 
     /// <summary>The system group and the data groups.</summary>
@@ -89,7 +94,7 @@ internal sealed class SimulatedCluster : ICluster
             foreach (Machine machine in _machines)
             {
                 if (
-                    machine.Process is { Alive: true } process
+                    machine is { IsStranger: false, Process: { Alive: true } process }
                     && process.Core.Find(0) is { } system
                     && system.Status.Applied.Index > _catalogAt
                     && process.Core.Catalog.IsBootstrapped
@@ -102,6 +107,13 @@ internal sealed class SimulatedCluster : ICluster
             return field;
         }
     } = SystemCatalog.Empty;
+
+    /// <summary>Forgets what the cluster has committed, because it continues from a backup.</summary>
+    public void ForgetHistory()
+    {
+        _catalogAt = 0;
+        Monitor.Reset();
+    }
 
     public IReadOnlyList<int> Gateways => _peers;
 
@@ -146,6 +158,7 @@ internal sealed class SimulatedCluster : ICluster
                 Node = machine.Id,
                 Peers = [.. _peers],
                 Shards = Profile.Shards,
+                Replicas = Profile.Replicas,
                 Replica = Profile.Replica,
                 Log = Profile.Log,
                 CacheSize = Profile.CacheSize,
@@ -260,6 +273,16 @@ internal sealed class SimulatedCluster : ICluster
     /// <summary>A replica of the node diverged: the node stops, and the operator rebuilds it from the others.</summary>
     public void Diverged(Machine machine, Divergence divergence)
     {
+        if (machine.IsStranger)
+        {
+            // Its data is of a history that the cluster has left. The operator follows the report.
+            Coverage.Count("node: stopped because of its own history");
+            ProcessDied(machine, $"stops: {divergence.Message}");
+            machine.Wipe();
+            machine.IsStranger = false;
+            return;
+        }
+
         if (machine.Corruption is not { } corruption)
         {
             throw new SimulationFailure(

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using Lattice.Simulation.Breaks;
 using Lattice.Simulation.Faults;
 using Lattice.Simulation.Runtime;
 
@@ -15,6 +14,11 @@ internal sealed record SeedRunnerOptions
 
     /// <summary>Whether the first failed seed is reduced to a smaller run.</summary>
     public bool Shrinks { get; init; }
+
+    /// <summary>The project whose program runs the seeds.</summary>
+    public string Project { get; init; } = "Lattice.Simulation";
+
+    public Func<RunOptions, RunReport> Execute { get; init; } = SimulationRun.Execute;
 
     public bool GoOn { get; init; }
 
@@ -39,8 +43,6 @@ internal sealed class SeedRunner(SeedRunnerOptions options)
     /// <summary>Returns the exit code: 0 if no seed failed, else 1.</summary>
     public int Run()
     {
-        // Rejects an unknown name before the first run.
-        _ = DeliberateBreak.Create(options.First.Break);
         List<Thread> threads = [];
         for (int i = 0; i < Math.Max(1, options.First.Trace is not null ? 1 : options.Parallel); i++)
         {
@@ -97,11 +99,11 @@ internal sealed class SeedRunner(SeedRunnerOptions options)
 
     private RunOptions RunOf(ulong seed) => options.First with { Seed = seed };
 
-    private static RunReport Execute(RunOptions run)
+    private RunReport Execute(RunOptions run)
     {
         try
         {
-            return SimulationRun.Execute(run);
+            return options.Execute(run);
         }
         catch (Exception e)
         {
@@ -146,13 +148,13 @@ internal sealed class SeedRunner(SeedRunnerOptions options)
         }
     }
 
-    private static string ReplayCommand(RunOptions run)
+    private string ReplayCommand(RunOptions run)
     {
         string command = string.Create(
             CultureInfo.InvariantCulture,
-            $"dotnet run -c Release --project tests/Lattice.Simulation -- "
-                + $"--seeds 1 --start {run.Seed} --operations {run.Operations} --trace"
+            $"dotnet run -c Release --project tests/{options.Project} -- --seeds 1 --start {run.Seed} --trace"
         );
+        command += run.Operations > 0 ? string.Create(CultureInfo.InvariantCulture, $" --operations {run.Operations}") : "";
         command += run.Nodes is { } nodes ? string.Create(CultureInfo.InvariantCulture, $" --nodes {nodes}") : "";
         command += run.Corrupts ? " --corrupt" : "";
         command += run.OnlyCorruption is { } only ? $" --only \"{only}\"" : "";
@@ -183,7 +185,7 @@ internal sealed class SeedRunner(SeedRunnerOptions options)
         Console.WriteLine(
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"{_done} seeds of {options.First.Operations} operations, {_virtualTime.TotalSeconds:F0} s of virtual time, "
+                $"{_done} seeds, {_virtualTime.TotalSeconds:F0} s of virtual time, "
                     + $"{_events:N0} events in {_elapsed.Elapsed.TotalSeconds:F1} s: "
                     + $"{(_failures.Count == 0 ? "all passed" : $"{_failures.Count} failed")}"
             )

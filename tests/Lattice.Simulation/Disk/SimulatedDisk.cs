@@ -142,6 +142,8 @@ internal sealed class SimulatedDisk(SeededRandom random, PowerSwitch power, Cove
         return Capacity == long.MaxValue ? Capacity : Math.Max(0, Capacity - Used);
     }
 
+    public long UsedBytes(string directory) => Used;
+
     public long TotalBytes(string path)
     {
         Enter();

@@ -14,6 +14,8 @@ internal sealed class SimulatedClientRuntime(VirtualClock clock, SeededRandom ra
 
     public override ulong NextId() => random.NextUInt64() | 1;
 
+    public override Guid NewGuid() => random.NextGuid();
+
     public override Guid NewSession(ulong applied)
     {
         byte[] id = base.NewSession(applied).ToByteArray();

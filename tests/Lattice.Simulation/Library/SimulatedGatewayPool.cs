@@ -13,6 +13,9 @@ internal sealed class SimulatedGatewayPool(SimulatedCluster cluster, SeededRando
     /// <summary>Whether the client can send nothing any more, as if its process had died.</summary>
     public bool IsCut => _callsLeft <= 0;
 
+    /// <summary>Connects to a node.</summary>
+    public Func<int, IGateway> Connect { get; init; } = node => new SimulatedGateway(cluster, node);
+
     public IEnumerable<string> Connected => [];
 
     public bool IsDisposed => false;
@@ -47,7 +50,7 @@ internal sealed class SimulatedGatewayPool(SimulatedCluster cluster, SeededRando
         }
 
         List<int> nodes = [.. cluster.Gateways.Where(node => node != not?.Node && cluster[node].Process is not null)];
-        return nodes.Count == 0 ? not : new SimulatedGateway(cluster, nodes.Contains(preferred) ? preferred : random.Pick(nodes));
+        return nodes.Count == 0 ? not : Connect(nodes.Contains(preferred) ? preferred : random.Pick(nodes));
     }
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;

@@ -89,6 +89,13 @@ internal sealed class SeededRandom : Random
 
     protected override double Sample() => NextDouble();
 
+    public Guid NextGuid()
+    {
+        Span<byte> id = stackalloc byte[16];
+        NextBytes(id);
+        return new Guid(id);
+    }
+
     public bool Chance(double probability) => NextDouble() < probability;
 
     /// <summary>A random integer; both limits are inclusive.</summary>

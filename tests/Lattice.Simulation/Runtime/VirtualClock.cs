@@ -4,7 +4,7 @@ namespace Lattice.Simulation.Runtime;
 /// Simulated time and its event queue. Single-threaded: everything in a simulated cluster is an event here. Events run in the
 /// order of time, then of scheduling, so a run is a function of its seed. Times are microseconds since the start.
 /// </summary>
-internal sealed class VirtualClock : TimeProvider
+internal class VirtualClock : TimeProvider
 {
     public const long Millisecond = 1_000;
 
@@ -15,7 +15,7 @@ internal sealed class VirtualClock : TimeProvider
     // Flows into every continuation, so a change of threads is noticed even if the continuation schedules no event.
     private static readonly AsyncLocal<VirtualClock?> Owner = new(change =>
     {
-        if (change.CurrentValue is { } clock && clock._thread != Environment.CurrentManagedThreadId)
+        if (change.CurrentValue is { } clock && !clock.IsOwnThread)
         {
             clock._foreignCall = Environment.StackTrace;
         }
@@ -96,24 +96,37 @@ internal sealed class VirtualClock : TimeProvider
         }
     }
 
+    protected virtual bool IsOwnThread => _thread == Environment.CurrentManagedThreadId;
+
+    /// <summary>Calls a step until it returns false.</summary>
+    protected virtual void Repeat(Func<bool> step)
+    {
+        while (step()) { }
+    }
+
     private bool Run(long time, Func<bool>? condition)
     {
-        while (condition?.Invoke() != true)
-        {
-            if (!_queue.TryPeek(out _, out (long Time, long Sequence) due) || due.Time > time)
-            {
-                Now = Math.Max(Now, time);
-                return condition is null;
-            }
+        bool holds = false;
+        Repeat(Advance);
+        return holds || condition is null;
 
-            Step();
+        bool Advance()
+        {
             if (_foreignCall is { } stack)
             {
                 throw new SimulationFailure($"Code ran on another thread, so the run is not repeatable.{Environment.NewLine}{stack}");
             }
-        }
 
-        return true;
+            holds = condition?.Invoke() == true;
+            if (!holds && _queue.TryPeek(out _, out (long Time, long Sequence) due) && due.Time <= time)
+            {
+                Step();
+                return true;
+            }
+
+            Now = holds ? Now : Math.Max(Now, time);
+            return false;
+        }
     }
 
     public override long TimestampFrequency => Second;

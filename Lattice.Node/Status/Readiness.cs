@@ -1,30 +1,21 @@
+using Lattice.Core.Catalog;
+using Lattice.Core.Consensus;
 using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
 using Lattice.Core.Startup;
 using Lattice.Grains.Requests;
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Http;
+using Lattice.Protocol.Threading;
 
-namespace Lattice.Silo.Monitoring;
+namespace Lattice.Node.Status;
 
-/// <summary>Answers the probes. A rolling restart stops the next node when this one is ready, so it must vote by then.</summary>
-internal sealed class NodeHealth(ReplicaHost host)
+/// <summary>Whether this node is ready. A rolling restart stops the next node when this one is ready, so it must vote by then.</summary>
+internal sealed class Readiness(ReplicaHost host, TimeProvider time)
 {
     // Below the default timeout of a probe in Kubernetes.
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromMilliseconds(800);
 
     // Groups that come later begin without a vote on all their nodes at once. That must not take these out of service.
     private volatile bool _hasCaughtUp;
-
-    public void Map(WebApplication app)
-    {
-        app.MapGet("/health/live", () => Results.Text("live"));
-        app.MapGet("/health/ready", async () =>
-            await FindObstacleAsync().ConfigureAwait(false) is { } obstacle
-                ? Results.Text(obstacle, statusCode: StatusCodes.Status503ServiceUnavailable)
-                : Results.Text("ready")
-        );
-    }
 
     /// <summary>Returns why the node is not ready; null if it is.</summary>
     public async Task<string?> FindObstacleAsync()
@@ -42,7 +33,8 @@ internal sealed class NodeHealth(ReplicaHost host)
 
         if (_hasCaughtUp)
         {
-            return null;
+            // A removed node, or one that is being added again.
+            return CheckVote(SystemCatalog.Group, status.Identity);
         }
 
         uint[] groups = [0, .. status.Catalog.Groups.Select(g => g.Id).Where(group => status.Catalog.IsOn(group, status.Identity.Node))];
@@ -54,21 +46,25 @@ internal sealed class NodeHealth(ReplicaHost host)
         return obstacle;
     }
 
+    private string? CheckVote(uint group, NodeIdentity self) =>
+        host.StatusOf(group) is { Role: not RaftRole.Removed, Configuration: var members }
+        && members.IsVoter(self.Node)
+        && members.Accepts(self.Node, self.IncarnationIn(group))
+            ? null
+            : $"This node has no vote in group {group} yet.";
+
     private async Task<string?> CheckAsync(uint group, NodeIdentity self)
     {
-        if (
-            host.StatusOf(group)?.Configuration is not { } members
-            || !members.IsVoter(self.Node)
-            || !members.Accepts(self.Node, self.Incarnation)
-        )
+        if (CheckVote(group, self) is { } obstacle)
         {
-            return $"This node has no vote in group {group} yet.";
+            return obstacle;
         }
 
         // A linearizable read waits until the replica has all committed entries.
         Task<Outcome> read = host.QueryAsync(group, QueryBatch.EncodeGets([]), linearizable: true);
-        await ((Task)read).WaitAsync(ReadTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return read.IsCompleted && (await read.ConfigureAwait(false)).Kind == OutcomeKind.Done
+        return
+            await read.WaitAtMostAsync(ReadTimeout, time).ConfigureAwait(false)
+            && (await read.ConfigureAwait(false)).Kind == OutcomeKind.Done
             ? null
             : $"This node has not caught up in group {group} yet.";
     }

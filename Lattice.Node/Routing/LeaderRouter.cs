@@ -2,30 +2,19 @@ using System.Collections.Concurrent;
 using Lattice.Core.Commands;
 using Lattice.Core.Replication;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Threading;
 
 namespace Lattice.Node.Routing;
 
 /// <summary>
-/// Forwards writes to the leader of their group. Orleans takes many seconds to fail a call to a killed silo. Therefore Raft
+/// Finds the leader of a group for a request. Orleans takes many seconds to fail a call to a killed silo. Therefore Raft
 /// decides when to abandon a forwarded call: as soon as the local replica knows another leader, or none. A write with a session
 /// is then retried, which is safe. A write without a session is reported with an unknown outcome.
 /// </summary>
-/// <param name="node">Id of this node.</param>
-/// <param name="local">The local replicas.</param>
-/// <param name="forward">Calls the replica service of another node; returns null if the node is unreachable.</param>
-/// <param name="time">Clock for the timeouts.</param>
-internal sealed class LeaderForwarder(
-    int node,
-    ILocalShards local,
-    Func<int, uint, ReadOnlyMemory<byte>, ValueTask<ShardReply>?> forward,
-    TimeProvider time
-)
+internal sealed class LeaderRouter(int node, IGroupRoutes routes)
 {
     // Maximum number of writes per group that wait for a leader or its response.
     private const int MaxWaitingPerGroup = 16384;
-
-    // Delay before a retry with the same leader after it reported that it does not lead, or was unreachable.
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
     private static readonly Task Never = new TaskCompletionSource().Task;
 
@@ -37,7 +26,7 @@ internal sealed class LeaderForwarder(
     }
 
     // Runs outside of the calling grain's scheduler, which is single-threaded, because hundreds of writes can wait here.
-    public async Task<ShardReply> WriteAsync(uint group, ReadOnlyMemory<byte> batch, TimeSpan timeout, TimeSpan commitTimeout = default)
+    public async Task<ShardReply> WriteAsync(uint group, ReadOnlyMemory<byte> batch, RetryTimer retry, TimeSpan commitTimeout = default)
     {
         Counter counter = _waiting.GetOrAdd(group, static _ => new Counter());
         if (Interlocked.Increment(ref counter.Count) > MaxWaitingPerGroup)
@@ -48,7 +37,7 @@ internal sealed class LeaderForwarder(
 
         try
         {
-            return await UntilDeadlineAsync(group, batch, time.GetTimestamp(), timeout, commitTimeout).ConfigureAwait(false);
+            return await UntilDeadlineAsync(group, batch, retry, commitTimeout).ConfigureAwait(false);
         }
         finally
         {
@@ -56,13 +45,23 @@ internal sealed class LeaderForwarder(
         }
     }
 
-    private async Task<ShardReply> UntilDeadlineAsync(
-        uint group,
-        ReadOnlyMemory<byte> batch,
-        long began,
-        TimeSpan timeout,
-        TimeSpan commitTimeout
-    )
+    /// <summary>Returns null if no replica could answer in time.</summary>
+    public async Task<ShardReply?> QueryAsync(uint group, ReadOnlyMemory<byte> batch, bool isLinearizable, RetryTimer retry)
+    {
+        while (true)
+        {
+            int leader = routes.LeaderOf(group);
+            ShardReply? reply = await routes.QueryAsync(leader, group, batch, isLinearizable, retry).ConfigureAwait(false);
+            if (reply is not null || retry.IsOver)
+            {
+                return reply;
+            }
+
+            await PauseAsync(routes.LeaderChange(group, leader), leader, retry).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<ShardReply> UntilDeadlineAsync(uint group, ReadOnlyMemory<byte> batch, RetryTimer retry, TimeSpan commitTimeout)
     {
         // After an attempt with an unknown outcome, only a result is conclusive. A later "nothing was done" refers only to the
         // later attempt.
@@ -70,8 +69,8 @@ internal sealed class LeaderForwarder(
         ShardReply? reply = null;
         for (; ; )
         {
-            TimeSpan left = timeout - time.GetElapsedTime(began);
-            int leader = local.LeaderOf(group);
+            TimeSpan left = retry.Left;
+            int leader = routes.LeaderOf(group);
             if (left <= TimeSpan.Zero)
             {
                 return reply?.Status == ShardStatus.OutcomeUnknown ? reply
@@ -79,10 +78,10 @@ internal sealed class LeaderForwarder(
                     : ShardReplies.Unavailable(group, leader);
             }
 
-            Task change = local.LeaderChange(group, leader);
+            Task change = routes.LeaderChange(group, leader);
             TimeSpan wait = left > commitTimeout ? left : commitTimeout;
-            reply = leader == 0 ? null : await AskAsync(leader, group, batch, change, wait).ConfigureAwait(false);
-            local.Observe(group, leader, reply);
+            reply = leader == 0 ? null : await AskAsync(leader, group, batch, change, retry, wait).ConfigureAwait(false);
+            routes.Observe(group, leader, reply);
             switch (reply?.Status)
             {
                 case ShardStatus.OutcomeUnknown when RetrySafety.IsSafe(batch.Span):
@@ -100,39 +99,31 @@ internal sealed class LeaderForwarder(
                     return mayBeDone ? ShardReplies.Unknown(group, leader) : reply;
             }
 
-            await PauseAsync(change, leader, timeout - time.GetElapsedTime(began)).ConfigureAwait(false);
+            await PauseAsync(change, leader, retry).ConfigureAwait(false);
         }
     }
 
-    /// <summary>Waits for a leader change. If the leader is known, waits only for the retry delay.</summary>
-    private async Task PauseAsync(Task change, int leader, TimeSpan left)
-    {
-        if (change.IsCompleted || left <= TimeSpan.Zero)
-        {
-            return;
-        }
+    /// <summary>Waits for a leader change. A known leader is soon asked again.</summary>
+    private static ValueTask<bool> PauseAsync(Task change, int leader, RetryTimer retry) =>
+        leader == 0 ? retry.WaitAsync(change) : retry.NextAsync(change);
 
-        try
-        {
-            await change.WaitAsync(leader == 0 || Pause > left ? left : Pause, time).ConfigureAwait(false);
-        }
-        catch (TimeoutException)
-        {
-            // The caller checks the leader and the timeout again.
-            return;
-        }
-    }
-
-    private async ValueTask<ShardReply?> AskAsync(int leader, uint group, ReadOnlyMemory<byte> batch, Task change, TimeSpan left)
+    private async ValueTask<ShardReply?> AskAsync(
+        int leader,
+        uint group,
+        ReadOnlyMemory<byte> batch,
+        Task change,
+        RetryTimer retry,
+        TimeSpan left
+    )
     {
         Task<ShardReply> answer;
         if (leader == node)
         {
             // The local replica fails pending writes when it loses leadership. Only a stalled disk can delay its response.
-            answer = local.WriteAsync(group, batch);
+            answer = routes.WriteAsync(group, batch);
             change = Never;
         }
-        else if (forward(leader, group, batch) is { } call)
+        else if (routes.Forward(leader, group, batch) is { } call)
         {
             if (call.IsCompletedSuccessfully)
             {
@@ -146,17 +137,13 @@ internal sealed class LeaderForwarder(
             return null;
         }
 
-        try
-        {
-            Task first = change == Never ? answer : Task.WhenAny(answer, change);
-            await first.WaitAsync(left, time).ConfigureAwait(false);
-        }
-        catch (TimeoutException)
+        Task first = change == Never ? answer : Task.WhenAny(answer, change);
+        if (!await retry.WaitAsync(first, left).ConfigureAwait(false))
         {
             return ShardReplies.Slow(group, leader, left);
         }
 
-        return answer.IsCompletedSuccessfully ? answer.Result : ShardReplies.Unknown(group, local.LeaderOf(group));
+        return answer.IsCompletedSuccessfully ? answer.Result : ShardReplies.Unknown(group, routes.LeaderOf(group));
     }
 
     private static async Task<ShardReply> AnswerAsync(ValueTask<ShardReply> call, uint group, int leader)

@@ -4,11 +4,12 @@ using Lattice.Grains;
 using Lattice.Grains.Requests;
 using Lattice.Node.Routing;
 using Lattice.Protocol;
+using Lattice.Protocol.Threading;
 
 namespace Lattice.Cluster.Tests.Grains;
 
 /// <summary>Forwards writes to the leader of their group, and reports their outcome when the leader is lost.</summary>
-public sealed class LeaderForwarderTests
+public sealed class LeaderRouterTests
 {
     private const uint Group = 3;
     private const int Self = 1;
@@ -204,12 +205,12 @@ public sealed class LeaderForwarderTests
     [Fact]
     public async Task The_number_of_waiting_writes_is_limited()
     {
-        LeaderForwarder forwarder = Forwarder();
+        LeaderRouter forwarder = Forwarder();
         var waiting = new List<Task<ShardReply>>();
         Task<ShardReply> refused;
         do
         {
-            refused = forwarder.WriteAsync(Group, Plain, Long);
+            refused = forwarder.WriteAsync(Group, Plain, new RetryTimer(TimeProvider.System, Long));
             waiting.Add(refused);
         } while (!refused.IsCompleted && waiting.Count <= 1_000_000);
 
@@ -217,7 +218,7 @@ public sealed class LeaderForwarderTests
         _shards.OnLocal = () => Task.FromResult(Ok("room again"));
         _shards.SetLeader(Self);
         Assert.All((await Task.WhenAll(waiting.SkipLast(1))).Take(10), reply => Assert.Equal(ShardStatus.Ok, reply.Status));
-        Assert.Equal(ShardStatus.Ok, (await forwarder.WriteAsync(Group, Plain, Long)).Status);
+        Assert.Equal(ShardStatus.Ok, (await forwarder.WriteAsync(Group, Plain, new RetryTimer(TimeProvider.System, Long))).Status);
     }
 
     private static byte[] Batch(ulong client, ulong sequence) =>
@@ -235,12 +236,13 @@ public sealed class LeaderForwarderTests
         return Encoding.UTF8.GetString(reply.Payload.Span);
     }
 
-    private LeaderForwarder Forwarder() => new(Self, _shards, _shards.Forward, TimeProvider.System);
+    private LeaderRouter Forwarder() => new(Self, _shards);
 
-    private Task<ShardReply> WriteAsync(byte[] batch, TimeSpan timeout) => Forwarder().WriteAsync(Group, batch, timeout);
+    private Task<ShardReply> WriteAsync(byte[] batch, TimeSpan timeout) =>
+        Forwarder().WriteAsync(Group, batch, new RetryTimer(TimeProvider.System, timeout));
 
     /// <summary>A node whose leaders and replies the test sets.</summary>
-    private sealed class ScriptedShards : ILocalShards
+    private sealed class ScriptedShards : IGroupRoutes
     {
         private readonly Lock _gate = new();
         private readonly List<int> _forwarded = [];
@@ -291,6 +293,9 @@ public sealed class LeaderForwarderTests
         }
 
         public Task<ShardReply> WriteAsync(uint group, ReadOnlyMemory<byte> batch) => OnLocal();
+
+        public Task<ShardReply?> QueryAsync(int leader, uint group, ReadOnlyMemory<byte> batch, bool isLinearizable, RetryTimer retry) =>
+            throw new NotSupportedException();
 
         public ValueTask<ShardReply>? Forward(int to, uint group, ReadOnlyMemory<byte> batch)
         {
