@@ -1,0 +1,75 @@
+using Lattice.Simulation.Faults;
+
+namespace Lattice.NodeSimulation;
+
+/// <summary>Injects faults at random moments, at most two at once.</summary>
+internal sealed class Disturbances(SimulatedCluster cluster, IEnumerable<Fault> restores, SeededRandom random)
+{
+    private static readonly string[] DiskFaultNames = ["a disk is slow", "a disk is replaced by an empty one"];
+
+    private readonly Fault[] _faults =
+    [
+        .. CrashFaults
+            .All.Concat(NetworkFaults.All)
+            .Concat(LeadershipFaults.All)
+            .Concat(DiskFaults.All.Where(f => DiskFaultNames.Contains(f.Name)))
+            .Where(_ => random.Chance(0.3)),
+    ];
+
+    private readonly Fault[] _restores = [.. restores];
+    private readonly long _pauseMs = random.Pick([1_000, 4_000]);
+    private readonly List<Healing> _open = [];
+
+    public async Task RunAsync(CancellationToken stop)
+    {
+        while (true)
+        {
+            await cluster.DelayAsync(random.Exponential(_pauseMs));
+            Fault fault = random.Pick(_faults.Length == 0 || random.Chance(0.25) ? _restores : _faults);
+
+            // A node may lose data only at moments when all groups tolerate it.
+            for (int attempt = 0; attempt < 20 && !stop.IsCancellationRequested && _open.Count < 2 && !TryBegin(fault); attempt++)
+            {
+                await cluster.DelayAsync(50);
+            }
+
+            if (stop.IsCancellationRequested)
+            {
+                return;
+            }
+        }
+    }
+
+    public void HealAll()
+    {
+        _open.ToList().ForEach(Heal);
+        cluster.StartAll();
+        cluster.Trace.Line(0, $"all faults are healed");
+    }
+
+    private bool TryBegin(Fault fault)
+    {
+        // The good nodes must keep their majority beside a bad one.
+        if (
+            (fault.Name == DiskFaultNames[1] && cluster.Machines.Any(m => m.IsStranger))
+            || fault.Begin(cluster, random.Fork()) is not { } healing
+        )
+        {
+            return false;
+        }
+
+        cluster.Coverage.Count($"fault: {fault.Name}");
+        cluster.Trace.Line(0, $"FAULT {fault.Name}");
+        _open.Add(healing);
+        cluster.Clock.After(healing.After, () => Heal(healing));
+        return true;
+    }
+
+    private void Heal(Healing healing)
+    {
+        if (_open.Remove(healing))
+        {
+            healing.Heal();
+        }
+    }
+}

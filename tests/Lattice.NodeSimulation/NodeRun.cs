@@ -1,0 +1,222 @@
+using Lattice.NodeSimulation.Applications;
+using Lattice.NodeSimulation.Checks;
+using Lattice.NodeSimulation.Nodes;
+using Lattice.NodeSimulation.Operators;
+using Lattice.Simulation;
+
+namespace Lattice.NodeSimulation;
+
+/// <summary>
+/// One cluster of whole nodes through two histories. In each, applications, operations, backups and faults overlap. Then the operator
+/// repairs the cluster, which must have lost nothing, and restores all nodes.
+/// </summary>
+internal sealed class NodeRun
+{
+    private const int Histories = 2;
+
+    private readonly SeededRandom _random;
+    private readonly SimulatedCluster _cluster;
+    private readonly Silos _silos;
+    private readonly Bank _bank;
+    private readonly OperatorConsole _console;
+    private readonly BackupShelf _shelf;
+    private readonly Repairs _repairs;
+    private readonly Disturbances _faults;
+
+    private NodeRun(RunOptions options)
+    {
+        // Its cluster runs without the thread pool, so not during a run.
+        _ = ForeignBackup.Instance;
+        _random = new SeededRandom(options.Seed);
+        PooledClock clock = PooledClock.Create();
+        var trace = new Trace(clock, options.Trace);
+        ClusterProfile profile = DrawProfile(_random.Fork());
+        trace.Line(0, $"seed {options.Seed}: {profile}");
+        _cluster = new SimulatedCluster(profile, new FormerFault(options.Break), clock, _random.Fork(), trace, new Coverage());
+        _silos = new Silos(_cluster, _random.Fork());
+        _bank = new Bank(_silos, _random.Fork());
+        _console = new OperatorConsole(_silos, _random.Fork());
+        _shelf = new BackupShelf(_cluster, _console.Client, _bank, _random.Fork());
+        _repairs = new Repairs(_cluster, _console);
+        _faults = new Disturbances(_cluster, new NodeRestores(_shelf).Faults, _random.Fork());
+    }
+
+    /// <summary>Executes the run; never throws because of a failure of the system under test.</summary>
+    public static RunReport Execute(RunOptions options)
+    {
+        var run = new NodeRun(options);
+        (SimulatedCluster cluster, string? failure) = (run._cluster, null);
+        try
+        {
+            cluster.Clock.Confine(run.Run);
+        }
+        catch (SimulationFailure e)
+        {
+            failure = e.InnerException is { } inner ? $"{e.Message}{Environment.NewLine}{inner}" : e.Message;
+        }
+
+        run._silos.Running.ToList().ForEach(node => node.Process.Die());
+        return new RunReport(
+            options.Seed,
+            failure,
+            cluster.Trace.Fingerprint,
+            TimeSpan.FromMicroseconds(cluster.Clock.Now),
+            cluster.Clock.Executed,
+            cluster.Coverage
+        );
+    }
+
+    // Calls use connections, which lose and repeat nothing unless a fault breaks them.
+    private static ClusterProfile DrawProfile(SeededRandom random)
+    {
+        ClusterProfile drawn = ClusterProfile.Draw(random, random.Pick([3, 3, 4, 4, 5]));
+        return drawn with
+        {
+            Replicas = random.Pick([0, 3]),
+            Network = drawn.Network with { Loss = 0, Straggling = 0 },
+            Replica = drawn.Replica with { MaxWaitingWrites = 8192, MaxWaitingQueries = 8192, BatchSize = 100, MaxEntriesPerAppend = 100 },
+            Log = drawn.Log with { SegmentBytes = 65_536 },
+            ReserveBytes = 0,
+        };
+    }
+
+    private void Run()
+    {
+        new ReadinessCheck(_silos).Start();
+        _cluster.StartAll();
+        _cluster.Await("the bootstrap", () => _repairs.RunAsync());
+        for (; _shelf.History < Histories; _shelf.History++)
+        {
+            Disturb();
+            if (!RestoreAll())
+            {
+                return;
+            }
+        }
+    }
+
+    private void Disturb()
+    {
+        using var stop = new CancellationTokenSource();
+        Task work = Task.WhenAll(
+            ((Func<CancellationToken, Task>[])[_bank.RunAsync, _console.RunAsync, _shelf.RunAsync]).Select(run =>
+                _cluster.Spawn(() => run(stop.Token))
+            )
+        );
+        CancellationToken stopped = stop.Token;
+        _ = _cluster.Spawn(() => _faults.RunAsync(stopped));
+        _cluster.Clock.RunUntil(_cluster.Clock.Now + (_random.Between(3, 8) * VirtualClock.Second));
+        stop.Cancel();
+        _faults.HealAll();
+        _cluster.Await("the applications and the operator", () => work);
+        _cluster.Await("the repair", () => _repairs.RunAsync());
+        Check([new Period(_bank.Acknowledged, _bank.Sent)], "After the faults");
+    }
+
+    /// <summary>Returns false if the cluster cannot continue, and has said so.</summary>
+    private bool RestoreAll()
+    {
+        Backup[] chosen = ChooseBackups();
+        foreach ((Machine machine, Backup backup) in _cluster.Machines.Zip(chosen))
+        {
+            machine.KeptDown = true;
+            _cluster.ProcessDied(machine, $"stopped to restore {backup}");
+            foreach (int removed in backup.RestoreTo(machine))
+            {
+                // The others do not ask it, so its own backup may be newer than what they continue from.
+                _cluster[removed].IsStranger |= chosen[removed - 1] != backup;
+            }
+        }
+
+        // No frame outlives the processes at both ends of its connection.
+        _cluster.Clock.RunUntil(_cluster.Clock.Now + (3 * VirtualClock.Second));
+        _cluster.Machines.ToList().ForEach(machine => machine.KeptDown = false);
+        _cluster.ForgetHistory();
+        _silos.Members.Clear();
+        SetOneClockWrong();
+        _cluster.StartAll();
+
+        // 'lattice restore' says of a partial backup that it cannot restore the cluster.
+        bool isWhole = chosen.All(backup => backup.IsWhole);
+        bool isHealthy = false;
+        _cluster.Await("the restore", async () =>
+            isHealthy = await _repairs.RunAsync(view =>
+                !isWhole && view.Problems.Any(p => p.StartsWith("No group serves", StringComparison.Ordinal))
+            )
+        );
+        string kind =
+            !isWhole ? "partial backups"
+            : chosen.Distinct().Count() == 1 ? "one backup"
+            : "several backups";
+        _cluster.Coverage.Count($"restores: from {kind}{(isHealthy ? "" : ", slots reported as missing")}");
+        if (isWhole)
+        {
+            Check([.. chosen.Select(backup => backup.Period)], $"After a restore from {kind}");
+        }
+        else if (isHealthy)
+        {
+            SlotCheck.Run(_cluster);
+        }
+
+        return isWhole;
+    }
+
+    /// <summary>One file for all nodes, or for each node one of its own, of any age.</summary>
+    private Backup[] ChooseBackups()
+    {
+        if (_random.Chance(0.4))
+        {
+            foreach (Machine machine in _cluster.Machines)
+            {
+                EnsureBackup(backup => backup.Manifest.Node == machine.Id && backup.History == _shelf.History, machine.Id);
+            }
+
+            return
+            [
+                .. _cluster.Machines.Select(m =>
+                    _random.Pick(_shelf.All.FindAll(b => b.Manifest.Node == m.Id && b.History == _shelf.History))
+                ),
+            ];
+        }
+
+        EnsureBackup(backup => backup.IsWhole, node: null);
+        return [.. Enumerable.Repeat(_random.Pick(_shelf.All.FindAll(backup => backup.IsWhole)), _cluster.Machines.Count)];
+    }
+
+    private void EnsureBackup(Predicate<Backup> fits, int? node) => _cluster.Await("a backup of the healthy cluster", async () =>
+        {
+            while (!_shelf.All.Exists(fits))
+            {
+                await _shelf.TryTakeAsync(node);
+                await _cluster.DelayAsync(100);
+            }
+        });
+
+    // New machines often start before their clock is set.
+    private void SetOneClockWrong()
+    {
+        NodeClock clock = _random.Pick(_cluster.Machines).Clock;
+        TimeSpan error = TimeSpan.FromHours(_random.Pick([0, 0, -5, 5]));
+        clock.Skew += error;
+        _cluster.Clock.After(_random.Between(1, 5) * VirtualClock.Second, () => clock.Skew -= error);
+    }
+
+    /// <summary>Checks a healthy cluster: it serves all slots, and has what it had in one of the periods.</summary>
+    private void Check(Period[] periods, string when)
+    {
+        foreach (Machine machine in _cluster.Machines)
+        {
+            machine.IsStranger = false;
+        }
+
+        SlotCheck.Run(_cluster);
+        Contents found = Contents.None;
+        _cluster.Await("the reads", async () => found = await _bank.ReadAsync());
+        if (periods.All(period => period.Contradict(found) is not null))
+        {
+            throw new SimulationFailure($"{when}, {string.Join(", or ", periods.Select(period => period.Contradict(found)).Distinct())}.");
+        }
+
+        _bank.ContinueFrom(found);
+    }
+}

@@ -1,0 +1,138 @@
+using Lattice.Core.Groups;
+using Lattice.Core.Startup;
+
+namespace Lattice.NodeSimulation.Nodes;
+
+/// <summary>
+/// The nodes of a cluster, and what Orleans does for them: the membership, and calls. As in the product, the membership changes only
+/// while the system group has a leader.
+/// </summary>
+internal sealed class Silos
+{
+    private const long MembershipInterval = 300 * VirtualClock.Millisecond;
+
+    private readonly SeededRandom _random;
+    private readonly SortedDictionary<int, SimulatedNode> _latest = [];
+
+    public Silos(SimulatedCluster cluster, SeededRandom random)
+    {
+        (Cluster, _random) = (cluster, random);
+        cluster.OpenNode = Open;
+        UpdateMembership();
+    }
+
+    public SimulatedCluster Cluster { get; }
+
+    /// <summary>The processes that the membership lists. Some may have died.</summary>
+    public SortedDictionary<int, SimulatedNode> Members { get; } = [];
+
+    /// <summary>The process that hosts the admin grain; null before the first call.</summary>
+    public SimulatedNode? AdminHost { get; set; }
+
+    public IEnumerable<SimulatedNode> Running => _latest.Values.Where(node => node.Process.Alive);
+
+    /// <summary>The latest process of a node; null if it has never started.</summary>
+    public SimulatedNode? Find(int node) => _latest.GetValueOrDefault(node);
+
+    /// <summary>Makes a call over the network. A lost request or reply ends with a timeout.</summary>
+    /// <param name="from">The caller; null for a client.</param>
+    /// <param name="refusal">The failure if the process does not run.</param>
+    public Task<T> CallAsync<T>(
+        SimulatedNode? from,
+        SimulatedNode? to,
+        Func<SimulatedNode, Task<T>> handle,
+        TimeSpan timeout,
+        Exception refusal
+    )
+    {
+        var done = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
+        if (to is null)
+        {
+            return Task.FromException<T>(refusal);
+        }
+
+        if (from?.Process.Alive != false)
+        {
+            Send(from, to, () =>
+            {
+                if (to.Process.Alive)
+                {
+                    to.Process.Enter(() => _ = Task.Run(AnswerAsync));
+                }
+                else
+                {
+                    Reply(Task.FromException<T>(refusal));
+                }
+            });
+        }
+
+        return done.Task.WaitAsync(timeout, from?.Clock ?? (TimeProvider)Cluster.Clock);
+
+        async Task AnswerAsync()
+        {
+            Task<T> answer = handle(to);
+            await ((Task)answer).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (to.Process.Alive)
+            {
+                Reply(answer);
+            }
+        }
+
+        void Reply(Task<T> answer) => Send(to, from, () =>
+            {
+                if (from is null)
+                {
+                    done.SetFromTask(answer);
+                }
+                else
+                {
+                    from.Process.Enter(() => done.SetFromTask(answer));
+                }
+            });
+    }
+
+    private void Send(SimulatedNode? from, SimulatedNode? to, Action deliver)
+    {
+        if (from == to)
+        {
+            Cluster.Clock.After(20, deliver);
+        }
+        else
+        {
+            Cluster.Network.Send(from?.Id ?? 0, to?.Id ?? 0, bytes: 200, mayDuplicate: false, deliver);
+        }
+    }
+
+    private NodeCore Open(NodeProcess process, NodeCoreOptions options, NodeDevices devices)
+    {
+        var node = new SimulatedNode(this, process, options, devices);
+        _latest[node.Id] = node;
+        process.Died += () => NoticeDeath(node.Id);
+        return node.Host.Core;
+    }
+
+    // The connections of a killed process close. Those of a machine without power do not.
+    private void NoticeDeath(int id)
+    {
+        foreach (SimulatedNode other in Running.Where(_ => _random.Chance(0.5)))
+        {
+            other.Process.After(_random.Between(100L, 100_000L), () => other.Host.PeerDown(id));
+        }
+    }
+
+    private void UpdateMembership()
+    {
+        Cluster.Clock.After(MembershipInterval, UpdateMembership);
+        foreach (SimulatedNode node in Cluster.LeaderOf(0, out _) is null ? [] : _latest.Values.ToArray())
+        {
+            if (node.Process.Alive)
+            {
+                Members[node.Id] = node;
+            }
+            else if (_random.Chance(0.2))
+            {
+                Members.Remove(node.Id);
+            }
+        }
+    }
+}

@@ -1,0 +1,44 @@
+using System.Reflection;
+using Lattice.Node.Calls;
+using Lattice.Node.Hosting;
+using Lattice.Node.Peers;
+using Lattice.Protocol.Peers;
+using Microsoft.Extensions.Logging;
+
+namespace Lattice.NodeSimulation.Nodes;
+
+/// <summary>The membership, and Orleans' calls to the grain services of other nodes.</summary>
+internal sealed class SimulatedDirectory(Silos silos, SimulatedNode self, ILogger<SimulatedDirectory> logger)
+    : PeerDirectory(self.Clock, logger)
+{
+    private readonly Dictionary<(SimulatedNode, Type), object> _proxies = [];
+
+    public override IReadOnlyList<(int Node, PeerProcess Address)> Known =>
+        [.. silos.Members.Values.Select(node => (node.Id, node.Address))];
+
+    public override IMembershipDatabase? Database => null;
+
+    public override IReplicaCalls? Find(int node) => ProxyOf<IReplicaCalls, ReplicaCalls>(node);
+
+    public override IOperatorCalls? FindOperator(int node) => ProxyOf<IOperatorCalls, OperatorCalls>(node);
+
+    public override Task DeclareDeadAsync(PeerProcess process) => Task.FromResult(silos.Members.Remove(process.Port));
+
+    private TCalls? ProxyOf<TCalls, THandler>(int node)
+        where TCalls : class
+        where THandler : TCalls
+    {
+        if (!silos.Members.TryGetValue(node, out SimulatedNode? target))
+        {
+            return null;
+        }
+
+        if (!_proxies.TryGetValue((target, typeof(TCalls)), out object? proxy))
+        {
+            _proxies[(target, typeof(TCalls))] = proxy = DispatchProxy.Create<TCalls, CallProxy>();
+            ((CallProxy)proxy).Route = (silos, self, target, static host => host.Get<THandler>());
+        }
+
+        return (TCalls)proxy;
+    }
+}

@@ -1,0 +1,28 @@
+using Lattice.Simulation.Breaks;
+using Lattice.Simulation.Network;
+
+namespace Lattice.NodeSimulation.Operators;
+
+/// <summary>The backup of another cluster with the same name. Its terms are high, so it would win elections.</summary>
+internal static class ForeignBackup
+{
+    public static NodeBackup Instance { get; } = Take();
+
+    private static NodeBackup Take()
+    {
+        (var clock, var random) = (new VirtualClock(), new SeededRandom(0));
+        ClusterProfile profile = ClusterProfile.Draw(random, nodes: 3) with { Network = LinkQuality.Good, Shards = 2 };
+        var cluster = new SimulatedCluster(profile, new DeliberateBreak(), clock, random, new Trace(clock, sink: null), new Coverage());
+        cluster.StartAll();
+        for (int round = 0; round < 20; round++)
+        {
+            clock.RunUntil(clock.Now + VirtualClock.Second);
+            foreach (uint group in cluster.Groups)
+            {
+                cluster.Do((round % 3) + 1, group, loop => loop.TransferLeadership((loop.Node % 3) + 1));
+            }
+        }
+
+        return NodeBackup.Take(cluster[1].Process!);
+    }
+}

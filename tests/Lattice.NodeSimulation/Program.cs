@@ -1,0 +1,41 @@
+using System.CommandLine;
+using Lattice.NodeSimulation;
+using Lattice.Simulation;
+using Lattice.Simulation.CommandLine;
+
+Option<int> seeds = new("--seeds") { Description = "Number of seeds to run.", DefaultValueFactory = _ => 100 };
+Option<ulong> start = new("--start") { Description = "First seed.", DefaultValueFactory = _ => 1 };
+Option<string?> breakRule = new("--break") { Description = "Puts a former fault back, to check that the simulation detects it." };
+breakRule.AcceptOnlyFromAmong(FormerFault.Names);
+Option<bool> trace = new("--trace") { Description = "Prints a readable trace. For a single seed." };
+Option<bool> all = new("--all") { Description = "Continues after a failed seed." };
+
+RootCommand root = new("Runs one cluster of whole nodes per seed, with an operator who changes, backs up and restores it.")
+{
+    seeds,
+    start,
+    breakRule,
+    trace,
+    all,
+};
+root.SetAction(result =>
+    new SeedRunner(
+        new SeedRunnerOptions
+        {
+            Project = "Lattice.NodeSimulation",
+            Execute = NodeRun.Execute,
+            Seeds = result.GetValue(seeds),
+            First = new RunOptions
+            {
+                Seed = result.GetValue(start),
+                Operations = 0,
+                Break = result.GetValue(breakRule),
+                Trace = result.GetValue(trace) ? Console.Out.WriteLine : null,
+            },
+            GoOn = result.GetValue(all),
+            // A run needs the thread pool for itself.
+            Parallel = 1,
+        }
+    ).Run()
+);
+return root.Parse(args).Invoke();

@@ -1,0 +1,32 @@
+using Lattice.Simulation.Breaks;
+
+namespace Lattice.NodeSimulation.Runtime;
+
+/// <summary>A fault of version 0.3.0 that is put back, outside of the product's code.</summary>
+internal sealed class FormerFault(string? name) : DeliberateBreak
+{
+    public static string[] Names => ["unnamed-frames", "hide-unserved-slots", "skip-barrier"];
+
+    /// <summary>False: a node with the backup of another cluster takes part in elections.</summary>
+    public override bool NamesCluster => name != "unnamed-frames";
+
+    /// <summary>Whether a backup of the cluster takes the groups as one node has them, without the barrier.</summary>
+    public bool SkipsBarrier => name == "skip-barrier";
+
+    /// <summary>Removes the problem that no group serves some slots.</summary>
+    public ClusterStatus Rewrite(ClusterStatus status) =>
+        name != "hide-unserved-slots"
+            ? status
+            : status with
+            {
+                Nodes =
+                [
+                    .. status.Nodes.Select(node =>
+                        node with
+                        {
+                            Problems = [.. node.Problems.Where(p => !p.StartsWith("No group serves", StringComparison.Ordinal))],
+                        }
+                    ),
+                ],
+            };
+}

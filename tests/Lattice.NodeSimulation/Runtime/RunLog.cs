@@ -1,0 +1,40 @@
+using Microsoft.Extensions.Logging;
+
+namespace Lattice.NodeSimulation.Runtime;
+
+/// <summary>Writes a node's log to the trace. An error fails the run, unless it is an incident with a bad node.</summary>
+internal sealed class RunLog(SimulatedCluster cluster, int node) : ILoggerFactory, ILogger
+{
+    public ILogger CreateLogger(string categoryName) => this;
+
+    public bool IsEnabled(LogLevel logLevel) => logLevel >= (cluster.Trace.Enabled ? LogLevel.Debug : LogLevel.Error);
+
+    public void Log<TState>(
+        LogLevel logLevel,
+        EventId eventId,
+        TState state,
+        Exception? exception,
+        Func<TState, Exception?, string> formatter
+    )
+    {
+        if (logLevel >= LogLevel.Error && !IsAboutBadNode(formatter(state, exception)))
+        {
+            cluster.Fail($"Node {node} logs an error: {formatter(state, exception)}", exception);
+        }
+        else if (IsEnabled(logLevel))
+        {
+            cluster.Trace.Line(node, $"LOG {formatter(state, exception)} {exception?.Message}");
+        }
+    }
+
+    public IDisposable? BeginScope<TState>(TState state)
+        where TState : notnull => null;
+
+    public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
+
+    public void Dispose() { }
+
+    private bool IsAboutBadNode(string error) =>
+        error.StartsWith("Incident", StringComparison.Ordinal)
+        && cluster.Machines.Any(m => m.WasStranger && error.Contains($"-node{m.Id}-", StringComparison.Ordinal));
+}

@@ -1,0 +1,89 @@
+using System.Diagnostics;
+using System.Globalization;
+
+namespace Lattice.Simulation.Tests;
+
+/// <summary>
+/// Simulates whole nodes, in a process of their own because a run needs the thread pool for itself. Replay a failed seed with
+/// <c>dotnet run -c Release --project tests/Lattice.NodeSimulation -- --seeds 1 --start SEED --trace</c>.
+/// </summary>
+public sealed class WholeNodeTests
+{
+    private const int SeedsPerBlock = 60;
+
+    // A simulation without them would pass as well.
+    private static readonly string[] Exercised =
+    [
+        "applications: etcd writes",
+        "backups: of the cluster",
+        "checks: nodes became ready",
+        "fault: a node is restored",
+        "operations: MergeGroups Done",
+        "operations: RemoveNode Done",
+        "operations: SplitGroup cancelled",
+        "repairs: bad nodes emptied",
+        "restores: from one backup",
+        "restores: from partial backups",
+        "restores: from several backups",
+    ];
+
+    [Fact]
+    public async Task A_seed_passes_and_always_gives_the_same_run()
+    {
+        string[] runs = await Task.WhenAll(PassAsync(first: 1, count: 1), PassAsync(first: 1, count: 1));
+        string[] fingerprints =
+        [
+            .. runs.Select(output => output.Split('\n').Single(line => line.Contains("fingerprint", StringComparison.Ordinal))),
+        ];
+        Assert.Equal(fingerprints[0], fingerprints[1]);
+    }
+
+    [Fact]
+    [Full(Part.Simulator)]
+    public async Task Clusters_survive_operations_faults_and_restores()
+    {
+        string given = Environment.GetEnvironmentVariable("LATTICE_SIMULATION_SEED") ?? "1000000";
+        string[] runs = await Task.WhenAll(
+            PassAsync(first: 1, SeedsPerBlock),
+            PassAsync(ulong.Parse(given, CultureInfo.InvariantCulture), SeedsPerBlock)
+        );
+        Assert.All(Exercised, name => Assert.Contains(name, string.Concat(runs), StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("unnamed-frames", "False alarm of node")]
+    [InlineData("hide-unserved-slots", "The status was Healthy, and no group serves slot")]
+    [InlineData("skip-barrier", "After a restore from one backup")]
+    [Full(Part.Simulator)]
+    public async Task A_former_fault_is_detected_within_200_seeds(string fault, string finding)
+    {
+        (int exitCode, string output) = await RunAsync($"--seeds 200 --break {fault}");
+        Assert.Equal(1, exitCode);
+        Assert.Contains(
+            finding,
+            output.Split('\n').Single(line => line.Contains("FAILS", StringComparison.Ordinal)),
+            StringComparison.Ordinal
+        );
+    }
+
+    private static async Task<string> PassAsync(ulong first, int count)
+    {
+        (int exitCode, string output) = await RunAsync($"--start {first} --seeds {count}");
+        Assert.True(exitCode == 0, output);
+        return output;
+    }
+
+    private static async Task<(int ExitCode, string Output)> RunAsync(string arguments)
+    {
+        string program = Path.Combine(
+            AppContext.BaseDirectory.Replace("Lattice.Simulation.Tests", "Lattice.NodeSimulation", StringComparison.Ordinal),
+            "Lattice.NodeSimulation.dll"
+        );
+        using Process process = Process.Start(
+            new ProcessStartInfo("dotnet", $"\"{program}\" {arguments}") { RedirectStandardOutput = true }
+        )!;
+        string output = await process.StandardOutput.ReadToEndAsync();
+        await process.WaitForExitAsync();
+        return (process.ExitCode, output);
+    }
+}
