@@ -38,11 +38,11 @@ try
     };
     shell.TokenFile = parsed.GetValue(CommonOptions.TokenFile);
     shell.Endpoints = parsed.GetValue(CommonOptions.Endpoints);
-    return await parsed.InvokeAsync(invocation, signals.Requested).ConfigureAwait(false);
+    return await parsed.InvokeAsync(invocation, signals.Requested);
 }
 catch (OperationCanceledException) when (signals.Requested.IsCancellationRequested)
 {
-    await shell.Error.WriteLineAsync("lattice: Interrupted.").ConfigureAwait(false);
+    await shell.Error.WriteLineAsync("lattice: Interrupted.");
     return signals.ExitCode;
 }
 catch (Exception e)

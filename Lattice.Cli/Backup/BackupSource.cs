@@ -30,8 +30,8 @@ internal sealed class BackupSource(LatticeAdminClient client, ClientRuntime runt
     public async Task OpenAsync(uint[]? groups, CancellationToken cancellation)
     {
         Ticket = groups is null
-            ? await client.OpenBackupAsync(Node, _id, who, cancellation).ConfigureAwait(false)
-            : await client.OpenGroupBackupAsync(Node, _id, who, groups, cancellation).ConfigureAwait(false);
+            ? await client.OpenBackupAsync(Node, _id, who, cancellation)
+            : await client.OpenGroupBackupAsync(Node, _id, who, groups, cancellation);
         if (Ticket.Refusal is { } refusal)
         {
             throw new CommandFailedException(ExitCodes.Unavailable, $"No backup was made: {refusal}");
@@ -47,7 +47,7 @@ internal sealed class BackupSource(LatticeAdminClient client, ClientRuntime runt
         Task<BackupPart>? next = client.ReadBackupAsync(Node, _id, 0, cancellation);
         for (long number = 0; next is not null; number++)
         {
-            BackupPart part = await next.ConfigureAwait(false);
+            BackupPart part = await next;
             if (part.Failure is { } failure)
             {
                 throw new CommandFailedException(
@@ -71,12 +71,12 @@ internal sealed class BackupSource(LatticeAdminClient client, ClientRuntime runt
 
     public async ValueTask DisposeAsync()
     {
-        await _closed.CancelAsync().ConfigureAwait(false);
-        await _keepAlive.ConfigureAwait(false);
+        await _closed.CancelAsync();
+        await _keepAlive;
         _closed.Dispose();
         try
         {
-            await client.CloseBackupAsync(Node, _id, IsStored, CancellationToken.None).ConfigureAwait(false);
+            await client.CloseBackupAsync(Node, _id, IsStored, CancellationToken.None);
         }
         catch (LatticeException)
         {
@@ -91,8 +91,8 @@ internal sealed class BackupSource(LatticeAdminClient client, ClientRuntime runt
         {
             try
             {
-                await Task.Delay(KeepAliveInterval, runtime.Time, _closed.Token).ConfigureAwait(false);
-                _ = await client.ReadBackupAsync(Node, _id, Volatile.Read(ref _lastPart), _closed.Token).ConfigureAwait(false);
+                await Task.Delay(KeepAliveInterval, runtime.Time, _closed.Token);
+                _ = await client.ReadBackupAsync(Node, _id, Volatile.Read(ref _lastPart), _closed.Token);
             }
             catch (Exception e) when (e is LatticeException or OperationCanceledException)
             {

@@ -54,7 +54,7 @@ internal sealed class BenchmarkCaller
             long start = Stopwatch.GetTimestamp();
             try
             {
-                await (read ? ReadAsync(key) : WriteAsync(key)).ConfigureAwait(false);
+                await (read ? ReadAsync(key) : WriteAsync(key));
             }
             catch (Exception e) when (e is LatticeException and not LatticeAccessException or TimeoutException)
             {
@@ -63,7 +63,7 @@ internal sealed class BenchmarkCaller
                     Errors[e.GetType().Name] = Errors.GetValueOrDefault(e.GetType().Name) + 1;
                 }
 
-                await Task.Delay(ErrorPause, CancellationToken.None).ConfigureAwait(false);
+                await Task.Delay(ErrorPause, CancellationToken.None);
                 continue;
             }
 
@@ -76,7 +76,7 @@ internal sealed class BenchmarkCaller
         }
     }
 
-    private async Task WriteAsync(byte[] key) => await _client.PutAsync(key, _value).ConfigureAwait(false);
+    private async Task WriteAsync(byte[] key) => await _client.PutAsync(key, _value);
 
-    private async Task ReadAsync(byte[] key) => await _client.GetAsync(key).ConfigureAwait(false);
+    private async Task ReadAsync(byte[] key) => await _client.GetAsync(key);
 }

@@ -27,15 +27,12 @@ internal sealed class BenchmarkKeys
     public Task FillAsync(LatticeClient client, int valueSize, CancellationToken cancellation)
     {
         byte[] value = new byte[valueSize];
-        return ForAllAsync(
-            async (key, token) => await client.PutAsync(key, value, cancellation: token).ConfigureAwait(false),
-            cancellation
-        );
+        return ForAllAsync(async (key, token) => await client.PutAsync(key, value, cancellation: token), cancellation);
     }
 
     /// <summary>Deletes all records.</summary>
     public Task RemoveAsync(LatticeClient client, CancellationToken cancellation) =>
-        ForAllAsync(async (key, token) => await client.DeleteAsync(key, token).ConfigureAwait(false), cancellation);
+        ForAllAsync(async (key, token) => await client.DeleteAsync(key, token), cancellation);
 
     private Task ForAllAsync(Func<byte[], CancellationToken, ValueTask> action, CancellationToken cancellation) =>
         Parallel.ForEachAsync(

@@ -39,20 +39,19 @@ internal sealed class BenchmarkProgress(Shell shell)
             {
                 ProgressTask task = context.AddTask("warming up", maxValue: (warmUp + duration).TotalSeconds);
                 await EveryAsync(
-                        OnTerminal,
-                        completed,
-                        (elapsed, rate) =>
-                        {
-                            task.Value = elapsed.TotalSeconds;
-                            task.Description = string.Create(
-                                CultureInfo.InvariantCulture,
-                                $"{(elapsed < warmUp ? "warming up" : "measuring"), -10} {rate, 9:N0} operations/s"
-                            );
-                            return Task.CompletedTask;
-                        },
-                        end
-                    )
-                    .ConfigureAwait(false);
+                    OnTerminal,
+                    completed,
+                    (elapsed, rate) =>
+                    {
+                        task.Value = elapsed.TotalSeconds;
+                        task.Description = string.Create(
+                            CultureInfo.InvariantCulture,
+                            $"{(elapsed < warmUp ? "warming up" : "measuring"), -10} {rate, 9:N0} operations/s"
+                        );
+                        return Task.CompletedTask;
+                    },
+                    end
+                );
             });
     }
 
@@ -79,12 +78,12 @@ internal sealed class BenchmarkProgress(Shell shell)
         using var timer = new PeriodicTimer(interval);
         try
         {
-            while (await timer.WaitForNextTickAsync(end).ConfigureAwait(false))
+            while (await timer.WaitForNextTickAsync(end))
             {
                 long now = completed();
                 double rate = (now - before) / Stopwatch.GetElapsedTime(last).TotalSeconds;
                 (before, last) = (now, Stopwatch.GetTimestamp());
-                await tell(Stopwatch.GetElapsedTime(began), rate).ConfigureAwait(false);
+                await tell(Stopwatch.GetElapsedTime(began), rate);
             }
         }
         catch (OperationCanceledException)

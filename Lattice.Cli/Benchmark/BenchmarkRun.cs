@@ -26,15 +26,15 @@ internal sealed class BenchmarkRun(LatticeClient client, BenchmarkOptions option
         {
             if (options.ReadRatio > 0)
             {
-                await progress.WriteLineAsync("writing the records to read").ConfigureAwait(false);
-                await keys.FillAsync(client, options.ValueSize, cancellation).ConfigureAwait(false);
+                await progress.WriteLineAsync("writing the records to read");
+                await keys.FillAsync(client, options.ValueSize, cancellation);
             }
 
-            return await MeasureAsync(keys, cancellation).ConfigureAwait(false);
+            return await MeasureAsync(keys, cancellation);
         }
         finally
         {
-            await CleanUpAsync(keys).ConfigureAwait(false);
+            await CleanUpAsync(keys);
         }
     }
 
@@ -48,9 +48,9 @@ internal sealed class BenchmarkRun(LatticeClient client, BenchmarkOptions option
         ];
         end.CancelAfter(WarmUp + options.Duration);
         Task running = Task.WhenAll(callers.Select(c => Task.Run(() => CallAsync(c, measureFrom, end), CancellationToken.None)));
-        await progress.ShowAsync(WarmUp, options.Duration, () => callers.Sum(c => c.Completed), end.Token).ConfigureAwait(false);
+        await progress.ShowAsync(WarmUp, options.Duration, () => callers.Sum(c => c.Completed), end.Token);
         double seconds = Math.Max(0.001, Stopwatch.GetElapsedTime(measureFrom).TotalSeconds);
-        await running.ConfigureAwait(false);
+        await running;
         return Report(callers, seconds);
     }
 
@@ -58,12 +58,12 @@ internal sealed class BenchmarkRun(LatticeClient client, BenchmarkOptions option
     {
         try
         {
-            await caller.RunAsync(measureFrom, end.Token).ConfigureAwait(false);
+            await caller.RunAsync(measureFrom, end.Token);
         }
         catch (LatticeAccessException)
         {
             // The cluster rejects the token, so all other callers fail too.
-            await end.CancelAsync().ConfigureAwait(false);
+            await end.CancelAsync();
             throw;
         }
     }
@@ -105,17 +105,15 @@ internal sealed class BenchmarkRun(LatticeClient client, BenchmarkOptions option
         using var deadline = new CancellationTokenSource(CleanUpTimeout);
         try
         {
-            await keys.RemoveAsync(client, deadline.Token).ConfigureAwait(false);
+            await keys.RemoveAsync(client, deadline.Token);
         }
         catch (Exception e) when (e is LatticeException or TimeoutException or OperationCanceledException)
         {
             HasLeftoverRecords = true;
-            await progress
-                .WriteLineAsync(
-                    $"lattice: Some records of this run could not be deleted: {e.Message} When the cluster accepts writes "
-                        + $"of this user again, delete them with 'lattice delete --prefix {keys.Prefix}'."
-                )
-                .ConfigureAwait(false);
+            await progress.WriteLineAsync(
+                $"lattice: Some records of this run could not be deleted: {e.Message} When the cluster accepts writes "
+                    + $"of this user again, delete them with 'lattice delete --prefix {keys.Prefix}'."
+            );
         }
     }
 }

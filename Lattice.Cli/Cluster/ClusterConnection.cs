@@ -49,7 +49,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
         Task<LatticeClient> connecting = LatticeClient.ConnectAsync(options, cancellation);
         try
         {
-            return new ClusterConnection(await connecting.WaitAsync(timeout + CloseTimeout, cancellation).ConfigureAwait(false));
+            return new ClusterConnection(await connecting.WaitAsync(timeout + CloseTimeout, cancellation));
         }
         catch (Exception e)
             when (!cancellation.IsCancellationRequested && e is not LatticeAccessException && e is LatticeException or TimeoutException)
@@ -74,7 +74,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
     /// <summary>Closes the connection. Does not wait longer than <see cref="CloseTimeout"/>.</summary>
     public async ValueTask DisposeAsync()
     {
-        Task closing = Task.Run(async () => await Client.DisposeAsync().ConfigureAwait(false));
-        await ((Task)Task.WhenAny(closing, Task.Delay(CloseTimeout))).ConfigureAwait(false);
+        Task closing = Task.Run(async () => await Client.DisposeAsync());
+        await ((Task)Task.WhenAny(closing, Task.Delay(CloseTimeout)));
     }
 }

@@ -15,14 +15,11 @@ internal static class GatewayProbe
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         deadline.CancelAfter(Timeout);
-        await foreach (
-            Task<bool> refused in Task.WhenEach(location.Members.Select(member => RefusesAsync(member, deadline.Token)))
-                .ConfigureAwait(false)
-        )
+        await foreach (Task<bool> refused in Task.WhenEach(location.Members.Select(member => RefusesAsync(member, deadline.Token))))
         {
-            if (!await refused.ConfigureAwait(false))
+            if (!await refused)
             {
-                await deadline.CancelAsync().ConfigureAwait(false);
+                await deadline.CancelAsync();
                 return false;
             }
         }
@@ -35,7 +32,7 @@ internal static class GatewayProbe
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         deadline.CancelAfter(Timeout);
-        bool[] refuse = await Task.WhenAll(location.Members.Select(member => RefusesAsync(member, deadline.Token))).ConfigureAwait(false);
+        bool[] refuse = await Task.WhenAll(location.Members.Select(member => RefusesAsync(member, deadline.Token)));
         return location.Members.Where((_, place) => refuse[place]).ToHashSet();
     }
 
@@ -45,7 +42,7 @@ internal static class GatewayProbe
         using var client = new TcpClient();
         try
         {
-            await client.ConnectAsync(host, port, cancellation).ConfigureAwait(false);
+            await client.ConnectAsync(host, port, cancellation);
             return false;
         }
         catch (SocketException e)

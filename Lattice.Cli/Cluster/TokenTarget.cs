@@ -66,14 +66,14 @@ internal sealed class TokenTarget
             return UseFile("this machine has no token");
         }
 
-        if (await GatewayProbe.AllRefuseAsync(location, cancellation).ConfigureAwait(false))
+        if (await GatewayProbe.AllRefuseAsync(location, cancellation))
         {
             return UseFile("no node runs");
         }
 
         try
         {
-            return await AskAsync(location, ask, cancellation).ConfigureAwait(false);
+            return await AskAsync(location, ask, cancellation);
         }
         catch (LatticeAccessException e) when (_file is not null)
         {
@@ -90,16 +90,16 @@ internal sealed class TokenTarget
         ClusterConnection connection;
         try
         {
-            connection = await ClusterConnection.OpenAsync(location, Timeout, cancellation, Attempt).ConfigureAwait(false);
+            connection = await ClusterConnection.OpenAsync(location, Timeout, cancellation, Attempt);
         }
         catch (CommandFailedException e) when (_file is not null && e.ExitCode == ExitCodes.Unavailable)
         {
             return UseFile("no node answers");
         }
 
-        await using (connection.ConfigureAwait(false))
+        await using (connection)
         {
-            return Checked(await ask(connection.Administration).ConfigureAwait(false));
+            return Checked(await ask(connection.Administration));
         }
     }
 

@@ -91,12 +91,12 @@ internal static class BackupCommand
     )
     {
         long began = Stopwatch.GetTimestamp();
-        ClusterConnection connection = await ClusterConnection.OpenAsync(location, timeout, cancellation).ConfigureAwait(false);
+        ClusterConnection connection = await ClusterConnection.OpenAsync(location, timeout, cancellation);
         var sources = new BackupSources(connection.Client, Shell.Operator);
-        await using (connection.ConfigureAwait(false))
-        await using (sources.ConfigureAwait(false))
+        await using (connection)
+        await using (sources)
         {
-            await sources.TakeAsync(what.Node, timeout, cancellation).ConfigureAwait(false);
+            await sources.TakeAsync(what.Node, timeout, cancellation);
             if (sources.Doubts != BackupDoubts.None && !what.IsForced)
             {
                 throw new CommandFailedException(
@@ -108,9 +108,9 @@ internal static class BackupCommand
 
             try
             {
-                BackupReport report = await WriteAsync(shell, sources, what.File, began, cancellation).ConfigureAwait(false);
+                BackupReport report = await WriteAsync(shell, sources, what.File, began, cancellation);
                 sources.Stored();
-                await PrintAsync(shell, report, json, "written and checked").ConfigureAwait(false);
+                await PrintAsync(shell, report, json, "written and checked");
                 return ExitCodes.Success;
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -147,7 +147,7 @@ internal static class BackupCommand
         var progress = new TransferProgress(shell, $"Backing up {manifest.Source}");
         long flushedBytes = 0;
         var dutyCycle = new DutyCycle();
-        await sources.CopyAsync(Append, cancellation).ConfigureAwait(false);
+        await sources.CopyAsync(Append, cancellation);
         archive.Finish();
         progress.Done();
         _ = BackupArchive.Verify(archive.PartialPath, dutyCycle);
@@ -185,18 +185,17 @@ internal static class BackupCommand
             long began = Stopwatch.GetTimestamp();
             BackupArchive.Content content = BackupArchive.Verify(file);
             await PrintAsync(
-                    shell,
-                    new BackupReport(
-                        file,
-                        new FileInfo(file).Length,
-                        content.SnapshotBytes,
-                        content.Manifest,
-                        Stopwatch.GetElapsedTime(began).TotalSeconds
-                    ),
-                    json,
-                    "is valid"
-                )
-                .ConfigureAwait(false);
+                shell,
+                new BackupReport(
+                    file,
+                    new FileInfo(file).Length,
+                    content.SnapshotBytes,
+                    content.Manifest,
+                    Stopwatch.GetElapsedTime(began).TotalSeconds
+                ),
+                json,
+                "is valid"
+            );
             return ExitCodes.Success;
         }
         catch (BackupDamagedException e)
@@ -209,36 +208,32 @@ internal static class BackupCommand
     {
         foreach (string notice in report.Backup.Notices)
         {
-            await shell.Error.WriteLineAsync($"lattice: {notice}").ConfigureAwait(false);
+            await shell.Error.WriteLineAsync($"lattice: {notice}");
         }
 
         if (json)
         {
-            await shell.Out.WriteLineAsync(JsonSerializer.Serialize(report, CliJson.Lines.BackupReport)).ConfigureAwait(false);
+            await shell.Out.WriteLineAsync(JsonSerializer.Serialize(report, CliJson.Lines.BackupReport));
             return;
         }
 
         BackupManifest backup = report.Backup;
-        await shell
-            .Out.WriteLineAsync(
-                string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"Backup {report.File} {outcome}: {backup.Source} of '{backup.Cluster}' "
-                        + $"{(backup.MayBeOutdated == true ? "taken at" : "as of")} "
-                        + $"{backup.TakenAt:yyyy-MM-dd HH:mm:ss} UTC, {backup.Groups.Count} groups, "
-                        + $"{HumanText.Bytes(report.Bytes)}, {report.Seconds:0.0} s."
-                )
+        await shell.Out.WriteLineAsync(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"Backup {report.File} {outcome}: {backup.Source} of '{backup.Cluster}' "
+                    + $"{(backup.MayBeOutdated == true ? "taken at" : "as of")} "
+                    + $"{backup.TakenAt:yyyy-MM-dd HH:mm:ss} UTC, {backup.Groups.Count} groups, "
+                    + $"{HumanText.Bytes(report.Bytes)}, {report.Seconds:0.0} s."
             )
-            .ConfigureAwait(false);
+        );
         uint[] unconfirmed = [.. backup.Groups.Where(g => !g.Confirmed).Select(g => g.Group)];
         if (unconfirmed.Length > 0)
         {
-            await shell
-                .Error.WriteLineAsync(
-                    "lattice: When the backup was taken, no other replica had confirmed the state of group "
-                        + $"{string.Join(", ", unconfirmed)}. Only its own digests were checked."
-                )
-                .ConfigureAwait(false);
+            await shell.Error.WriteLineAsync(
+                "lattice: When the backup was taken, no other replica had confirmed the state of group "
+                    + $"{string.Join(", ", unconfirmed)}. Only its own digests were checked."
+            );
         }
     }
 }

@@ -31,12 +31,12 @@ internal static class BackupListCommand
                 byte[] wanted = DataInvocation.Key(parsed.GetValue(prefix) ?? "", parsed.GetValue(base64));
                 using var backup = new BackupRecords(Path.GetFullPath(parsed.GetRequiredValue(file)), shell.Error);
                 var lines = new LineBuffer(shell);
-                await using (lines.ConfigureAwait(false))
+                await using (lines)
                 {
                     foreach (ScannedRecord record in backup.Read(wanted, TimeProvider.System.GetUtcNow()))
                     {
                         cancellation.ThrowIfCancellationRequested();
-                        await ScanCommand.PrintAsync(lines, record, parsed.GetValue(keysOnly), parsed.GetValue(json)).ConfigureAwait(false);
+                        await ScanCommand.PrintAsync(lines, record, parsed.GetValue(keysOnly), parsed.GetValue(json));
                     }
                 }
 

@@ -72,27 +72,26 @@ internal static class BenchmarkCommand
                 );
                 BenchmarkBaseline? earlier = parsed.GetValue(baseline) is { } file ? BenchmarkBaseline.Read(file, options) : null;
                 ClusterLocation location = ClusterLocator.Of(shell).Locate(parsed.GetValue(config));
-                ClusterConnection connection = await ClusterConnection
-                    .OpenAsync(location, TimeSpan.FromSeconds(parsed.GetValue(timeout)), cancellation)
-                    .ConfigureAwait(false);
-                await using (connection.ConfigureAwait(false))
+                await using ClusterConnection connection = await ClusterConnection.OpenAsync(
+                    location,
+                    TimeSpan.FromSeconds(parsed.GetValue(timeout)),
+                    cancellation
+                );
+                var run = new BenchmarkRun(connection.Client, options, new BenchmarkProgress(shell));
+                BenchmarkReport report = await run.RunAsync(cancellation);
+                if (earlier is not null)
                 {
-                    var run = new BenchmarkRun(connection.Client, options, new BenchmarkProgress(shell));
-                    BenchmarkReport report = await run.RunAsync(cancellation).ConfigureAwait(false);
-                    if (earlier is not null)
+                    report = report with
                     {
-                        report = report with
-                        {
-                            Comparison = BenchmarkComparison.Of(earlier.Report, report, earlier.File, parsed.GetValue(threshold)),
-                        };
-                    }
-
-                    Write(shell, report, parsed.GetValue(json));
-                    cancellation.ThrowIfCancellationRequested();
-                    return report.Operations == 0 || run.HasLeftoverRecords ? ExitCodes.Unavailable
-                        : report.Comparison is { Worse.Count: > 0 } ? ExitCodes.Negative
-                        : ExitCodes.Success;
+                        Comparison = BenchmarkComparison.Of(earlier.Report, report, earlier.File, parsed.GetValue(threshold)),
+                    };
                 }
+
+                Write(shell, report, parsed.GetValue(json));
+                cancellation.ThrowIfCancellationRequested();
+                return report.Operations == 0 || run.HasLeftoverRecords ? ExitCodes.Unavailable
+                    : report.Comparison is { Worse.Count: > 0 } ? ExitCodes.Negative
+                    : ExitCodes.Success;
             }
         );
         return command;

@@ -24,17 +24,15 @@ internal static class CasCommand
             async (call, cancellation) =>
             {
                 byte[] target = call.Key(call.Parsed.GetRequiredValue(key));
-                byte[] bytes = await call.ValueAsync(call.Parsed.GetRequiredValue(value), cancellation).ConfigureAwait(false);
+                byte[] bytes = await call.ValueAsync(call.Parsed.GetRequiredValue(value), cancellation);
                 Expected expected = (call.Parsed.GetValue(revision), call.Parsed.GetValue(old)) switch
                 {
                     ({ } number, _) => Expected.Revision(number),
                     (_, { } text) => Expected.Value(Encoding.UTF8.GetBytes(text)),
                     _ => Expected.Absent,
                 };
-                CompareAndSetResult outcome = await call
-                    .Client.CompareAndSetAsync(target, expected, bytes, cancellation: cancellation)
-                    .ConfigureAwait(false);
-                await PrintAsync(call, target, outcome).ConfigureAwait(false);
+                CompareAndSetResult outcome = await call.Client.CompareAndSetAsync(target, expected, bytes, cancellation: cancellation);
+                await PrintAsync(call, target, outcome);
                 return outcome.Succeeded ? ExitCodes.Success : ExitCodes.Negative;
             }
         );

@@ -27,6 +27,6 @@ internal static class CompletionCommand
     {
         using Stream script = typeof(CompletionCommand).Assembly.GetManifestResourceStream($"lattice.{name}")!;
         using var reader = new StreamReader(script);
-        await shell.Out.WriteAsync(await reader.ReadToEndAsync().ConfigureAwait(false)).ConfigureAwait(false);
+        await shell.Out.WriteAsync(await reader.ReadToEndAsync());
     }
 }

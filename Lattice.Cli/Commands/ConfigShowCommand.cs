@@ -26,11 +26,11 @@ internal static class ConfigShowCommand
                     : ConfigValidateCommand.Load(shell, path);
                 if (loaded.Settings is not { } settings)
                 {
-                    await ConfigValidateCommand.PrintAsync(shell.Error, loaded.Errors).ConfigureAwait(false);
+                    await ConfigValidateCommand.PrintAsync(shell.Error, loaded.Errors);
                     return ExitCodes.Negative;
                 }
 
-                await shell.Out.WriteLineAsync(SettingsPrinter.Print(settings).TrimEnd()).ConfigureAwait(false);
+                await shell.Out.WriteLineAsync(SettingsPrinter.Print(settings).TrimEnd());
                 return ExitCodes.Success;
             }
         );

@@ -24,7 +24,7 @@ internal static class ConfigValidateCommand
                 SettingsResult loaded = Load(shell, path);
                 if (loaded.Settings is null)
                 {
-                    await PrintAsync(shell.Error, loaded.Errors).ConfigureAwait(false);
+                    await PrintAsync(shell.Error, loaded.Errors);
                     return ExitCodes.Negative;
                 }
 
@@ -38,7 +38,7 @@ internal static class ConfigValidateCommand
                 if (unusable.Length > 0)
                 {
                     SettingsError[] errors = [.. unusable.Select(problem => new SettingsError(path, 0, "", problem))];
-                    await PrintAsync(shell.Error, errors).ConfigureAwait(false);
+                    await PrintAsync(shell.Error, errors);
                     return ExitCodes.Negative;
                 }
 
@@ -46,10 +46,10 @@ internal static class ConfigValidateCommand
                 IEnumerable<string> files = SecurityFileCheck.Warnings(loaded.Settings.Security, DateTimeOffset.UtcNow);
                 foreach (string warning in loaded.Warnings.Concat(ineffective).Concat(files))
                 {
-                    await shell.Error.WriteLineAsync($"{path}: warning: {warning}").ConfigureAwait(false);
+                    await shell.Error.WriteLineAsync($"{path}: warning: {warning}");
                 }
 
-                await shell.Out.WriteLineAsync($"{path}: valid").ConfigureAwait(false);
+                await shell.Out.WriteLineAsync($"{path}: valid");
                 return ExitCodes.Success;
             }
         );
@@ -81,7 +81,7 @@ internal static class ConfigValidateCommand
     {
         foreach (SettingsError error in errors)
         {
-            await writer.WriteLineAsync(error.ToString()).ConfigureAwait(false);
+            await writer.WriteLineAsync(error.ToString());
         }
     }
 }

@@ -19,14 +19,12 @@ internal static class CountCommand
             async (call, cancellation) =>
             {
                 byte[] wanted = call.Key(call.Parsed.GetValue(prefix) ?? "");
-                long records = await CountAsync(call.Client, wanted, cancellation).ConfigureAwait(false);
-                await call
-                    .Shell.Out.WriteLineAsync(
-                        call.Json
-                            ? JsonSerializer.Serialize(PrefixReport.Of(wanted, records), CliJson.Lines.PrefixReport)
-                            : records.ToString(CultureInfo.InvariantCulture)
-                    )
-                    .ConfigureAwait(false);
+                long records = await CountAsync(call.Client, wanted, cancellation);
+                await call.Shell.Out.WriteLineAsync(
+                    call.Json
+                        ? JsonSerializer.Serialize(PrefixReport.Of(wanted, records), CliJson.Lines.PrefixReport)
+                        : records.ToString(CultureInfo.InvariantCulture)
+                );
                 return ExitCodes.Success;
             }
         );
@@ -36,9 +34,6 @@ internal static class CountCommand
     public static async Task<long> CountAsync(LatticeClient client, byte[] prefix, CancellationToken cancellation)
     {
         (ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) = KeyRange.Prefix(prefix);
-        return await client
-            .ScanAsync(from, to, keysOnly: true, cancellation: cancellation)
-            .LongCountAsync(cancellation)
-            .ConfigureAwait(false);
+        return await client.ScanAsync(from, to, keysOnly: true, cancellation: cancellation).LongCountAsync(cancellation);
     }
 }

@@ -70,16 +70,14 @@ internal sealed class DataCommand
     )
     {
         ClusterLocation location = ClusterLocator.Of(_shell).Locate(parsed.GetValue(_config));
-        ClusterConnection connection = await ClusterConnection
-            .OpenAsync(location, TimeSpan.FromSeconds(parsed.GetValue(_timeout)), cancellation)
-            .ConfigureAwait(false);
-        await using (connection.ConfigureAwait(false))
-        {
-            return await run(
-                    new DataInvocation(_shell, parsed, connection.Client, parsed.GetValue(_json), parsed.GetValue(_base64)),
-                    cancellation
-                )
-                .ConfigureAwait(false);
-        }
+        await using ClusterConnection connection = await ClusterConnection.OpenAsync(
+            location,
+            TimeSpan.FromSeconds(parsed.GetValue(_timeout)),
+            cancellation
+        );
+        return await run(
+            new DataInvocation(_shell, parsed, connection.Client, parsed.GetValue(_json), parsed.GetValue(_base64)),
+            cancellation
+        );
     }
 }

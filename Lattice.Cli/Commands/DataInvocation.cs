@@ -40,7 +40,7 @@ internal sealed record DataInvocation(Shell Shell, ParseResult Parsed, LatticeCl
 
         // Reading from a terminal or a pipe cannot be cancelled. If the command is interrupted, it ends without waiting for it.
         Task<byte[]?> reading = Task.Run(() => BoundedInput.Read(input, LargestValue), CancellationToken.None);
-        return await reading.WaitAsync(cancellation).ConfigureAwait(false)
+        return await reading.WaitAsync(cancellation)
             ?? throw new CommandFailedException(
                 ExitCodes.Negative,
                 $"The value on standard input is longer than {LargestValue} bytes, the maximum of every cluster (max_value_bytes). "

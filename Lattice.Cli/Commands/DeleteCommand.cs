@@ -24,26 +24,22 @@ internal static class DeleteCommand
             {
                 if (call.Parsed.GetValue(prefix) is { } begin)
                 {
-                    return await PrefixDeletion
-                        .RunAsync(call, call.Key(begin), call.Parsed.GetValue(yes), cancellation)
-                        .ConfigureAwait(false);
+                    return await PrefixDeletion.RunAsync(call, call.Key(begin), call.Parsed.GetValue(yes), cancellation);
                 }
 
                 byte[] target = call.Key(call.Parsed.GetRequiredValue(key)!);
-                bool deleted = await call.Client.DeleteAsync(target, cancellation).ConfigureAwait(false);
+                bool deleted = await call.Client.DeleteAsync(target, cancellation);
                 if (call.Json)
                 {
-                    await call.PrintAsync(RecordReport.Of(target) with { Deleted = deleted }).ConfigureAwait(false);
+                    await call.PrintAsync(RecordReport.Of(target) with { Deleted = deleted });
                 }
                 else if (deleted)
                 {
-                    await call.Shell.Out.WriteLineAsync("deleted").ConfigureAwait(false);
+                    await call.Shell.Out.WriteLineAsync("deleted");
                 }
                 else
                 {
-                    await call
-                        .Shell.Error.WriteLineAsync($"lattice: There is no record '{ByteText.Escape(target)}'; nothing was deleted.")
-                        .ConfigureAwait(false);
+                    await call.Shell.Error.WriteLineAsync($"lattice: There is no record '{ByteText.Escape(target)}'; nothing was deleted.");
                 }
 
                 return deleted ? ExitCodes.Success : ExitCodes.Negative;

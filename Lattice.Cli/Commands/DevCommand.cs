@@ -33,15 +33,12 @@ internal static class DevCommand
             async (parsed, cancellation) =>
             {
                 bool tour = parsed.GetValue(demo);
-                DevCluster cluster = DevCluster.Create(parsed.GetValue(root), parsed.GetValue(nodes), usualPorts: !tour);
-                await using (cluster.ConfigureAwait(false))
-                {
-                    return await (
-                        tour
-                            ? new FailoverDemo(cluster, shell.Out).RunAsync(cancellation)
-                            : new DevRunner(cluster, shell, DevRuntimeFile.OfUser()).RunAsync(cancellation)
-                    ).ConfigureAwait(false);
-                }
+                await using DevCluster cluster = DevCluster.Create(parsed.GetValue(root), parsed.GetValue(nodes), usualPorts: !tour);
+                return await (
+                    tour
+                        ? new FailoverDemo(cluster, shell.Out).RunAsync(cancellation)
+                        : new DevRunner(cluster, shell, DevRuntimeFile.OfUser()).RunAsync(cancellation)
+                );
             }
         );
         return command;

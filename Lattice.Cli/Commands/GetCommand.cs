@@ -19,7 +19,7 @@ internal static class GetCommand
             async (call, cancellation) =>
             {
                 byte[] wanted = call.Key(call.Parsed.GetRequiredValue(key));
-                LatticeRecord? record = await call.Client.GetAsync(wanted, cancellation: cancellation).ConfigureAwait(false);
+                LatticeRecord? record = await call.Client.GetAsync(wanted, cancellation: cancellation);
                 if (call.Json)
                 {
                     RecordReport report = RecordReport.Of(wanted) with
@@ -28,25 +28,23 @@ internal static class GetCommand
                         Revision = record?.Revision,
                         Expires = record?.ExpiresAt,
                     };
-                    await call.PrintAsync(record is null ? report : report.WithValue(record.Value.Span)).ConfigureAwait(false);
+                    await call.PrintAsync(record is null ? report : report.WithValue(record.Value.Span));
                     return record is null ? ExitCodes.Negative : ExitCodes.Success;
                 }
 
                 if (record is null)
                 {
-                    await call
-                        .Shell.Error.WriteLineAsync($"lattice: There is no record '{ByteText.Escape(wanted)}'.")
-                        .ConfigureAwait(false);
+                    await call.Shell.Error.WriteLineAsync($"lattice: There is no record '{ByteText.Escape(wanted)}'.");
                     return ExitCodes.Negative;
                 }
 
                 Stream output = call.Shell.OpenOutput();
-                await using (output.ConfigureAwait(false))
+                await using (output)
                 {
-                    await output.WriteAsync(record.Value, cancellation).ConfigureAwait(false);
+                    await output.WriteAsync(record.Value, cancellation);
                     if (call.Shell.IsTerminal)
                     {
-                        await output.WriteAsync("\n"u8.ToArray(), cancellation).ConfigureAwait(false);
+                        await output.WriteAsync("\n"u8.ToArray(), cancellation);
                     }
                 }
 

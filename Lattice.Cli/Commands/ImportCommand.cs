@@ -51,42 +51,34 @@ internal static class ImportCommand
             async (parsed, cancellation) =>
             {
                 string name = parsed.GetRequiredValue(file);
-                IRecordReader reader = await OpenAsync(shell, name, cancellation).ConfigureAwait(false);
-                await using (reader.ConfigureAwait(false))
+                await using IRecordReader reader = await OpenAsync(shell, name, cancellation);
+                if (parsed.GetValue(dryRun))
                 {
-                    if (parsed.GetValue(dryRun))
-                    {
-                        ImportReport found = await ImportCheck
-                            .RunAsync(shell, name, reader, parsed.GetValue(from), cancellation)
-                            .ConfigureAwait(false);
-                        await PrintAsync(shell, found, parsed.GetValue(json), "can be imported").ConfigureAwait(false);
-                        return found.Complete ? ExitCodes.Success : ExitCodes.Negative;
-                    }
-
-                    ClusterLocation location = ClusterLocator.Of(shell).Locate(parsed.GetValue(config));
-                    ClusterConnection connection = await ClusterConnection
-                        .OpenAsync(location, TimeSpan.FromSeconds(parsed.GetValue(timeout)), cancellation)
-                        .ConfigureAwait(false);
-                    await using (connection.ConfigureAwait(false))
-                    {
-                        var run = new ImportRun(name, parsed.GetValue(from), new ImportProgress(shell, name));
-                        var writer = new RecordWriter(record =>
-                            record.IsExpired
-                                ? connection.Client.DeleteAsync(record.Key, CancellationToken.None)
-                                : connection.Client.PutAsync(record.Key, record.Value, record.TimeToLive, CancellationToken.None)
-                        );
-                        ImportReport report = await run.RunAsync(reader, writer, cancellation).ConfigureAwait(false);
-                        if (run.Reserved > 0)
-                        {
-                            await shell.Error.WriteLineAsync($"lattice: {run.Reserved} {ReservedNotice}").ConfigureAwait(false);
-                        }
-
-                        await PrintAsync(shell, report, parsed.GetValue(json), "imported").ConfigureAwait(false);
-                        return run.Failure is { } failure
-                            ? throw await ExplainAsync(shell, failure, report).ConfigureAwait(false)
-                            : ExitCodes.Success;
-                    }
+                    ImportReport found = await ImportCheck.RunAsync(shell, name, reader, parsed.GetValue(from), cancellation);
+                    await PrintAsync(shell, found, parsed.GetValue(json), "can be imported");
+                    return found.Complete ? ExitCodes.Success : ExitCodes.Negative;
                 }
+
+                ClusterLocation location = ClusterLocator.Of(shell).Locate(parsed.GetValue(config));
+                await using ClusterConnection connection = await ClusterConnection.OpenAsync(
+                    location,
+                    TimeSpan.FromSeconds(parsed.GetValue(timeout)),
+                    cancellation
+                );
+                var run = new ImportRun(name, parsed.GetValue(from), new ImportProgress(shell, name));
+                var writer = new RecordWriter(record =>
+                    record.IsExpired
+                        ? connection.Client.DeleteAsync(record.Key, CancellationToken.None)
+                        : connection.Client.PutAsync(record.Key, record.Value, record.TimeToLive, CancellationToken.None)
+                );
+                ImportReport report = await run.RunAsync(reader, writer, cancellation);
+                if (run.Reserved > 0)
+                {
+                    await shell.Error.WriteLineAsync($"lattice: {run.Reserved} {ReservedNotice}");
+                }
+
+                await PrintAsync(shell, report, parsed.GetValue(json), "imported");
+                return run.Failure is { } failure ? throw await ExplainAsync(shell, failure, report) : ExitCodes.Success;
             }
         );
         return command;
@@ -131,7 +123,7 @@ internal static class ImportCommand
         string where = string.Create(CultureInfo.InvariantCulture, $"{report.File}:{report.NextLine}: ");
         if (failure is OperationCanceledException or LatticeAccessException)
         {
-            await shell.Error.WriteLineAsync($"lattice: {next}").ConfigureAwait(false);
+            await shell.Error.WriteLineAsync($"lattice: {next}");
         }
 
         return failure switch

@@ -53,8 +53,8 @@ internal static class LeaseCommand
             async (call, cancellation) =>
             {
                 TimeSpan time = call.Parsed.GetRequiredValue(ttl);
-                ulong id = await call.Client.GrantLeaseAsync(time, cancellation).ConfigureAwait(false);
-                await PrintAsync(call, new LeaseReport($"{id:x16}", time.TotalSeconds), $"{id:x16}").ConfigureAwait(false);
+                ulong id = await call.Client.GrantLeaseAsync(time, cancellation);
+                await PrintAsync(call, new LeaseReport($"{id:x16}", time.TotalSeconds), $"{id:x16}");
                 return ExitCodes.Success;
             },
             DataOptions.Json
@@ -77,8 +77,8 @@ internal static class LeaseCommand
             async (call, cancellation) =>
             {
                 ulong id = call.Parsed.GetRequiredValue(lease);
-                LeaseInfo found = await call.Client.GetLeaseAsync(id, cancellation).ConfigureAwait(false) ?? throw Ended(id);
-                await run(call, found, cancellation).ConfigureAwait(false);
+                LeaseInfo found = await call.Client.GetLeaseAsync(id, cancellation) ?? throw Ended(id);
+                await run(call, found, cancellation);
                 return ExitCodes.Success;
             },
             DataOptions.Json
@@ -94,23 +94,23 @@ internal static class LeaseCommand
 
     private static async Task RenewAsync(DataInvocation call, LeaseInfo lease, CancellationToken cancellation)
     {
-        if (!await call.Client.RenewLeaseAsync(lease.Id, lease.TimeToLive, cancellation).ConfigureAwait(false))
+        if (!await call.Client.RenewLeaseAsync(lease.Id, lease.TimeToLive, cancellation))
         {
             throw Ended(lease.Id);
         }
 
         double seconds = lease.TimeToLive.TotalSeconds;
-        await PrintAsync(call, new LeaseReport($"{lease.Id:x16}", seconds), $"renewed for {seconds} s").ConfigureAwait(false);
+        await PrintAsync(call, new LeaseReport($"{lease.Id:x16}", seconds), $"renewed for {seconds} s");
     }
 
     private static async Task KeepAliveAsync(DataInvocation call, LeaseInfo lease, CancellationToken cancellation)
     {
         long sent = TimeProvider.System.GetTimestamp();
-        await RenewAsync(call, lease, cancellation).ConfigureAwait(false);
+        await RenewAsync(call, lease, cancellation);
         using var keepAlive = new KeepAlive(TimeProvider.System, lease.TimeToLive < Day ? lease.TimeToLive : Day, sent, lost =>
             call.Client.RenewLeaseAsync(lease.Id, lease.TimeToLive, lost)
         );
-        await Task.WhenAny(Task.Delay(Timeout.Infinite, keepAlive.Lost)).WaitAsync(cancellation).ConfigureAwait(false);
+        await Task.WhenAny(Task.Delay(Timeout.Infinite, keepAlive.Lost)).WaitAsync(cancellation);
         throw new CommandFailedException(
             ExitCodes.Negative,
             $"The lease {lease.Id:x16} was revoked, or could not be renewed in time. Grant a new one, and write its records again."
@@ -119,8 +119,8 @@ internal static class LeaseCommand
 
     private static async Task RevokeAsync(DataInvocation call, LeaseInfo lease, CancellationToken cancellation)
     {
-        await call.Client.RevokeLeaseAsync(lease.Id, cancellation).ConfigureAwait(false);
-        await PrintAsync(call, new LeaseReport($"{lease.Id:x16}"), "revoked").ConfigureAwait(false);
+        await call.Client.RevokeLeaseAsync(lease.Id, cancellation);
+        await PrintAsync(call, new LeaseReport($"{lease.Id:x16}"), "revoked");
     }
 
     private static CommandFailedException Ended(ulong id) => new(ExitCodes.Negative, $"The lease {id:x16} has ended or never existed.");

@@ -49,20 +49,17 @@ internal static class LockCommand
                 string wanted = call.Parsed.GetRequiredValue(name);
                 LatticeLockOptions? options = call.Parsed.GetValue(ttl) is { } time ? new() { TimeToLive = time } : null;
                 TimeSpan limit = call.Parsed.GetValue(wait) ?? Timeout.InfiniteTimeSpan;
-                LatticeLock held = await call.Client.TryLockAsync(wanted, limit, options, cancellation).ConfigureAwait(false)
+                await using LatticeLock held = await call.Client.TryLockAsync(wanted, limit, options, cancellation)
                     ?? throw new CommandFailedException(ExitCodes.Negative, $"The lock '{wanted}' is held. The command was not run.");
-                await using (held.ConfigureAwait(false))
-                {
-                    using SupervisedCommand command = Start(call.Parsed.GetRequiredValue(program), held);
-                    int exitCode = await command.WaitAsync(cancellation, held.Lost).ConfigureAwait(false);
-                    return held.Lost.IsCancellationRequested
-                        ? throw new CommandFailedException(
-                            ExitCodes.Unavailable,
-                            "The lock was lost: it could not be renewed, or its record was deleted. "
-                                + "The command has ended and may be incomplete."
-                        )
-                        : exitCode;
-                }
+                using SupervisedCommand command = Start(call.Parsed.GetRequiredValue(program), held);
+                int exitCode = await command.WaitAsync(cancellation, held.Lost);
+                return held.Lost.IsCancellationRequested
+                    ? throw new CommandFailedException(
+                        ExitCodes.Unavailable,
+                        "The lock was lost: it could not be renewed, or its record was deleted. "
+                            + "The command has ended and may be incomplete."
+                    )
+                    : exitCode;
             },
             DataOptions.None
         );

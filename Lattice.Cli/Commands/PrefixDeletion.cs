@@ -17,7 +17,7 @@ internal static class PrefixDeletion
     public static async Task<int> RunAsync(DataInvocation call, byte[] prefix, bool isAgreed, CancellationToken cancellation)
     {
         string which = prefix.Length == 0 ? "" : $" whose keys begin with '{ByteText.Escape(prefix)}'";
-        long found = await CountCommand.CountAsync(call.Client, prefix, cancellation).ConfigureAwait(false);
+        long found = await CountCommand.CountAsync(call.Client, prefix, cancellation);
         if (found > 0)
         {
             string warning = string.Create(
@@ -33,24 +33,20 @@ internal static class PrefixDeletion
             );
         }
 
-        long removed = await RemoveAsync(call.Client, prefix, which, cancellation).ConfigureAwait(false);
+        long removed = await RemoveAsync(call.Client, prefix, which, cancellation);
         if (call.Json)
         {
-            await call
-                .Shell.Out.WriteLineAsync(JsonSerializer.Serialize(PrefixReport.Of(prefix, removed), CliJson.Lines.PrefixReport))
-                .ConfigureAwait(false);
+            await call.Shell.Out.WriteLineAsync(JsonSerializer.Serialize(PrefixReport.Of(prefix, removed), CliJson.Lines.PrefixReport));
         }
         else if (removed > 0)
         {
-            await call
-                .Shell.Out.WriteLineAsync(
-                    string.Create(CultureInfo.InvariantCulture, $"deleted {removed} {(removed == 1 ? "record" : "records")}")
-                )
-                .ConfigureAwait(false);
+            await call.Shell.Out.WriteLineAsync(
+                string.Create(CultureInfo.InvariantCulture, $"deleted {removed} {(removed == 1 ? "record" : "records")}")
+            );
         }
         else
         {
-            await call.Shell.Error.WriteLineAsync($"lattice: There are no records{which}; nothing was deleted.").ConfigureAwait(false);
+            await call.Shell.Error.WriteLineAsync($"lattice: There are no records{which}; nothing was deleted.");
         }
 
         return removed > 0 ? ExitCodes.Success : ExitCodes.Negative;
@@ -62,20 +58,18 @@ internal static class PrefixDeletion
         long removed = 0;
         try
         {
-            await Parallel
-                .ForEachAsync(
-                    client.ScanAsync(from, to, keysOnly: true, cancellation: cancellation),
-                    new ParallelOptions { MaxDegreeOfParallelism = Parallelism, CancellationToken = cancellation },
-                    async (record, _) =>
+            await Parallel.ForEachAsync(
+                client.ScanAsync(from, to, keysOnly: true, cancellation: cancellation),
+                new ParallelOptions { MaxDegreeOfParallelism = Parallelism, CancellationToken = cancellation },
+                async (record, _) =>
+                {
+                    // Requests in flight are awaited even after an interrupt, so that the count is right.
+                    if (await client.DeleteAsync(record.Key, CancellationToken.None))
                     {
-                        // Requests in flight are awaited even after an interrupt, so that the count is right.
-                        if (await client.DeleteAsync(record.Key, CancellationToken.None).ConfigureAwait(false))
-                        {
-                            Interlocked.Increment(ref removed);
-                        }
+                        Interlocked.Increment(ref removed);
                     }
-                )
-                .ConfigureAwait(false);
+                }
+            );
             return removed;
         }
         catch (LatticeException e) when (e is not LatticeAccessException)

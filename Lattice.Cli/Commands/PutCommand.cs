@@ -37,16 +37,16 @@ internal static class PutCommand
             async (call, cancellation) =>
             {
                 byte[] target = call.Key(call.Parsed.GetRequiredValue(key));
-                byte[] bytes = await call.ValueAsync(call.Parsed.GetRequiredValue(value), cancellation).ConfigureAwait(false);
+                byte[] bytes = await call.ValueAsync(call.Parsed.GetRequiredValue(value), cancellation);
                 Operation put = call.Parsed.GetValue(lease) is { } id
                     ? Operation.PutWithLease(target, bytes, id)
                     : Operation.Put(target, bytes, call.Parsed.GetValue(ttl));
-                ulong revision = (await call.Client.ExecuteAsync(new([], [put]), cancellation).ConfigureAwait(false)).Revision;
+                ulong revision = (await call.Client.ExecuteAsync(new([], [put]), cancellation)).Revision;
                 await (
                     call.Json
                         ? call.PrintAsync(RecordReport.Of(target) with { Revision = revision })
                         : call.Shell.Out.WriteLineAsync(string.Create(CultureInfo.InvariantCulture, $"revision {revision}"))
-                ).ConfigureAwait(false);
+                );
                 return ExitCodes.Success;
             }
         );

@@ -41,7 +41,7 @@ internal static class RestorePrefixCommand
                     new OperationPlan { Warning = warning, Confirmation = "yes" },
                     call.Parsed.GetValue(yes)
                 );
-                long restored = await RestoreAsync(call.Client, backup, wanted, cancellation).ConfigureAwait(false);
+                long restored = await RestoreAsync(call.Client, backup, wanted, cancellation);
                 await (
                     call.Json
                         ? shell.Out.WriteLineAsync(JsonSerializer.Serialize(PrefixReport.Of(wanted, restored), CliJson.Lines.PrefixReport))
@@ -50,7 +50,7 @@ internal static class RestorePrefixCommand
                             string.Create(CultureInfo.InvariantCulture, $"restored {restored} {(restored == 1 ? "record" : "records")}")
                         )
                     : shell.Error.WriteLineAsync($"lattice: The backup has no records {which}; nothing was changed.")
-                ).ConfigureAwait(false);
+                );
                 return restored > 0 ? ExitCodes.Success : ExitCodes.Negative;
             }
         );
@@ -65,12 +65,12 @@ internal static class RestorePrefixCommand
             foreach (ScannedRecord record in backup.Read(prefix, now))
             {
                 cancellation.ThrowIfCancellationRequested();
-                await writer
-                    .AddAsync(new ImportRecord(0, record.Key.ToArray(), record.Record.Value.ToArray(), record.Record.ExpiresAt - now))
-                    .ConfigureAwait(false);
+                await writer.AddAsync(
+                    new ImportRecord(0, record.Key.ToArray(), record.Record.Value.ToArray(), record.Record.ExpiresAt - now)
+                );
             }
 
-            await writer.FinishAsync().ConfigureAwait(false);
+            await writer.FinishAsync();
             return writer.Written;
         }
         catch (LatticeException e) when (e is not LatticeAccessException)

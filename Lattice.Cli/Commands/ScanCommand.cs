@@ -30,15 +30,11 @@ internal static class ScanCommand
                     : new KeyRange(Bound(call, from), Bound(call, to));
                 int left = call.Parsed.GetValue(limit) ?? int.MaxValue;
                 var lines = new LineBuffer(call.Shell);
-                await using (lines.ConfigureAwait(false))
+                await using (lines)
                 {
-                    await foreach (
-                        ScannedRecord record in call
-                            .Client.ScanAsync(first, end, onlyKeys, cancellation: cancellation)
-                            .ConfigureAwait(false)
-                    )
+                    await foreach (ScannedRecord record in call.Client.ScanAsync(first, end, onlyKeys, cancellation: cancellation))
                     {
-                        await PrintAsync(lines, record, onlyKeys, call.Json).ConfigureAwait(false);
+                        await PrintAsync(lines, record, onlyKeys, call.Json);
                         if (--left == 0)
                         {
                             break;

@@ -33,18 +33,16 @@ internal static class StartCommand
         SettingsResult loaded = SettingsFile.Load(config, node, shell.Paths);
         if (loaded.Settings is not { } settings)
         {
-            await shell
-                .Error.WriteLineAsync(
-                    $"lattice: ERROR: The configuration '{config}' has mistakes, so node {node} was not started. Correct them:"
-                )
-                .ConfigureAwait(false);
-            await ConfigValidateCommand.PrintAsync(shell.Error, loaded.Errors).ConfigureAwait(false);
+            await shell.Error.WriteLineAsync(
+                $"lattice: ERROR: The configuration '{config}' has mistakes, so node {node} was not started. Correct them:"
+            );
+            await ConfigValidateCommand.PrintAsync(shell.Error, loaded.Errors);
             return ExitCodes.Negative;
         }
 
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         using var parent = ParentProcessMonitor.Start(shell, stop.Cancel);
-        return await RunServerAsync(settings, shell.Error, stop.Token).ConfigureAwait(false);
+        return await RunServerAsync(settings, shell.Error, stop.Token);
     }
 
     // A separate method, so that other commands do not load the host's assemblies.

@@ -42,9 +42,7 @@ internal static class StatusCommand
             {
                 ClusterLocation location = ClusterLocator.Of(shell).Locate(parsed.GetValue(config));
                 int? only = parsed.GetValue(node);
-                ClusterView view = await StatusQuery
-                    .AskAsync(location, TimeSpan.FromSeconds(parsed.GetValue(timeout)), cancellation)
-                    .ConfigureAwait(false);
+                ClusterView view = await StatusQuery.AskAsync(location, TimeSpan.FromSeconds(parsed.GetValue(timeout)), cancellation);
                 if (only is not null && view.Nodes.Any(n => n.Status.Reachable) && view.Nodes.All(n => n.Status.Node != only))
                 {
                     throw new CommandFailedException(
@@ -57,7 +55,7 @@ internal static class StatusCommand
                 Write(shell, view, only, parsed.GetValue(verbose), parsed.GetValue(json));
                 if (view.Nodes.All(n => !n.Status.Reachable))
                 {
-                    await shell.Error.WriteLineAsync($"lattice: {ClusterConnection.DescribeFailure(location)}").ConfigureAwait(false);
+                    await shell.Error.WriteLineAsync($"lattice: {ClusterConnection.DescribeFailure(location)}");
                 }
 
                 return view.Health switch

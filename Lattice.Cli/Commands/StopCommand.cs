@@ -53,11 +53,11 @@ internal static class StopCommand
         string? address = location.Members.FirstOrDefault(m => m.Id == node)?.Address;
         if (address is null)
         {
-            known = await FindAsync(location, node, timeout, cancellation).ConfigureAwait(false);
+            known = await FindAsync(location, node, timeout, cancellation);
             address = known.Address;
         }
 
-        PortState door = await ProbeAsync(address, cancellation).ConfigureAwait(false);
+        PortState door = await ProbeAsync(address, cancellation);
         if (door == PortState.Closed && known is { Reachable: true })
         {
             // The node answers through the cluster, so its address is not valid from this machine.
@@ -66,12 +66,12 @@ internal static class StopCommand
 
         if (door == PortState.Closed)
         {
-            await shell.Out.WriteLineAsync($"Node {node} is not running.").ConfigureAwait(false);
+            await shell.Out.WriteLineAsync($"Node {node} is not running.");
             return ExitCodes.Success;
         }
 
         var poll = new RetryTimer(TimeProvider.System, timeout, cancellation);
-        if (!await AskAsync(location, node, timeout, cancellation).ConfigureAwait(false))
+        if (!await AskAsync(location, node, timeout, cancellation))
         {
             string seen = door == PortState.Open ? $"accepts connections at {address}" : $"cannot be reached from here at {address}";
             throw new CommandFailedException(
@@ -83,17 +83,15 @@ internal static class StopCommand
 
         if (door == PortState.Unreachable)
         {
-            await shell
-                .Out.WriteLineAsync(
-                    $"Node {node} is stopping. Its address is unreachable from this machine, so this command cannot wait for it."
-                )
-                .ConfigureAwait(false);
+            await shell.Out.WriteLineAsync(
+                $"Node {node} is stopping. Its address is unreachable from this machine, so this command cannot wait for it."
+            );
             return ExitCodes.Success;
         }
 
-        while (await ProbeAsync(address, cancellation).ConfigureAwait(false) == PortState.Open)
+        while (await ProbeAsync(address, cancellation) == PortState.Open)
         {
-            if (!await poll.NextAsync().ConfigureAwait(false))
+            if (!await poll.NextAsync())
             {
                 throw new CommandFailedException(
                     ExitCodes.Unavailable,
@@ -103,33 +101,27 @@ internal static class StopCommand
             }
         }
 
-        await shell.Out.WriteLineAsync($"Node {node} has stopped.").ConfigureAwait(false);
+        await shell.Out.WriteLineAsync($"Node {node} has stopped.");
         return ExitCodes.Success;
     }
 
     /// <summary>Looks up a node that is not in the configuration.</summary>
     private static async Task<NodeStatus> FindAsync(ClusterLocation location, int node, TimeSpan timeout, CancellationToken cancellation)
     {
-        ClusterConnection connection = await ClusterConnection.OpenAsync(location, timeout, cancellation).ConfigureAwait(false);
-        await using (connection.ConfigureAwait(false))
-        {
-            ClusterStatus status = await connection.Administration.StatusAsync(cancellation: cancellation).ConfigureAwait(false);
-            return status.Nodes.FirstOrDefault(n => n.Node == node)
-                ?? throw new CommandFailedException(
-                    ExitCodes.Usage,
-                    $"Cluster '{status.Name}' has no node {node}. Its nodes are "
-                        + $"{string.Join(", ", status.Nodes.Select(n => n.Node))}. Nothing was stopped."
-                );
-        }
+        await using ClusterConnection connection = await ClusterConnection.OpenAsync(location, timeout, cancellation);
+        ClusterStatus status = await connection.Administration.StatusAsync(cancellation: cancellation);
+        return status.Nodes.FirstOrDefault(n => n.Node == node)
+            ?? throw new CommandFailedException(
+                ExitCodes.Usage,
+                $"Cluster '{status.Name}' has no node {node}. Its nodes are "
+                    + $"{string.Join(", ", status.Nodes.Select(n => n.Node))}. Nothing was stopped."
+            );
     }
 
     private static async Task<bool> AskAsync(ClusterLocation location, int node, TimeSpan timeout, CancellationToken cancellation)
     {
-        ClusterConnection connection = await ClusterConnection.OpenAsync(location, timeout, cancellation).ConfigureAwait(false);
-        await using (connection.ConfigureAwait(false))
-        {
-            return await connection.Administration.StopNodeAsync(node, cancellation).ConfigureAwait(false);
-        }
+        await using ClusterConnection connection = await ClusterConnection.OpenAsync(location, timeout, cancellation);
+        return await connection.Administration.StopNodeAsync(node, cancellation);
     }
 
     /// <summary>Checks whether the node's process listens, as far as this machine can see.</summary>
@@ -145,7 +137,7 @@ internal static class StopCommand
         deadline.CancelAfter(TimeSpan.FromSeconds(2));
         try
         {
-            await socket.ConnectAsync(host, port, deadline.Token).ConfigureAwait(false);
+            await socket.ConnectAsync(host, port, deadline.Token);
             return PortState.Open;
         }
         catch (SocketException e) when (e.SocketErrorCode == SocketError.ConnectionRefused)

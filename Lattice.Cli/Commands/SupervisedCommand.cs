@@ -73,7 +73,7 @@ internal sealed partial class SupervisedCommand : IDisposable
                 Signal(running, SigTerm);
             }
 
-            await Task.Delay(PollInterval, CancellationToken.None).ConfigureAwait(false);
+            await Task.Delay(PollInterval, CancellationToken.None);
         }
 
         return _child.ExitCode;

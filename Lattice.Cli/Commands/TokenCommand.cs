@@ -61,24 +61,17 @@ internal static class TokenCommand
                 );
                 TokenTarget target = TokenTarget.Find(shell, parsed.GetValue(config), parsed.GetValue(tokensFile));
                 string where = "the cluster stores only its hash. All nodes accept it.";
-                if (
-                    await target
-                        .AskAsync(client => client.CreateTokenAsync(record, Shell.Operator, cancellation), cancellation)
-                        .ConfigureAwait(false)
-                    is null
-                )
+                if (await target.AskAsync(client => client.CreateTokenAsync(record, Shell.Operator, cancellation), cancellation) is null)
                 {
                     target.File.Add(record, now);
                     where = $"{target.File.Path} stores only its hash. {CopyAdvice(target)}";
                 }
 
-                await shell.Out.WriteLineAsync(token).ConfigureAwait(false);
-                await shell
-                    .Error.WriteLineAsync(
-                        $"Store it safely: it is shown only once, and {where} Commands read the token from "
-                            + $"{OperatorToken.Variable} or --token-file."
-                    )
-                    .ConfigureAwait(false);
+                await shell.Out.WriteLineAsync(token);
+                await shell.Error.WriteLineAsync(
+                    $"Store it safely: it is shown only once, and {where} Commands read the token from "
+                        + $"{OperatorToken.Variable} or --token-file."
+                );
                 return ExitCodes.Success;
             }
         );
@@ -100,23 +93,19 @@ internal static class TokenCommand
             async (parsed, cancellation) =>
             {
                 TokenTarget target = TokenTarget.Find(shell, parsed.GetValue(config), parsed.GetValue(tokensFile));
-                TokenReply? reply = await target.AskAsync(client => client.TokensAsync(cancellation), cancellation).ConfigureAwait(false);
+                TokenReply? reply = await target.AskAsync(client => client.TokensAsync(cancellation), cancellation);
                 IReadOnlyList<ListedToken> tokens = TokensOutput.Latest(
                     reply?.Tokens ?? [.. target.File.Read().Select(t => new ListedToken(t, []))]
                 );
                 if (reply is null && target.FileReason.Length > 0)
                 {
-                    await shell
-                        .Error.WriteLineAsync($"{target.FileReason} These are the tokens in {target.File.Path}.")
-                        .ConfigureAwait(false);
+                    await shell.Error.WriteLineAsync($"{target.FileReason} These are the tokens in {target.File.Path}.");
                 }
 
                 DateTimeOffset now = DateTimeOffset.UtcNow;
                 if (parsed.GetValue(json))
                 {
-                    await shell
-                        .Out.WriteLineAsync(JsonSerializer.Serialize(TokensOutput.Of(tokens, now), CliJson.Indented.TokensOutput))
-                        .ConfigureAwait(false);
+                    await shell.Out.WriteLineAsync(JsonSerializer.Serialize(TokensOutput.Of(tokens, now), CliJson.Indented.TokensOutput));
                     return ExitCodes.Success;
                 }
 
@@ -128,7 +117,7 @@ internal static class TokenCommand
                         : "";
                     string only = nodes.Count > 0 ? $"only in the tokens file of node {string.Join(", ", nodes)}" : "";
                     string[] parts = [$"{token.Name, -24} {TokensOutput.Word(token.Role), -6} created {Day(token.CreatedAt)}", end, only];
-                    await shell.Out.WriteLineAsync(string.Join("  ", parts.Where(p => p.Length > 0))).ConfigureAwait(false);
+                    await shell.Out.WriteLineAsync(string.Join("  ", parts.Where(p => p.Length > 0)));
                 }
 
                 return ExitCodes.Success;
@@ -153,20 +142,19 @@ internal static class TokenCommand
             {
                 string revoked = parsed.GetRequiredValue(name);
                 TokenTarget target = TokenTarget.Find(shell, parsed.GetValue(config), parsed.GetValue(tokensFile));
-                TokenReply? reply = await target
-                    .AskAsync(client => client.RevokeTokenAsync(revoked, Shell.Operator, cancellation), cancellation)
-                    .ConfigureAwait(false);
+                TokenReply? reply = await target.AskAsync(
+                    client => client.RevokeTokenAsync(revoked, Shell.Operator, cancellation),
+                    cancellation
+                );
                 bool was = reply is null ? target.File.Revoke(revoked, DateTimeOffset.UtcNow) : reply.Outcome == TokenOutcome.Done;
-                await shell
-                    .Out.WriteLineAsync(
-                        !was ? $"The token '{revoked}' is already revoked."
-                        : reply is null
-                            ? $"The token '{revoked}' is revoked in {target.File.Path}. "
-                                + $"{target.FileReason}{(target.FileReason.Length > 0 ? " " : "")}Nodes that use this file inform the "
-                                + "others. For nodes of earlier versions, copy the file."
-                        : $"The token '{revoked}' is revoked on all nodes."
-                    )
-                    .ConfigureAwait(false);
+                await shell.Out.WriteLineAsync(
+                    !was ? $"The token '{revoked}' is already revoked."
+                    : reply is null
+                        ? $"The token '{revoked}' is revoked in {target.File.Path}. "
+                            + $"{target.FileReason}{(target.FileReason.Length > 0 ? " " : "")}Nodes that use this file inform the "
+                            + "others. For nodes of earlier versions, copy the file."
+                    : $"The token '{revoked}' is revoked on all nodes."
+                );
                 return ExitCodes.Success;
             }
         );

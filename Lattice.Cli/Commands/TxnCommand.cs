@@ -34,13 +34,13 @@ internal static class TxnCommand
             [file],
             async (call, cancellation) =>
             {
-                Transaction transaction = await ReadAsync(shell, call.Parsed.GetRequiredValue(file), cancellation).ConfigureAwait(false);
-                TransactionOutcome outcome = await transaction.RunAsync(call.Client, cancellation).ConfigureAwait(false);
+                Transaction transaction = await ReadAsync(shell, call.Parsed.GetRequiredValue(file), cancellation);
+                TransactionOutcome outcome = await transaction.RunAsync(call.Client, cancellation);
                 await (
                     call.Json
                         ? shell.Out.WriteLineAsync(JsonSerializer.Serialize(TransactionReport.Of(outcome), CliJson.Lines.TransactionReport))
                         : PrintAsync(shell, outcome)
-                ).ConfigureAwait(false);
+                );
                 return outcome.Succeeded ? ExitCodes.Success : ExitCodes.Negative;
             }
         );
@@ -48,10 +48,8 @@ internal static class TxnCommand
 
     private static async Task<Transaction> ReadAsync(Shell shell, string file, CancellationToken cancellation)
     {
-        PipeReader input = await Utf8Input
-            .OpenAsync(file == StandardInput ? shell.OpenInput() : File.OpenRead(file), cancellation)
-            .ConfigureAwait(false);
-        ReadResult text = await input.ReadAtLeastAsync(MaxBytes + 1, cancellation).ConfigureAwait(false);
+        PipeReader input = await Utf8Input.OpenAsync(file == StandardInput ? shell.OpenInput() : File.OpenRead(file), cancellation);
+        ReadResult text = await input.ReadAtLeastAsync(MaxBytes + 1, cancellation);
         if (text.Buffer.Length > MaxBytes)
         {
             throw new CommandFailedException(
@@ -73,31 +71,24 @@ internal static class TxnCommand
 
     private static async Task PrintAsync(Shell shell, TransactionOutcome outcome)
     {
-        await shell
-            .Out.WriteLineAsync(
-                (outcome.Succeeded, outcome.Done) switch
-                {
-                    (true, { } done) => string.Create(CultureInfo.InvariantCulture, $"revision {done.Revision}"),
-                    (_, { } done) => string.Create(
-                        CultureInfo.InvariantCulture,
-                        $"condition failed: 'else' done, revision {done.Revision}"
-                    ),
-                    _ => "condition failed: nothing done",
-                }
-            )
-            .ConfigureAwait(false);
+        await shell.Out.WriteLineAsync(
+            (outcome.Succeeded, outcome.Done) switch
+            {
+                (true, { } done) => string.Create(CultureInfo.InvariantCulture, $"revision {done.Revision}"),
+                (_, { } done) => string.Create(CultureInfo.InvariantCulture, $"condition failed: 'else' done, revision {done.Revision}"),
+                _ => "condition failed: nothing done",
+            }
+        );
         for (int i = 0; i < outcome.Operations.Count; i++)
         {
             if (outcome.Operations[i] is { Kind: OperationKind.Increment } add)
             {
                 long sum = RecordExtensions.Sum(outcome.Done!.Records[i], add.Delta);
-                await shell.Out.WriteLineAsync($"{ByteText.Escape(add.Key.Span)}\t{sum}").ConfigureAwait(false);
+                await shell.Out.WriteLineAsync($"{ByteText.Escape(add.Key.Span)}\t{sum}");
             }
             else if (outcome.Operations[i].Kind == OperationKind.Get && outcome.Done!.Records[i] is { } record)
             {
-                await shell
-                    .Out.WriteLineAsync($"{ByteText.Escape(outcome.Operations[i].Key.Span)}\t{ByteText.Escape(record.Value.Span)}")
-                    .ConfigureAwait(false);
+                await shell.Out.WriteLineAsync($"{ByteText.Escape(outcome.Operations[i].Key.Span)}\t{ByteText.Escape(record.Value.Span)}");
             }
         }
     }

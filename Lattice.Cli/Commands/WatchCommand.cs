@@ -36,12 +36,12 @@ internal static class WatchCommand
                     ? call.Client.SnapshotAndWatchAsync(range, options, cancellation)
                     : call.Client.WatchAsync(range, token, options, cancellation);
                 long left = call.Parsed.GetValue(limit) ?? long.MaxValue;
-                await foreach (Change change in changes.ConfigureAwait(false))
+                await foreach (Change change in changes)
                 {
                     bool isProgress = change.Kind == ChangeKind.Progress;
                     if ((!isProgress || isInSnapshot || call.Parsed.GetValue(progress)) && left-- > 0)
                     {
-                        await shell.Out.WriteLineAsync(call.Json ? JsonOf(change) : TextOf(change)).ConfigureAwait(false);
+                        await shell.Out.WriteLineAsync(call.Json ? JsonOf(change) : TextOf(change));
                     }
 
                     isInSnapshot &= !isProgress;

@@ -35,9 +35,9 @@ internal sealed class DemoLoad(LatticeClient client, int records, int writers)
         for (int i = Interlocked.Increment(ref _next); i < records; i = Interlocked.Increment(ref _next))
         {
             long started = Stopwatch.GetTimestamp();
-            while (!await TryAsync(i, cancellation).ConfigureAwait(false))
+            while (!await TryAsync(i, cancellation))
             {
-                await Task.Delay(RetryPause, cancellation).ConfigureAwait(false);
+                await Task.Delay(RetryPause, cancellation);
             }
 
             Interlocked.Increment(ref _acknowledged);
@@ -49,7 +49,7 @@ internal sealed class DemoLoad(LatticeClient client, int records, int writers)
     {
         try
         {
-            await client.PutAsync(Key(i), Value(i), cancellation: cancellation).ConfigureAwait(false);
+            await client.PutAsync(Key(i), Value(i), cancellation: cancellation);
             return true;
         }
         catch (LatticeException)

@@ -16,13 +16,13 @@ internal sealed class DevClient(ClusterLocation location) : IAsyncDisposable
     {
         try
         {
-            _connection ??= await ClusterConnection.OpenAsync(location, ConnectTimeout, cancellation).ConfigureAwait(false);
-            return await StatusQuery.AskAsync(_connection.Administration, cancellation).ConfigureAwait(false);
+            _connection ??= await ClusterConnection.OpenAsync(location, ConnectTimeout, cancellation);
+            return await StatusQuery.AskAsync(_connection.Administration, cancellation);
         }
         catch (Exception e) when (!cancellation.IsCancellationRequested && StatusQuery.IsNoAnswer(e))
         {
-            await DisposeAsync().ConfigureAwait(false);
-            return await StatusQuery.UnansweredAsync(location, cancellation).ConfigureAwait(false);
+            await DisposeAsync();
+            return await StatusQuery.UnansweredAsync(location, cancellation);
         }
     }
 
@@ -32,7 +32,7 @@ internal sealed class DevClient(ClusterLocation location) : IAsyncDisposable
         if (_connection is { } connected)
         {
             _connection = null;
-            await connected.DisposeAsync().ConfigureAwait(false);
+            await connected.DisposeAsync();
         }
     }
 }

@@ -86,13 +86,13 @@ internal sealed class DevCluster : IAsyncDisposable
             node.Terminate();
         }
 
-        await Task.WhenAll(Nodes.Select(n => n.WaitOrKillAsync(StopTimeout))).ConfigureAwait(false);
+        await Task.WhenAll(Nodes.Select(n => n.WaitOrKillAsync(StopTimeout)));
     }
 
     /// <summary>Stops running nodes, and deletes a temporary folder.</summary>
     public async ValueTask DisposeAsync()
     {
-        await StopAllAsync().ConfigureAwait(false);
+        await StopAllAsync();
         foreach (DevNode node in Nodes)
         {
             node.Dispose();

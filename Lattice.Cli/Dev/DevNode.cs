@@ -70,7 +70,7 @@ internal sealed partial class DevNode(int id, string configuration, string root,
         if (_process is { } running)
         {
             running.Kill();
-            await running.WaitForExitAsync().ConfigureAwait(false);
+            await running.WaitForExitAsync();
         }
     }
 
@@ -86,7 +86,7 @@ internal sealed partial class DevNode(int id, string configuration, string root,
         await running.WaitForExitAsync(deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!running.HasExited)
         {
-            await KillAsync().ConfigureAwait(false);
+            await KillAsync();
         }
     }
 

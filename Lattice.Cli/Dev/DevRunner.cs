@@ -29,9 +29,7 @@ internal sealed class DevRunner(DevCluster cluster, Shell shell, DevRuntimeFile 
         cluster.StartAll();
         try
         {
-            return shell.IsTerminal
-                ? await ShowTableAsync(cancellation).ConfigureAwait(false)
-                : await ShowLinesAsync(cancellation).ConfigureAwait(false);
+            return shell.IsTerminal ? await ShowTableAsync(cancellation) : await ShowLinesAsync(cancellation);
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
@@ -94,28 +92,25 @@ internal sealed class DevRunner(DevCluster cluster, Shell shell, DevRuntimeFile 
 
     private async Task<int> WatchAsync(Action<ClusterView> show, CancellationToken cancellation)
     {
-        var client = new DevClient(cluster.Location);
-        await using (client.ConfigureAwait(false))
+        await using var client = new DevClient(cluster.Location);
+        using var timer = new PeriodicTimer(Interval);
+        bool served = false;
+        while (true)
         {
-            using var timer = new PeriodicTimer(Interval);
-            bool served = false;
-            while (true)
+            ClusterView view = await client.AskAsync(cancellation);
+            served |= view.HasMajority;
+            show(view);
+            DevNode? ended = cluster.Nodes.FirstOrDefault(n => n.ExitCode is not null);
+            if (ended is not null && (!served || cluster.Nodes.All(n => !n.IsRunning)))
             {
-                ClusterView view = await client.AskAsync(cancellation).ConfigureAwait(false);
-                served |= view.HasMajority;
-                show(view);
-                DevNode? ended = cluster.Nodes.FirstOrDefault(n => n.ExitCode is not null);
-                if (ended is not null && (!served || cluster.Nodes.All(n => !n.IsRunning)))
-                {
-                    throw new CommandFailedException(
-                        ExitCodes.Negative,
-                        $"Node {ended.Id} ended with exit code {ended.ExitCode}, so the cluster was stopped. "
-                            + $"The end of its log:\n{ended.Tail()}"
-                    );
-                }
-
-                await timer.WaitForNextTickAsync(cancellation).ConfigureAwait(false);
+                throw new CommandFailedException(
+                    ExitCodes.Negative,
+                    $"Node {ended.Id} ended with exit code {ended.ExitCode}, so the cluster was stopped. "
+                        + $"The end of its log:\n{ended.Tail()}"
+                );
             }
+
+            await timer.WaitForNextTickAsync(cancellation);
         }
     }
 }

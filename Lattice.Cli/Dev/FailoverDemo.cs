@@ -28,27 +28,24 @@ internal sealed class FailoverDemo(DevCluster cluster, TextWriter output)
     /// <returns>0 if all checks passed, else 1.</returns>
     public async Task<int> RunAsync(CancellationToken cancellation)
     {
-        var watch = new DevClient(cluster.Location);
-        await using (watch.ConfigureAwait(false))
+        await using var watch = new DevClient(cluster.Location);
+        try
         {
-            try
+            await TourAsync(watch, cancellation);
+            return ExitCodes.Success;
+        }
+        catch (Exception e)
+            when (!cancellation.IsCancellationRequested
+                && e is DemoFailedException or LatticeException or CommandFailedException or TimeoutException
+            )
+        {
+            Say($"FAILED: {e.Message}");
+            foreach (DevNode node in cluster.Nodes)
             {
-                await TourAsync(watch, cancellation).ConfigureAwait(false);
-                return ExitCodes.Success;
+                output.WriteLine($"--- end of the log of node {node.Id}\n{node.Tail()}");
             }
-            catch (Exception e)
-                when (!cancellation.IsCancellationRequested
-                    && e is DemoFailedException or LatticeException or CommandFailedException or TimeoutException
-                )
-            {
-                Say($"FAILED: {e.Message}");
-                foreach (DevNode node in cluster.Nodes)
-                {
-                    output.WriteLine($"--- end of the log of node {node.Id}\n{node.Tail()}");
-                }
 
-                return ExitCodes.Negative;
-            }
+            return ExitCodes.Negative;
         }
     }
 
@@ -56,26 +53,29 @@ internal sealed class FailoverDemo(DevCluster cluster, TextWriter output)
     {
         Say($"Starting {cluster.Nodes.Count} nodes as separate processes in {cluster.Root}.");
         cluster.StartAll();
-        ClusterView view = await WaitAsync(watch, v => v.Health == ClusterHealth.Healthy, "the cluster to be healthy", cancellation)
-            .ConfigureAwait(false);
+        ClusterView view = await WaitAsync(watch, v => v.Health == ClusterHealth.Healthy, "the cluster to be healthy", cancellation);
         Show(view);
 
-        ClusterConnection connection = await ClusterConnection.OpenAsync(cluster.Location, StepTimeout, cancellation).ConfigureAwait(false);
-        await using (connection.ConfigureAwait(false))
+        ClusterConnection connection = await ClusterConnection.OpenAsync(cluster.Location, StepTimeout, cancellation);
+        await using (connection)
         {
             Say($"Writing {Records:N0} records with {Writers} writers; each is acknowledged when a majority has it on disk.");
             DevNode victim = cluster.Nodes.Single(n => n.Id == DataLeader(view).Node);
-            await WriteThroughLossAsync(connection.Client, victim, cancellation).ConfigureAwait(false);
+            await WriteThroughLossAsync(connection.Client, victim, cancellation);
 
             Say("Reading everything back.");
-            int missing = await CountMissingAsync(connection.Client, cancellation).ConfigureAwait(false);
+            int missing = await CountMissingAsync(connection.Client, cancellation);
             if (missing > 0)
             {
                 throw new DemoFailedException($"{missing} of {Records} acknowledged records are missing or differ.");
             }
 
-            ClusterView rest = await WaitAsync(watch, v => v.Health == ClusterHealth.Degraded, "the remaining nodes to serve", cancellation)
-                .ConfigureAwait(false);
+            ClusterView rest = await WaitAsync(
+                watch,
+                v => v.Health == ClusterHealth.Degraded,
+                "the remaining nodes to serve",
+                cancellation
+            );
             if (DataLeader(rest).Term <= DataLeader(view).Term)
             {
                 throw new DemoFailedException($"No leader was elected after node {victim.Id} was killed, so it did not lead the data.");
@@ -83,12 +83,12 @@ internal sealed class FailoverDemo(DevCluster cluster, TextWriter output)
 
             Say($"All {Records:N0} acknowledged records are present. Node {DataLeader(rest).Node} leads in place of node {victim.Id}:");
             Show(rest);
-            await RestartAsync(watch, victim, cancellation).ConfigureAwait(false);
+            await RestartAsync(watch, victim, cancellation);
         }
 
         Say("Stopping all nodes.");
-        await watch.DisposeAsync().ConfigureAwait(false);
-        await cluster.StopAllAsync().ConfigureAwait(false);
+        await watch.DisposeAsync();
+        await cluster.StopAllAsync();
         if (cluster.Nodes.FirstOrDefault(n => n.ExitCode is not 0) is { } failed)
         {
             throw new DemoFailedException($"Node {failed.Id} ended with exit code {failed.ExitCode} instead of 0.");
@@ -110,13 +110,13 @@ internal sealed class FailoverDemo(DevCluster cluster, TextWriter output)
         Task writing = load.RunAsync(cancellation);
         while (load.Acknowledged < KillAfter && !writing.IsCompleted)
         {
-            await Task.Delay(1, cancellation).ConfigureAwait(false);
+            await Task.Delay(1, cancellation);
         }
 
         Say($"{load.Acknowledged:N0} acknowledged. Killing node {victim.Id}, the leader, with SIGKILL while the writers continue.");
         load.MarkLoss();
-        await victim.KillAsync().ConfigureAwait(false);
-        await writing.WaitAsync(StepTimeout, cancellation).ConfigureAwait(false);
+        await victim.KillAsync();
+        await writing.WaitAsync(StepTimeout, cancellation);
         Say(
             string.Create(
                 CultureInfo.InvariantCulture,
@@ -129,20 +129,18 @@ internal sealed class FailoverDemo(DevCluster cluster, TextWriter output)
     private static async Task<int> CountMissingAsync(LatticeClient client, CancellationToken cancellation)
     {
         int missing = 0;
-        await Parallel
-            .ForEachAsync(
-                Enumerable.Range(0, Records),
-                new ParallelOptions { MaxDegreeOfParallelism = Writers, CancellationToken = cancellation },
-                async (i, token) =>
+        await Parallel.ForEachAsync(
+            Enumerable.Range(0, Records),
+            new ParallelOptions { MaxDegreeOfParallelism = Writers, CancellationToken = cancellation },
+            async (i, token) =>
+            {
+                LatticeRecord? record = await client.GetAsync(DemoLoad.Key(i), cancellation: token);
+                if (record is null || !record.Value.Span.SequenceEqual(DemoLoad.Value(i)))
                 {
-                    LatticeRecord? record = await client.GetAsync(DemoLoad.Key(i), cancellation: token).ConfigureAwait(false);
-                    if (record is null || !record.Value.Span.SequenceEqual(DemoLoad.Value(i)))
-                    {
-                        Interlocked.Increment(ref missing);
-                    }
+                    Interlocked.Increment(ref missing);
                 }
-            )
-            .ConfigureAwait(false);
+            }
+        );
         return missing;
     }
 
@@ -152,25 +150,24 @@ internal sealed class FailoverDemo(DevCluster cluster, TextWriter output)
         victim.Start();
         string shown = "";
         ClusterView view = await WaitAsync(
-                watch,
-                v =>
+            watch,
+            v =>
+            {
+                NodeView? node = v.Nodes.FirstOrDefault(n => n.Status.Node == victim.Id);
+                string line = node is not { Status.Reachable: true }
+                    ? ""
+                    : $"node {victim.Id}: {node.RoleText}, applied {node.Applied}, lag {node.Lag}";
+                if (line.Length > 0 && !string.Equals(line, shown, StringComparison.Ordinal))
                 {
-                    NodeView? node = v.Nodes.FirstOrDefault(n => n.Status.Node == victim.Id);
-                    string line = node is not { Status.Reachable: true }
-                        ? ""
-                        : $"node {victim.Id}: {node.RoleText}, applied {node.Applied}, lag {node.Lag}";
-                    if (line.Length > 0 && !string.Equals(line, shown, StringComparison.Ordinal))
-                    {
-                        Say($"  {line}");
-                        shown = line;
-                    }
+                    Say($"  {line}");
+                    shown = line;
+                }
 
-                    return v.Health == ClusterHealth.Healthy && node is { Lag: 0 };
-                },
-                $"node {victim.Id} to catch up",
-                cancellation
-            )
-            .ConfigureAwait(false);
+                return v.Health == ClusterHealth.Healthy && node is { Lag: 0 };
+            },
+            $"node {victim.Id} to catch up",
+            cancellation
+        );
         Say($"Node {victim.Id} has caught up.");
         Show(view);
     }
@@ -185,7 +182,7 @@ internal sealed class FailoverDemo(DevCluster cluster, TextWriter output)
         long start = Stopwatch.GetTimestamp();
         while (true)
         {
-            ClusterView view = await watch.AskAsync(cancellation).ConfigureAwait(false);
+            ClusterView view = await watch.AskAsync(cancellation);
             if (condition(view))
             {
                 return view;
@@ -198,7 +195,7 @@ internal sealed class FailoverDemo(DevCluster cluster, TextWriter output)
                 );
             }
 
-            await Task.Delay(PollInterval, cancellation).ConfigureAwait(false);
+            await Task.Delay(PollInterval, cancellation);
         }
     }
 

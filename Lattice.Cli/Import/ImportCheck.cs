@@ -34,11 +34,11 @@ internal static class ImportCheck
         {
             try
             {
-                ImportRecord? record = await reader.ReadAsync(cancellation).ConfigureAwait(false);
+                ImportRecord? record = await reader.ReadAsync(cancellation);
                 isMore = record is not null;
                 if (record is { IsReserved: false } && record.Line >= from)
                 {
-                    hasWarned |= await CheckSizeAsync(record, hasWarned ? TextWriter.Null : shell.Error, file).ConfigureAwait(false);
+                    hasWarned |= await CheckSizeAsync(record, hasWarned ? TextWriter.Null : shell.Error, file);
                     records += record.IsExpired ? 0 : 1;
                     expired += record.IsExpired ? 1 : 0;
                 }
@@ -50,7 +50,7 @@ internal static class ImportCheck
                 {
                     mistakes++;
                     firstMistake ??= e.Line;
-                    await shell.Error.WriteLineAsync(e.In(file)).ConfigureAwait(false);
+                    await shell.Error.WriteLineAsync(e.In(file));
                 }
             }
         }
@@ -74,7 +74,7 @@ internal static class ImportCheck
         }
 
         var warning = new ImportLineException($"{sizes}, more than the default of [limits]. Check the cluster's.") { Line = record.Line };
-        await warnings.WriteLineAsync(warning.In(file)).ConfigureAwait(false);
+        await warnings.WriteLineAsync(warning.In(file));
         return true;
     }
 }

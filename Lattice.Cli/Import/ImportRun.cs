@@ -27,14 +27,14 @@ internal sealed class ImportRun(string file, long from, ImportProgress progress)
     {
         try
         {
-            while (await NextAsync(reader, cancellation).ConfigureAwait(false) is { } record)
+            while (await NextAsync(reader, cancellation) is { } record)
             {
                 _nextLine = record.Line;
                 _expired += record.IsExpired ? 1 : 0;
                 Reserved += record.IsReserved ? 1 : 0;
                 if (!record.IsReserved && (!record.IsExpired || _keys.Contains(XxHash3.HashToUInt64(record.Key))))
                 {
-                    await writer.AddAsync(record).ConfigureAwait(false);
+                    await writer.AddAsync(record);
                 }
 
                 _nextLine = record.Line + 1;
@@ -51,7 +51,7 @@ internal sealed class ImportRun(string file, long from, ImportProgress progress)
         try
         {
             // Await writes in flight, also after an interrupt: their records need not be imported again.
-            await writer.FinishAsync().ConfigureAwait(false);
+            await writer.FinishAsync();
         }
         catch (Exception e)
         {
@@ -80,7 +80,7 @@ internal sealed class ImportRun(string file, long from, ImportProgress progress)
         {
             try
             {
-                ImportRecord? record = await reader.ReadAsync(cancellation).ConfigureAwait(false);
+                ImportRecord? record = await reader.ReadAsync(cancellation);
                 if (record is { IsExpired: false })
                 {
                     _keys.Add(XxHash3.HashToUInt64(record.Key));

@@ -20,10 +20,10 @@ internal static class ImportSource
     /// <param name="cancellation">Cancels reading.</param>
     public static async Task<IRecordReader> OpenAsync(Stream input, TimeProvider time, CancellationToken cancellation)
     {
-        PipeReader text = await Utf8Input.OpenAsync(input, cancellation).ConfigureAwait(false);
+        PipeReader text = await Utf8Input.OpenAsync(input, cancellation);
         while (true)
         {
-            ReadResult start = await text.ReadAsync(cancellation).ConfigureAwait(false);
+            ReadResult start = await text.ReadAsync(cancellation);
             byte first = FirstOf(start.Buffer);
             if (first != 0 || start.IsCompleted || start.Buffer.Length > MaxBlankBytes)
             {

@@ -20,7 +20,7 @@ internal sealed class JsonLineReader(PipeReader input, TimeProvider time) : IRec
     {
         while (true)
         {
-            ReadResult read = await ReadMoreAsync(cancellation).ConfigureAwait(false);
+            ReadResult read = await ReadMoreAsync(cancellation);
             ReadOnlySequence<byte> text = read.Buffer;
             SequencePosition? end = FindLineEnd(text.Slice(_searched));
             if (end is null && text.Length > ImportSource.MaxRecordBytes)
@@ -81,7 +81,7 @@ internal sealed class JsonLineReader(PipeReader input, TimeProvider time) : IRec
     {
         try
         {
-            return await input.ReadAsync(cancellation).ConfigureAwait(false);
+            return await input.ReadAsync(cancellation);
         }
         catch (DecoderFallbackException e)
         {

@@ -29,7 +29,7 @@ internal sealed class RecordWriter(Func<ImportRecord, Task> write)
         string key = KeyOf(record);
         while (_pending.Count == MaxRecords || _pendingBytes > MaxBytes || _keys.Contains(key))
         {
-            await FinishOldestAsync().ConfigureAwait(false);
+            await FinishOldestAsync();
         }
 
         _keys.Add(key);
@@ -43,7 +43,7 @@ internal sealed class RecordWriter(Func<ImportRecord, Task> write)
     {
         while (_pending.Count > 0)
         {
-            await FinishOldestAsync().ConfigureAwait(false);
+            await FinishOldestAsync();
         }
     }
 
@@ -52,7 +52,7 @@ internal sealed class RecordWriter(Func<ImportRecord, Task> write)
         (ImportRecord record, Task written) = _pending.Peek();
         try
         {
-            await written.ConfigureAwait(false);
+            await written;
         }
         catch
         {

@@ -24,7 +24,7 @@ internal sealed class TableInput(Stream input) : Stream
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        int count = await input.ReadAsync(buffer, cancellationToken).ConfigureAwait(false);
+        int count = await input.ReadAsync(buffer, cancellationToken);
         return Note(buffer.Span[..count]);
     }
 

@@ -41,7 +41,7 @@ internal sealed class TableReader : IRecordReader
     {
         try
         {
-            while (await (Interlocked.Exchange(ref _ahead, null) ?? _table.ReadAsync(cancellation).AsTask()).ConfigureAwait(false))
+            while (await (Interlocked.Exchange(ref _ahead, null) ?? _table.ReadAsync(cancellation).AsTask()))
             {
                 // Tools that write TSV do not quote. So a quote within a field is text there, as in a JSON value.
                 if (_quoting is { } mistake && (mistake != CsvMalformedReason.StrayQuote || _table.Separator != '\t'))
@@ -57,7 +57,7 @@ internal sealed class TableReader : IRecordReader
                 }
                 else if (ReadRecord(_columns) is { } record)
                 {
-                    await ThrowIfCutOffAsync(record, cancellation).ConfigureAwait(false);
+                    await ThrowIfCutOffAsync(record, cancellation);
                     return record;
                 }
             }
@@ -99,7 +99,7 @@ internal sealed class TableReader : IRecordReader
 
         _ahead = _table.ReadAsync(cancellation).AsTask();
         await ((Task)_ahead).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (_ahead.IsCompletedSuccessfully && !await _ahead.ConfigureAwait(false) && !_input.EndsWithLineBreak)
+        if (_ahead.IsCompletedSuccessfully && !await _ahead && !_input.EndsWithLineBreak)
         {
             throw new ImportLineException("The file ends within this record, so it may be cut off. If it is complete, add a line end.")
             {

@@ -15,7 +15,7 @@ internal static class Utf8Input
         // Reading from a terminal or a pipe cannot be cancelled. Reading from this intermediate pipe can.
         var pipe = new Pipe();
         _ = PumpAsync(input, pipe.Writer);
-        ReadResult start = await pipe.Reader.ReadAtLeastAsync(4, cancellation).ConfigureAwait(false);
+        ReadResult start = await pipe.Reader.ReadAtLeastAsync(4, cancellation);
         (Encoding? encoding, int markBytes) = Detect(start.Buffer.Slice(0, Math.Min(4, start.Buffer.Length)).ToArray());
         pipe.Reader.AdvanceTo(start.Buffer.GetPosition(markBytes));
         return encoding is null
@@ -28,9 +28,9 @@ internal static class Utf8Input
         Exception? failure = null;
         try
         {
-            await using (input.ConfigureAwait(false))
+            await using (input)
             {
-                await input.CopyToAsync(output).ConfigureAwait(false);
+                await input.CopyToAsync(output);
             }
         }
         catch (Exception e)
@@ -39,7 +39,7 @@ internal static class Utf8Input
             failure = e;
         }
 
-        await output.CompleteAsync(failure).ConfigureAwait(false);
+        await output.CompleteAsync(failure);
     }
 
     /// <summary>

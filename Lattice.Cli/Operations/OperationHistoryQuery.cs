@@ -19,10 +19,8 @@ internal static class OperationHistoryQuery
         CancellationToken cancellation
     )
     {
-        OperationHistory history = await AskAsync(shell, options, parsed, cancellation).ConfigureAwait(false);
-        await shell
-            .Out.WriteAsync(parsed.GetValue(options.Json) ? json(history) + Environment.NewLine : text(history))
-            .ConfigureAwait(false);
+        OperationHistory history = await AskAsync(shell, options, parsed, cancellation);
+        await shell.Out.WriteAsync(parsed.GetValue(options.Json) ? json(history) + Environment.NewLine : text(history));
         return ExitCodes.Success;
     }
 
@@ -35,29 +33,22 @@ internal static class OperationHistoryQuery
     {
         ClusterLocation location = ClusterLocator.Of(shell).Locate(parsed.GetValue(options.Config));
         var timeout = TimeSpan.FromSeconds(parsed.GetValue(options.Timeout));
-        ClusterConnection connection = await ClusterConnection
-            .OpenAsync(location, timeout, cancellation, attempt: timeout / 2)
-            .ConfigureAwait(false);
-        await using (connection.ConfigureAwait(false))
+        await using ClusterConnection connection = await ClusterConnection.OpenAsync(location, timeout, cancellation, attempt: timeout / 2);
+        try
         {
-            try
+            OperationHistory history = await connection.Administration.OperationsAsync(cancellation);
+            if (history.JournalFailure is { } failure)
             {
-                OperationHistory history = await connection.Administration.OperationsAsync(cancellation).ConfigureAwait(false);
-                if (history.JournalFailure is { } failure)
-                {
-                    await shell
-                        .Error.WriteLineAsync(
-                            $"lattice: The journal is unavailable. This list has only the operations in one node's memory: {failure}"
-                        )
-                        .ConfigureAwait(false);
-                }
+                await shell.Error.WriteLineAsync(
+                    $"lattice: The journal is unavailable. This list has only the operations in one node's memory: {failure}"
+                );
+            }
 
-                return history;
-            }
-            catch (LatticeUnavailableException e)
-            {
-                throw new CommandFailedException(ExitCodes.Unavailable, ClusterConnection.DescribeFailure(location), e);
-            }
+            return history;
+        }
+        catch (LatticeUnavailableException e)
+        {
+            throw new CommandFailedException(ExitCodes.Unavailable, ClusterConnection.DescribeFailure(location), e);
         }
     }
 }

@@ -52,11 +52,10 @@ internal static class OperationProgress
                 List<ProgressTask> tasks = [.. report.Steps.Select(s => context.AddTask(Markup.Escape(Line(s)), autoStart: false))];
                 while (!report.HasEnded)
                 {
-                    report = await next().ConfigureAwait(false);
+                    report = await next();
                     Move(tasks, report);
                 }
-            })
-            .ConfigureAwait(false);
+            });
         return report;
     }
 
@@ -92,7 +91,7 @@ internal static class OperationProgress
                 {
                     told[step.Name] = step.State;
                     last = Stopwatch.GetTimestamp();
-                    await shell.Error.WriteLineAsync($"{report.Request.Title}: {Line(step)}").ConfigureAwait(false);
+                    await shell.Error.WriteLineAsync($"{report.Request.Title}: {Line(step)}");
                 }
             }
 
@@ -101,7 +100,7 @@ internal static class OperationProgress
                 return report;
             }
 
-            report = await next().ConfigureAwait(false);
+            report = await next();
         }
     }
 }

@@ -39,57 +39,44 @@ internal sealed class OperationRunner
     }
 
     /// <summary>Runs an operation and waits for its end.</summary>
-    /// <param name="request">The operation.</param>
-    /// <param name="isAgreed">Whether the operator has confirmed it in advance (<c>--yes</c>).</param>
-    /// <param name="describe">Describes the result for the operator.</param>
+    /// <param name="command">The operation.</param>
     /// <param name="cancellation">Stops waiting. The operation continues.</param>
-    public async Task<int> RunAsync(
-        OperationRequest request,
-        bool isAgreed,
-        Func<OperationReport, string> describe,
-        CancellationToken cancellation
-    )
+    public async Task<int> RunAsync(OperationCommand command, CancellationToken cancellation)
     {
-        ClusterConnection connection = await ClusterConnection.OpenAsync(_location, _timeout, cancellation, Attempt).ConfigureAwait(false);
-        await using (connection.ConfigureAwait(false))
+        (OperationRequest request, Func<OperationReport, string> describe, bool isAgreed) = command;
+        await using ClusterConnection connection = await ClusterConnection.OpenAsync(_location, _timeout, cancellation, Attempt);
+        OperationPlan plan = await PlanAsync(connection, request, cancellation);
+        if (plan.Confirmation.Length > 0)
         {
-            OperationPlan plan = await PlanAsync(connection, request, cancellation).ConfigureAwait(false);
-            if (plan.Confirmation.Length > 0)
-            {
-                OperationConfirmation.Require(_shell, plan, isAgreed);
-                request = request with { IsConfirmed = true };
-            }
-
-            OperationReport report = await RetryAsync(
-                    () => connection.Administration.StartOperationAsync(request, cancellation),
-                    "It may have started: check 'lattice admin operations'."
-                )
-                .ConfigureAwait(false);
-            if (report.Refusal is { } late)
-            {
-                throw new CommandFailedException(ExitCodes.Negative, late);
-            }
-
-            if (report.Facts.TryGetValue("corrected", out string? corrected))
-            {
-                await _shell
-                    .Error.WriteLineAsync($"lattice: Replaces '{corrected}', which was running. This command continues from its state.")
-                    .ConfigureAwait(false);
-            }
-
-            report = await WatchAsync(connection.Administration, report, cancellation).ConfigureAwait(false);
-            return await PrintAsync(report, describe).ConfigureAwait(false);
+            OperationConfirmation.Require(_shell, plan, isAgreed);
+            request = request with { IsConfirmed = true };
         }
+
+        OperationReport report = await RetryAsync(
+            () => connection.Administration.StartOperationAsync(request, cancellation),
+            "It may have started: check 'lattice admin operations'."
+        );
+        if (report.Refusal is { } late)
+        {
+            throw new CommandFailedException(ExitCodes.Negative, late);
+        }
+
+        if (report.Facts.TryGetValue("corrected", out string? corrected))
+        {
+            await _shell.Error.WriteLineAsync(
+                $"lattice: Replaces '{corrected}', which was running. This command continues from its state."
+            );
+        }
+
+        report = await WatchAsync(connection.Administration, report, cancellation);
+        return await PrintAsync(report, describe);
     }
 
     /// <summary>Returns the plan of an operation without starting it.</summary>
     public async Task<OperationPlan> PlanAsync(OperationRequest request, CancellationToken cancellation)
     {
-        ClusterConnection connection = await ClusterConnection.OpenAsync(_location, _timeout, cancellation, Attempt).ConfigureAwait(false);
-        await using (connection.ConfigureAwait(false))
-        {
-            return await PlanAsync(connection, request, cancellation).ConfigureAwait(false);
-        }
+        await using ClusterConnection connection = await ClusterConnection.OpenAsync(_location, _timeout, cancellation, Attempt);
+        return await PlanAsync(connection, request, cancellation);
     }
 
     private static async Task<OperationPlan> PlanAsync(
@@ -99,10 +86,9 @@ internal sealed class OperationRunner
     )
     {
         OperationPlan plan = await RetryAsync(
-                () => connection.Administration.PlanOperationAsync(request, cancellation),
-                "Nothing was done."
-            )
-            .ConfigureAwait(false);
+            () => connection.Administration.PlanOperationAsync(request, cancellation),
+            "Nothing was done."
+        );
         return plan.Refusal is { } refusal ? throw new CommandFailedException(ExitCodes.Negative, refusal) : plan;
     }
 
@@ -114,42 +100,34 @@ internal sealed class OperationRunner
     /// <param name="cancellation">Stops waiting. The cancellation continues.</param>
     public async Task<int> CancelAsync(string id, CancellationToken cancellation)
     {
-        ClusterConnection connection = await ClusterConnection.OpenAsync(_location, _timeout, cancellation, Attempt).ConfigureAwait(false);
-        await using (connection.ConfigureAwait(false))
+        await using ClusterConnection connection = await ClusterConnection.OpenAsync(_location, _timeout, cancellation, Attempt);
+        OperationHistory history = await RetryAsync(
+            () => connection.Administration.OperationsAsync(cancellation),
+            "Nothing was cancelled."
+        );
+        OperationReport found = Find(history, id);
+        OperationReport report = found.HasEnded
+            ? found
+            : await RetryAsync(
+                () => connection.Administration.CancelOperationAsync(found.Request.Id, Shell.Operator, cancellation),
+                "It may be cancelled: repeat the command to find out."
+            ) ?? found;
+        if (report is { HasEnded: true, CancelledBy: null })
         {
-            OperationHistory history = await RetryAsync(
-                    () => connection.Administration.OperationsAsync(cancellation),
-                    "Nothing was cancelled."
-                )
-                .ConfigureAwait(false);
-            OperationReport found = Find(history, id);
-            OperationReport report = found.HasEnded
-                ? found
-                : await RetryAsync(
-                        () => connection.Administration.CancelOperationAsync(found.Request.Id, Shell.Operator, cancellation),
-                        "It may be cancelled: repeat the command to find out."
-                    )
-                    .ConfigureAwait(false)
-                    ?? found;
-            if (report is { HasEnded: true, CancelledBy: null })
-            {
-                string how = report.State == OperationState.Done ? "succeeded" : "failed";
-                throw new CommandFailedException(
-                    ExitCodes.Negative,
-                    $"'{report.Request.Title}' is not running: it {how} at {report.EndedAt:HH:mm:ss} UTC. Nothing was cancelled."
-                );
-            }
-
-            report = await WatchAsync(connection.Administration, report, cancellation).ConfigureAwait(false);
-            await _shell
-                .Out.WriteLineAsync(
-                    _json
-                        ? JsonSerializer.Serialize(OperationOutput.Of(report), CliJson.Lines.OperationOutput)
-                        : $"'{report.Request.Title}': {report.Failure}"
-                )
-                .ConfigureAwait(false);
-            return report.Steps.Any(s => s.State == OperationState.Failed) ? ExitCodes.Negative : ExitCodes.Success;
+            string how = report.State == OperationState.Done ? "succeeded" : "failed";
+            throw new CommandFailedException(
+                ExitCodes.Negative,
+                $"'{report.Request.Title}' is not running: it {how} at {report.EndedAt:HH:mm:ss} UTC. Nothing was cancelled."
+            );
         }
+
+        report = await WatchAsync(connection.Administration, report, cancellation);
+        await _shell.Out.WriteLineAsync(
+            _json
+                ? JsonSerializer.Serialize(OperationOutput.Of(report), CliJson.Lines.OperationOutput)
+                : $"'{report.Request.Title}': {report.Failure}"
+        );
+        return report.Steps.Any(s => s.State == OperationState.Failed) ? ExitCodes.Negative : ExitCodes.Success;
     }
 
     private static OperationReport Find(OperationHistory history, string id)
@@ -186,22 +164,18 @@ internal sealed class OperationRunner
         var poll = new RetryTimer(TimeProvider.System, Timeout.InfiniteTimeSpan, cancellation);
         try
         {
-            return await OperationProgress
-                .ShowAsync(_shell, report, async () =>
-                {
-                    await poll.NextAsync().ConfigureAwait(false);
-                    return await GetReportAsync(client, report.Request, cancellation).ConfigureAwait(false);
-                })
-                .ConfigureAwait(false);
+            return await OperationProgress.ShowAsync(_shell, report, async () =>
+            {
+                await poll.NextAsync();
+                return await GetReportAsync(client, report.Request, cancellation);
+            });
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
-            await _shell
-                .Error.WriteLineAsync(
-                    $"lattice: '{report.Request.Title}' continues in the cluster. 'lattice admin operations' shows its "
-                        + $"progress, 'lattice admin cancel {ShortId(report)}' cancels it."
-                )
-                .ConfigureAwait(false);
+            await _shell.Error.WriteLineAsync(
+                $"lattice: '{report.Request.Title}' continues in the cluster. 'lattice admin operations' shows its "
+                    + $"progress, 'lattice admin cancel {ShortId(report)}' cancels it."
+            );
             throw;
         }
     }
@@ -212,11 +186,10 @@ internal sealed class OperationRunner
         CancellationToken cancellation
     ) =>
         await RetryAsync(
-                () => client.FindOperationAsync(request.Id, cancellation),
-                "The operation has started, and continues when the nodes are back. 'lattice admin operations' shows its progress."
-            )
-            .ConfigureAwait(false)
-        ?? await RestartAsync(client, request, cancellation).ConfigureAwait(false)
+            () => client.FindOperationAsync(request.Id, cancellation),
+            "The operation has started, and continues when the nodes are back. 'lattice admin operations' shows its progress."
+        )
+        ?? await RestartAsync(client, request, cancellation)
         ?? throw new CommandFailedException(
             ExitCodes.Unavailable,
             $"The node that ran '{request.Title}' was lost, and the operation is not in the journal. Its result is unknown. "
@@ -235,8 +208,7 @@ internal sealed class OperationRunner
             return null;
         }
 
-        OperationReport report = await RetryAsync(() => client.StartOperationAsync(request, cancellation), "Check 'lattice status'.")
-            .ConfigureAwait(false);
+        OperationReport report = await RetryAsync(() => client.StartOperationAsync(request, cancellation), "Check 'lattice status'.");
         return report.Refusal is null ? report : null;
     }
 
@@ -248,7 +220,7 @@ internal sealed class OperationRunner
         {
             try
             {
-                return await ask().ConfigureAwait(false);
+                return await ask();
             }
             catch (LatticeUnavailableException e)
             {
@@ -264,13 +236,11 @@ internal sealed class OperationRunner
     {
         if (_json)
         {
-            await _shell
-                .Out.WriteLineAsync(JsonSerializer.Serialize(OperationOutput.Of(report), CliJson.Lines.OperationOutput))
-                .ConfigureAwait(false);
+            await _shell.Out.WriteLineAsync(JsonSerializer.Serialize(OperationOutput.Of(report), CliJson.Lines.OperationOutput));
         }
         else if (report.State == OperationState.Done)
         {
-            await _shell.Out.WriteLineAsync(describe(report)).ConfigureAwait(false);
+            await _shell.Out.WriteLineAsync(describe(report));
         }
 
         if (report.State != OperationState.Done)
@@ -280,11 +250,9 @@ internal sealed class OperationRunner
 
         if (!report.IsJournaled)
         {
-            await _shell
-                .Error.WriteLineAsync(
-                    "lattice: The operation succeeded, but is not in the journal: the grain state storage was unavailable."
-                )
-                .ConfigureAwait(false);
+            await _shell.Error.WriteLineAsync(
+                "lattice: The operation succeeded, but is not in the journal: the grain state storage was unavailable."
+            );
         }
 
         return ExitCodes.Success;

@@ -18,7 +18,7 @@ internal sealed class LineBuffer(Shell shell) : IAsyncDisposable
     }
 
     /// <summary>Writes the rest, also if the command fails.</summary>
-    public async ValueTask DisposeAsync() => await FlushAsync().ConfigureAwait(false);
+    public async ValueTask DisposeAsync() => await FlushAsync();
 
     private async Task FlushAsync()
     {
@@ -26,7 +26,7 @@ internal sealed class LineBuffer(Shell shell) : IAsyncDisposable
         {
             string text = _waiting.ToString();
             _waiting.Clear();
-            await shell.Out.WriteAsync(text).ConfigureAwait(false);
+            await shell.Out.WriteAsync(text);
         }
     }
 }

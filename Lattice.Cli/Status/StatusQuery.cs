@@ -27,19 +27,14 @@ internal static class StatusQuery
     /// <exception cref="LatticeAccessException">The cluster rejects the token or the certificate.</exception>
     public static async Task<ClusterView> AskAsync(ClusterLocation location, TimeSpan timeout, CancellationToken cancellation)
     {
-        if (!await GatewayProbe.AllRefuseAsync(location, cancellation).ConfigureAwait(false))
+        if (!await GatewayProbe.AllRefuseAsync(location, cancellation))
         {
             using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
             deadline.CancelAfter(timeout);
             try
             {
-                ClusterConnection connection = await ClusterConnection
-                    .OpenAsync(location, timeout, deadline.Token, Attempt)
-                    .ConfigureAwait(false);
-                await using (connection.ConfigureAwait(false))
-                {
-                    return await PollAsync(connection.Administration, deadline.Token).ConfigureAwait(false);
-                }
+                await using ClusterConnection connection = await ClusterConnection.OpenAsync(location, timeout, deadline.Token, Attempt);
+                return await PollAsync(connection.Administration, deadline.Token);
             }
             catch (Exception e) when (!cancellation.IsCancellationRequested && IsNoAnswer(e))
             {
@@ -47,7 +42,7 @@ internal static class StatusQuery
             }
         }
 
-        return await UnansweredAsync(location, cancellation).ConfigureAwait(false);
+        return await UnansweredAsync(location, cancellation);
     }
 
     /// <summary>Requests the status once.</summary>
@@ -55,11 +50,11 @@ internal static class StatusQuery
         LatticeAdminClient client,
         CancellationToken cancellation,
         int nodeTimeoutMs = NodeTimeoutMs
-    ) => ClusterView.Of(await client.StatusAsync(nodeTimeoutMs, cancellation).ConfigureAwait(false));
+    ) => ClusterView.Of(await client.StatusAsync(nodeTimeoutMs, cancellation));
 
     /// <summary>Returns the status if no node answers: checks which nodes refuse connections.</summary>
     public static async Task<ClusterView> UnansweredAsync(ClusterLocation location, CancellationToken cancellation) =>
-        Unanswered(location, await GatewayProbe.RefusingAsync(location, cancellation).ConfigureAwait(false));
+        Unanswered(location, await GatewayProbe.RefusingAsync(location, cancellation));
 
     /// <summary>Returns the status if no node answers, given those that refuse connections.</summary>
     public static ClusterView Unanswered(ClusterLocation location, IReadOnlySet<MemberLocation> refusing) =>
@@ -75,14 +70,14 @@ internal static class StatusQuery
 
     private static async Task<ClusterView> PollAsync(LatticeAdminClient client, CancellationToken deadline)
     {
-        ClusterView seen = await AskAsync(client, deadline).ConfigureAwait(false);
+        ClusterView seen = await AskAsync(client, deadline);
         try
         {
             int again = 0;
             while (IsIncomplete(seen) || (MayBeTransient(seen) && again++ < MaxRepeats))
             {
-                await Task.Delay(PollInterval, deadline).ConfigureAwait(false);
-                seen = await AskAsync(client, deadline, LongestNodeTimeoutMs).ConfigureAwait(false);
+                await Task.Delay(PollInterval, deadline);
+                seen = await AskAsync(client, deadline, LongestNodeTimeoutMs);
             }
         }
         catch (Exception e) when (IsNoAnswer(e))

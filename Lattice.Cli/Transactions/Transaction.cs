@@ -37,7 +37,7 @@ internal sealed record Transaction(IReadOnlyList<Condition> Conditions, IReadOnl
     {
         for (int attempt = 0; attempt < MaxAttempts; attempt++)
         {
-            CommandResult first = await client.ExecuteAsync(new Command(Conditions, Then), cancellation).ConfigureAwait(false);
+            CommandResult first = await client.ExecuteAsync(new Command(Conditions, Then), cancellation);
             if (first.Status == CommandStatus.Done || Else.Count == 0)
             {
                 return new TransactionOutcome(this, first, first.Status == CommandStatus.Done ? first : null);
@@ -46,7 +46,7 @@ internal sealed record Transaction(IReadOnlyList<Condition> Conditions, IReadOnl
             int failed = first.Held.TakeWhile(held => held).Count();
             ReadOnlyMemory<byte> key = Conditions[failed].Key;
             Condition still = first.Records[failed] is { } seen ? Condition.HasRevision(key, seen.Revision) : Condition.IsAbsent(key);
-            CommandResult second = await client.ExecuteAsync(new Command([still], Else), cancellation).ConfigureAwait(false);
+            CommandResult second = await client.ExecuteAsync(new Command([still], Else), cancellation);
             if (second.Status == CommandStatus.Done)
             {
                 return new TransactionOutcome(this, first, second);

@@ -30,40 +30,26 @@ internal static class AddNodeCommand
                 result.AddError($"An address is host:port, not '{result.Tokens[0].Value}'.");
             }
         });
-        var options = new OperationOptions();
-        Command command = options.On(
-            new Command(
-                "add-node",
-                "Adds a node to all groups: first as a learner, then with a vote. Waits until it has started and caught up."
-            )
+        var command = new Command(
+            "add-node",
+            "Adds a node to all groups: first as a learner, then with a vote. Waits until it has started and caught up."
+        )
+        {
+            node,
+            address,
+        };
+        return OperationCommand.Create(shell, command, parsed =>
+        {
+            (int id, string at) = (parsed.GetValue(node), parsed.GetRequiredValue(address));
+            OperationRequest request = OperationCommand.NewRequest(OperationKind.AddNode, $"add-node {id} {at}") with
             {
-                node,
-                address,
-            }
-        );
-        command.SetAction(
-            (parsed, cancellation) =>
-            {
-                (int id, string at) = (parsed.GetValue(node), parsed.GetRequiredValue(address));
-                var request = new OperationRequest
-                {
-                    Id = Guid.NewGuid(),
-                    Kind = OperationKind.AddNode,
-                    Node = id,
-                    Address = at,
-                    Who = Shell.Operator,
-                    Title = string.Create(CultureInfo.InvariantCulture, $"add-node {id} {at}"),
-                };
-                return new OperationRunner(shell, options, parsed).RunAsync(
-                    request,
-                    isAgreed: false,
-                    _ =>
-                        $"Node {id} is a voting member of all groups and has caught up. Add it to the other nodes' "
-                        + "configuration files, where commands look up nodes.",
-                    cancellation
-                );
-            }
-        );
-        return command;
+                Node = id,
+                Address = at,
+            };
+            return new(request, _ =>
+                $"Node {id} is a voting member of all groups and has caught up. Add it to the other nodes' "
+                + "configuration files, where commands look up nodes."
+            );
+        });
     }
 }

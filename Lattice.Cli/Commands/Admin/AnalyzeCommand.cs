@@ -35,14 +35,12 @@ internal static class AnalyzeCommand
                 DivergenceAnalyst? analyst = parsed.GetValue(ai) ? AnalystOf(shell, parsed.GetValue(config)) : null;
                 ReportedAnalysis analysis = analyst is null
                     ? new ReportedAnalysis { Rules = RuleBasedAnalyzer.Analyze(read) }
-                    : await analyst.AnalyzeAsync(read, cancellation).ConfigureAwait(false);
-                await shell
-                    .Out.WriteLineAsync(
-                        parsed.GetValue(json)
-                            ? DivergenceReportJson.Write(analysis)
-                            : DivergenceReportText.Format(read with { Analysis = analysis }).TrimEnd('\n')
-                    )
-                    .ConfigureAwait(false);
+                    : await analyst.AnalyzeAsync(read, cancellation);
+                await shell.Out.WriteLineAsync(
+                    parsed.GetValue(json)
+                        ? DivergenceReportJson.Write(analysis)
+                        : DivergenceReportText.Format(read with { Analysis = analysis }).TrimEnd('\n')
+                );
                 return ExitCodes.Success;
             }
         );

@@ -28,20 +28,6 @@ internal static class BalancingCommands
 
     private static Command Create(Shell shell, Command command, OperationKind kind, string result)
     {
-        var options = new OperationOptions();
-        command.SetAction(
-            (parsed, cancellation) =>
-            {
-                var request = new OperationRequest
-                {
-                    Id = Guid.NewGuid(),
-                    Kind = kind,
-                    Who = Shell.Operator,
-                    Title = command.Name,
-                };
-                return new OperationRunner(shell, options, parsed).RunAsync(request, isAgreed: false, _ => result, cancellation);
-            }
-        );
-        return options.On(command);
+        return OperationCommand.Create(shell, command, parsed => new(OperationCommand.NewRequest(kind, command.Name), _ => result));
     }
 }

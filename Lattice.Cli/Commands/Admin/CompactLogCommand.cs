@@ -24,31 +24,24 @@ internal static class CompactLogCommand
                 result.AddError($"KEEP is a number of entries from 0, not '{result.Tokens[0].Value}'.");
             }
         });
-        var options = new OperationOptions();
-        Command command = options.On(
-            new Command("compact-log", "Makes a node's state durable, and drops all but the last KEEP entries of each group from its log.")
+        var command = new Command(
+            "compact-log",
+            "Makes a node's state durable, and drops all but the last KEEP entries of each group from its log."
+        )
+        {
+            node,
+            keep,
+        };
+        return OperationCommand.Create(shell, command, parsed =>
+        {
+            (int id, long entries) = (parsed.GetValue(node), parsed.GetValue(keep));
+            OperationRequest request = OperationCommand.NewRequest(OperationKind.CompactLog, $"compact-log {id} {entries}") with
             {
-                node,
-                keep,
-            }
-        );
-        command.SetAction(
-            (parsed, cancellation) =>
-            {
-                (int id, long entries) = (parsed.GetValue(node), parsed.GetValue(keep));
-                var request = new OperationRequest
-                {
-                    Id = Guid.NewGuid(),
-                    Kind = OperationKind.CompactLog,
-                    Node = id,
-                    Keep = entries,
-                    Who = Shell.Operator,
-                    Title = string.Create(CultureInfo.InvariantCulture, $"compact-log {id} {entries}"),
-                };
-                return new OperationRunner(shell, options, parsed).RunAsync(request, isAgreed: false, Describe, cancellation);
-            }
-        );
-        return command;
+                Node = id,
+                Keep = entries,
+            };
+            return new(request, Describe);
+        });
     }
 
     private static string Describe(OperationReport report)

@@ -51,19 +51,14 @@ internal static class DrillCommand
         CancellationToken cancellation
     )
     {
-        ClusterConnection connection = await ClusterConnection.OpenAsync(location, timeout, cancellation).ConfigureAwait(false);
-        await using (connection.ConfigureAwait(false))
+        await using ClusterConnection connection = await ClusterConnection.OpenAsync(location, timeout, cancellation);
+        DrillReply reply = await connection.Administration.DrillAsync(drill.Node, drill.Kind, drill.Group, Shell.Operator, cancellation);
+        if (!reply.IsDone)
         {
-            DrillReply reply = await connection
-                .Administration.DrillAsync(drill.Node, drill.Kind, drill.Group, Shell.Operator, cancellation)
-                .ConfigureAwait(false);
-            if (!reply.IsDone)
-            {
-                throw new CommandFailedException(ExitCodes.Negative, reply.Message);
-            }
-
-            await shell.Out.WriteLineAsync(reply.Message).ConfigureAwait(false);
-            return ExitCodes.Success;
+            throw new CommandFailedException(ExitCodes.Negative, reply.Message);
         }
+
+        await shell.Out.WriteLineAsync(reply.Message);
+        return ExitCodes.Success;
     }
 }

@@ -10,34 +10,19 @@ internal static class FinalizeUpgradeCommand
     public static Command Create(Shell shell)
     {
         var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation. There is no way back" };
-        var options = new OperationOptions();
-        Command command = options.On(
-            new Command(
-                "finalize-upgrade",
-                "Enables the features of a new version when all nodes run it. Nodes of the older version cannot start afterwards."
+        var command = new Command(
+            "finalize-upgrade",
+            "Enables the features of a new version when all nodes run it. Nodes of the older version cannot start afterwards."
+        )
+        {
+            yes,
+        };
+        return OperationCommand.Create(shell, command, parsed =>
+            new(
+                OperationCommand.NewRequest(OperationKind.FinalizeUpgrade, "finalize-upgrade"),
+                report => $"The cluster's feature level is {report.Facts.GetValueOrDefault("level", "?")}.",
+                parsed.GetValue(yes)
             )
-            {
-                yes,
-            }
         );
-        command.SetAction(
-            (parsed, cancellation) =>
-            {
-                var request = new OperationRequest
-                {
-                    Id = Guid.NewGuid(),
-                    Kind = OperationKind.FinalizeUpgrade,
-                    Who = Shell.Operator,
-                    Title = "finalize-upgrade",
-                };
-                return new OperationRunner(shell, options, parsed).RunAsync(
-                    request,
-                    parsed.GetValue(yes),
-                    report => $"The cluster's feature level is {report.Facts.GetValueOrDefault("level", "?")}.",
-                    cancellation
-                );
-            }
-        );
-        return command;
     }
 }

@@ -19,22 +19,17 @@ internal static class IncidentsCommand
             async (parsed, cancellation) =>
             {
                 ClusterLocation location = ClusterLocator.Of(shell).Locate(parsed.GetValue(options.Config));
-                IncidentHistory history = await AskAsync(location, TimeSpan.FromSeconds(parsed.GetValue(options.Timeout)), cancellation)
-                    .ConfigureAwait(false);
-                await shell
-                    .Out.WriteAsync(
-                        parsed.GetValue(options.Json)
-                            ? JsonSerializer.Serialize(IncidentsReport.Of(history), CliJson.Indented.IncidentsReport) + Environment.NewLine
-                            : string.Concat(history.Incidents.Select(IncidentReport.Text))
-                    )
-                    .ConfigureAwait(false);
+                IncidentHistory history = await AskAsync(location, TimeSpan.FromSeconds(parsed.GetValue(options.Timeout)), cancellation);
+                await shell.Out.WriteAsync(
+                    parsed.GetValue(options.Json)
+                        ? JsonSerializer.Serialize(IncidentsReport.Of(history), CliJson.Indented.IncidentsReport) + Environment.NewLine
+                        : string.Concat(history.Incidents.Select(IncidentReport.Text))
+                );
                 if (history.StorageFailure is { } failure)
                 {
-                    await shell
-                        .Error.WriteLineAsync(
-                            $"lattice: The stored incidents are unavailable. This list has only those in the verifiers' memory: {failure}"
-                        )
-                        .ConfigureAwait(false);
+                    await shell.Error.WriteLineAsync(
+                        $"lattice: The stored incidents are unavailable. This list has only those in the verifiers' memory: {failure}"
+                    );
                 }
 
                 if (history.SilentGroups.Count == 0)
@@ -42,13 +37,11 @@ internal static class IncidentsCommand
                     return ExitCodes.Success;
                 }
 
-                await shell
-                    .Error.WriteLineAsync(
-                        $"lattice: The verifier of group {string.Join(", ", history.SilentGroups)} did not answer, so its "
-                            + "incidents are missing. Repeat the command in a moment: if its node is lost, the verifier moves "
-                            + "to another one."
-                    )
-                    .ConfigureAwait(false);
+                await shell.Error.WriteLineAsync(
+                    $"lattice: The verifier of group {string.Join(", ", history.SilentGroups)} did not answer, so its "
+                        + "incidents are missing. Repeat the command in a moment: if its node is lost, the verifier moves "
+                        + "to another one."
+                );
                 return ExitCodes.Unavailable;
             }
         );
@@ -57,19 +50,14 @@ internal static class IncidentsCommand
 
     private static async Task<IncidentHistory> AskAsync(ClusterLocation location, TimeSpan timeout, CancellationToken cancellation)
     {
-        ClusterConnection connection = await ClusterConnection
-            .OpenAsync(location, timeout, cancellation, attempt: timeout / 2)
-            .ConfigureAwait(false);
-        await using (connection.ConfigureAwait(false))
+        await using ClusterConnection connection = await ClusterConnection.OpenAsync(location, timeout, cancellation, attempt: timeout / 2);
+        try
         {
-            try
-            {
-                return await connection.Administration.IncidentsAsync(cancellation).ConfigureAwait(false);
-            }
-            catch (LatticeUnavailableException e)
-            {
-                throw new CommandFailedException(ExitCodes.Unavailable, ClusterConnection.DescribeFailure(location), e);
-            }
+            return await connection.Administration.IncidentsAsync(cancellation);
+        }
+        catch (LatticeUnavailableException e)
+        {
+            throw new CommandFailedException(ExitCodes.Unavailable, ClusterConnection.DescribeFailure(location), e);
         }
     }
 }

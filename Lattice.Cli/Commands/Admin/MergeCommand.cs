@@ -12,39 +12,24 @@ internal static class MergeCommand
     {
         var group = new Argument<uint>("GROUP") { Description = "Number of the data group that gives up its slots" };
         var into = new Argument<uint>("INTO") { Description = "Number of the data group that gets them" };
-        var options = new OperationOptions();
-        Command command = options.On(
-            new Command(
-                "merge",
-                "Merges two data groups: moves all slots of a group to another one, while clients read and write. The group without slots "
-                    + "remains for the next split."
-            )
+        var command = new Command(
+            "merge",
+            "Merges two data groups: moves all slots of a group to another one, while clients read and write. The group without slots "
+                + "remains for the next split."
+        )
+        {
+            group,
+            into,
+        };
+        return OperationCommand.Create(shell, command, parsed =>
+        {
+            (uint id, uint other) = (parsed.GetValue(group), parsed.GetValue(into));
+            OperationRequest request = OperationCommand.NewRequest(OperationKind.MergeGroups, $"merge {id} {other}") with
             {
-                group,
-                into,
-            }
-        );
-        command.SetAction(
-            (parsed, cancellation) =>
-            {
-                (uint id, uint other) = (parsed.GetValue(group), parsed.GetValue(into));
-                var request = new OperationRequest
-                {
-                    Id = Guid.NewGuid(),
-                    Kind = OperationKind.MergeGroups,
-                    Group = id,
-                    Into = other,
-                    Who = Shell.Operator,
-                    Title = string.Create(CultureInfo.InvariantCulture, $"merge {id} {other}"),
-                };
-                return new OperationRunner(shell, options, parsed).RunAsync(
-                    request,
-                    isAgreed: false,
-                    _ => string.Create(CultureInfo.InvariantCulture, $"Group {other} has the slots of group {id}."),
-                    cancellation
-                );
-            }
-        );
-        return command;
+                Group = id,
+                Into = other,
+            };
+            return new(request, _ => $"Group {other} has the slots of group {id}.");
+        });
     }
 }

@@ -12,41 +12,29 @@ internal static class MoveGroupCommand
         var group = new Argument<uint>("GROUP") { Description = "Number of the data group, as in 'lattice status --verbose'" };
         var from = new Option<int>("--from") { Description = "Node that has a replica of the group.", Required = true };
         var to = new Option<int>("--to") { Description = "Node that gets the replica.", Required = true };
-        var options = new OperationOptions();
-        Command command = options.On(
-            new Command(
-                "move-group",
-                "Moves a replica of a data group to another node, while clients read and write. The balancer may move it again, unless "
-                    + "balancing is paused."
-            )
+        var command = new Command(
+            "move-group",
+            "Moves a replica of a data group to another node, while clients read and write. The balancer may move it again, unless "
+                + "balancing is paused."
+        )
+        {
+            group,
+            from,
+            to,
+        };
+        return OperationCommand.Create(shell, command, parsed =>
+        {
+            (uint id, int source, int target) = (parsed.GetValue(group), parsed.GetValue(from), parsed.GetValue(to));
+            OperationRequest request = OperationCommand.NewRequest(
+                OperationKind.MoveGroup,
+                $"move-group {id} --from {source} --to {target}"
+            ) with
             {
-                group,
-                from,
-                to,
-            }
-        );
-        command.SetAction(
-            (parsed, cancellation) =>
-            {
-                (uint id, int source, int target) = (parsed.GetValue(group), parsed.GetValue(from), parsed.GetValue(to));
-                var request = new OperationRequest
-                {
-                    Id = Guid.NewGuid(),
-                    Kind = OperationKind.MoveGroup,
-                    Group = id,
-                    Node = source,
-                    ToNode = target,
-                    Who = Shell.Operator,
-                    Title = $"move-group {id} --from {source} --to {target}",
-                };
-                return new OperationRunner(shell, options, parsed).RunAsync(
-                    request,
-                    isAgreed: false,
-                    _ => $"Group {id} has moved from node {source} to node {target}.",
-                    cancellation
-                );
-            }
-        );
-        return command;
+                Group = id,
+                Node = source,
+                ToNode = target,
+            };
+            return new(request, _ => $"Group {id} has moved from node {source} to node {target}.");
+        });
     }
 }

@@ -15,36 +15,24 @@ internal static class MoveMembershipCommand
     public static Command Create(Shell shell)
     {
         var back = new Option<bool>("--back") { Description = "Move it back to the database in the nodes' configuration files" };
-        var options = new OperationOptions();
-        Command command = options.On(
-            new Command(
-                "move-membership",
-                "Moves the list of running nodes from the membership database into the cluster, so that the database is "
-                    + "no longer needed. All nodes must run."
-            )
-            {
-                back,
-            }
-        );
-        command.SetAction(
-            (parsed, cancellation) =>
-            {
-                bool isBack = parsed.GetValue(back);
-                var request = new OperationRequest
-                {
-                    Id = Guid.NewGuid(),
-                    Kind = isBack ? OperationKind.ReturnMembership : OperationKind.MoveMembership,
-                    Who = Shell.Operator,
-                    Title = isBack ? "move-membership --back" : "move-membership",
-                };
-                return new OperationRunner(shell, options, parsed).RunAsync(
-                    request,
-                    isAgreed: false,
-                    _ => isBack ? "The membership is in the database again." : $"The membership is in the cluster itself. {Next}",
-                    cancellation
-                );
-            }
-        );
-        return command;
+        var command = new Command(
+            "move-membership",
+            "Moves the list of running nodes from the membership database into the cluster, so that the database is "
+                + "no longer needed. All nodes must run."
+        )
+        {
+            back,
+        };
+        return OperationCommand.Create(shell, command, parsed =>
+        {
+            bool isBack = parsed.GetValue(back);
+            OperationRequest request = OperationCommand.NewRequest(
+                isBack ? OperationKind.ReturnMembership : OperationKind.MoveMembership,
+                isBack ? "move-membership --back" : "move-membership"
+            );
+            return new(request, _ =>
+                isBack ? "The membership is in the database again." : $"The membership is in the cluster itself. {Next}"
+            );
+        });
     }
 }

@@ -27,22 +27,21 @@ internal static class RebalanceCommand
             async (parsed, cancellation) =>
             {
                 int count = parsed.GetValue(replicas);
-                var request = new OperationRequest
+                OperationRequest request = OperationCommand.NewRequest(
+                    OperationKind.Rebalance,
+                    count == 0 ? "rebalance" : $"rebalance --replicas {count}"
+                ) with
                 {
-                    Id = Guid.NewGuid(),
-                    Kind = OperationKind.Rebalance,
                     Replicas = count,
-                    Who = Shell.Operator,
-                    Title = count == 0 ? "rebalance" : $"rebalance --replicas {count}",
                 };
                 var runner = new OperationRunner(shell, options, parsed);
                 if (!parsed.GetValue(dryRun))
                 {
-                    return await runner.RunAsync(request, parsed.GetValue(yes), Describe, cancellation).ConfigureAwait(false);
+                    return await runner.RunAsync(new(request, Describe, parsed.GetValue(yes)), cancellation);
                 }
 
-                OperationPlan plan = await runner.PlanAsync(request, cancellation).ConfigureAwait(false);
-                await shell.Out.WriteLineAsync(Describe(plan.Moves ?? [], parsed.GetValue(options.Json))).ConfigureAwait(false);
+                OperationPlan plan = await runner.PlanAsync(request, cancellation);
+                await shell.Out.WriteLineAsync(Describe(plan.Moves ?? [], parsed.GetValue(options.Json)));
                 return ExitCodes.Success;
             }
         );

@@ -16,27 +16,17 @@ internal static class RemoveNodeCommand
         {
             Description = "Remove it even if the rest has no majority of healthy nodes. Asks for the node's name",
         };
-        var options = new OperationOptions();
-        Command command = options.On(
-            new Command("remove-node", "Moves a node's leaderships, removes it from all groups and stops it.") { node, force }
-        );
-        command.SetAction(
-            (parsed, cancellation) =>
+        var command = new Command("remove-node", "Moves a node's leaderships, removes it from all groups and stops it.") { node, force };
+        return OperationCommand.Create(shell, command, parsed =>
+        {
+            int id = parsed.GetValue(node);
+            OperationRequest request = OperationCommand.NewRequest(OperationKind.RemoveNode, $"remove-node {id}") with
             {
-                int id = parsed.GetValue(node);
-                var request = new OperationRequest
-                {
-                    Id = Guid.NewGuid(),
-                    Kind = OperationKind.RemoveNode,
-                    Node = id,
-                    IsForced = parsed.GetValue(force),
-                    Who = Shell.Operator,
-                    Title = string.Create(CultureInfo.InvariantCulture, $"remove-node {id}"),
-                };
-                return new OperationRunner(shell, options, parsed).RunAsync(request, isAgreed: false, Describe, cancellation);
-            }
-        );
-        return command;
+                Node = id,
+                IsForced = parsed.GetValue(force),
+            };
+            return new(request, Describe);
+        });
     }
 
     private static string Describe(OperationReport report)

@@ -13,28 +13,22 @@ internal static class SnapshotCommand
     public static Command Create(Shell shell)
     {
         Argument<int> node = CommonOptions.Node<int>("Id of the node");
-        var options = new OperationOptions();
-        Command command = options.On(
-            new Command("snapshot", "Writes a snapshot of all groups to the node's disk and updates latest.snap. The node keeps serving.")
-            {
-                node,
-            }
-        );
-        command.SetAction(
-            (parsed, cancellation) =>
-            {
-                var request = new OperationRequest
+        var command = new Command(
+            "snapshot",
+            "Writes a snapshot of all groups to the node's disk and updates latest.snap. The node keeps serving."
+        )
+        {
+            node,
+        };
+        return OperationCommand.Create(shell, command, parsed =>
+            new(
+                OperationCommand.NewRequest(OperationKind.Snapshot, $"snapshot {parsed.GetValue(node)}") with
                 {
-                    Id = Guid.NewGuid(),
-                    Kind = OperationKind.Snapshot,
                     Node = parsed.GetValue(node),
-                    Who = Shell.Operator,
-                    Title = $"snapshot {parsed.GetValue(node)}",
-                };
-                return new OperationRunner(shell, options, parsed).RunAsync(request, isAgreed: false, Describe, cancellation);
-            }
+                },
+                Describe
+            )
         );
-        return command;
     }
 
     private static string Describe(OperationReport report)

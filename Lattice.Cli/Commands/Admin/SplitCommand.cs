@@ -12,41 +12,26 @@ internal static class SplitCommand
     {
         var group = new Argument<uint>("GROUP") { Description = "Number of the data group, as in 'lattice status'" };
         var at = new Option<int?>("--at") { Description = "First slot that moves. By default, half of the slots move." };
-        var options = new OperationOptions();
-        Command command = options.On(
-            new Command(
-                "split",
-                "Splits a data group: moves half of its slots to another group, while clients read and write. The other group is new, "
-                    + "or one without slots."
-            )
+        var command = new Command(
+            "split",
+            "Splits a data group: moves half of its slots to another group, while clients read and write. The other group is new, "
+                + "or one without slots."
+        )
+        {
+            group,
+            at,
+        };
+        return OperationCommand.Create(shell, command, parsed =>
+        {
+            uint id = parsed.GetValue(group);
+            int? slot = parsed.GetValue(at);
+            string option = slot is null ? "" : string.Create(CultureInfo.InvariantCulture, $" --at {slot}");
+            OperationRequest request = OperationCommand.NewRequest(OperationKind.SplitGroup, $"split {id}{option}") with
             {
-                group,
-                at,
-            }
-        );
-        command.SetAction(
-            (parsed, cancellation) =>
-            {
-                uint id = parsed.GetValue(group);
-                int? slot = parsed.GetValue(at);
-                string option = slot is null ? "" : string.Create(CultureInfo.InvariantCulture, $" --at {slot}");
-                var request = new OperationRequest
-                {
-                    Id = Guid.NewGuid(),
-                    Kind = OperationKind.SplitGroup,
-                    Group = id,
-                    Slot = slot,
-                    Who = Shell.Operator,
-                    Title = string.Create(CultureInfo.InvariantCulture, $"split {id}{option}"),
-                };
-                return new OperationRunner(shell, options, parsed).RunAsync(
-                    request,
-                    isAgreed: false,
-                    _ => string.Create(CultureInfo.InvariantCulture, $"Group {id} is split."),
-                    cancellation
-                );
-            }
-        );
-        return command;
+                Group = id,
+                Slot = slot,
+            };
+            return new(request, _ => $"Group {id} is split.");
+        });
     }
 }

@@ -65,14 +65,13 @@ internal static class TraceCommand
                 ClusterLocation location = ClusterLocator.Of(shell).Locate(parsed.GetValue(config));
                 int? only = TryNode(parsed.GetValue(node), out int id) ? id : null;
                 TraceStory story = await AskAsync(
-                        location,
-                        only,
-                        parsed.GetValue(group),
-                        parsed.GetValue(last),
-                        TimeSpan.FromSeconds(parsed.GetValue(timeout)),
-                        cancellation
-                    )
-                    .ConfigureAwait(false);
+                    location,
+                    only,
+                    parsed.GetValue(group),
+                    parsed.GetValue(last),
+                    TimeSpan.FromSeconds(parsed.GetValue(timeout)),
+                    cancellation
+                );
                 if (only is not null && !story.Nodes[0].Reachable)
                 {
                     throw new CommandFailedException(
@@ -82,7 +81,7 @@ internal static class TraceCommand
                     );
                 }
 
-                await WriteAsync(shell, story, parsed.GetValue(json)).ConfigureAwait(false);
+                await WriteAsync(shell, story, parsed.GetValue(json));
                 return ExitCodes.Success;
             }
         );
@@ -98,32 +97,27 @@ internal static class TraceCommand
         CancellationToken cancellation
     )
     {
-        ClusterConnection connection = await ClusterConnection.OpenAsync(location, timeout, cancellation).ConfigureAwait(false);
-        await using (connection.ConfigureAwait(false))
+        await using ClusterConnection connection = await ClusterConnection.OpenAsync(location, timeout, cancellation);
+        try
         {
-            try
-            {
-                return await connection.Administration.TraceAsync(node, group, last, NodeTimeoutMs, cancellation).ConfigureAwait(false);
-            }
-            catch (LatticeUnavailableException e)
-            {
-                throw new CommandFailedException(ExitCodes.Unavailable, ClusterConnection.DescribeFailure(location), e);
-            }
+            return await connection.Administration.TraceAsync(node, group, last, NodeTimeoutMs, cancellation);
+        }
+        catch (LatticeUnavailableException e)
+        {
+            throw new CommandFailedException(ExitCodes.Unavailable, ClusterConnection.DescribeFailure(location), e);
         }
     }
 
     private static async Task WriteAsync(Shell shell, TraceStory story, bool json)
     {
-        await shell
-            .Out.WriteAsync(
-                json
-                    ? JsonSerializer.Serialize(TraceReport.Of(story), CliJson.Indented.TraceReport) + Environment.NewLine
-                    : TraceReport.Text(story)
-            )
-            .ConfigureAwait(false);
+        await shell.Out.WriteAsync(
+            json
+                ? JsonSerializer.Serialize(TraceReport.Of(story), CliJson.Indented.TraceReport) + Environment.NewLine
+                : TraceReport.Text(story)
+        );
         foreach (TracedNode silent in story.Nodes.Where(n => !n.Reachable))
         {
-            await shell.Error.WriteLineAsync($"lattice: Node {silent.Node} did not answer. Its events are missing.").ConfigureAwait(false);
+            await shell.Error.WriteLineAsync($"lattice: Node {silent.Node} did not answer. Its events are missing.");
         }
     }
 

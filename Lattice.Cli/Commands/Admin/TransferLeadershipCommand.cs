@@ -16,38 +16,27 @@ internal static class TransferLeadershipCommand
     {
         Argument<int> node = CommonOptions.Node<int>("Id of the new leader");
         var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation of a forced election, which may lose writes" };
-        var options = new OperationOptions();
-        Command command = options.On(
-            new Command(
-                "transfer-leadership",
-                "Makes node N the leader of all groups until 'balance-leaders'. If groups have lost their majority, "
-                    + "offers a forced election and says what may be lost."
-            )
+        var command = new Command(
+            "transfer-leadership",
+            "Makes node N the leader of all groups until 'balance-leaders'. If groups have lost their majority, "
+                + "offers a forced election and says what may be lost."
+        )
+        {
+            node,
+            yes,
+        };
+        return OperationCommand.Create(shell, command, parsed =>
+        {
+            int id = parsed.GetValue(node);
+            OperationRequest request = OperationCommand.NewRequest(OperationKind.TransferLeadership, $"transfer-leadership {id}") with
             {
-                node,
-                yes,
-            }
-        );
-        command.SetAction(
-            (parsed, cancellation) =>
-            {
-                int id = parsed.GetValue(node);
-                var request = new OperationRequest
-                {
-                    Id = Guid.NewGuid(),
-                    Kind = OperationKind.TransferLeadership,
-                    Node = id,
-                    Who = Shell.Operator,
-                    Title = string.Create(CultureInfo.InvariantCulture, $"transfer-leadership {id}"),
-                };
-                return new OperationRunner(shell, options, parsed).RunAsync(
-                    request,
-                    parsed.GetValue(yes),
-                    _ => $"Node {id} leads all groups. This lasts until 'lattice admin balance-leaders'.",
-                    cancellation
-                );
-            }
-        );
-        return command;
+                Node = id,
+            };
+            return new(
+                request,
+                _ => $"Node {id} leads all groups. This lasts until 'lattice admin balance-leaders'.",
+                parsed.GetValue(yes)
+            );
+        });
     }
 }

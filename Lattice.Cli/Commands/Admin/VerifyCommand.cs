@@ -53,36 +53,33 @@ internal static class VerifyCommand
         CancellationToken cancellation
     )
     {
-        ClusterConnection connection = await ClusterConnection.OpenAsync(location, timeout, cancellation).ConfigureAwait(false);
-        await using (connection.ConfigureAwait(false))
+        await using ClusterConnection connection = await ClusterConnection.OpenAsync(location, timeout, cancellation);
+        var poll = new RetryTimer(TimeProvider.System, Timeout.InfiniteTimeSpan, cancellation);
+        VerifyProgress begun = await connection.Administration.VerifyAsync(node, begin: true, cancellation);
+        var progress = new TransferProgress(shell, $"Verifying node {node}");
+        VerifyProgress now = begun;
+        while (now.Failure is null && now.Difference is null && now.Completed < begun.Round)
         {
-            var poll = new RetryTimer(TimeProvider.System, Timeout.InfiniteTimeSpan, cancellation);
-            VerifyProgress begun = await connection.Administration.VerifyAsync(node, begin: true, cancellation).ConfigureAwait(false);
-            var progress = new TransferProgress(shell, $"Verifying node {node}");
-            VerifyProgress now = begun;
-            while (now.Failure is null && now.Difference is null && now.Completed < begun.Round)
-            {
-                await poll.NextAsync().ConfigureAwait(false);
-                now = await connection.Administration.VerifyAsync(node, begin: false, cancellation).ConfigureAwait(false);
-                progress.Report(now.Bytes, now.Part.Length > 0 ? $"{now.Part} ({now.PartsDone + 1} of {now.Parts})" : "");
-            }
-
-            progress.Done();
-            if (now.Failure is { } failure)
-            {
-                throw new CommandFailedException(
-                    ExitCodes.Unavailable,
-                    begun.Failure is null
-                        ? $"Node {node} stopped answering during the verification. If it found a difference, it has stopped; "
-                            + $"see its log. {failure}"
-                        : $"Nothing was verified. {failure}"
-                );
-            }
-
-            var report = new VerifyReport(node, now.Difference is null, now.Difference, now.Bytes, poll.Elapsed.TotalSeconds);
-            await PrintAsync(shell, report, json).ConfigureAwait(false);
-            return report.Sound ? ExitCodes.Success : ExitCodes.Negative;
+            await poll.NextAsync();
+            now = await connection.Administration.VerifyAsync(node, begin: false, cancellation);
+            progress.Report(now.Bytes, now.Part.Length > 0 ? $"{now.Part} ({now.PartsDone + 1} of {now.Parts})" : "");
         }
+
+        progress.Done();
+        if (now.Failure is { } failure)
+        {
+            throw new CommandFailedException(
+                ExitCodes.Unavailable,
+                begun.Failure is null
+                    ? $"Node {node} stopped answering during the verification. If it found a difference, it has stopped; "
+                        + $"see its log. {failure}"
+                    : $"Nothing was verified. {failure}"
+            );
+        }
+
+        var report = new VerifyReport(node, now.Difference is null, now.Difference, now.Bytes, poll.Elapsed.TotalSeconds);
+        await PrintAsync(shell, report, json);
+        return report.Sound ? ExitCodes.Success : ExitCodes.Negative;
     }
 
     private static async Task PrintAsync(Shell shell, VerifyReport report, bool json)
@@ -96,7 +93,7 @@ internal static class VerifyCommand
                 CultureInfo.InvariantCulture,
                 $"Node {report.Node} has correct data: {HumanText.Bytes(report.Bytes)} read and checked in {report.Seconds:0.0} s."
             );
-        await shell.Out.WriteLineAsync(text).ConfigureAwait(false);
+        await shell.Out.WriteLineAsync(text);
     }
 }
 
