@@ -4,8 +4,6 @@ using Lattice.Grains;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Changes;
 using Lattice.Protocol.Threading;
-using Polly;
-using Polly.Retry;
 
 namespace Lattice.Client.Groups;
 
@@ -13,7 +11,7 @@ namespace Lattice.Client.Groups;
 /// Sends a call to a group through any working gateway. An attempt that times out is retried through another gateway. This is
 /// safe for writes, because the group's session table deduplicates them.
 /// </summary>
-internal sealed class GroupRouter
+internal sealed class GroupRouter(Func<int, IGateway?, IGateway?> choose, LatticeClientOptions options)
 {
     // The shard's own timeout is shorter, so that a group without a leader is distinguished from a hung node.
     private const double ShardShareOfAttempt = 0.8;
@@ -27,31 +25,7 @@ internal sealed class GroupRouter
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(250);
 
-    private readonly Func<int, IGateway?, IGateway?> _choose;
-    private readonly LatticeClientOptions _options;
-    private readonly ResiliencePipeline<ShardReply> _retries;
     private readonly ConcurrentDictionary<uint, int> _leaders = new();
-
-    public GroupRouter(Func<int, IGateway?, IGateway?> choose, LatticeClientOptions options)
-    {
-        _choose = choose;
-        _options = options;
-        _retries = new ResiliencePipelineBuilder<ShardReply> { TimeProvider = options.Runtime.Time }
-            .AddRetry(
-                new RetryStrategyOptions<ShardReply>
-                {
-                    // The request's deadline cancels the pipeline.
-                    MaxRetryAttempts = int.MaxValue,
-                    BackoffType = DelayBackoffType.Exponential,
-                    UseJitter = true,
-                    Randomizer = options.Runtime.NextJitter,
-                    Delay = FirstPause,
-                    MaxDelay = LongestPause,
-                    ShouldHandle = arguments => new ValueTask<bool>(arguments.Outcome.Result is { } reply && IsRetryable(reply.Status)),
-                }
-            )
-            .Build();
-    }
 
     /// <summary>Called when a node does not know a group. After a restore of the cluster, the shard map may have fewer groups.</summary>
     public Action? OnUnknownGroup { get; init; }
@@ -67,17 +41,25 @@ internal sealed class GroupRouter
     )
     {
         within = consistency is null && within > LongestWrite ? LongestWrite : within;
-        using CancellationTokenSource deadline = _options.Runtime.Deadline(within > TimeSpan.Zero ? within : TimeSpan.Zero, cancellation);
+        using CancellationTokenSource deadline = options.Runtime.Deadline(within > TimeSpan.Zero ? within : TimeSpan.Zero, cancellation);
         TimeSpan wait = consistency is not null && ChangeQuery.Waits(payload.Span) ? 1.5 * LongPoll : TimeSpan.Zero;
-        var attempt = new Attempt(new AttemptTimeout(_options.AttemptTimeout + wait, payload.Length, _options.Runtime));
+        var attempt = new Attempt(new AttemptTimeout(options.AttemptTimeout + wait, payload.Length, options.Runtime));
         try
         {
-            ShardReply reply = await _retries
-                .ExecuteAsync(
-                    async _ => attempt.Last = await TryAsync(group, payload, consistency, attempt, deadline.Token).ConfigureAwait(false),
-                    _options.Runtime.ForDelay(deadline.Token)
-                )
-                .ConfigureAwait(false);
+            ShardReply reply;
+            for (TimeSpan pause = FirstPause; ; pause = 2 * pause < LongestPause ? 2 * pause : LongestPause)
+            {
+                attempt.Last = reply = await TryAsync(group, payload, consistency, attempt, deadline.Token).ConfigureAwait(false);
+                if (!IsRetryable(reply.Status))
+                {
+                    break;
+                }
+
+                // The jitter keeps the clients of a failed leader from returning all at once.
+                TimeSpan jittered = pause * (0.5 + (options.Runtime.NextJitter() / 2));
+                await Task.Delay(jittered, options.Runtime.Time, options.Runtime.ForDelay(deadline.Token)).ConfigureAwait(false);
+            }
+
             if (reply.Status != ShardStatus.Ok)
             {
                 throw Failure(attempt, within, null);
@@ -121,13 +103,13 @@ internal sealed class GroupRouter
             TimeoutMs = (int)(ShardShareOfAttempt * attempt.Time.Current.TotalMilliseconds),
         };
 
-        if (_choose(_leaders.GetValueOrDefault(group), attempt.FailedGateway) is not { } gateway)
+        if (choose(_leaders.GetValueOrDefault(group), attempt.FailedGateway) is not { } gateway)
         {
             return new ShardReply
             {
                 Status = ShardStatus.Unavailable,
                 Message =
-                    $"No gateway is connected ({string.Join(", ", _options.Gateways)}). Check that the nodes run and that "
+                    $"No gateway is connected ({string.Join(", ", options.Gateways)}). Check that the nodes run and that "
                     + "the addresses are right.",
             };
         }
@@ -138,7 +120,7 @@ internal sealed class GroupRouter
 
         // The gateway resets its node id when the connection ends.
         int node = gateway.Node;
-        long sent = _options.Runtime.NowMs;
+        long sent = options.Runtime.NowMs;
         Task<ShardReply>? call = null;
         try
         {
@@ -153,7 +135,7 @@ internal sealed class GroupRouter
                 attempt.FailedGateway = gateway;
             }
 
-            if (reply.Status == ShardStatus.OutcomeUnknown && 2 * (_options.Runtime.NowMs - sent) > request.TimeoutMs)
+            if (reply.Status == ShardStatus.OutcomeUnknown && 2 * (options.Runtime.NowMs - sent) > request.TimeoutMs)
             {
                 // The node gave up waiting for a slow commit.
                 attempt.Time.Extend();
@@ -223,7 +205,7 @@ internal sealed class GroupRouter
         ShardReply? last = attempt.Last;
         string after = inner is null
             ? ""
-            : $" Timed out after {(within == LongestWrite ? within : _options.RequestTimeout).TotalSeconds:0.#} s.";
+            : $" Timed out after {(within == LongestWrite ? within : options.RequestTimeout).TotalSeconds:0.#} s.";
         string message = last?.Message is { Length: > 0 } said ? said : "The request was not answered.";
         if (attempt.MayBeApplied)
         {
