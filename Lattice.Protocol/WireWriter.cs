@@ -44,13 +44,6 @@ internal sealed class WireWriter(int capacity = 256)
     /// <summary>Overwrites four earlier bytes.</summary>
     public void PatchU32(int position, uint value) => BinaryPrimitives.WriteUInt32LittleEndian(_buffer.AsSpan(position, 4), value);
 
-    /// <summary>Discards everything from position <paramref name="length"/> on.</summary>
-    public void CutTo(int length)
-    {
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(length, Length);
-        Length = length;
-    }
-
     public void Clear()
     {
         Length = 0;

@@ -31,18 +31,18 @@ internal sealed class BackupSources(LatticeClient client, string who) : IAsyncDi
 
     /// <summary>Takes the snapshots of one node, or else of the cluster, while transactions and moves are held.</summary>
     public async Task TakeAsync(int? node, TimeSpan timeout, CancellationToken cancellation) =>
-        Doubts = await client
-            .CreateBarrier()
-            .RunAsync(() => OpenAsync(node, timeout, cancellation), timeout, cancellation)
-            .ConfigureAwait(false);
+        Doubts = await client.CreateBarrier().RunAsync(() => OpenAsync(node, timeout, cancellation), timeout, cancellation);
 
     /// <summary>Takes the snapshots in place of earlier ones, and returns their positions.</summary>
     public async Task<IEnumerable<(uint Group, ulong Applied)>> OpenAsync(int? node, TimeSpan timeout, CancellationToken cancellation)
     {
-        await DisposeAsync().ConfigureAwait(false);
+        await DisposeAsync();
         _node = node ?? 0;
-        await (node is null ? OpenClusterAsync(timeout, cancellation) : OpenAsync(_node, groups: null, cancellation)).ConfigureAwait(false);
-        return _sources.SelectMany(source => source.Ticket.Groups).Select(group => (group.Group, group.AppliedIndex));
+        await (node is null ? OpenClusterAsync(timeout, cancellation) : OpenAsync(_node, groups: null, cancellation));
+        return _sources
+            .SelectMany(source => source.Ticket.Groups)
+            .Select(group => (group.Group, group.AppliedIndex))
+            .Concat(First.MissingGroups.Where(_ => _node != 0).Select(group => (group, TransactionBarrier.LeftOut)));
     }
 
     /// <summary>Takes a snapshot of each group on one node. Repeats that until the snapshots have every slot exactly once.</summary>
@@ -51,8 +51,8 @@ internal sealed class BackupSources(LatticeClient client, string who) : IAsyncDi
         var retry = new RetryTimer(client.Runtime.Time, timeout, cancellation);
         while (true)
         {
-            ClusterStatus status = await client.Administration.StatusAsync(StatusTimeoutMs, cancellation).ConfigureAwait(false);
-            await Task.WhenAll(Choose(status).Select(share => OpenAsync(share.Key, [.. share], cancellation))).ConfigureAwait(false);
+            ClusterStatus status = await client.Administration.StatusAsync(StatusTimeoutMs, cancellation);
+            await Task.WhenAll(Choose(status).Select(share => OpenAsync(share.Key, [.. share], cancellation)));
             var coverage = new SlotCoverage(
                 _sources.SelectMany(s => s.Ticket.Groups.Select(group => group.Group).Zip(s.Ticket.Layouts)).ToDictionary()
             );
@@ -73,8 +73,8 @@ internal sealed class BackupSources(LatticeClient client, string who) : IAsyncDi
                 );
             }
 
-            await DisposeAsync().ConfigureAwait(false);
-            await retry.NextAsync().ConfigureAwait(false);
+            await DisposeAsync();
+            await retry.NextAsync();
         }
     }
 
@@ -101,7 +101,7 @@ internal sealed class BackupSources(LatticeClient client, string who) : IAsyncDi
         var file = new SnapshotFileBuilder(info, write);
         foreach (BackupSource source in _sources)
         {
-            await file.AddFileAsync(source.ReadAsync(cancellation), source.Ticket.Groups.Count).ConfigureAwait(false);
+            await file.AddFileAsync(source.ReadAsync(cancellation), source.Ticket.Groups.Count);
         }
 
         file.Finish();
@@ -113,7 +113,7 @@ internal sealed class BackupSources(LatticeClient client, string who) : IAsyncDi
     /// <summary>Ends the backups on the nodes.</summary>
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(_sources.Select(source => source.DisposeAsync().AsTask())).ConfigureAwait(false);
+        await Task.WhenAll(_sources.Select(source => source.DisposeAsync().AsTask()));
         _sources.Clear();
     }
 

@@ -24,6 +24,9 @@ internal enum BackupDoubts
 /// </summary>
 internal sealed class TransactionBarrier(ShardMap map, ClusterWriter writer, GroupRouter router, LatticeClientOptions options)
 {
+    /// <summary>The position of a group that a backup declares as missing.</summary>
+    public const ulong LeftOut = ulong.MaxValue;
+
     // Ends the barrier of a process that has died.
     private static readonly TimeSpan TimeToLive = TimeSpan.FromSeconds(8);
 
@@ -60,8 +63,8 @@ internal sealed class TransactionBarrier(ShardMap map, ClusterWriter writer, Gro
                 if ((isCurrent && (isHeld || id is null)) || options.Runtime.NowMs >= deadline)
                 {
                     taken = [.. (await take().ConfigureAwait(false)).Where(snapshot => snapshot.Group != 0)];
-                    isCurrent = isCurrent && taken.All(snapshot => snapshot.Applied >= required.GetValueOrDefault(snapshot.Group));
-                    hasSeveralGroups = hasTransactions && taken.Length > 1;
+                    isCurrent = isCurrent && required.All(need => taken.Any(has => has.Group == need.Key && has.Applied >= need.Value));
+                    hasSeveralGroups = hasTransactions && taken.Count(snapshot => snapshot.Applied != LeftOut) > 1;
                 }
             }
             finally

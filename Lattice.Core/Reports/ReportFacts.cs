@@ -33,9 +33,6 @@ internal sealed class ReportFacts(DivergenceReport report)
     /// <summary>A deleted record still exists on this replica.</summary>
     public bool HasTooMany => Known.Any(k => k.Own is not null && k.Expected is null);
 
-    /// <summary>State machine and reference model differ in at least one record.</summary>
-    public bool HasEffects => report.Effects.Count > 0 || report.Keys.Count > 0;
-
     public bool VersionsDiffer => Differ(n => n.Version) || Differ(n => n.Build);
 
     public bool LimitsDiffer => Differ(n => n.LimitsHash);

@@ -15,8 +15,6 @@ internal sealed class DigestRing
     /// <summary>First entry of the contiguous range of known digests; 0: none.</summary>
     public ulong First { get; private set; }
 
-    public UInt128 LastDigest => _digests[SlotOf(Last.Index)].Digest;
-
     public void Add(LogPosition entry, UInt128 digest)
     {
         bool follows = entry.Index == Last.Index + 1 && First > 0;

@@ -1,10 +1,12 @@
 using Lattice.Core.Catalog;
+using Lattice.Core.Consensus;
+using Lattice.Core.Hosting;
 using Lattice.Node.Routing;
 
 namespace Lattice.Node.Operations;
 
 /// <summary>Changes the catalog for operations.</summary>
-internal sealed class CatalogStore(SystemRecordStore store)
+internal sealed class CatalogStore(SystemRecordStore store, ReplicaHost host)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
@@ -13,6 +15,14 @@ internal sealed class CatalogStore(SystemRecordStore store)
     /// <exception cref="OperationFailedException">The change is not possible, or was not committed.</exception>
     public async Task ChangeAsync(Func<SystemCatalog, SystemCatalog?> change)
     {
+        // Operations plan and wait with the catalog of their node.
+        if (host.StatusOf(SystemCatalog.Group) is { Role: RaftRole.Removed } or { Configuration.IsEmpty: true })
+        {
+            throw new OperationFailedException(
+                "The node that runs the operations is not a member. Stop or add it ('lattice status' names it), and repeat the command."
+            );
+        }
+
         string? failure;
         try
         {

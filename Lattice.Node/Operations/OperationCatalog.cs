@@ -22,7 +22,7 @@ internal sealed class OperationCatalog(
     private readonly LeadershipMoves _moves = new(observer);
     private readonly MembershipChanges _changes = new(observer);
 
-    private CatalogStore Catalog => new(store);
+    private CatalogStore Catalog => new(store, host);
 
     private PlacementChanges Placement => new(observer, Catalog, time);
 
