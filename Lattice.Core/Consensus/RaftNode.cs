@@ -70,8 +70,8 @@ public sealed class RaftNode
     public IReadOnlyList<RecoveryAnswer> RecoveryAnswers => _core.Recovery.Answers;
 
     /// <summary>
-    /// Whether all nodes agree to a recovery led by this replica, but a majority of the voters has an empty log. These voters may
-    /// have acknowledged entries that are now lost, so the operator has to decide on <see cref="ForceRecovery"/>.
+    /// Whether no node objects to a recovery led by this replica, but a majority of the voters has an empty log, or a voter says that it
+    /// was removed. They may have acknowledged entries that are now lost, so the operator has to decide on <see cref="ForceRecovery"/>.
     /// </summary>
     public bool RecoveryNeedsDecision => _core.Recovery.NeedsDecision;
 

@@ -52,8 +52,8 @@ internal sealed class RecoveryRound(RaftCore core)
     private long _soughtTick = -1;
 
     /// <summary>
-    /// Whether all nodes agreed in the latest round, but a majority of the voters has an empty log. The operator has to decide
-    /// whether to continue with the remaining data.
+    /// Whether no node objected in the latest round, but a majority of the voters has an empty log, or a voter says that it was removed.
+    /// The operator has to decide whether to continue with the remaining data.
     /// </summary>
     public bool NeedsDecision { get; private set; }
 
@@ -185,17 +185,15 @@ internal sealed class RecoveryRound(RaftCore core)
 
     private void CampaignIfAllAgree()
     {
-        foreach (RecoveryAnswer answer in _answers.Values)
+        if (_answers.Values.Any(answer => answer.Kind is not (RecoveryAnswerKind.Agrees or RecoveryAnswerKind.Removed)))
         {
-            // A removed node does not vote.
-            bool hasNoSay = answer.Kind == RecoveryAnswerKind.Removed && !core.Configurations.Latest.IsVoter(answer.Node);
-            if (answer.Kind != RecoveryAnswerKind.Agrees && !hasNoSay)
-            {
-                return;
-            }
+            return;
         }
 
-        NeedsDecision = HasLostAMajority();
+        // A removed node does not vote. If it is a voter here, its data is from before it was added again.
+        NeedsDecision =
+            HasLostAMajority()
+            || _answers.Values.Any(answer => answer.Kind == RecoveryAnswerKind.Removed && core.Configurations.Latest.IsVoter(answer.Node));
         if (!NeedsDecision)
         {
             Campaign();

@@ -177,7 +177,7 @@ internal sealed record ClusterView
         List<NodeStatus> informed = reachable.FindAll(n =>
             !n.Groups.Any(g => g is { Group: SystemCatalog.Group, RaftRole: RaftRole.Removed })
         );
-        string[] problems = [.. informed.SelectMany(n => n.Problems).Concat(AbandonedHistories(reachable, verifiers)).Distinct()];
+        string[] problems = [.. informed.SelectMany(n => n.Problems).Distinct(), .. RestoreProblems.Find(status, verifiers)];
         bool complete =
             problems.Length == 0
             && verifiers.TrueForAll(v => v.OpenIncidents.Count == 0)
@@ -212,38 +212,6 @@ internal sealed record ClusterView
             DataGroups = data.Count,
             Placement = status.Placement is { } placement ? PlacementReport.Of(placement, groups) : null,
         };
-    }
-
-    /// <summary>
-    /// A replica that is no accepted member ignores a leader with an earlier term for ever. Nor can it follow one that lacks entries
-    /// which it had committed seconds ago, or that has other ones in their place.
-    /// </summary>
-    private static IEnumerable<string> AbandonedHistories(List<NodeStatus> nodes, List<VerifierReport> verifiers)
-    {
-        ILookup<uint, GroupStatus> leaders = nodes
-            .SelectMany(n => n.Groups)
-            .Where(g => g.RaftRole is RaftRole.Leader)
-            .ToLookup(g => g.Group);
-        return nodes
-            .Where(n =>
-                n.Groups.Any(g =>
-                    g.RaftRole is RaftRole.Recovering
-                    && leaders[g.Group].MaxBy(l => l.Term) is { } leader
-                    && (IsAhead(g, leader) || Differs(n.Node, g.Group))
-                )
-            )
-            .Select(n =>
-                $"Node {n.Node} cannot join: its data is of a history that the cluster left when it was restored or recovered. "
-                + "Stop it, move its data directory aside, and start it again."
-            );
-
-        bool Differs(int node, uint group) =>
-            verifiers
-                .SelectMany(v => v.OpenIncidents)
-                .Any(i => i.Kind == IncidentKind.Difference && i.Group == group && i.Nodes.Contains(node));
-
-        static bool IsAhead(GroupStatus replica, GroupStatus leader) =>
-            replica.Term > leader.Term ? replica.Leader == 0 : replica.EarlierCommit > leader.LastIndex;
     }
 
     /// <summary>Returns the lower median of the nodes' clocks, as the reference.</summary>

@@ -38,8 +38,7 @@ internal sealed class NodeProblems(
         foreach (IGrouping<uint, int> slots in host.FindUnservedSlots())
         {
             yield return $"No group serves {slots.Count()} slots between {slots.Min()} and {slots.Max()}: group {slots.Key} was restored "
-                + "from before they moved to it. Restore all nodes from one file of 'lattice backup --cluster', or copy the records of "
-                + "each node's backup into a new cluster with 'lattice restore prefix', oldest first.";
+                + $"from before they moved to it. {RestoreProblems.Remedy}";
         }
 
         if (etcd.Damage is { } damage)
@@ -57,8 +56,8 @@ internal sealed class NodeProblems(
 
         if (leaderless.Any(replica => replica.NeedsDecision))
         {
-            yield return "The recovery waits for a decision, because most nodes have lost their data. "
-                + "'lattice admin transfer-leadership N' shows the possible loss and lets the cluster continue.";
+            yield return "The recovery waits for a decision, because most nodes have lost their data, or a member was restored from "
+                + "before it was added again. 'lattice admin transfer-leadership N' shows the possible loss and lets the cluster continue.";
         }
     }
 }

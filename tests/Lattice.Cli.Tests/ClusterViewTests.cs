@@ -28,6 +28,47 @@ public sealed class ClusterViewTests
         Assert.Equal(["Leader", "Follower", "Follower"], view.Nodes.Select(n => n.RoleText));
     }
 
+    [Theory]
+    [InlineData(0UL, true)]
+    [InlineData(7UL, false)]
+    public void A_group_of_which_no_node_has_data_is_reported(ulong lastOfNode3, bool isReported)
+    {
+        ClusterStatus status = Statuses.Healthy() with
+        {
+            Placement = new ClusterPlacement
+            {
+                Groups =
+                [
+                    new GroupPlacement
+                    {
+                        Group = 1,
+                        Nodes = [1, 2, 3],
+                        Slots = 16384,
+                    },
+                ],
+            },
+        };
+        foreach (int node in (int[])[1, 2, 3])
+        {
+            status = status.With(node, g => g with { Role = "Recovering", Leader = 0, LastIndex = node == 3 ? lastOfNode3 : 0 });
+        }
+
+        Assert.Equal(
+            isReported,
+            ClusterView.Of(status).Problems.Any(p => p.Contains("no node has data of group 1", StringComparison.Ordinal))
+        );
+    }
+
+    [Theory]
+    [InlineData("Follower", 1)]
+    [InlineData("Removed", 0)]
+    public void The_findings_of_a_removed_node_are_left_out(string role, int problems)
+    {
+        NodeStatus third = Statuses.Node(3, role) with { Problems = ["Node 1 has the data of another cluster."] };
+
+        Assert.Equal(problems, ClusterView.Of(Statuses.Of(Statuses.Node(1, "Follower"), Statuses.Node(2, "Leader"), third)).Problems.Count);
+    }
+
     [Fact]
     public void A_few_entries_of_lag_under_load_are_healthy()
     {

@@ -136,20 +136,22 @@ internal sealed class NodeRun
         SetOneClockWrong();
         _cluster.StartAll();
 
-        // 'lattice restore' says of a partial backup that it cannot restore the cluster.
+        // 'lattice restore' says of a partial backup that it cannot restore the cluster. Backups of different ages may disagree about a
+        // move of slots, which the status has to say.
         bool isWhole = chosen.All(backup => backup.IsWhole);
+        bool isOneFile = chosen.Distinct().Count() == 1;
         bool isHealthy = false;
         _cluster.Await("the restore", async () =>
             isHealthy = await _repairs.RunAsync(view =>
-                !isWhole && view.Problems.Any(p => p.StartsWith("No group serves", StringComparison.Ordinal))
+                !isOneFile && view.Problems.Any(p => p.StartsWith("No group serves", StringComparison.Ordinal))
             )
         );
         string kind =
             !isWhole ? "partial backups"
-            : chosen.Distinct().Count() == 1 ? "one backup"
+            : isOneFile ? "one backup"
             : "several backups";
         _cluster.Coverage.Count($"restores: from {kind}{(isHealthy ? "" : ", slots reported as missing")}");
-        if (isWhole)
+        if (isWhole && isHealthy)
         {
             Check([.. chosen.Select(backup => backup.Period)], $"After a restore from {kind}");
         }
@@ -158,7 +160,7 @@ internal sealed class NodeRun
             SlotCheck.Run(_cluster);
         }
 
-        return isWhole;
+        return isWhole && isHealthy;
     }
 
     /// <summary>One file for all nodes, or for each node one of its own, of any age.</summary>

@@ -340,6 +340,19 @@ public sealed class TransactionTests
             Assert.True((await BackUpAsync(() => Task.CompletedTask, TimeSpan.FromSeconds(10))).HasFlag(BackupDoubts.Outdated));
         });
 
+    [Theory]
+    [InlineData(false, BackupDoubts.Outdated)]
+    [InlineData(true, BackupDoubts.None)]
+    internal void A_backup_without_a_group_is_outdated_unless_it_declares_that(bool declares, BackupDoubts doubts) =>
+        _s.Run(async () =>
+        {
+            await _s.Client.ExecuteAsync(IncrementAll);
+            IEnumerable<uint> others = declares ? _s.Cluster.Catalog.Groups.Select(group => group.Id).Skip(1) : [];
+            IEnumerable<(uint, ulong)> taken = [(1, 1_000_000), .. others.Select(group => (group, TransactionBarrier.LeftOut))];
+
+            Assert.Equal(doubts, await _s.Client.CreateBarrier().RunAsync(() => Task.FromResult(taken), TimeSpan.Zero, default));
+        });
+
     private bool HasBarrier() => _s.Cluster.Machines.Any(m => m.Process!.Core.Find(1)!.Loop.State.Records.Read(SystemKeys.Barrier).Exists);
 
     private ReadOnlyMemory<byte> KeyOf(uint group) =>

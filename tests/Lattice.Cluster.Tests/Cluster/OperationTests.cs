@@ -1,7 +1,12 @@
 using System.Globalization;
 using Lattice.Client;
+using Lattice.Core.Consensus;
+using Lattice.Core.Hosting;
 using Lattice.Grains;
+using Lattice.Node.Backup;
 using Lattice.Node.Operations;
+using Lattice.Node.Routing;
+using Lattice.Node.Status;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Cluster.Tests.Cluster;
@@ -99,7 +104,38 @@ public sealed class OperationTests
     }
 
     [Fact]
-    [Trait("Share", "Full")]
+    [Full(Part.Membership)]
+    public async Task A_removed_node_is_not_ready_and_changes_no_catalog()
+    {
+        await using var cluster = new InProcessCluster();
+        await cluster.StartAsync();
+        await cluster.WaitUntilLedAsync();
+        await using LatticeClient client = await cluster.ConnectAsync(1, 2);
+        ReplicaHost host = cluster[3].Host;
+        var readiness = new Readiness(host, TimeProvider.System);
+        await Eventually.HoldsAsync(readiness.FindObstacleAsync, obstacle => obstacle is null, Timeout, "node 3 is ready");
+        var catalog = new CatalogStore(cluster[3].Services.GetRequiredService<SystemRecordStore>(), host);
+
+        await EndAsync(client, await BeginAsync(client, OperationKind.RemoveNode, "", node: 3));
+
+        await Eventually.HoldsAsync(() => host.StatusOf(0)!.Role == RaftRole.Removed, Timeout, "node 3 knows of its removal");
+        Assert.NotNull(await readiness.FindObstacleAsync());
+        OperationFailedException refusal = await Assert.ThrowsAsync<OperationFailedException>(() => catalog.ChangeAsync(_ => null));
+        Assert.Contains("not a member", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_node_without_data_gives_no_backup()
+    {
+        await using var cluster = new InProcessCluster();
+        await cluster.StartAsync(1);
+
+        BackupTicket ticket = await cluster[1].Services.GetRequiredService<BackupService>().OpenAsync(Guid.NewGuid(), "anna", null);
+
+        Assert.StartsWith("Node 1 has no data yet.", ticket.Refusal, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Cancelled_operations_leave_a_node_in_all_groups_or_in_none()
     {
         await using var cluster = new InProcessCluster();

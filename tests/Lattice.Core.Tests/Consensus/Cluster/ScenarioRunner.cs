@@ -408,6 +408,11 @@ internal sealed class ScenarioRunner
                     Line($"{answer.Node}/{answer.Incarnation} {answer.Kind} at {answer.Last.Index}/{answer.Last.Term}");
                 }
 
+                if (Node(words[0]).Raft.RecoveryNeedsDecision)
+                {
+                    Line("the operator has to decide");
+                }
+
                 break;
         }
     }

@@ -1,0 +1,57 @@
+using Lattice.Core.Consensus;
+
+namespace Lattice.Node.Status;
+
+/// <summary>Results of a restore that no node can see by itself.</summary>
+internal static class RestoreProblems
+{
+    public const string Remedy =
+        "Restore all nodes from one file of 'lattice backup --cluster', or copy the records of each node's backup into a new cluster with "
+        + "'lattice restore prefix', oldest first.";
+
+    public static IEnumerable<string> Find(ClusterStatus status, List<VerifierReport> verifiers)
+    {
+        List<NodeStatus> nodes = [.. status.Nodes.Where(n => n.Reachable)];
+        return AbandonedHistories(nodes, verifiers)
+            .Concat(
+                from placed in status.Placement?.Groups ?? []
+                let replicas = nodes.SelectMany(n => n.Groups).Where(g => g.Group == placed.Group).ToList()
+                where placed.Slots > 0 && replicas.Count >= Math.Max(1, placed.Nodes.Count) && nodes.Count == status.Nodes.Count
+                where replicas.TrueForAll(g => g is { RaftRole: RaftRole.Recovering, LastIndex: 0 })
+                select $"No group serves {placed.Slots} slots: no node has data of group {placed.Group}. Its nodes were emptied, or restored "
+                    + $"from before they had it. {Remedy}"
+            );
+    }
+
+    /// <summary>
+    /// A replica that is no accepted member ignores a leader with an earlier term for ever. Nor can it follow one that lacks entries
+    /// which it had committed seconds ago, or that has other ones in their place.
+    /// </summary>
+    private static IEnumerable<string> AbandonedHistories(List<NodeStatus> nodes, List<VerifierReport> verifiers)
+    {
+        ILookup<uint, GroupStatus> leaders = nodes
+            .SelectMany(n => n.Groups)
+            .Where(g => g.RaftRole is RaftRole.Leader)
+            .ToLookup(g => g.Group);
+        return nodes
+            .Where(n =>
+                n.Groups.Any(g =>
+                    g.RaftRole is RaftRole.Recovering
+                    && leaders[g.Group].MaxBy(l => l.Term) is { } leader
+                    && (IsAhead(g, leader) || Differs(n.Node, g.Group))
+                )
+            )
+            .Select(n =>
+                $"Node {n.Node} cannot join: its data is of a history that the cluster left when it was restored or recovered. "
+                + "Stop it, move its data directory aside, and start it again."
+            );
+
+        bool Differs(int node, uint group) =>
+            verifiers
+                .SelectMany(v => v.OpenIncidents)
+                .Any(i => i.Kind == IncidentKind.Difference && i.Group == group && i.Nodes.Contains(node));
+
+        static bool IsAhead(GroupStatus replica, GroupStatus leader) =>
+            replica.Term > leader.Term ? replica.Leader == 0 : replica.EarlierCommit > leader.LastIndex;
+    }
+}
