@@ -35,7 +35,7 @@ public static class AspireLatticeExtensions
     /// <param name="name">Name of the connection string and key of the client, for <c>[FromKeyedServices("orders")]</c>.</param>
     /// <param name="configureSettings">Changes the settings after they were read from the configuration.</param>
     /// <param name="configureOptions">Changes the client's options after they were read from the configuration.</param>
-    /// <inheritdoc cref="AddLatticeClient"/>
+    /// <inheritdoc cref="AddLatticeClient" path="/remarks|/exception"/>
     public static void AddKeyedLatticeClient(
         this IHostApplicationBuilder builder,
         string name,

@@ -11,7 +11,11 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        options: ["", "--corrupt"]
+        include:
+          - project: Lattice.Simulation
+          - project: Lattice.Simulation
+            options: --corrupt
+          - project: Lattice.NodeSimulation
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     steps:
@@ -21,5 +25,5 @@ jobs:
           global-json-file: global.json
       # Each run continues after the seeds of the one before. The output names the command that replays a failed seed.
       - run: >-
-          dotnet run -c Release --project tests/Lattice.Simulation --
+          dotnet run -c Release --project tests/${{ matrix.project }} --
           --seeds 5000 --start $((10000000 + GITHUB_RUN_NUMBER * 5000)) --all ${{ matrix.options }}

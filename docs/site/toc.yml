@@ -1,0 +1,4 @@
+- { name: Overview, href: ../../README.md }
+- { name: Manual, href: ../README.md }
+- { name: API, href: ../../artifacts/api/Lattice.Client.yml }
+- { name: Changelog, href: ../../CHANGELOG.md }

@@ -1,0 +1,35 @@
+- { name: All pages, href: README.md }
+- { name: Getting started, href: getting-started.md }
+- { name: Comparison, href: comparison.md }
+- { name: Limits and sizing, href: limits.md }
+- { name: Performance, href: performance.md }
+- name: Develop an application
+  items:
+    - { name: Client, href: client.md }
+    - { name: Orleans, href: orleans.md }
+    - { name: Aspire, href: aspire.md }
+    - { name: Etcd's API, href: etcd.md }
+    - { name: Data model, href: data-model.md }
+    - { name: Verification, href: verification.md }
+    - { name: Import and export, href: import-export.md }
+- name: Operate a cluster
+  items:
+    - { name: Deployment, href: deployment.md }
+    - { name: Access, href: operations/security.md }
+    - { name: Configuration, href: configuration.md }
+    - { name: Command line, href: cli.md }
+    - { name: Monitoring, href: monitoring.md }
+    - { name: Metrics, href: metrics.md }
+    - { name: Status page, href: page.md }
+    - { name: Operations, href: operations/README.md }
+    - { name: Scale out, href: operations/scaling.md }
+    - { name: Software update, href: operations/software-update.md }
+    - { name: Upgrades, href: upgrades.md }
+- name: Work on Lattice itself
+  items:
+    - { name: Contributing, href: ../CONTRIBUTING.md }
+    - { name: Architecture, href: internals/architecture.md }
+    - { name: Transactions, href: internals/transactions.md }
+    - { name: Watches, href: internals/watches.md }
+    - { name: Wire formats, href: internals/wire-format.md }
+    - { name: State format, href: internals/state-format.md }
