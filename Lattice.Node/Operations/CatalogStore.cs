@@ -5,18 +5,26 @@ using Lattice.Node.Routing;
 
 namespace Lattice.Node.Operations;
 
-/// <summary>Changes the catalog for operations.</summary>
+/// <summary>Reads and changes the catalog for operations.</summary>
 internal sealed class CatalogStore(SystemRecordStore store, ReplicaHost host)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
+
+    // The admin grain may run on a node that was removed, or has not joined yet.
+    private bool IsOutside => host.StatusOf(SystemCatalog.Group) is { Role: RaftRole.Removed } or { Configuration.IsEmpty: true };
+
+    /// <summary>Returns the catalog of this node, or that of the leader if this node does not follow it.</summary>
+    public async ValueTask<SystemCatalog> GetAsync(TimeSpan within) =>
+        IsOutside && await store.ReadAsync(SystemCatalog.Key, within) is { Value.IsEmpty: false } stored
+            ? SystemCatalog.Decode(stored.Value.Span)
+            : host.Catalog;
 
     /// <summary>Changes the catalog, and waits until this node has applied the change.</summary>
     /// <param name="change">Returns the new catalog; null if nothing changes. May be called again, also with its own result.</param>
     /// <exception cref="OperationFailedException">The change is not possible, or was not committed.</exception>
     public async Task ChangeAsync(Func<SystemCatalog, SystemCatalog?> change)
     {
-        // Operations plan and wait with the catalog of their node.
-        if (host.StatusOf(SystemCatalog.Group) is { Role: RaftRole.Removed } or { Configuration.IsEmpty: true })
+        if (IsOutside)
         {
             throw new OperationFailedException(
                 "The node that runs the operations is not a member. Stop or add it ('lattice status' names it), and repeat the command."

@@ -1,4 +1,3 @@
-using Lattice.Core.Hosting;
 using Lattice.Node.Hosting;
 using Lattice.Node.Peers;
 using Lattice.Protocol.Peers;
@@ -7,7 +6,7 @@ using Lattice.Protocol.Threading;
 namespace Lattice.Node.Operations;
 
 /// <summary>Queries all nodes for their membership, and calls them.</summary>
-internal sealed class ClusterObserver(PeerDirectory peers, ReplicaHost host, TimeProvider time)
+internal sealed class ClusterObserver(PeerDirectory peers, CatalogStore catalog, TimeProvider time)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(700);
 
@@ -17,7 +16,7 @@ internal sealed class ClusterObserver(PeerDirectory peers, ReplicaHost host, Tim
         NodeMembership?[] answers = await Task.WhenAll(
             peers.Known.Select(known => peers.AskOperatorAsync(known.Node, static node => node.Membership(), Timeout))
         );
-        return new ClusterSnapshot(answers.OfType<NodeMembership>(), host.Catalog);
+        return new ClusterSnapshot(answers.OfType<NodeMembership>(), await catalog.GetAsync(Timeout));
     }
 
     /// <summary>Takes snapshots until a condition holds.</summary>

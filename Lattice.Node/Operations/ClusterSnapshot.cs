@@ -30,7 +30,7 @@ internal sealed class ClusterSnapshot
         ];
     }
 
-    /// <summary>The catalog, as this node has applied it.</summary>
+    /// <summary>The catalog (<see cref="CatalogStore.GetAsync"/>).</summary>
     public SystemCatalog Catalog { get; }
 
     /// <summary>The nodes that responded.</summary>

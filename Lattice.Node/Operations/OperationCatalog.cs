@@ -10,7 +10,7 @@ internal sealed class OperationCatalog(
     PeerDirectory peers,
     ClusterObserver observer,
     ReplicaHost host,
-    SystemRecordStore store,
+    CatalogStore catalog,
     HomeSessions sessions,
     MajorityRecovery recovery,
     TimeProvider time
@@ -22,9 +22,7 @@ internal sealed class OperationCatalog(
     private readonly LeadershipMoves _moves = new(observer);
     private readonly MembershipChanges _changes = new(observer);
 
-    private CatalogStore Catalog => new(store, host);
-
-    private PlacementChanges Placement => new(observer, Catalog, time);
+    private PlacementChanges Placement => new(observer, catalog, time);
 
     /// <summary>
     /// The resource that a split, merge or rebalancing locks. Those of the balancer never block an operator: they change the catalog
@@ -55,14 +53,14 @@ internal sealed class OperationCatalog(
                 request,
                 observer,
                 host,
-                Catalog,
+                catalog,
                 sessions,
                 time
             ),
-            OperationKind.MoveGroup => new MoveGroupOperation(request, observer, Catalog, Placement),
-            OperationKind.Rebalance => new RebalanceOperation(request, observer, Catalog, Placement),
-            OperationKind.PauseBalancing => new PauseBalancingOperation(pause: true, observer, Catalog),
-            OperationKind.ResumeBalancing => new PauseBalancingOperation(pause: false, observer, Catalog),
+            OperationKind.MoveGroup => new MoveGroupOperation(request, observer, catalog, Placement),
+            OperationKind.Rebalance => new RebalanceOperation(request, observer, catalog, Placement),
+            OperationKind.PauseBalancing => new PauseBalancingOperation(pause: true, observer, catalog),
+            OperationKind.ResumeBalancing => new PauseBalancingOperation(pause: false, observer, catalog),
             OperationKind.AddNode => new AddNodeOperation(request, observer, _changes, Placement, Removal(request), time),
             _ => null,
         };

@@ -7,6 +7,7 @@ internal static class OperationServices
     public static IServiceCollection AddOperations(this IServiceCollection services) =>
         services
             .AddSingleton<NodeTaskRunner>()
+            .AddSingleton<CatalogStore>()
             .AddSingleton<ClusterObserver>()
             .AddSingleton<MajorityRecovery>()
             .AddSingleton<OperationCatalog>()

@@ -114,7 +114,7 @@ public sealed class OperationTests
         ReplicaHost host = cluster[3].Host;
         var readiness = new Readiness(host, TimeProvider.System);
         await Eventually.HoldsAsync(readiness.FindObstacleAsync, obstacle => obstacle is null, Timeout, "node 3 is ready");
-        var catalog = new CatalogStore(cluster[3].Services.GetRequiredService<SystemRecordStore>(), host);
+        CatalogStore catalog = cluster[3].Services.GetRequiredService<CatalogStore>();
 
         await EndAsync(client, await BeginAsync(client, OperationKind.RemoveNode, "", node: 3));
 
