@@ -24,6 +24,7 @@ public enum ProgressState : byte
 /// Whether the member was heard within an election timeout (longer in a quiescent group) and is not reported as down.
 /// </param>
 /// <param name="Inflight">Number of in-flight appends.</param>
+/// <param name="HasOtherHistory">Whether the member has acknowledged an entry that the leader's log does not have.</param>
 public readonly record struct PeerProgress(
     int Node,
     ulong Incarnation,
@@ -32,5 +33,6 @@ public readonly record struct PeerProgress(
     ulong Match,
     ulong Next,
     bool RecentActive,
-    int Inflight
+    int Inflight,
+    bool HasOtherHistory
 );

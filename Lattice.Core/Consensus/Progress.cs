@@ -41,10 +41,12 @@ internal sealed class Progress(Member member, bool isVoter, ulong next, long tic
     /// <summary>Send time, in ticks, of the newest answered heartbeat. The lease starts there.</summary>
     public ulong AnsweredTick { get; set; }
 
+    public bool HasOtherHistory { get; set; }
+
     public int InflightCount => _inflights.Count;
 
     public PeerProgress Describe(bool isRecentlyActive) =>
-        new(Member.Node, Member.Incarnation, IsVoter, State, Match, Next, isRecentlyActive, InflightCount);
+        new(Member.Node, Member.Incarnation, IsVoter, State, Match, Next, isRecentlyActive, InflightCount, HasOtherHistory);
 
     /// <summary>Whether flow control allows an append now.</summary>
     public bool CanSend =>

@@ -158,7 +158,8 @@ internal sealed class Replicator
             return;
         }
 
-        if (message.Index > log.LastIndex || (log.TryTerm(message.Index, out ulong term) && term != message.LogTerm))
+        member.HasOtherHistory = message.Index > log.LastIndex || (log.TryTerm(message.Index, out ulong term) && term != message.LogTerm);
+        if (member.HasOtherHistory)
         {
             // The acknowledged entry is not in this log. It belongs to another history and must not count.
             return;

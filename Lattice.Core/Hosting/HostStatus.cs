@@ -56,6 +56,9 @@ public sealed record HostStatus
     /// <summary>Peers that have the data of another cluster.</summary>
     public IReadOnlyList<int> Strangers { get; init; } = [];
 
+    /// <summary>Followers of the groups that this node leads, whose logs are of an abandoned history.</summary>
+    public IReadOnlyList<int> NodesWithOtherHistory { get; init; } = [];
+
     /// <summary>Free space on that volume.</summary>
     public required VolumeSpace Volume { get; init; }
 }

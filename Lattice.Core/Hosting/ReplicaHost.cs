@@ -282,6 +282,10 @@ public sealed class ReplicaHost : IAsyncDisposable
             Level = _core.Level,
             ClusterLevel = _core.Records.Level,
             Replicas = [.. _core.Replicas.Select(r => r.Status).OrderBy(s => s.Group)],
+            NodesWithOtherHistory =
+            [
+                .. _core.Replicas.SelectMany(r => r.Counters.Followers).Where(f => f.HasOtherHistory).Select(f => f.Node).Distinct(),
+            ],
             Watchers = _core.Replicas.Sum(r => r.Counters.Watchers),
             HistoryBytes = _core.Replicas.Sum(r => r.Counters.HistoryBytes),
             LogSegments = _core.Log.SegmentCount,

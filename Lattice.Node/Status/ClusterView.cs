@@ -177,7 +177,7 @@ internal sealed record ClusterView
         List<NodeStatus> informed = reachable.FindAll(n =>
             !n.Groups.Any(g => g is { Group: SystemCatalog.Group, RaftRole: RaftRole.Removed })
         );
-        string[] problems = [.. informed.SelectMany(n => n.Problems).Distinct(), .. RestoreProblems.Find(status, verifiers)];
+        string[] problems = [.. informed.SelectMany(n => n.Problems).Union(RestoreProblems.Find(status, verifiers))];
         bool complete =
             problems.Length == 0
             && verifiers.TrueForAll(v => v.OpenIncidents.Count == 0)

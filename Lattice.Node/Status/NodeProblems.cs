@@ -30,6 +30,11 @@ internal sealed class NodeProblems(
                 + "aside and start it again. Otherwise correct the peers in its configuration file.";
         }
 
+        foreach (int other in status.NodesWithOtherHistory)
+        {
+            yield return RestoreProblems.CannotJoin(other);
+        }
+
         foreach (string duplicate in duplicates.Problems)
         {
             yield return duplicate;

@@ -9,6 +9,10 @@ internal static class RestoreProblems
         "Restore all nodes from one file of 'lattice backup --cluster', or copy the records of each node's backup into a new cluster with "
         + "'lattice restore prefix', oldest first.";
 
+    public static string CannotJoin(int node) =>
+        $"Node {node} cannot join: its data is of a history that the cluster left when it was restored or recovered. "
+        + "Stop it, move its data directory aside, and start it again.";
+
     public static IEnumerable<string> Find(ClusterStatus status, List<VerifierReport> verifiers)
     {
         List<NodeStatus> nodes = [.. status.Nodes.Where(n => n.Reachable)];
@@ -41,10 +45,7 @@ internal static class RestoreProblems
                     && (IsAhead(g, leader) || Differs(n.Node, g.Group))
                 )
             )
-            .Select(n =>
-                $"Node {n.Node} cannot join: its data is of a history that the cluster left when it was restored or recovered. "
-                + "Stop it, move its data directory aside, and start it again."
-            );
+            .Select(n => CannotJoin(n.Node));
 
         bool Differs(int node, uint group) =>
             verifiers

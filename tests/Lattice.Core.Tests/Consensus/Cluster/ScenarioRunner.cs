@@ -392,6 +392,11 @@ internal sealed class ScenarioRunner
             case "progress":
                 foreach (PeerProgress peer in Node(words[0]).Raft.Progress)
                 {
+                    if (peer.HasOtherHistory)
+                    {
+                        Line($"{peer.Node} has another history");
+                    }
+
                     Line(
                         $"{peer.Node}/{peer.Incarnation} {(peer.IsVoter ? "voter" : "learner")} {peer.State} match "
                             + $"{peer.Match} next {peer.Next} inflight {peer.Inflight}{(peer.RecentActive ? string.Empty : " silent")}"
