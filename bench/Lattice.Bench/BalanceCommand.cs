@@ -56,7 +56,7 @@ internal static class BalanceCommand
         Task AdminAsync(string arguments) => peer.RunAsync(["admin", .. arguments.Split(' ')], cancellation);
         IStoreClient store = await StoreClients.ConnectAsync(peer.Name, peer.Address, cancellation).ConfigureAwait(false);
         await using var closing = store.ConfigureAwait(false);
-        await GrowthRun.FillAsync(store, work, cancellation).ConfigureAwait(false);
+        await new Requests(store, work).FillAsync(cancellation).ConfigureAwait(false);
         await AdminAsync("pause-balancing").ConfigureAwait(false);
         await AdminAsync("rebalance --replicas 3 --yes").ConfigureAwait(false);
         JsonElement group = (await peer.StatusAsync(cancellation).ConfigureAwait(false))!
@@ -79,9 +79,7 @@ internal static class BalanceCommand
             var seconds = new List<Latencies>();
             do
             {
-                seconds.Add(
-                    await ClosedLoop.RunAsync(store, work, Second, Random.Shared.Next(1 << 30), cancellation).ConfigureAwait(false)
-                );
+                seconds.Add(await LoadRound.RunAsync(store, work, Second, cancellation).ConfigureAwait(false));
             } while (!during.IsCompleted);
 
             await during.ConfigureAwait(false);

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using Lattice.Bench.Load;
 using Lattice.Bench.Peers;
@@ -32,34 +33,39 @@ internal static class Comparison
             foreach (IPeer peer in peers)
             {
                 stores[peer.Name] = await StoreClients.ConnectAsync(peer.Name, peer.Address, cancellation).ConfigureAwait(false);
-                await ClosedLoop
-                    .RunAsync(stores[peer.Name], Work.Mixed, new RoundTime(time.FirstWarmUp, TimeSpan.Zero), 0, cancellation)
+                await LoadRound
+                    .RunAsync(stores[peer.Name], Work.Mixed, new RoundTime(time.FirstWarmUp, TimeSpan.Zero), cancellation)
                     .ConfigureAwait(false);
             }
 
             var results = new List<RoundResult>();
+            Work? filled = null;
             foreach (Work work in works)
             {
-                for (int round = 1; round <= rounds; round++)
+                IPeer[] suited = [.. peers.Where(peer => work.Suits(stores[peer.Name]))];
+
+                // Reads have to find records of their size. The workloads of YCSB share theirs.
+                if (work.ReadRatio > 0 && (filled?.Keys, filled?.ValueSize) != (work.Keys, work.ValueSize))
                 {
                     foreach (IPeer peer in peers)
                     {
-                        RoundResult result =
-                            work.Processes > 1
-                                ? await ClientProcesses.RunAsync(peer, work, time, cancellation).ConfigureAwait(false)
-                                : Latencies.Join(
-                                    work.Name,
-                                    peer.Name,
-                                    [await ClosedLoop.RunAsync(stores[peer.Name], work, time, 0, cancellation).ConfigureAwait(false)],
-                                    time.Measured
-                                );
+                        await new Requests(stores[peer.Name], work).FillAsync(cancellation);
+                    }
+                }
+
+                filled = work.ReadRatio > 0 ? work : null;
+                for (int round = 1; round <= rounds; round++)
+                {
+                    foreach (IPeer peer in suited)
+                    {
+                        RoundResult result = await MeasureAsync(peer, stores[peer.Name], work, time, cancellation);
                         cancellation.ThrowIfCancellationRequested();
                         results.Add(result);
                         await output
                             .WriteLineAsync(
                                 string.Create(
                                     CultureInfo.InvariantCulture,
-                                    $"  {work.Name, -12} {peer.Name, -20} round {round}: {result.OperationsPerSecond, 9:0} /s "
+                                    $"  {work.Name, -16} {peer.Name, -20} round {round}: {result.OperationsPerSecond, 9:0} /s "
                                         + $"  p50 {result.P50, 7:0} us   p99 {result.P99, 7:0} us   errors {result.Errors}"
                                 )
                             )
@@ -94,6 +100,47 @@ internal static class Comparison
             {
                 await store.DisposeAsync().ConfigureAwait(false);
             }
+        }
+    }
+
+    private static async Task<RoundResult> MeasureAsync(
+        IPeer peer,
+        IStoreClient store,
+        Work work,
+        RoundTime time,
+        CancellationToken cancellation
+    )
+    {
+        var started = new TaskCompletionSource();
+        Task<double?> cores = MeasureCoresAsync();
+        RoundResult result;
+        if (work.Processes > 1)
+        {
+            result = await ClientProcesses.RunAsync(peer, work, time, started.SetResult, cancellation);
+        }
+        else
+        {
+            started.SetResult();
+            result = Latencies.Join(work.Name, peer.Name, [await LoadRound.RunAsync(store, work, time, cancellation)], time.Measured);
+        }
+
+        return result with
+        {
+            ServerTime = await cores * 1e6 / result.OperationsPerSecond,
+        };
+
+        async Task<double?> MeasureCoresAsync()
+        {
+            if (peer is not ILocalPeer { Processes: var servers })
+            {
+                return null;
+            }
+
+            await started.Task;
+            await Task.Delay(time.WarmUp, cancellation);
+            (TimeSpan before, long began) = (servers.ProcessorTime, Stopwatch.GetTimestamp());
+            await Task.Delay(time.Measured, cancellation);
+            return (servers.ProcessorTime - before) / Stopwatch.GetElapsedTime(began);
         }
     }
 }

@@ -16,8 +16,7 @@ internal static class HiddenCommands
         var work = new Argument<string>("work");
         var measured = new Argument<int>("measured-ms");
         var warmUp = new Argument<int>("warm-up-ms");
-        var first = new Argument<int>("first-client");
-        var command = new Command("load") { peer, address, work, measured, warmUp, first };
+        var command = new Command("load") { peer, address, work, measured, warmUp };
         command.Hidden = true;
         command.SetAction(
             (parsed, cancellation) =>
@@ -26,7 +25,6 @@ internal static class HiddenCommands
                     parsed.GetValue(address)!,
                     Work.All.First(w => w.Name == parsed.GetValue(work)),
                     new RoundTime(TimeSpan.FromMilliseconds(parsed.GetValue(measured)), TimeSpan.FromMilliseconds(parsed.GetValue(warmUp))),
-                    parsed.GetValue(first),
                     cancellation
                 )
         );

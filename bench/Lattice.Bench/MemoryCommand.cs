@@ -83,7 +83,7 @@ internal static class MemoryCommand
             RoundResult round = Latencies.Join(
                 work.Name,
                 peer.Name,
-                [await ClosedLoop.RunAsync(store, work, time, 0, cancellation).ConfigureAwait(false)],
+                [await LoadRound.RunAsync(store, work, time, cancellation).ConfigureAwait(false)],
                 time.Measured
             );
             seen.Add([.. Enumerable.Range(1, nodes).Select(node => peer.ResidentBytes(node) >> 20)]);

@@ -85,11 +85,10 @@ internal static class RecipesCommand
                 foreach ((IPeer peer, IRecipes store) in peers)
                 {
                     var work = new Work(recipe.Name, 1, recipe.Clients, ValueBytes, 0, recipe.Keys);
-                    Latencies measured = await ClosedLoop.RunAsync(
+                    Latencies measured = await LoadRound.RunAsync(
                         new RecipeClient(recipe, store),
                         work,
                         new RoundTime(time, Settling),
-                        0,
                         cancellation
                     );
                     results.Add(Latencies.Join(recipe.Name, peer.Name, [measured], time));

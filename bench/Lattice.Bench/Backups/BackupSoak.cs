@@ -196,7 +196,7 @@ internal static class BackupSoak
         return Latencies.Join(
             work.Name,
             LatticePeer.PeerName,
-            [await ClosedLoop.RunAsync(store, work, time, 0, cancellation).ConfigureAwait(false)],
+            [await LoadRound.RunAsync(store, work, time, cancellation).ConfigureAwait(false)],
             time.Measured
         );
     }

@@ -14,7 +14,7 @@ internal static class ClientProcesses
     private const string Ready = "ready";
 
     /// <summary>Runs a round with <see cref="Work.Processes"/> processes.</summary>
-    public static async Task<RoundResult> RunAsync(IPeer peer, Work work, RoundTime time, CancellationToken cancellation)
+    public static async Task<RoundResult> RunAsync(IPeer peer, Work work, RoundTime time, Action started, CancellationToken cancellation)
     {
         var processes = new List<Process>();
         try
@@ -27,8 +27,7 @@ internal static class ClientProcesses
                     peer.Address,
                     work.Name,
                     Milliseconds(time.Measured),
-                    Milliseconds(time.WarmUp),
-                    (i * work.Clients).ToString(CultureInfo.InvariantCulture)
+                    Milliseconds(time.WarmUp)
                 );
                 (start.RedirectStandardInput, start.RedirectStandardOutput) = (true, true);
                 processes.Add(Process.Start(start)!);
@@ -40,6 +39,7 @@ internal static class ClientProcesses
             }
 
             processes.ForEach(process => process.StandardInput.WriteLine("go"));
+            started();
             var parts = new List<Latencies>();
             foreach (Process process in processes)
             {
@@ -60,21 +60,14 @@ internal static class ClientProcesses
     }
 
     /// <summary>Runs in one of these processes.</summary>
-    public static async Task WorkAsync(
-        string peer,
-        string address,
-        Work work,
-        RoundTime time,
-        int firstClient,
-        CancellationToken cancellation
-    )
+    public static async Task WorkAsync(string peer, string address, Work work, RoundTime time, CancellationToken cancellation)
     {
         IStoreClient store = await StoreClients.ConnectAsync(peer, address, cancellation).ConfigureAwait(false);
         await using (store.ConfigureAwait(false))
         {
             await Console.Out.WriteLineAsync(Ready).ConfigureAwait(false);
             await Console.In.ReadLineAsync(cancellation).ConfigureAwait(false);
-            Latencies measured = await ClosedLoop.RunAsync(store, work, time, firstClient, cancellation).ConfigureAwait(false);
+            Latencies measured = await LoadRound.RunAsync(store, work, time, cancellation).ConfigureAwait(false);
             await Console.Out.WriteLineAsync(JsonSerializer.Serialize(measured)).ConfigureAwait(false);
         }
     }

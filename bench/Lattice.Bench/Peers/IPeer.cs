@@ -16,12 +16,16 @@ internal interface IPeer : IAsyncDisposable
     Task StartAsync(CancellationToken cancellation);
 }
 
-/// <summary>A replicated peer whose leader can be killed or paused.</summary>
-internal interface IReplicatedPeer : IPeer
+/// <summary>A peer whose servers are all children of this process.</summary>
+internal interface ILocalPeer : IPeer
 {
     /// <summary>The processes of the nodes, by their numbers.</summary>
     LocalProcesses Processes { get; }
+}
 
+/// <summary>A replicated peer whose leader can be killed or paused.</summary>
+internal interface IReplicatedPeer : ILocalPeer
+{
     /// <summary>Returns the node that orders the writes of all keys; 0: none.</summary>
     /// <param name="silent">A node that is killed or paused, and is not asked; 0: none.</param>
     /// <param name="cancellation">Cancels the question.</param>
@@ -39,4 +43,19 @@ internal interface IStoreClient : IAsyncDisposable
 
     /// <summary>A linearizable read.</summary>
     Task ReadAsync(byte[] key, CancellationToken cancellation);
+}
+
+/// <summary>A client of a store that keeps its keys in order.</summary>
+internal interface IOrderedClient : IStoreClient
+{
+    /// <summary>Reads the records from a key on, up to the end of its first segment, such as <c>ycsb/</c>.</summary>
+    Task ScanAsync(byte[] from, int limit, CancellationToken cancellation);
+
+    static byte[] EndOf(byte[] from) => [.. from.AsSpan(0, Array.IndexOf(from, (byte)'/')), (byte)('/' + 1)];
+}
+
+/// <summary>A client of a store in which each record can have a time to live of its own.</summary>
+internal interface IExpiringClient : IStoreClient
+{
+    Task WriteAsync(byte[] key, byte[] value, TimeSpan timeToLive, CancellationToken cancellation);
 }

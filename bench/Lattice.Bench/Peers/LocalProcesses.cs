@@ -15,6 +15,9 @@ internal sealed partial class LocalProcesses : IAsyncDisposable
 
     public Process this[int number] => _running[number];
 
+    /// <summary>Processor time of all processes since their start.</summary>
+    public TimeSpan ProcessorTime => _running.Values.Aggregate(TimeSpan.Zero, (sum, process) => sum + process.TotalProcessorTime);
+
     /// <summary>Finds free ports on 127.0.0.1. Each one stays open until the last is found, so that all differ.</summary>
     public static int[] FreePorts(int count)
     {

@@ -2,6 +2,8 @@ using Lattice.Bench.Peers.DotNextRaft;
 using Lattice.Bench.Peers.Etcd;
 using Lattice.Bench.Peers.GrainStorage;
 using Lattice.Bench.Peers.Lattices;
+using Lattice.Bench.Peers.Valkey;
+using StackExchange.Redis;
 
 namespace Lattice.Bench.Peers;
 
@@ -13,6 +15,8 @@ internal static class StoreClients
         LatticePeer.PeerName,
         EtcdPeer.PeerName,
         LatticeEtcdPeer.PeerName,
+        ValkeyPeer.PeerName,
+        RedisPeer.PeerName,
         DotNextPeer.Unmodified,
         DotNextPeer.Synced,
         GrainStoragePeer.Lattice,
@@ -31,6 +35,8 @@ internal static class StoreClients
             LatticePeer.PeerName => new LatticePeer(folder, lattice),
             EtcdPeer.PeerName => new EtcdPeer(folder),
             LatticeEtcdPeer.PeerName => new LatticeEtcdPeer(folder, lattice),
+            ValkeyPeer.PeerName => new ValkeyPeer(folder),
+            RedisPeer.PeerName => new RedisPeer(folder),
             DotNextPeer.Unmodified or DotNextPeer.Synced => new DotNextPeer(name, folder),
             GrainStoragePeer.Lattice or GrainStoragePeer.Redis or GrainStoragePeer.PostgreSql or GrainStoragePeer.None =>
                 new GrainStoragePeer(name, folder, lattice),
@@ -46,6 +52,8 @@ internal static class StoreClients
         {
             LatticePeer.PeerName => await LatticeStoreClient.ConnectAsync(address, cancellation).ConfigureAwait(false),
             EtcdPeer.PeerName or LatticeEtcdPeer.PeerName => new EtcdStoreClient(address),
+            ValkeyPeer.PeerName => new ValkeyStoreClient(address),
+            RedisPeer.PeerName => new RedisStoreClient(await ConnectionMultiplexer.ConnectAsync(address)),
             DotNextPeer.Unmodified or DotNextPeer.Synced => new DotNextStoreClient(NodePorts.Parse(address)),
             _ => await GrainStorageClient.ConnectAsync(address, cancellation).ConfigureAwait(false),
         };

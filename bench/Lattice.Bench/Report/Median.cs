@@ -5,6 +5,9 @@ namespace Lattice.Bench.Report;
 /// <summary>The median of each figure over all rounds of one peer and workload. Latencies in microseconds.</summary>
 internal sealed record Median(string Work, string Peer, double OperationsPerSecond, double P50, double P99, double P999, long Errors)
 {
+    /// <inheritdoc cref="RoundResult.ServerTime"/>
+    public double? ServerTime { get; init; }
+
     /// <summary>The medians of all workloads and peers, in the order of their first rounds.</summary>
     public static List<Median> Of(IEnumerable<RoundResult> results) => [.. results.GroupBy(r => (r.Work, r.Peer)).Select(g => Of([.. g]))];
 
@@ -25,5 +28,8 @@ internal sealed record Median(string Work, string Peer, double OperationsPerSeco
             Middle(rounds.Select(r => r.P99)),
             Middle(rounds.Select(r => r.P999)),
             rounds.Sum(r => r.Errors)
-        );
+        )
+        {
+            ServerTime = rounds[0].ServerTime is null ? null : Middle(rounds.Select(r => r.ServerTime ?? 0)),
+        };
 }

@@ -10,7 +10,6 @@ namespace Lattice.Bench.Scaling;
 internal static class GrowthRun
 {
     private const int Killed = 2;
-    private const int FillersAtOnce = 1024;
 
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Idle = TimeSpan.FromSeconds(10);
@@ -30,9 +29,9 @@ internal static class GrowthRun
         await peer.StartAsync(cancellation).ConfigureAwait(false);
         IStoreClient store = await StoreClients.ConnectAsync(peer.Name, peer.Address, cancellation).ConfigureAwait(false);
         await using var closing = store.ConfigureAwait(false);
-        await FillAsync(store, at.Writes, cancellation).ConfigureAwait(false);
-        await ClosedLoop
-            .RunAsync(store, at.Writes with { ReadRatio = 0.5 }, new RoundTime(time.FirstWarmUp, TimeSpan.Zero), 0, cancellation)
+        await new Requests(store, at.Writes).FillAsync(cancellation).ConfigureAwait(false);
+        await LoadRound
+            .RunAsync(store, at.Writes with { ReadRatio = 0.5 }, new RoundTime(time.FirstWarmUp, TimeSpan.Zero), cancellation)
             .ConfigureAwait(false);
         Median writes = await LoadAsync(store, at.Writes, time, rounds, cancellation).ConfigureAwait(false);
         Median reads = await LoadAsync(store, at.Reads, time, rounds, cancellation).ConfigureAwait(false);
@@ -62,21 +61,6 @@ internal static class GrowthRun
         );
     }
 
-    /// <summary>Writes all keys of a workload.</summary>
-    public static async Task FillAsync(IStoreClient store, Work work, CancellationToken cancellation)
-    {
-        byte[] value = new byte[work.ValueSize];
-        new Random(1).NextBytes(value);
-        int atOnce = Math.Clamp((64 << 20) / work.ValueSize, 1, FillersAtOnce);
-        await Parallel
-            .ForEachAsync(
-                Enumerable.Range(0, work.Keys),
-                new ParallelOptions { MaxDegreeOfParallelism = atOnce, CancellationToken = cancellation },
-                async (i, token) => await store.WriteAsync(Work.KeyOf(i), value, token).ConfigureAwait(false)
-            )
-            .ConfigureAwait(false);
-    }
-
     private static async Task<Median> LoadAsync(IStoreClient store, Work work, RoundTime time, int rounds, CancellationToken cancellation)
     {
         var results = new List<RoundResult>();
@@ -86,7 +70,7 @@ internal static class GrowthRun
                 Latencies.Join(
                     work.Name,
                     LatticePeer.PeerName,
-                    [await ClosedLoop.RunAsync(store, work, time, 0, cancellation).ConfigureAwait(false)],
+                    [await LoadRound.RunAsync(store, work, time, cancellation).ConfigureAwait(false)],
                     time.Measured
                 )
             );
@@ -99,8 +83,8 @@ internal static class GrowthRun
     {
         // Waits for background work that the load has caused.
         await Task.Delay(Settling, cancellation).ConfigureAwait(false);
-        TimeSpan before = peer.ProcessorTime();
+        TimeSpan before = peer.Processes.ProcessorTime;
         await Task.Delay(Idle, cancellation).ConfigureAwait(false);
-        return (peer.ProcessorTime() - before).TotalMilliseconds / Idle.TotalSeconds;
+        return (peer.Processes.ProcessorTime - before).TotalMilliseconds / Idle.TotalSeconds;
     }
 }

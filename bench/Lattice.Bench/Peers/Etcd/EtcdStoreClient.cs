@@ -5,7 +5,7 @@ using Grpc.Net.Client;
 namespace Lattice.Bench.Peers.Etcd;
 
 /// <summary>Calls etcd over gRPC with one connection to each node, in turns. Like etcd's own clients, it skips unreachable nodes.</summary>
-internal sealed class EtcdStoreClient : IStoreClient
+internal sealed class EtcdStoreClient : IOrderedClient
 {
     private readonly List<GrpcChannel> _channels;
     private readonly List<KV.KVClient> _clients;
@@ -27,6 +27,17 @@ internal sealed class EtcdStoreClient : IStoreClient
     public Task ReadAsync(byte[] key, CancellationToken cancellation)
     {
         var request = new RangeRequest { Key = UnsafeByteOperations.UnsafeWrap(key) };
+        return CallAsync(client => client.RangeAsync(request, cancellationToken: cancellation));
+    }
+
+    public Task ScanAsync(byte[] from, int limit, CancellationToken cancellation)
+    {
+        var request = new RangeRequest
+        {
+            Key = ByteString.CopyFrom(from),
+            RangeEnd = ByteString.CopyFrom(IOrderedClient.EndOf(from)),
+            Limit = limit,
+        };
         return CallAsync(client => client.RangeAsync(request, cancellationToken: cancellation));
     }
 

@@ -82,16 +82,6 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
 
     public string EtcdAddress(int node) => $"127.0.0.1:{_ports[(3 * setup.Nodes) + node - 1]}";
 
-    /// <summary>Processor time of all nodes since their start.</summary>
-    public TimeSpan ProcessorTime() =>
-        Enumerable
-            .Range(1, setup.Nodes)
-            .Aggregate(TimeSpan.Zero, (sum, node) =>
-            {
-                _processes[node].Refresh();
-                return sum + _processes[node].TotalProcessorTime;
-            });
-
     /// <summary>Runs a command of the binary on this cluster.</summary>
     /// <exception cref="InvalidOperationException">The command failed; the message contains its output.</exception>
     public async Task RunAsync(string[] arguments, CancellationToken cancellation)

@@ -3,7 +3,7 @@ using Lattice.Client;
 namespace Lattice.Bench.Peers.Lattices;
 
 /// <summary>Lattice's own client, shared by all clients of a process.</summary>
-internal sealed class LatticeStoreClient(LatticeClient client) : IStoreClient
+internal sealed class LatticeStoreClient(LatticeClient client) : IOrderedClient, IExpiringClient
 {
     /// <summary>Connects to a cluster.</summary>
     /// <param name="address">Its <see cref="LatticePeer.Address"/>.</param>
@@ -29,6 +29,12 @@ internal sealed class LatticeStoreClient(LatticeClient client) : IStoreClient
         client.PutAsync(key, value, cancellation: cancellation);
 
     public Task ReadAsync(byte[] key, CancellationToken cancellation) => client.GetAsync(key.AsMemory(), cancellation: cancellation);
+
+    public Task WriteAsync(byte[] key, byte[] value, TimeSpan timeToLive, CancellationToken cancellation) =>
+        client.PutAsync(key, value, timeToLive, cancellation);
+
+    public Task ScanAsync(byte[] from, int limit, CancellationToken cancellation) =>
+        client.ScanPageAsync(new KeyRange(from, IOrderedClient.EndOf(from)), limit, cancellation: cancellation);
 
     public ValueTask DisposeAsync() => client.DisposeAsync();
 }
