@@ -45,6 +45,10 @@ internal sealed class RecoveryRound(RaftCore core)
 
     private readonly SortedDictionary<int, RecoveryAnswer> _answers = [];
     private readonly Dictionary<int, ulong> _terms = [];
+
+    // Removed peers that have not answered this round, or have more entries. They may have been added again after this log ends.
+    private readonly HashSet<int> _awaited = [];
+    private long _agreedTick = -1;
     private ulong _round = core.Nonce;
     private bool _asking;
     private bool _forced;
@@ -109,14 +113,26 @@ internal sealed class RecoveryRound(RaftCore core)
 
     public void OnAnswer(Message message)
     {
-        if (!_asking || message.Context != _round || !_answers.ContainsKey(message.From))
+        if (!_asking || message.Context != _round)
         {
             return;
         }
 
-        var last = new LogPosition(message.Index, message.LogTerm);
-        _answers[message.From] = new RecoveryAnswer(message.From, message.FromIncarnation, (RecoveryAnswerKind)message.HintIndex, last);
-        _terms[message.From] = message.HintTerm;
+        if (_answers.ContainsKey(message.From))
+        {
+            var last = new LogPosition(message.Index, message.LogTerm);
+            _answers[message.From] = new RecoveryAnswer(message.From, message.FromIncarnation, (RecoveryAnswerKind)message.HintIndex, last);
+            _terms[message.From] = message.HintTerm;
+        }
+        else if ((RecoveryAnswerKind)message.HintIndex == RecoveryAnswerKind.MoreAdvanced)
+        {
+            _agreedTick = -1;
+        }
+        else
+        {
+            _awaited.Remove(message.From);
+        }
+
         if (!_forced)
         {
             CampaignIfAllAgree();
@@ -128,6 +144,7 @@ internal sealed class RecoveryRound(RaftCore core)
     {
         _asking = false;
         _forced = false;
+        _agreedTick = -1;
         NeedsDecision = false;
         _answers.Clear();
         _terms.Clear();
@@ -148,15 +165,19 @@ internal sealed class RecoveryRound(RaftCore core)
         _round++;
         _answers.Clear();
         _terms.Clear();
+        _awaited.Clear();
         LogPosition last = core.Log.Last;
         foreach (int node in core.Search.KnownNodes())
         {
-            if (!MayHoldEntries(node))
+            if (MayHoldEntries(node))
             {
-                continue;
+                _answers[node] = new RecoveryAnswer(node, 0, RecoveryAnswerKind.Silent, default);
+            }
+            else
+            {
+                _awaited.Add(node);
             }
 
-            _answers[node] = new RecoveryAnswer(node, 0, RecoveryAnswerKind.Silent, default);
             core.Outbox.Send(
                 new Message
                 {
@@ -186,6 +207,13 @@ internal sealed class RecoveryRound(RaftCore core)
     private void CampaignIfAllAgree()
     {
         if (_answers.Values.Any(answer => answer.Kind is not (RecoveryAnswerKind.Agrees or RecoveryAnswerKind.Removed)))
+        {
+            return;
+        }
+
+        // Every group has to continue from the same backup. But most removed peers are gone, so the wait for them ends.
+        _agreedTick = _agreedTick < 0 ? core.Ticks : _agreedTick;
+        if (_awaited.Count > 0 && IsRecent(_agreedTick))
         {
             return;
         }
