@@ -284,7 +284,11 @@ public sealed class ReplicaHost : IAsyncDisposable
             Replicas = [.. _core.Replicas.Select(r => r.Status).OrderBy(s => s.Group)],
             NodesWithOtherHistory =
             [
-                .. _core.Replicas.SelectMany(r => r.Counters.Followers).Where(f => f.HasOtherHistory).Select(f => f.Node).Distinct(),
+                .. _core
+                    .Replicas.SelectMany(r => r.Counters.Followers)
+                    .Where(f => f.HasOtherHistory && f.RecentActive)
+                    .Select(f => f.Node)
+                    .Distinct(),
             ],
             Watchers = _core.Replicas.Sum(r => r.Counters.Watchers),
             HistoryBytes = _core.Replicas.Sum(r => r.Counters.HistoryBytes),
