@@ -8,20 +8,18 @@ namespace Lattice.Cli.Operations;
 /// <summary>Reads the history of operations from a cluster.</summary>
 internal static class OperationHistoryQuery
 {
-    /// <summary>Prints the history, as JSON with <c>--json</c>.</summary>
-    /// <returns>The exit code.</returns>
-    public static async Task<int> PrintAsync(
-        Shell shell,
-        OperationOptions options,
-        ParseResult parsed,
-        Func<OperationHistory, string> json,
-        Func<OperationHistory, string> text,
-        CancellationToken cancellation
-    )
+    /// <summary>Makes a command print the history, as JSON with <c>--json</c>.</summary>
+    public static Command Create(Shell shell, Command command, Func<OperationHistory, string> json, Func<OperationHistory, string> text)
     {
-        OperationHistory history = await AskAsync(shell, options, parsed, cancellation);
-        await shell.Out.WriteAsync(parsed.GetValue(options.Json) ? json(history) + Environment.NewLine : text(history));
-        return ExitCodes.Success;
+        var options = new OperationOptions();
+        command.SetAction(
+            async (parsed, cancellation) =>
+            {
+                OperationHistory history = await AskAsync(shell, options, parsed, cancellation);
+                await shell.Out.WriteAsync(parsed.GetValue(options.Json) ? json(history) + Environment.NewLine : text(history));
+            }
+        );
+        return options.On(command);
     }
 
     private static async Task<OperationHistory> AskAsync(

@@ -1,7 +1,6 @@
 using Lattice.Core.Hosting;
 using Lattice.Node.HomeGroups;
 using Lattice.Node.Peers;
-using Lattice.Node.Routing;
 
 namespace Lattice.Node.Operations;
 

@@ -4,7 +4,6 @@ using System.Text.Json;
 using Lattice.Bench.Load;
 using Lattice.Bench.Peers;
 using Lattice.Bench.Peers.Lattices;
-using Lattice.Bench.Scaling;
 
 namespace Lattice.Bench;
 

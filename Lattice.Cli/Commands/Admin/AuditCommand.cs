@@ -9,29 +9,17 @@ namespace Lattice.Cli.Commands.Admin;
 /// <summary><c>lattice admin audit</c>: lists the events of operations, newest first.</summary>
 internal static class AuditCommand
 {
-    public static Command Create(Shell shell)
-    {
-        var options = new OperationOptions();
-        Command command = options.On(
-            new Command("audit", "Shows the audit log: who started which operation, when, and with what result. Newest first.")
+    public static Command Create(Shell shell) =>
+        OperationHistoryQuery.Create(
+            shell,
+            new Command("audit", "Shows the audit log: who started which operation, when, and with what result. Newest first."),
+            history =>
+                JsonSerializer.Serialize(
+                    new AuditOutput([.. history.Events.Select(Output)], history.JournalFailure),
+                    CliJson.Indented.AuditOutput
+                ),
+            history => string.Concat(history.Events.Select(Line))
         );
-        command.SetAction(
-            (parsed, cancellation) =>
-                OperationHistoryQuery.PrintAsync(
-                    shell,
-                    options,
-                    parsed,
-                    history =>
-                        JsonSerializer.Serialize(
-                            new AuditOutput([.. history.Events.Select(Output)], history.JournalFailure),
-                            CliJson.Indented.AuditOutput
-                        ),
-                    history => string.Concat(history.Events.Select(Line)),
-                    cancellation
-                )
-        );
-        return command;
-    }
 
     private static AuditOutputEvent Output(AuditEvent told) =>
         new(told.At, told.Who, told.What, told.Event, told.Detail, told.Operation.ToString("D"));

@@ -10,27 +10,17 @@ namespace Lattice.Cli.Commands.Admin;
 /// <summary><c>lattice admin operations</c>: lists running and recent operations, newest first.</summary>
 internal static class OperationsCommand
 {
-    public static Command Create(Shell shell)
-    {
-        var options = new OperationOptions();
-        Command command = options.On(new Command("operations", "Shows running and recent operations, newest first."));
-        command.SetAction(
-            (parsed, cancellation) =>
-                OperationHistoryQuery.PrintAsync(
-                    shell,
-                    options,
-                    parsed,
-                    history =>
-                        JsonSerializer.Serialize(
-                            new OperationsOutput([.. history.Operations.Select(OperationOutput.Of)], history.JournalFailure),
-                            CliJson.Indented.OperationsOutput
-                        ),
-                    history => string.Concat(history.Operations.Select(Text)),
-                    cancellation
-                )
+    public static Command Create(Shell shell) =>
+        OperationHistoryQuery.Create(
+            shell,
+            new Command("operations", "Shows running and recent operations, newest first."),
+            history =>
+                JsonSerializer.Serialize(
+                    new OperationsOutput([.. history.Operations.Select(OperationOutput.Of)], history.JournalFailure),
+                    CliJson.Indented.OperationsOutput
+                ),
+            history => string.Concat(history.Operations.Select(Text))
         );
-        return command;
-    }
 
     private static string Word(OperationReport report) =>
         report is { HasEnded: true, CancelledBy: not null } ? "cancelled" : OperationOutput.Word(report.State);

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Operations;
 using Lattice.Grains;

@@ -5,7 +5,6 @@ using Lattice.Core.Hosting;
 using Lattice.Grains;
 using Lattice.Node.Backup;
 using Lattice.Node.Operations;
-using Lattice.Node.Routing;
 using Lattice.Node.Status;
 using Microsoft.Extensions.DependencyInjection;
 
