@@ -24,6 +24,8 @@ internal sealed class SlotMoves(IGroupWriter? writer, INodeScheduler scheduler, 
     /// <summary>Whether a task of this node is running, which needs ticks.</summary>
     public bool IsActive => _running.Count > 0;
 
+    private CatalogClient Catalog => new(batch => writer!.WriteAsync(SystemCatalog.Group, batch), ticks.NextAsync);
+
     /// <summary>Called with every tick of the node.</summary>
     public void Tick(SystemCatalog catalog, Replica[] replicas)
     {
@@ -66,13 +68,27 @@ internal sealed class SlotMoves(IGroupWriter? writer, INodeScheduler scheduler, 
                 batch => writer!.WriteAsync(order.To, batch),
                 ticks.NextAsync
             );
-            var changes = new CatalogClient(batch => writer!.WriteAsync(SystemCatalog.Group, batch), ticks.NextAsync);
-            var mover = new SlotMover(Local(catalog, replica), target, changes, order);
+
+            var mover = new SlotMover(Local(catalog, replica), target, Catalog, order);
             _running[replica.Group] = mover.RunAsync();
         }
         else if (table is { HasLeftovers: true })
         {
             _running[replica.Group] = DeleteLeftoversAsync(Local(catalog, replica));
+        }
+        else if (table is { Move.Role: SlotMoveRole.Target } && catalog.NextMove?.To != replica.Group)
+        {
+            _running[replica.Group] = DiscardCopyAsync(Local(catalog, replica), replica.Group);
+        }
+    }
+
+    // A new leader of the source may begin an attempt while the former one cancels the move.
+    private async Task DiscardCopyAsync(LocalGroup group, uint id)
+    {
+        SlotTable table = await group.Table.ReadAsync().ConfigureAwait(false);
+        if (table.Move is { Role: SlotMoveRole.Target } && (await Catalog.ReadAsync().ConfigureAwait(false)).NextMove?.To != id)
+        {
+            await group.Table.ReplaceAsync(table, table with { Move = null, HasLeftovers = true }, []).ConfigureAwait(false);
         }
     }
 
