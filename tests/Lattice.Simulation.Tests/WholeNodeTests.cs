@@ -57,13 +57,15 @@ public sealed class WholeNodeTests
     [Full(Part.Simulator)]
     public async Task A_former_fault_is_detected_within_200_seeds(string fault, string finding)
     {
-        (int exitCode, string output) = await RunAsync($"--seeds 200 --break {fault}");
-        Assert.Equal(1, exitCode);
-        Assert.Contains(
-            finding,
-            output.Split('\n').Single(line => line.Contains("FAILS", StringComparison.Ordinal)),
-            StringComparison.Ordinal
-        );
+        // A fault has several symptoms. The search continues after the others.
+        string failure = "seed 0";
+        while (!failure.Contains(finding, StringComparison.Ordinal))
+        {
+            int last = int.Parse(failure.Split(' ')[1], CultureInfo.InvariantCulture);
+            (int exitCode, string output) = await RunAsync($"--start {last + 1} --seeds {200 - last} --break {fault}");
+            Assert.True(exitCode == 1, $"No seed after {last} finds '{finding}'.");
+            failure = output.Split('\n').Single(line => line.Contains("FAILS", StringComparison.Ordinal));
+        }
     }
 
     private static async Task<string> PassAsync(ulong first, int count)

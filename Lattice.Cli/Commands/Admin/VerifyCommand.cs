@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
 using Lattice.Cli.Cluster;
+using Lattice.Cli.Operations;
 using Lattice.Cli.Output;
 using Lattice.Grains;
 using Lattice.Protocol.Threading;
@@ -14,45 +15,28 @@ internal static class VerifyCommand
     public static Command Create(Shell shell)
     {
         Argument<int> node = CommonOptions.Node<int>("Id of the node");
-        Option<string?> config = CommonOptions.Config();
-        Option<bool> json = CommonOptions.Json();
-        Option<double> timeout = CommonOptions.Timeout();
+        var options = new OperationOptions();
         var command = new Command(
             "verify",
             "Reads and checks all data of a node: state, cache, log and snapshot files. The node stops if it finds a difference."
         )
         {
             node,
-            config,
-            json,
-            timeout,
         };
-        command.SetAction(
-            (parsed, cancellation) =>
-            {
-                ClusterLocation location = ClusterLocator.Of(shell).Locate(parsed.GetValue(config));
-                return RunAsync(
-                    shell,
-                    location,
-                    parsed.GetValue(node),
-                    TimeSpan.FromSeconds(parsed.GetValue(timeout)),
-                    parsed.GetValue(json),
-                    cancellation
-                );
-            }
-        );
-        return command;
+        command.SetAction((parsed, cancellation) => RunAsync(shell, options, parsed, parsed.GetValue(node), cancellation));
+        return options.On(command);
     }
 
     private static async Task<int> RunAsync(
         Shell shell,
-        ClusterLocation location,
+        OperationOptions options,
+        ParseResult parsed,
         int node,
-        TimeSpan timeout,
-        bool json,
         CancellationToken cancellation
     )
     {
+        ClusterLocation location = ClusterLocator.Of(shell).Locate(parsed.GetValue(options.Config));
+        (TimeSpan timeout, bool json) = (TimeSpan.FromSeconds(parsed.GetValue(options.Timeout)), parsed.GetValue(options.Json));
         await using ClusterConnection connection = await ClusterConnection.OpenAsync(location, timeout, cancellation);
         var poll = new RetryTimer(TimeProvider.System, Timeout.InfiniteTimeSpan, cancellation);
         VerifyProgress begun = await connection.Administration.VerifyAsync(node, begin: true, cancellation);
