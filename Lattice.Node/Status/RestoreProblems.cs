@@ -22,8 +22,8 @@ internal static class RestoreProblems
                 let replicas = nodes.SelectMany(n => n.Groups).Where(g => g.Group == placed.Group).ToList()
                 where placed.Slots > 0 && replicas.Count >= Math.Max(1, placed.Nodes.Count) && nodes.Count == status.Nodes.Count
                 where replicas.TrueForAll(g => g is { RaftRole: RaftRole.Recovering, LastIndex: 0 })
-                select $"No group serves {placed.Slots} slots: no node has data of group {placed.Group}. Its nodes were emptied, or restored "
-                    + $"from before they had it. {Remedy}"
+                select $"No group serves {placed.Slots} slots: no node has data of group {placed.Group}. Its nodes were emptied, or "
+                    + $"restored from before they had it. {Remedy}"
             );
     }
 

@@ -37,7 +37,7 @@ internal sealed record SettingDefinition(
 
     public IReadOnlyList<string> Values => [.. Choices.Select(choice => choice.Text)];
 
-    /// <summary>Path of its property in <see cref="NodeSettings"/>, if that is not named after the key (<see cref="SettingBinding"/>).</summary>
+    /// <summary>Path of its property in <see cref="NodeSettings"/>, if <see cref="SettingBinding"/> cannot derive it.</summary>
     public string? Property { get; init; }
 
     /// <summary>Whether an empty text is valid.</summary>

@@ -239,8 +239,8 @@ internal static class SettingsSchema
                 10_000,
                 16,
                 1_000_000,
-                "Maximum number of client connections. A client has one to each node, and one remote address may use half of them. Never more "
-                    + "than half of the files that the process may open."
+                "Maximum number of client connections. A client has one to each node, and one remote address may use half of them. "
+                    + "Never more than half of the files that the process may open."
             )
             .In("MaxConnections"),
         Choice(
@@ -259,7 +259,8 @@ internal static class SettingsSchema
         Optional(
                 "ai",
                 "api_key_env",
-                "Name of the environment variable that contains the API key. Do not write the key itself into this file. Empty: no key is sent."
+                "Name of the environment variable that contains the API key. "
+                    + "Do not write the key itself into this file. Empty: no key is sent."
             )
             .In("Ai.ApiKeyVariable"),
         Integer(

@@ -59,7 +59,8 @@ internal sealed record RunReport(
         }
 
         text.Append(
-                "\n| work | peer | operations/s | p50 us | p99 us | p99.9 us | servers' processor us | errors | throughput, p50, p99 against "
+                "\n| work | peer | operations/s | p50 us | p99 us | p99.9 us | servers' processor us | errors | "
+                    + "throughput, p50, p99 against "
             )
             .Append(Baseline)
             .Append(" |\n| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: | --- |\n");
