@@ -47,7 +47,7 @@ internal sealed class IdleCheck(
         && members.Learners.IsEmpty
         && (context.Catalog.NodesOf(components.Group) is not { IsEmpty: false } nodes || members.Voters.SetEquals(nodes))
         && LeaderBalancer.Preferred(components.Group, members, context) == _raft.Node
-        && components.State.Slots.Table is not { HasLeftovers: true }
+        && components.State.Slots.Table is null or { HasLeftovers: false, Move: null }
         && components.State.SystemRecords is { History.IsEmpty: true, HasTransactions: false, HasEndedLeases: false }
         && (WakeAtMs is not { } wakeAt || context.CalendarMs(members.Voters) < wakeAt);
 }

@@ -14,14 +14,17 @@ internal sealed class CatalogClient(Func<ReadOnlyMemory<byte>, Task<Outcome>> se
 
     /// <summary>Changes the catalog; repeats the change if another one was faster.</summary>
     /// <param name="change">Returns the new catalog; null if nothing is to change.</param>
-    public async Task ChangeAsync(Func<SystemCatalog, SystemCatalog?> change)
+    /// <param name="holds">A condition that is checked after the catalog was read.</param>
+    /// <returns>Whether the catalog was written.</returns>
+    public async Task<bool> ChangeAsync(Func<SystemCatalog, SystemCatalog?> change, Func<Task<bool>>? holds = null)
     {
         while (true)
         {
             LatticeRecord record = await ReadRecordAsync().ConfigureAwait(false);
-            if (change(SystemCatalog.Decode(record.Value.Span)) is not { } next)
+            SystemCatalog? next = change(SystemCatalog.Decode(record.Value.Span));
+            if (next is null || (holds is not null && !await holds().ConfigureAwait(false)))
             {
-                return;
+                return false;
             }
 
             CommandResult written = await ExecuteAsync(
@@ -30,7 +33,7 @@ internal sealed class CatalogClient(Func<ReadOnlyMemory<byte>, Task<Outcome>> se
                 .ConfigureAwait(false);
             if (written.Status == CommandStatus.Done)
             {
-                return;
+                return true;
             }
         }
     }

@@ -88,7 +88,7 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
         SlotTable own = await source.Table.ReadAsync().ConfigureAwait(false);
         SlotTable to = await target.ReadAsync().ConfigureAwait(false);
 
-        // In this order: if the move is completed by another node after this check, the tables have changed, and no step succeeds.
+        // In this order: if another node completes the move after this check, the tables have changed, and no step succeeds.
         if ((await catalog.ReadAsync().ConfigureAwait(false)).NextMove?.Id != order.Id)
         {
             return true;
@@ -96,7 +96,7 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
 
         if (to.Owned.Contains(_slots))
         {
-            return await CompleteAsync(own, isDone: true).ConfigureAwait(false);
+            return await CompleteAsync(own).ConfigureAwait(false);
         }
 
         if (to.Move is { Role: SlotMoveRole.Target })
@@ -115,12 +115,12 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
         if (!own.Owned.Contains(_slots))
         {
             // Another move was faster: there is nothing to do.
-            return await CompleteAsync(own, isDone: false).ConfigureAwait(false);
+            return await DropOrderAsync(to).ConfigureAwait(false);
         }
 
         if (_failure is not null)
         {
-            return !_isCancelled || await CompleteAsync(own, isDone: false).ConfigureAwait(false);
+            return !_isCancelled || await DropOrderAsync(to).ConfigureAwait(false);
         }
 
         try
@@ -140,7 +140,7 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
         SlotTable? receiving = await target
             .ReplaceAsync(to, to with { Move = new SlotMove(SlotMoveRole.Target, order.From, _slots) }, [])
             .ConfigureAwait(false);
-        if (receiving is null || !await CheckClocksAsync(receiving).ConfigureAwait(false))
+        if (receiving is null || !await KeepOrderAsync().ConfigureAwait(false) || !await CheckClocksAsync(receiving).ConfigureAwait(false))
         {
             return false;
         }
@@ -175,8 +175,21 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
             return false;
         }
 
-        return await CompleteAsync(given, isDone: true).ConfigureAwait(false);
+        return await CompleteAsync(given).ConfigureAwait(false);
     }
+
+    /// <summary>
+    /// Writes the catalog again, so that a former leader's <see cref="DropOrderAsync"/> that is still on its way fails. A later one sees
+    /// that the target receives slots. Returns false if the order was dropped already.
+    /// </summary>
+    private Task<bool> KeepOrderAsync() => catalog.ChangeAsync(now => now.NextMove?.Id == order.Id ? now : null);
+
+    /// <summary>Ends the move without moving the slots. Returns false if another attempt may have begun.</summary>
+    private Task<bool> DropOrderAsync(SlotTable to) =>
+        catalog.ChangeAsync(
+            now => now.NextMove?.Id == order.Id ? now.CompleteMove() : null,
+            holds: async () => await target.ReadAsync().ConfigureAwait(false) == to
+        );
 
     /// <summary>Waits a moment. Returns false if it was not a backup that kept the source from giving up its slots.</summary>
     private async Task<bool> WaitForBackupAsync(SlotTable own)
@@ -296,14 +309,10 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
 
     /// <summary>Publishes the new owner first, so that clients find the slots. Then the source can delete the records.</summary>
     /// <returns>False if the table of the source has changed. It may be that of a later move by now.</returns>
-    private async Task<bool> CompleteAsync(SlotTable own, bool isDone)
+    private async Task<bool> CompleteAsync(SlotTable own)
     {
-        if (isDone)
-        {
-            ulong nowMs = await source.RunAsync(static group => group.State.ClockMs).ConfigureAwait(false);
-            await catalog.ChangeAsync(now => now.NextMove?.Id == order.Id ? now.Reassign(nowMs) : null).ConfigureAwait(false);
-        }
-
+        ulong nowMs = await source.RunAsync(static group => group.State.ClockMs).ConfigureAwait(false);
+        await catalog.ChangeAsync(now => now.NextMove?.Id == order.Id ? now.Reassign(nowMs) : null).ConfigureAwait(false);
         if (own.Move is { Role: SlotMoveRole.Source })
         {
             // The target's table does not change between the switch and this step.

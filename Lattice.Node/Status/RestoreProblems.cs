@@ -16,10 +16,11 @@ internal static class RestoreProblems
     public static IEnumerable<string> Find(ClusterStatus status, List<VerifierReport> verifiers)
     {
         List<NodeStatus> nodes = [.. status.Nodes.Where(n => n.Reachable)];
-        return AbandonedHistories(nodes, verifiers)
+        ILookup<uint, GroupStatus> groups = nodes.SelectMany(n => n.Groups).ToLookup(g => g.Group);
+        return AbandonedHistories(nodes, groups, verifiers)
             .Concat(
                 from placed in status.Placement?.Groups ?? []
-                let replicas = nodes.SelectMany(n => n.Groups).Where(g => g.Group == placed.Group).ToList()
+                let replicas = groups[placed.Group].ToList()
                 where placed.Slots > 0 && replicas.Count >= Math.Max(1, placed.Nodes.Count) && nodes.Count == status.Nodes.Count
                 where replicas.TrueForAll(g => g is { RaftRole: RaftRole.Recovering, LastIndex: 0 })
                 select $"No group serves {placed.Slots} slots: no node has data of group {placed.Group}. Its nodes were emptied, or "
@@ -31,17 +32,17 @@ internal static class RestoreProblems
     /// A replica that is no accepted member ignores a leader with an earlier term for ever. Nor can it follow one that lacks entries
     /// which it had committed seconds ago, or that has other ones in their place.
     /// </summary>
-    private static IEnumerable<string> AbandonedHistories(List<NodeStatus> nodes, List<VerifierReport> verifiers)
+    private static IEnumerable<string> AbandonedHistories(
+        List<NodeStatus> nodes,
+        ILookup<uint, GroupStatus> groups,
+        List<VerifierReport> verifiers
+    )
     {
-        ILookup<uint, GroupStatus> leaders = nodes
-            .SelectMany(n => n.Groups)
-            .Where(g => g.RaftRole is RaftRole.Leader)
-            .ToLookup(g => g.Group);
         return nodes
             .Where(n =>
                 n.Groups.Any(g =>
                     g.RaftRole is RaftRole.Recovering
-                    && leaders[g.Group].MaxBy(l => l.Term) is { } leader
+                    && groups[g.Group].Where(l => l.RaftRole is RaftRole.Leader).MaxBy(l => l.Term) is { } leader
                     && (IsAhead(g, leader) || Differs(n.Node, g.Group))
                 )
             )

@@ -1,0 +1,100 @@
+using Lattice.Core.Catalog;
+using Lattice.Core.Commands;
+using Lattice.Core.Replication;
+using Lattice.Grains.Requests;
+using Lattice.Simulation.Breaks;
+using Lattice.Simulation.Cluster;
+using Lattice.Simulation.Runtime;
+
+namespace Lattice.Simulation.Tests;
+
+/// <summary>The leader of group 1 cancels a merge into group 2, and its successor tries the merge again.</summary>
+public sealed class CancelledMoveTests
+{
+    private const int MovedSlot = 0;
+
+    private readonly VirtualClock _clock = new();
+
+    public static TheoryData<int> Writes => [.. Enumerable.Range(1, 9)];
+
+    [Theory]
+    [MemberData(nameof(Writes))]
+    public void A_cancellation_that_arrives_late_leaves_the_slots_where_the_catalog_has_them(int afterWrites)
+    {
+        var late = new LateCancellation();
+        SimulatedCluster cluster = QuietCluster.Start(1, _clock, profile => profile with { Shards = 2 }, rule: late);
+        _clock.RunUntil(_clock.Now + (10 * VirtualClock.Second));
+        cluster.Order(_clock, (catalog, _) => ShardPlan.Merge(catalog, 1, into: 2, id: 1));
+        Until(() => late.Held.Count > 0, "the leader cancels the move");
+        late.SlotWrites = 0;
+
+        cluster.Do(cluster.LeaderOf(_clock, 1), 1, group => group.TransferLeadership((group.Raft.Leader % 3) + 1));
+        Until(() => late.SlotWrites >= afterWrites, "the next leader has begun");
+        late.IsHolding = false;
+        cluster.Do(cluster.LeaderOf(_clock, 0), 0, group => late.Held.ForEach(batch => group.Write(batch, _ => { })));
+
+        Until(() => cluster.Catalog.LastMove == 1, "the move has ended");
+        _clock.RunUntil(_clock.Now + (10 * VirtualClock.Second));
+        Assert.All(
+            new uint[] { 1, 2 },
+            group =>
+            {
+                SlotTable? table = cluster.LeaderOf(group, out _)!.Slots;
+                Assert.Equal(cluster.Catalog.GroupOf(MovedSlot) == group, table?.Owned.Contains(MovedSlot) ?? group == 1);
+                Assert.Null(table?.Move);
+            }
+        );
+    }
+
+    private void Until(Func<bool> holds, string what) =>
+        Assert.True(_clock.RunUntil(_clock.Now + (30 * VirtualClock.Second), holds), $"Not in time: {what}");
+
+    /// <summary>The first reading of the target's clock is a day ahead, and the writes that drop the order are held back.</summary>
+    private sealed class LateCancellation : DeliberateBreak
+    {
+        private bool _hasReadClock;
+
+        public List<ReadOnlyMemory<byte>> Held { get; } = [];
+
+        public bool IsHolding { get; set; } = true;
+
+        /// <summary>How many commands for slot tables have arrived.</summary>
+        public int SlotWrites { get; set; }
+
+        public override ReadOnlyMemory<byte> RewriteWrite(Replica replica, ReadOnlyMemory<byte> batch)
+        {
+            var command = new ParsedCommand();
+            if (!WriteBatchReader.TryReadHeader(batch.Span, out WriteBatchReader reader) || !reader.TryRead(command))
+            {
+                return batch;
+            }
+
+            SlotWrites += reader.IsInternal ? 1 : 0;
+            if (command.Operations is not [{ Kind: OperationKind.Put } put])
+            {
+                return batch;
+            }
+
+            if (reader.IsInternal && put.TimeToLiveMs > 0 && !_hasReadClock)
+            {
+                _hasReadClock = true;
+                TimeSpan longer = TimeSpan.FromMilliseconds(put.TimeToLiveMs) + TimeSpan.FromDays(1);
+                return WriteBatch.EncodeInternal(new Command([], [Operation.Put(default, batch[put.Value], longer)]));
+            }
+
+            if (
+                IsHolding
+                && _hasReadClock
+                && replica.Group == SystemCatalog.Group
+                && SystemCatalog.Decode(batch[put.Value].Span) is { NextMove: null } next
+                && next.GroupOf(MovedSlot) == 1
+            )
+            {
+                Held.Add(batch);
+                return WriteBatch.Encode([new Command([Condition.IsAbsent(batch[put.Key])], [])]);
+            }
+
+            return batch;
+        }
+    }
+}
