@@ -23,7 +23,7 @@ internal interface IEtcdGroup
 
     (int ValueBytes, int Operations) Limits { get; }
 
-    /// <summary>Identify the data directories of the group's nodes. After a restore of the cluster, all are new.</summary>
+    /// <summary>Identify the data directories of the group's voters. After a restore of the cluster, all are new.</summary>
     IEnumerable<ulong> Incarnations { get; }
 
     /// <summary>Stops this node, because its memory has changed.</summary>

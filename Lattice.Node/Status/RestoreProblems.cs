@@ -21,16 +21,18 @@ internal static class RestoreProblems
             .Concat(
                 from placed in status.Placement?.Groups ?? []
                 let replicas = groups[placed.Group].ToList()
-                where placed.Slots > 0 && replicas.Count >= Math.Max(1, placed.Nodes.Count) && nodes.Count == status.Nodes.Count
+                let needed = placed.Nodes.Count > 0 ? placed.Nodes.Count : (nodes.Count / 2) + 1
+                where replicas.Count >= needed && nodes.Count == status.Nodes.Count
                 where replicas.TrueForAll(g => g is { RaftRole: RaftRole.Recovering, LastIndex: 0 })
-                select $"No group serves {placed.Slots} slots: no node has data of group {placed.Group}. Its nodes were emptied, or "
-                    + $"restored from before they had it. {Remedy}"
+                select (placed.Slots > 0 ? $"No group serves {placed.Slots} slots" : "A group without slots cannot start")
+                    + $": no node has data of group {placed.Group}. Its nodes were emptied, or restored from before they had it. {Remedy}"
             );
     }
 
     /// <summary>
     /// A replica that is no accepted member ignores a leader with an earlier term for ever. Nor can it follow one that lacks entries
-    /// which it had committed seconds ago, or that has other ones in their place.
+    /// which it had committed seconds ago, or that has other ones in their place. An incident stays open for a while after its node was
+    /// emptied.
     /// </summary>
     private static IEnumerable<string> AbandonedHistories(
         List<NodeStatus> nodes,
@@ -43,7 +45,7 @@ internal static class RestoreProblems
                 n.Groups.Any(g =>
                     g.RaftRole is RaftRole.Recovering
                     && groups[g.Group].Where(l => l.RaftRole is RaftRole.Leader).MaxBy(l => l.Term) is { } leader
-                    && (IsAhead(g, leader) || Differs(n.Node, g.Group))
+                    && (IsAhead(g, leader) || (g.LastIndex > 0 && Differs(n.Node, g.Group)))
                 )
             )
             .Select(n => CannotJoin(n.Node));

@@ -7,6 +7,7 @@ using Lattice.Grains.Requests;
 using Lattice.Node.Hosting;
 using Lattice.Node.Peers;
 using Lattice.Node.Routing;
+using Members = Lattice.Core.Consensus.Configuration;
 
 namespace Lattice.Silo.Etcd;
 
@@ -35,10 +36,13 @@ internal sealed class EtcdGroup(
 
     public (int ValueBytes, int Operations) Limits => (host.Catalog.Limits.MaxValueBytes, host.Catalog.Limits.MaxTransactionOperations);
 
-    public IEnumerable<ulong> Incarnations => (host.StatusOf(Group)?.Configuration.Incarnations.Values ?? []).Where(id => id != 0);
+    public IEnumerable<ulong> Incarnations => IncarnationsOf(host.StatusOf(Group)?.Configuration ?? Members.Empty);
 
     // Before the bootstrap, requests wait for the first data group. It rejects them if it does not own the slot.
     private uint Group => host.Catalog.GroupOf(Journal.Slot) ?? 1;
+
+    /// <summary>A learner takes no part in the recovery after a restore, and keeps its former incarnation until it joins again.</summary>
+    public static IEnumerable<ulong> IncarnationsOf(Members members) => members.Voters.Select(members.IncarnationOf).Where(id => id != 0);
 
     public Task LeaderChange(int known) => shards.LeaderChange(Group, known);
 

@@ -128,6 +128,41 @@ public sealed class StatusTextTests
         );
     }
 
+    [Theory]
+    [InlineData(0, 0)]
+    [InlineData(25, 1)]
+    public void A_node_that_differed_is_not_told_to_discard_its_data_again(ulong lastIndex, int problems)
+    {
+        var incident = new Incident
+        {
+            Id = "any",
+            At = DateTimeOffset.UnixEpoch,
+            Group = 1,
+            Kind = IncidentKind.Difference,
+            Nodes = [3],
+        };
+        ClusterStatus status = Statuses
+            .Healthy()
+            .With(3, data => data with { Role = "Recovering", LastIndex = lastIndex })
+            .WithVerifiers(Statuses.Verifier(1) with { OpenIncidents = [incident] });
+
+        Assert.Equal(problems, ClusterView.Of(status).Problems.Count);
+    }
+
+    [Theory]
+    [InlineData(0, "A group without slots cannot start: no node has data of group 1.")]
+    [InlineData(8192, "No group serves 8192 slots: no node has data of group 1.")]
+    public void A_group_that_no_restored_node_has_is_named(int slots, string problem)
+    {
+        ClusterStatus status = Statuses.Healthy() with
+        {
+            Placement = new ClusterPlacement { Groups = [new GroupPlacement { Group = 1, Nodes = [], Slots = slots }] },
+        };
+        status = Enumerable.Range(1, 3).Aggregate(status, (s, node) => s.With(node, g => g with { Role = "Recovering", LastIndex = 0 }));
+
+        Assert.StartsWith(problem, Assert.Single(ClusterView.Of(status).Problems), StringComparison.Ordinal);
+    }
+
     [Fact]
     public void The_text_for_a_degraded_cluster_contains_quorum_and_not_healthy()
     {

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using Lattice.Client;
 using Lattice.Etcd.Keys;
 using Lattice.Etcd.Mvcc;
@@ -310,6 +311,31 @@ public sealed class LayerTests : IAsyncLifetime
         Assert.Equal([Bytes("kept"), Bytes("new")], kept.Take(notifiesIdle: false).SelectMany(r => r.Events).Select(e => e.Kv.Value));
         await using EtcdLayer loaded = Start(leads: false);
         Assert.Equal((await ImageAsync(layer)).Versions, (await ImageAsync(loaded)).Versions);
+    }
+
+    [Fact]
+    public async Task Revisions_do_not_repeat_after_a_restore_of_a_group_that_had_a_learner()
+    {
+        await using (EtcdLayer before = StartWithLearner(voter: 11))
+        {
+            await PutAsync(before, "k", "kept");
+        }
+
+        await using EtcdLayer restored = StartWithLearner(voter: 12);
+
+        Assert.InRange(await PutAsync(restored, "k", "new"), 1 << 20, 1L << 53);
+
+        EtcdLayer StartWithLearner(ulong voter)
+        {
+            var members = new Core.Consensus.Configuration
+            {
+                Voters = [1],
+                Learners = [2],
+                Incarnations = ImmutableSortedDictionary<int, ulong>.Empty.Add(1, voter).Add(2, 21),
+            };
+            var group = new FaultyGroup(RealGroup()) { Leads = true, Incarnations = EtcdGroup.IncarnationsOf(members) };
+            return new EtcdLayer(group, Usual, NullLogger.Instance);
+        }
     }
 
     [Fact]

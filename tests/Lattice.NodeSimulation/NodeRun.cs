@@ -1,3 +1,4 @@
+using Lattice.Node.Status;
 using Lattice.NodeSimulation.Applications;
 using Lattice.NodeSimulation.Checks;
 using Lattice.NodeSimulation.Nodes;
@@ -137,13 +138,13 @@ internal sealed class NodeRun
         _cluster.StartAll();
 
         // 'lattice restore' says of a partial backup that it cannot restore the cluster. Backups of different ages may disagree about a
-        // move of slots, which the status has to say.
+        // move of slots or a new group, which the status has to say.
         bool isWhole = chosen.All(backup => backup.IsWhole);
         bool isOneFile = chosen.Distinct().Count() == 1;
         bool isHealthy = false;
         _cluster.Await("the restore", async () =>
             isHealthy = await _repairs.RunAsync(view =>
-                !isOneFile && view.Problems.Any(p => p.StartsWith("No group serves", StringComparison.Ordinal))
+                !isOneFile && view.Problems.Any(p => p.EndsWith(RestoreProblems.Remedy, StringComparison.Ordinal))
             )
         );
         string kind =
