@@ -18,11 +18,6 @@ internal sealed class BufferedStateEngine : IStateEngine
     // times faster than RocksDB.
     private const int MaxFlushed = 3;
 
-    // A cursor copies the rows that it needs from the newest memtable. If the memtable is larger than this size times the number
-    // of memtables, the cursor seals it instead. Each memtable takes at least 1 MiB, so the more of them wait, the larger the
-    // next one has to be.
-    private const int MaxCopiedPerMemTable = 32 << 10;
-
     private readonly IStateEngine _inner;
     private readonly long _memTableBytes;
     private readonly Action _memTableFull;
@@ -30,6 +25,9 @@ internal sealed class BufferedStateEngine : IStateEngine
     // Held while flushing. Taken before the gate.
     private readonly Lock _flushGate = new();
     private readonly Lock _gate = new();
+
+    // Cursors read the newest memtable in place. A write to a key that one of them covers seals it first.
+    private readonly List<(MemTableRange Rows, byte[] From, byte[] To)> _cursors = [];
 
     // Batch for flushing. Kept, since the system is slow to provide new memory.
     private StateBatch? _flushBatch;
@@ -76,6 +74,11 @@ internal sealed class BufferedStateEngine : IStateEngine
         bool isEnough;
         lock (_gate)
         {
+            if (IsCoveredByCursor(rows))
+            {
+                Seal();
+            }
+
             MemTable newest = _memTables[0];
             bool wasEnough = newest.Bytes >= _memTableBytes;
             try
@@ -128,23 +131,21 @@ internal sealed class BufferedStateEngine : IStateEngine
     public IStateCursor Cursor(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to)
     {
         // Never flushes: reads have to work even while the inner engine accepts no writes.
-        ISortedRows[] above;
+        MemTableRange rows;
+        MemTable[] older;
         IStateCursor below;
-        bool isEnough;
         lock (_gate)
         {
-            isEnough = _memTables[0].Bytes > _memTables.Length * MaxCopiedPerMemTable;
-            above = isEnough ? SealAndRetain() : [_memTables[0].Copy(from.Span, to.Span), .. RetainSealed()];
             below = _inner.Cursor(from, to);
+            MemTable newest = _memTables[0];
+            rows = new MemTableRange(newest, newest.Sort(isExclusive: !newest.IsInUse), from.Span, to.Span);
+            newest.Retain();
+            _cursors.RemoveAll(static cursor => cursor.Rows.IsReleased);
+            _cursors.Add((rows, from.ToArray(), to.ToArray()));
+            older = RetainSealed();
         }
 
-        if (isEnough)
-        {
-            // The next cursor then has fewer rows to merge.
-            _memTableFull();
-        }
-
-        return above is [{ Count: 0 }] ? below : new MergingCursor(above, below, from.Span, to.Span);
+        return new MergingCursor([rows, .. RangesOf(older, from, to)], below);
     }
 
     /// <inheritdoc/>
@@ -155,7 +156,8 @@ internal sealed class BufferedStateEngine : IStateEngine
         lock (_gate)
         {
             // Both under the gate: a memtable that is flushed meanwhile is in at least one of them, and a newer one in neither.
-            view = new MergedSnapshot(SealAndRetain(), _inner.Snapshot());
+            Seal();
+            view = new MergedSnapshot(RetainSealed(), _inner.Snapshot());
             isEnough = _memTables.Length > MaxSealed;
         }
 
@@ -205,6 +207,9 @@ internal sealed class BufferedStateEngine : IStateEngine
             }
         }
     }
+
+    private static MemTableRange[] RangesOf(MemTable[] retained, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) =>
+        Array.ConvertAll(retained, table => new MemTableRange(table, table.Sort(), from.Span, to.Span));
 
     /// <summary>
     /// Writes a batch that deletes ranges directly to the inner engine, after all earlier writes. Other writers wait; this only
@@ -269,16 +274,16 @@ internal sealed class BufferedStateEngine : IStateEngine
     {
         StateBatch batch = _flushBatch ??= _inner.CreateBatch();
         batch.Clear();
-        layer.Sort();
-        for (int i = 0; i < layer.Count; i++)
+        SortedRows rows = layer.Sort();
+        for (int i = 0; i < rows.Count; i++)
         {
-            if (layer.Exists(i))
+            if (rows.Exists(i))
             {
-                batch.Put(layer.KeyAt(i), layer.ValueAt(i));
+                batch.Put(rows.KeyAt(i), rows.ValueAt(i));
             }
             else
             {
-                batch.Delete(layer.KeyAt(i));
+                batch.Delete(rows.KeyAt(i));
             }
         }
 
@@ -314,10 +319,19 @@ internal sealed class BufferedStateEngine : IStateEngine
         }
     }
 
-    private MemTable[] SealAndRetain()
+    /// <summary>Requires the gate.</summary>
+    private bool IsCoveredByCursor(RowBatch rows)
     {
-        Seal();
-        return RetainSealed();
+        _cursors.RemoveAll(static cursor => cursor.Rows.IsReleased);
+        foreach ((_, byte[] from, byte[] to) in _cursors)
+        {
+            if (rows.Touches(from, to))
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     private MemTable[] RetainSealed()
@@ -349,6 +363,7 @@ internal sealed class BufferedStateEngine : IStateEngine
             _sealedBytes += _memTables[0].Bytes;
             _memTables = [_spare ?? new MemTable(_memTableBytes), .. _memTables];
             _spare = null;
+            _cursors.Clear();
         }
     }
 
@@ -375,7 +390,7 @@ internal sealed class BufferedStateEngine : IStateEngine
                 layer.Retain();
             }
 
-            return new MergingCursor(layers, below.Cursor(from, to), from.Span, to.Span);
+            return new MergingCursor(RangesOf(layers, from, to), below.Cursor(from, to));
         }
 
         // The memtables are not released: another thread may still read from here, and their memory must not be reused.

@@ -1,5 +1,3 @@
-using System.Runtime.InteropServices;
-
 namespace Lattice.Core.Storage;
 
 /// <summary>A key with its hash, which is computed once for all memtables.</summary>
@@ -12,13 +10,15 @@ internal readonly ref struct HashedKey(ReadOnlySpan<byte> key)
 
 /// <summary>
 /// Recent writes: for each key, the last value or a tombstone. The bytes are in a few large blocks, which the garbage collector
-/// neither scans nor moves, and which are reused. Not thread-safe until it is sealed; sealed, several threads can read it.
+/// neither scans nor moves, and which are reused. A hash table finds a key. The keys are ordered only when a cursor or a flush asks for
+/// that, and only those that are new since the last time. Not thread-safe until it is sealed; sealed, several threads can read it.
 /// </summary>
-internal sealed class MemTable : ISortedRows
+internal sealed class MemTable
 {
     private const int MinBlockBytes = 4 << 10;
     private const int MaxBlockBytes = 1 << 20;
     private const int FilterBits = 1 << 17;
+    private const int FirstRows = 64;
 
     // One bit for the hash of each key. Most lookups are for keys that a memtable does not have, and this filter fits into the
     // CPU cache.
@@ -26,32 +26,25 @@ internal sealed class MemTable : ISortedRows
 
     private readonly int _blockBytes;
     private readonly List<byte[]> _blocks = [];
-    private readonly Dictionary<Place, Place> _rows;
-    private readonly Dictionary<Place, Place>.AlternateLookup<HashedKey> _lookup;
-    private KeyValuePair<Place, Place>[]? _sorted;
+
+    // In the order of their first write.
+    private MemTableRow[] _rows = new MemTableRow[FirstRows];
+
+    // Open addressing, at most half full. Rows count from 1 here.
+    private (int Hash, int Row)[] _slots = new (int, int)[2 * FirstRows];
+    private SortedRows? _sorted;
     private int _lastBlock = -1;
     private int _free;
     private int _users;
 
     /// <param name="expectedBytes">Size at which it is flushed.</param>
-    public MemTable(long expectedBytes)
-    {
-        _blockBytes = (int)Math.Clamp(expectedBytes / 8, MinBlockBytes, MaxBlockBytes);
-        _rows = new Dictionary<Place, Place>(new KeyComparer(this));
-        _lookup = _rows.GetAlternateLookup<HashedKey>();
-    }
-
-    /// <summary>Location of bytes in the blocks; a negative length marks a tombstone.</summary>
-    private readonly record struct Place(int Block, int Start, int Length)
-    {
-        public static Place Removed { get; } = new(0, 0, -1);
-    }
+    public MemTable(long expectedBytes) => _blockBytes = (int)Math.Clamp(expectedBytes / 8, MinBlockBytes, MaxBlockBytes);
 
     /// <summary>Size of all keys and values.</summary>
     public long Bytes { get; private set; }
 
     /// <summary>Number of keys, including deleted ones.</summary>
-    public int Count => _rows.Count;
+    public int Count { get; private set; }
 
     /// <summary>Whether a snapshot or a cursor may still read it, so that its memory cannot be reused.</summary>
     public bool IsInUse => Volatile.Read(ref _users) > 0;
@@ -59,13 +52,13 @@ internal sealed class MemTable : ISortedRows
     /// <summary>Registers a reader. Only valid until the memtable is flushed.</summary>
     public void Retain() => Interlocked.Increment(ref _users);
 
-    /// <inheritdoc/>
+    /// <summary>Called when a reader no longer uses the rows.</summary>
     public void Release() => Interlocked.Decrement(ref _users);
 
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
-        ref Place place = ref CollectionsMarshal.GetValueRefOrAddDefault(_lookup, new HashedKey(key), out bool isKnown);
-        if (!isKnown || place.Length != value.Length)
+        ref BlockRange place = ref FindOrAdd(new HashedKey(key)).Value;
+        if (place.Length != value.Length)
         {
             place = Reserve(value.Length);
         }
@@ -74,7 +67,7 @@ internal sealed class MemTable : ISortedRows
     }
 
     /// <summary>Writes a tombstone.</summary>
-    public void Remove(ReadOnlySpan<byte> key) => _lookup[new HashedKey(key)] = Place.Removed;
+    public void Remove(ReadOnlySpan<byte> key) => FindOrAdd(new HashedKey(key)).Value = BlockRange.Removed;
 
     /// <summary>Looks up a key.</summary>
     /// <param name="key">The key.</param>
@@ -82,74 +75,103 @@ internal sealed class MemTable : ISortedRows
     /// <returns>Whether the memtable has a value or a tombstone of the key.</returns>
     public bool TryGet(HashedKey key, out byte[]? value)
     {
-        Place place = default;
-        bool isKnown = (_filter[WordOf(key.Hash)] & (1UL << key.Hash)) != 0 && _lookup.TryGetValue(key, out place);
-        value = isKnown && place.Length >= 0 ? At(place).ToArray() : null;
-        return isKnown;
+        int row = (_filter[WordOf(key.Hash)] & (1UL << key.Hash)) == 0 ? 0 : SlotOf(key).Row;
+        value = row != 0 && _rows[row - 1].Value is { Length: >= 0 } place ? At(place).ToArray() : null;
+        return row != 0;
     }
 
-    /// <summary>
-    /// Sorts the rows by key. Only valid when sealed. Threads may sort concurrently, each for itself, so that one of low priority
-    /// does not block the others.
-    /// </summary>
-    public void Sort()
+    /// <summary>Returns the rows in key order. Later writes do not change those with other keys.</summary>
+    /// <param name="isExclusive">
+    /// Whether no earlier result is in use, so that its memory can be reused. Otherwise threads may sort a sealed memtable concurrently,
+    /// each for itself, so that one of low priority does not block the others.
+    /// </param>
+    public SortedRows Sort(bool isExclusive = false)
     {
-        if (Volatile.Read(ref _sorted) is null)
+        SortedRows? known = Volatile.Read(ref _sorted);
+        if (known is null || known.Count < Count || known.BlockCount < _blocks.Count)
         {
-            KeyValuePair<Place, Place>[] all = [.. _rows];
-            Array.Sort(all, (a, b) => At(a.Key).SequenceCompareTo(At(b.Key)));
-            Volatile.Write(ref _sorted, all);
-        }
-    }
-
-    /// <summary>Key of a row, by its number in key order.</summary>
-    public ReadOnlySpan<byte> KeyAt(int number) => At(_sorted![number].Key);
-
-    /// <summary>Value of a row, by its number in key order; only valid if it <see cref="Exists"/>.</summary>
-    public ReadOnlySpan<byte> ValueAt(int number) => At(_sorted![number].Value);
-
-    /// <summary>Whether a row, by its number in key order, exists; false if it was deleted.</summary>
-    public bool Exists(int number) => _sorted![number].Value.Length >= 0;
-
-    /// <summary>Copies the rows of a range, unsorted. Also valid before the memtable is sealed, under its lock.</summary>
-    public MemTableCopy Copy(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
-    {
-        var copy = new MemTableCopy();
-        foreach ((Place place, Place value) in _rows)
-        {
-            ReadOnlySpan<byte> key = At(place);
-            if (key.SequenceCompareTo(from) >= 0 && key.SequenceCompareTo(to) < 0)
-            {
-                copy.Add(key, value.Length < 0 ? default : At(value), value.Length >= 0);
-            }
+            known = new SortedRows(_rows, Count, [.. _blocks], known, reusesEarlier: isExclusive);
+            Volatile.Write(ref _sorted, known);
         }
 
-        return copy;
+        return known;
     }
 
     /// <summary>Removes all rows and keeps the memory for reuse.</summary>
     public void Clear()
     {
-        _rows.Clear();
+        _slots.AsSpan().Clear();
         _filter.AsSpan().Clear();
         _blocks.RemoveAll(block => block.Length > _blockBytes);
         _sorted = null;
-        (_lastBlock, _free, Bytes) = (-1, 0, 0);
+        (_lastBlock, _free, Bytes, Count) = (-1, 0, 0, 0);
     }
 
     // The lower six bits of the hash select the bit in the word.
     private static int WordOf(int hash) => (hash >>> 6) & ((FilterBits / 64) - 1);
 
-    private ReadOnlySpan<byte> At(Place place) => _blocks[place.Block].AsSpan(place.Start, place.Length);
+    private ReadOnlySpan<byte> At(BlockRange place) => _blocks[place.Block].AsSpan(place.Start, place.Length);
 
-    private Place Reserve(int length)
+    /// <summary>Returns the slot of a key, or the free one where it belongs.</summary>
+    private ref (int Hash, int Row) SlotOf(HashedKey key)
+    {
+        for (int i = key.Hash; ; i++)
+        {
+            ref (int Hash, int Row) slot = ref _slots[i & (_slots.Length - 1)];
+            if (slot.Row == 0 || (slot.Hash == key.Hash && key.Bytes.SequenceEqual(At(_rows[slot.Row - 1].Key))))
+            {
+                return ref slot;
+            }
+        }
+    }
+
+    private ref MemTableRow FindOrAdd(HashedKey key)
+    {
+        ref (int Hash, int Row) slot = ref SlotOf(key);
+        if (slot.Row == 0)
+        {
+            if (Count == _rows.Length)
+            {
+                Grow();
+                slot = ref SlotOf(key);
+            }
+
+            BlockRange place = Reserve(key.Bytes.Length);
+            key.Bytes.CopyTo(_blocks[place.Block].AsSpan(place.Start));
+            _filter[WordOf(key.Hash)] |= 1UL << key.Hash;
+            _rows[Count] = new MemTableRow(place, BlockRange.Removed);
+            slot = (key.Hash, ++Count);
+        }
+
+        return ref _rows[slot.Row - 1];
+    }
+
+    private void Grow()
+    {
+        Array.Resize(ref _rows, 2 * _rows.Length);
+        var slots = new (int Hash, int Row)[2 * _rows.Length];
+        foreach ((int Hash, int Row) slot in _slots.Where(static slot => slot.Row != 0))
+        {
+            int i = slot.Hash;
+            while (slots[i & (slots.Length - 1)].Row != 0)
+            {
+                i++;
+            }
+
+            slots[i & (slots.Length - 1)] = slot;
+        }
+
+        _slots = slots;
+    }
+
+    private BlockRange Reserve(int length)
     {
         Bytes += length;
         if (length > _blockBytes / 4)
         {
             // Large values get a block of their own, which Clear releases. Later values continue in the current block.
             _blocks.Add(GC.AllocateUninitializedArray<byte>(Math.Max(length, _blockBytes + 1)));
-            return new Place(_blocks.Count - 1, 0, length);
+            return new BlockRange(_blocks.Count - 1, 0, length);
         }
 
         if (_lastBlock < 0 || _free + length > _blockBytes)
@@ -164,27 +186,8 @@ internal sealed class MemTable : ISortedRows
             _free = 0;
         }
 
-        var place = new Place(_lastBlock, _free, length);
+        var place = new BlockRange(_lastBlock, _free, length);
         _free += length;
         return place;
-    }
-
-    private sealed class KeyComparer(MemTable layer) : IEqualityComparer<Place>, IAlternateEqualityComparer<HashedKey, Place>
-    {
-        public bool Equals(Place x, Place y) => layer.At(x).SequenceEqual(layer.At(y));
-
-        public int GetHashCode(Place place) => new HashedKey(layer.At(place)).Hash;
-
-        public bool Equals(HashedKey key, Place place) => key.Bytes.SequenceEqual(layer.At(place));
-
-        public int GetHashCode(HashedKey key) => key.Hash;
-
-        public Place Create(HashedKey key)
-        {
-            Place place = layer.Reserve(key.Bytes.Length);
-            layer._filter[WordOf(key.Hash)] |= 1UL << key.Hash;
-            key.Bytes.CopyTo(layer._blocks[place.Block].AsSpan(place.Start));
-            return place;
-        }
     }
 }

@@ -10,19 +10,11 @@ internal sealed class MergingCursor : IStateCursor
     private bool _disposed;
 
     /// <summary>Starts before the first row.</summary>
-    /// <param name="layers">The newest first. Each was retained for this cursor, which releases it.</param>
+    /// <param name="layers">The newest first. The cursor releases them.</param>
     /// <param name="below">The engine's rows in the same range.</param>
-    /// <param name="from">First key, inclusive.</param>
-    /// <param name="to">End of the range, exclusive.</param>
-    public MergingCursor(IReadOnlyList<ISortedRows> layers, IStateCursor below, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
+    public MergingCursor(MemTableRange[] layers, IStateCursor below)
     {
-        _layers = new MemTableRange[layers.Count];
-        for (int i = 0; i < layers.Count; i++)
-        {
-            _layers[i] = new MemTableRange(layers[i], from, to);
-        }
-
-        _below = below;
+        (_layers, _below) = (layers, below);
         _hasBelow = below.Next();
         _current = None;
     }
@@ -93,47 +85,6 @@ internal sealed class MergingCursor : IStateCursor
         if (_hasBelow && key.SequenceEqual(_below.Key))
         {
             _hasBelow = _below.Next();
-        }
-    }
-
-    /// <summary>The rows of a memtable in a range.</summary>
-    private sealed class MemTableRange
-    {
-        private readonly ISortedRows _rows;
-        private readonly int _end;
-        private int _position;
-
-        public MemTableRange(ISortedRows rows, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
-        {
-            _rows = rows;
-            rows.Sort();
-            _position = PlaceOf(from);
-            _end = PlaceOf(to);
-        }
-
-        public bool IsAtEnd => _position >= _end;
-
-        public ReadOnlySpan<byte> Key => _rows.KeyAt(_position);
-
-        public bool Exists => _rows.Exists(_position);
-
-        public ReadOnlySpan<byte> Value => _rows.ValueAt(_position);
-
-        public void Move() => _position++;
-
-        public void Release() => _rows.Release();
-
-        private int PlaceOf(ReadOnlySpan<byte> key)
-        {
-            int low = 0;
-            int high = _rows.Count;
-            while (low < high)
-            {
-                int middle = (low + high) / 2;
-                (low, high) = _rows.KeyAt(middle).SequenceCompareTo(key) < 0 ? (middle + 1, high) : (low, middle);
-            }
-
-            return low;
         }
     }
 }

@@ -31,6 +31,21 @@ internal sealed class RowBatch : StateBatch
         Add(WriteKind.DeleteRange, from, to);
     }
 
+    /// <summary>Whether the batch writes a key from <paramref name="from"/> (inclusive) to <paramref name="to"/> (exclusive).</summary>
+    public bool Touches(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
+    {
+        foreach ((_, int start, int keyLength, _) in _writes)
+        {
+            ReadOnlySpan<byte> key = _bytes.AsSpan(start, keyLength);
+            if (key.SequenceCompareTo(from) >= 0 && key.SequenceCompareTo(to) < 0)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     /// <summary>Writes to a memtable; only valid without ranges.</summary>
     public void WriteTo(MemTable layer)
     {

@@ -88,6 +88,20 @@ public sealed class BufferedStateEngineTests
     }
 
     [Fact]
+    public void Scans_do_not_cause_flushes()
+    {
+        int asked = 0;
+        using var engine = new BufferedStateEngine(new MemoryEngine(), memTableBytes: 8 << 20, () => asked++);
+        for (int i = 1; i <= 300; i++)
+        {
+            Put(engine, (i * 7919 % 1000).ToString(CultureInfo.InvariantCulture), new string('x', 1000));
+            Assert.Equal(i, Rows(engine).Count);
+        }
+
+        Assert.Equal(0, asked);
+    }
+
+    [Fact]
     public void Changing_a_returned_value_does_not_change_the_stored_one()
     {
         using var inner = new MemoryEngine();
@@ -163,6 +177,13 @@ public sealed class BufferedStateEngineTests
                                 i.ToString(CultureInfo.InvariantCulture),
                                 Encoding.UTF8.GetString(engine.Get(Encoding.UTF8.GetBytes(key))!)
                             );
+                            if (i % 10 == 0)
+                            {
+                                List<string> own = Rows(engine, [(byte)('0' + group)], [(byte)('1' + group)]);
+                                Assert.Equal(Math.Min(i + 1, 50), own.Count);
+                                Assert.Contains(string.Create(CultureInfo.InvariantCulture, $"{key}={i}"), own, StringComparer.Ordinal);
+                            }
+
                             if (i % 500 == 0)
                             {
                                 using IStateSnapshot view = engine.Snapshot();
@@ -196,10 +217,12 @@ public sealed class BufferedStateEngineTests
 
     private static List<string> Rows(IStateReader reader) => Rows(reader, First, End);
 
-    private static List<string> Rows(IStateReader reader, byte[] from, byte[] to)
+    private static List<string> Rows(IStateReader reader, byte[] from, byte[] to) => Rows(reader.Cursor(from, to));
+
+    private static List<string> Rows(IStateCursor opened)
     {
         var rows = new List<string>();
-        using IStateCursor cursor = reader.Cursor(from, to);
+        using IStateCursor cursor = opened;
         while (cursor.Next())
         {
             rows.Add($"{Encoding.UTF8.GetString(cursor.Key)}={Encoding.UTF8.GetString(cursor.Value)}");
@@ -213,6 +236,7 @@ public sealed class BufferedStateEngineTests
     {
         private readonly Random _random = new(seed);
         private readonly List<(IStateSnapshot View, List<string> Rows)> _views = [];
+        private readonly Queue<(IStateCursor Cursor, List<string> Rows)> _cursors = [];
         private readonly List<List<string>> _history =
         [
             [],
@@ -237,7 +261,7 @@ public sealed class BufferedStateEngineTests
 
         private void Step(BufferedStateEngine engine)
         {
-            switch (_random.Next(12))
+            switch (_random.Next(15))
             {
                 case 0:
                     inner.IsFull = _random.Next(3) == 0;
@@ -250,10 +274,16 @@ public sealed class BufferedStateEngineTests
                     break;
                 case 3:
                     (string from, string to) = Range();
-                    Assert.Equal(
-                        RowsOf(_model.Where(r => IsIn(r.Key, from, to))),
-                        Rows(engine, Encoding.UTF8.GetBytes(from), Encoding.UTF8.GetBytes(to))
-                    );
+                    IStateCursor cursor = engine.Cursor(Encoding.UTF8.GetBytes(from), Encoding.UTF8.GetBytes(to));
+                    _cursors.Enqueue((cursor, RowsOf(_model.Where(r => IsIn(r.Key, from, to)))));
+                    break;
+                case 5 or 6:
+                    // A cursor does not see the writes after it was opened.
+                    if (_cursors.TryDequeue(out (IStateCursor Cursor, List<string> Rows) open))
+                    {
+                        Assert.Equal(open.Rows, Rows(open.Cursor));
+                    }
+
                     break;
                 case 4:
                     string key = Key();

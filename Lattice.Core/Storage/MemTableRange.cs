@@ -1,0 +1,36 @@
+namespace Lattice.Core.Storage;
+
+/// <summary>The position of a cursor in the rows of a memtable. No row of its range may be written until it is released.</summary>
+internal sealed class MemTableRange
+{
+    private readonly MemTable _table;
+    private readonly SortedRows _rows;
+    private readonly int _end;
+    private int _position;
+    private volatile bool _isReleased;
+
+    /// <param name="table">A memtable that was retained for this range.</param>
+    /// <param name="rows">Its rows.</param>
+    /// <param name="from">First key, inclusive.</param>
+    /// <param name="to">End of the range, exclusive.</param>
+    public MemTableRange(MemTable table, SortedRows rows, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) =>
+        (_table, _rows, _position, _end) = (table, rows, rows.PositionOf(from), rows.PositionOf(to));
+
+    public bool IsReleased => _isReleased;
+
+    public bool IsAtEnd => _position >= _end;
+
+    public ReadOnlySpan<byte> Key => _rows.KeyAt(_position);
+
+    public bool Exists => _rows.Exists(_position);
+
+    public ReadOnlySpan<byte> Value => _rows.ValueAt(_position);
+
+    public void Move() => _position++;
+
+    public void Release()
+    {
+        _isReleased = true;
+        _table.Release();
+    }
+}
