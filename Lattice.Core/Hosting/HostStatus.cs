@@ -56,7 +56,7 @@ public sealed record HostStatus
     /// <summary>Peers that have the data of another cluster.</summary>
     public IReadOnlyList<int> Strangers { get; init; } = [];
 
-    /// <summary>Followers of the groups that this node leads, whose logs are of an abandoned history.</summary>
+    /// <summary>Nodes with data of an abandoned history: this one, or followers of the groups that it leads.</summary>
     public IReadOnlyList<int> NodesWithOtherHistory { get; init; } = [];
 
     /// <summary>Free space on that volume.</summary>

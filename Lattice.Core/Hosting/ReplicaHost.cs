@@ -274,20 +274,26 @@ public sealed class ReplicaHost : IAsyncDisposable
             .ToLookup(slot => catalog.GroupOf(slot) ?? 0);
     }
 
-    public HostStatus Status() =>
-        new()
+    public HostStatus Status()
+    {
+        // Groups never leave the catalog. So a replica of one that it lacks is left over from a history that the cluster has abandoned.
+        ReplicaStatus[] replicas = [.. _core.Replicas.Select(r => r.Status)];
+        SystemCatalog catalog = _core.Catalog;
+        ReplicaStatus[] known = Array.FindAll(replicas, replica => replica.Group <= catalog.Groups.Length);
+        return new()
         {
             Identity = _core.Identity,
-            Catalog = _core.Catalog,
+            Catalog = catalog,
             Level = _core.Level,
             ClusterLevel = _core.Records.Level,
-            Replicas = [.. _core.Replicas.Select(r => r.Status).OrderBy(s => s.Group)],
+            Replicas = [.. known],
             NodesWithOtherHistory =
             [
                 .. _core
                     .Replicas.SelectMany(r => r.Counters.Followers)
                     .Where(f => f.HasOtherHistory && f.RecentActive)
                     .Select(f => f.Node)
+                    .Concat(known.Length < replicas.Length ? [_core.Identity.Node] : [])
                     .Distinct(),
             ],
             Watchers = _core.Replicas.Sum(r => r.Counters.Watchers),
@@ -303,6 +309,7 @@ public sealed class ReplicaHost : IAsyncDisposable
             Strangers = [.. _core.Strangers.All.Keys.Order()],
             Volume = _core.Space.Latest,
         };
+    }
 
     /// <summary>Transfers leaderships and declines further ones. The replicas follow until <see cref="StopAsync"/>.</summary>
     public Task HandOverAsync(CancellationToken cancellation)

@@ -32,6 +32,25 @@ public sealed class ProblemTests
     }
 
     [Fact]
+    public async Task A_node_with_a_group_that_the_cluster_does_not_have_is_told_how_to_join()
+    {
+        await using var cluster = new InProcessCluster(nodes: 1);
+        await cluster.StartAsync();
+        await cluster.WaitUntilLedAsync();
+
+        // The catalog of a history in which the second group was never created.
+        ISystemRecords system = cluster[1].Services.GetRequiredService<ISystemRecords>();
+        byte[] key = Encoding.UTF8.GetBytes(SystemCatalog.Key);
+        SystemValue stored = (await system.ReadAsync(key, default))!;
+        SystemCatalog merged = ShardPlan.Merge(SystemCatalog.Decode(stored.Value.Span), 2, into: 1, id: 1).Reassign(0).CompleteMove();
+        merged = merged with { Groups = [merged.Groups[0]], Slots = merged.Moved, Moved = [], Former = [] };
+        await system.WriteAsync(key, merged.Encode(), stored, default);
+
+        await WaitForProblemAsync(cluster, "Node 1 cannot join");
+        Assert.Equal([0U, 1U], cluster[1].Services.GetRequiredService<NodeStatusSource>().Get().Groups.Select(g => g.Group));
+    }
+
+    [Fact]
     [Full(Part.Restore)]
     public async Task A_restore_that_waits_for_a_stale_peer_names_it()
     {
