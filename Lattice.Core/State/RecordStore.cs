@@ -12,6 +12,9 @@ internal sealed class RecordStore(IStateEngine engine, StateKeys keys, RecordCac
 
     private readonly ulong _scope = ((ulong)keys.Group << 32) | keys.Epoch;
 
+    // Rows that commands have read from the engine since the last commit, until the reference model takes them.
+    private Dictionary<byte[], byte[]?>? _shared;
+
     public StateKeys Keys => keys;
 
     public IStateEngine Engine => engine;
@@ -52,17 +55,28 @@ internal sealed class RecordStore(IStateEngine engine, StateKeys keys, RecordCac
     /// Like <see cref="Read"/>, for a command, but does not add the record to the cache. The newest rows are in memory anyway,
     /// and cached records that are soon replaced cost the garbage collector the most.
     /// </summary>
-    public StateRecord ReadToWrite(ReadOnlySpan<byte> key) => ReadCached(key) is { } row ? new StateRecord(row) : ReadStoredToWrite(key);
+    public StateRecord ReadToWrite(ReadOnlySpan<byte> key)
+    {
+        if (ReadCached(key) is { } cached)
+        {
+            return new StateRecord(cached);
+        }
 
-    /// <summary>Like <see cref="ReadStored"/>, but returns only the beginning of a large value.</summary>
+        byte[]? row = engine.Get(keys.Record(key));
+        _shared?[key.ToArray()] = row;
+        return Checked(key, row);
+    }
+
+    /// <summary>
+    /// Like <see cref="ReadStored"/>, but returns only the beginning of a large value. For the reference model: a row that a command has
+    /// just read from the engine is not read again, but its hash is checked again.
+    /// </summary>
     /// <exception cref="StateDivergenceException">The stored record is damaged.</exception>
     public StateRecord ReadStoredToWrite(ReadOnlySpan<byte> key)
     {
-        ReadOnlySpan<byte> place = keys.Record(key);
-        return engine.Get(place) is not { } row ? default
-            : RecordRows.TryReadHead(place, row, out StateRecord head) ? head
-            : StateRecord.IsSound(keys.Group, key, row) ? new StateRecord(row)
-            : throw StoredDamaged(key, row);
+        _shared ??= new(ByteKeyComparer.Instance);
+        bool isRead = _shared.GetAlternateLookup<ReadOnlySpan<byte>>().Remove(key, out _, out byte[]? row);
+        return Checked(key, isRead ? row : engine.Get(keys.Record(key)));
     }
 
     /// <summary>Returns the row of a record from the engine, without the cache; null if there is none.</summary>
@@ -119,10 +133,17 @@ internal sealed class RecordStore(IStateEngine engine, StateKeys keys, RecordCac
     }
 
     /// <summary>
-    /// Removes the cached copy of a record that was written. Updating it is not worth the cost, since the newest rows are in
+    /// Forgets the copies of records that were written. Updating the cache is not worth the cost, since the newest rows are in
     /// memory anyway.
     /// </summary>
-    public void Invalidate(byte[] key) => cache.Remove(_scope, key);
+    public void Invalidate(IEnumerable<byte[]> written)
+    {
+        _shared?.Clear();
+        foreach (byte[] key in written)
+        {
+            cache.Remove(_scope, key);
+        }
+    }
 
     /// <summary>Flips a bit of a cached record, for fault injection; returns its key.</summary>
     public byte[]? FlipCachedBit(Random random) => cache.FlipBit(_scope, random);
@@ -130,11 +151,17 @@ internal sealed class RecordStore(IStateEngine engine, StateKeys keys, RecordCac
     /// <summary>Overwrites a stored record without updating its digest or the indexes, for fault injection.</summary>
     public void Overwrite(byte[] key, byte[] row)
     {
-        cache.Remove(_scope, key);
+        Invalidate([key]);
         using StateBatch batch = engine.CreateBatch();
         RecordRows.Put(batch, keys, key, row, wasLarge: true);
         engine.Write(batch);
     }
+
+    private StateRecord Checked(ReadOnlySpan<byte> key, byte[]? row) =>
+        row is null ? default
+        : RecordRows.TryReadHead(keys.Record(key), row, out StateRecord head) ? head
+        : StateRecord.IsSound(keys.Group, key, row) ? new StateRecord(row)
+        : throw StoredDamaged(key, row);
 
     private byte[]? ReadCached(ReadOnlySpan<byte> key) =>
         !cache.TryGet(_scope, key, out byte[]? row) ? null

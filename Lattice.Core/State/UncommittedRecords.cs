@@ -85,11 +85,7 @@ internal sealed class UncommittedRecords
     /// <summary>Called when the batch is written.</summary>
     public void Committed()
     {
-        foreach (byte[] key in _changes.Keys)
-        {
-            _store.Invalidate(key);
-        }
-
+        _store.Invalidate(_changes.Keys);
         _changes.Clear();
         _effects.Clear();
     }

@@ -138,7 +138,7 @@ internal sealed class BufferedStateEngine : IStateEngine
         {
             below = _inner.Cursor(from, to);
             MemTable newest = _memTables[0];
-            rows = new MemTableRange(newest, newest.Sort(isExclusive: !newest.IsInUse), from.Span, to.Span);
+            rows = new MemTableRange(newest, from.Span, to.Span, isExclusive: !newest.IsInUse);
             newest.Retain();
             _cursors.RemoveAll(static cursor => cursor.Rows.IsReleased);
             _cursors.Add((rows, from.ToArray(), to.ToArray()));
@@ -209,7 +209,7 @@ internal sealed class BufferedStateEngine : IStateEngine
     }
 
     private static MemTableRange[] RangesOf(MemTable[] retained, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) =>
-        Array.ConvertAll(retained, table => new MemTableRange(table, table.Sort(), from.Span, to.Span));
+        Array.ConvertAll(retained, table => new MemTableRange(table, from.Span, to.Span));
 
     /// <summary>
     /// Writes a batch that deletes ranges directly to the inner engine, after all earlier writes. Other writers wait; this only
@@ -274,7 +274,7 @@ internal sealed class BufferedStateEngine : IStateEngine
     {
         StateBatch batch = _flushBatch ??= _inner.CreateBatch();
         batch.Clear();
-        SortedRows rows = layer.Sort();
+        SortedRows rows = layer.Sort(prefix: default);
         for (int i = 0; i < rows.Count; i++)
         {
             if (rows.Exists(i))

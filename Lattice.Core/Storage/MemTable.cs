@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+
 namespace Lattice.Core.Storage;
 
 /// <summary>A key with its hash, which is computed once for all memtables.</summary>
@@ -27,12 +29,14 @@ internal sealed class MemTable
     private readonly int _blockBytes;
     private readonly List<byte[]> _blocks = [];
 
+    // By the prefix of their keys.
+    private readonly ConcurrentDictionary<byte[], SortedRows> _sorted = new(concurrencyLevel: 1, capacity: 1, ByteKeyComparer.Instance);
+
     // In the order of their first write.
     private MemTableRow[] _rows = new MemTableRow[FirstRows];
 
     // Open addressing, at most half full. Rows count from 1 here.
     private (int Hash, int Row)[] _slots = new (int, int)[2 * FirstRows];
-    private SortedRows? _sorted;
     private int _lastBlock = -1;
     private int _free;
     private int _users;
@@ -80,18 +84,18 @@ internal sealed class MemTable
         return row != 0;
     }
 
-    /// <summary>Returns the rows in key order. Later writes do not change those with other keys.</summary>
+    /// <summary>Returns rows in key order. A later write changes only the row with its key.</summary>
+    /// <param name="prefix">Beginning of their keys.</param>
     /// <param name="isExclusive">
     /// Whether no earlier result is in use, so that its memory can be reused. Otherwise threads may sort a sealed memtable concurrently,
     /// each for itself, so that one of low priority does not block the others.
     /// </param>
-    public SortedRows Sort(bool isExclusive = false)
+    public SortedRows Sort(ReadOnlySpan<byte> prefix, bool isExclusive = false)
     {
-        SortedRows? known = Volatile.Read(ref _sorted);
-        if (known is null || known.Count < Count || known.BlockCount < _blocks.Count)
+        var sorted = _sorted.GetAlternateLookup<ReadOnlySpan<byte>>();
+        if (!sorted.TryGetValue(prefix, out SortedRows? known) || known.Examined < Count || known.BlockCount < _blocks.Count)
         {
-            known = new SortedRows(_rows, Count, [.. _blocks], known, reusesEarlier: isExclusive);
-            Volatile.Write(ref _sorted, known);
+            sorted[prefix] = known = new SortedRows(_rows, Count, [.. _blocks], prefix, known, reusesEarlier: isExclusive);
         }
 
         return known;
@@ -103,7 +107,7 @@ internal sealed class MemTable
         _slots.AsSpan().Clear();
         _filter.AsSpan().Clear();
         _blocks.RemoveAll(block => block.Length > _blockBytes);
-        _sorted = null;
+        _sorted.Clear();
         (_lastBlock, _free, Bytes, Count) = (-1, 0, 0, 0);
     }
 

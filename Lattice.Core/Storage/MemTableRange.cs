@@ -10,11 +10,15 @@ internal sealed class MemTableRange
     private volatile bool _isReleased;
 
     /// <param name="table">A memtable that was retained for this range.</param>
-    /// <param name="rows">Its rows.</param>
     /// <param name="from">First key, inclusive.</param>
     /// <param name="to">End of the range, exclusive.</param>
-    public MemTableRange(MemTable table, SortedRows rows, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) =>
-        (_table, _rows, _position, _end) = (table, rows, rows.PositionOf(from), rows.PositionOf(to));
+    /// <param name="isExclusive">Whether the memtable has no other reader.</param>
+    public MemTableRange(MemTable table, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool isExclusive = false)
+    {
+        // Expiry reads its index with every entry. It should not have to sort the records as well.
+        (_table, _rows) = (table, table.Sort(StateKeys.CommonPrefix(from, to), isExclusive));
+        (_position, _end) = (_rows.PositionOf(from), _rows.PositionOf(to));
+    }
 
     public bool IsReleased => _isReleased;
 

@@ -12,7 +12,7 @@ public sealed record RocksDbOptions
     public int Memtables { get; init; } = 2;
 
     /// <summary>Size of the block cache. Indexes and filters need further memory, about 20 MB for 10 million records.</summary>
-    public long BlockCacheBytes { get; init; } = SmallestBlockCache;
+    public long BlockCacheBytes { get; init; } = 32 << 20;
 
     public int MaxOpenFiles { get; init; } = 256;
 
@@ -32,12 +32,6 @@ public sealed record RocksDbOptions
     /// their group, until further writes cause a compaction. Short-lived records can reach the share too, and cause more compaction.
     /// </summary>
     internal const double CompactedDeletionRatio = 0.75;
-
-    private const long SmallestBlockCache = 32 << 20;
-    private const long LargestBlockCache = 1 << 30;
-
-    // Several nodes may share a machine with other programs, which also need the page cache.
-    private const int ShareOfMemory = 32;
 
     /// <summary>All options in the format of RocksDB.</summary>
     internal string Text =>
@@ -60,9 +54,6 @@ public sealed record RocksDbOptions
             {Bookkeeping}
             """
         );
-
-    /// <summary>Returns the size of the block cache for a process that may use this much memory.</summary>
-    public static long BlockCacheFor(long memory) => Math.Clamp(memory / ShareOfMemory, SmallestBlockCache, LargestBlockCache);
 
     /// <summary>
     /// Returns the blob cutoff until the next flush. It grows while more than half of all values on disk are garbage: RocksDB

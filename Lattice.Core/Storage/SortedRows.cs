@@ -13,7 +13,7 @@ internal struct MemTableRow(BlockRange key, BlockRange value)
     public BlockRange Value = value;
 }
 
-/// <summary>The rows of a memtable by their position in key order. It reads them in place.</summary>
+/// <summary>The rows of a memtable with a prefix, by their position in key order. It reads them in place.</summary>
 internal sealed class SortedRows
 {
     private readonly MemTableRow[] _rows;
@@ -24,18 +24,28 @@ internal sealed class SortedRows
     /// <param name="rows">The rows, in the order in which they were added.</param>
     /// <param name="count">Their number.</param>
     /// <param name="blocks">Their bytes.</param>
-    /// <param name="earlier">The order of the first rows; null if there is none.</param>
+    /// <param name="prefix">Beginning of the wanted keys.</param>
+    /// <param name="earlier">The order from when there were fewer rows; null if there is none.</param>
     /// <param name="reusesEarlier">Whether that order may be overwritten.</param>
-    public SortedRows(MemTableRow[] rows, int count, byte[][] blocks, SortedRows? earlier, bool reusesEarlier)
+    public SortedRows(MemTableRow[] rows, int count, byte[][] blocks, ReadOnlySpan<byte> prefix, SortedRows? earlier, bool reusesEarlier)
     {
-        (_rows, _blocks, Count) = (rows, blocks, count);
+        (_rows, _blocks, Examined) = (rows, blocks, count);
+        var added = new List<int>();
+        for (int row = earlier?.Examined ?? 0; row < count; row++)
+        {
+            if (KeyOf(row).StartsWith(prefix))
+            {
+                added.Add(row);
+            }
+        }
+
         (int[] known, int left) = (earlier?._order ?? [], earlier?.Count ?? 0);
-        _order = reusesEarlier && known.Length >= count ? known : GC.AllocateUninitializedArray<int>(reusesEarlier ? rows.Length : count);
-        int[] added = [.. Enumerable.Range(left, count - left)];
-        added.AsSpan().Sort((a, b) => KeyOf(a).SequenceCompareTo(KeyOf(b)));
+        Count = left + added.Count;
+        _order = added.Count == 0 || (reusesEarlier && known.Length >= Count) ? known : new int[reusesEarlier ? 2 * Count : Count];
+        added.Sort((a, b) => KeyOf(a).SequenceCompareTo(KeyOf(b)));
 
         // From the end, so that no position is overwritten before it was read.
-        for (int i = added.Length - 1; i >= 0; i--)
+        for (int i = added.Count - 1; i >= 0; i--)
         {
             int smaller = CountBelow(known.AsSpan(0, left), KeyOf(added[i]));
             known.AsSpan(smaller..left).CopyTo(_order.AsSpan(smaller + i + 1));
@@ -48,6 +58,9 @@ internal sealed class SortedRows
 
     /// <summary>Number of rows, including deleted ones.</summary>
     public int Count { get; }
+
+    /// <summary>Number of the memtable's rows with any prefix.</summary>
+    public int Examined { get; }
 
     public int BlockCount => _blocks.Length;
 

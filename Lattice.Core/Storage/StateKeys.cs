@@ -72,6 +72,15 @@ internal sealed class StateKeys(uint group, uint epoch)
         key[8] = (byte)kind;
     }
 
+    /// <summary>Returns the group, epoch and kind of all rows in a range; empty if they may differ.</summary>
+    public static ReadOnlySpan<byte> CommonPrefix(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
+    {
+        const int Kind = PrefixSize - 1;
+        int common = from.CommonPrefixLength(to);
+        bool endsWithKind = common == Kind && from.Length > Kind && to.Length == PrefixSize && to[Kind] == from[Kind] + 1;
+        return common > Kind || endsWithKind ? from[..PrefixSize] : default;
+    }
+
     public static uint EpochOf(ReadOnlySpan<byte> row) => BinaryPrimitives.ReadUInt32BigEndian(row[4..]);
 
     public byte[] Start(RowKind kind) => Prefix(group, epoch, kind);

@@ -146,7 +146,11 @@ public sealed record MembershipSettings(MembershipProvider Provider, string Conn
 /// <param name="BatchTimeout">Maximum time that a write waits to be batched with others.</param>
 /// <param name="WorkerThreads">Number of threads that execute the Raft groups.</param>
 /// <param name="CacheSize">Maximum number of records in the cache.</param>
-public sealed record PerformanceSettings(int BatchSize, TimeSpan BatchTimeout, int WorkerThreads, int CacheSize);
+public sealed record PerformanceSettings(int BatchSize, TimeSpan BatchTimeout, int WorkerThreads, int CacheSize)
+{
+    /// <summary>Memory that the node's caches and buffers are sized for; 0: by the machine or container.</summary>
+    public long MemoryBytes { get; init; }
+}
 
 /// <summary><c>[consensus]</c></summary>
 /// <param name="MaxEntriesPerAppend">Maximum number of entries in one AppendEntries message.</param>

@@ -85,6 +85,14 @@ internal static class SettingsSchema
             Max = 1024,
         },
         Integer("performance", "cache_size", 10_000, 0, 100_000_000, "Maximum number of records in the node's cache."),
+        Integer(
+            "performance",
+            "memory_mb",
+            0,
+            0,
+            1 << 24,
+            "Memory in MiB that the node's caches and buffers are sized for. 0: a quarter of the machine or container, or all up to 2 GiB."
+        ),
         Integer("consensus", "max_entries_per_append", 100, 1, 10_000, "Maximum number of log entries in one AppendEntries message."),
         Integer(
             "consensus",

@@ -16,4 +16,7 @@ public sealed class PerformanceOptions : OptionsSection
 
     /// <summary><c>cache_size</c>: Maximum number of records in the node's cache.</summary>
     public int? CacheSize { get; set; }
+
+    /// <summary><c>memory_mb</c>: Memory in MiB that the node's caches and buffers are sized for.</summary>
+    public int? MemoryMb { get; set; }
 }

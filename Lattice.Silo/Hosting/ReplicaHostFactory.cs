@@ -19,7 +19,6 @@ namespace Lattice.Silo.Hosting;
 internal static class ReplicaHostFactory
 {
     private const int SmallestMaxEntryBytes = 4 << 20;
-    private const int MaxStateFiles = 256;
 
     /// <summary>Opens the node's data directory.</summary>
     /// <param name="settings">Settings of the node.</param>
@@ -38,22 +37,14 @@ internal static class ReplicaHostFactory
     )
     {
         string data = settings.Storage.DataDirectory;
-        ReplicaHostOptions options = Options(settings);
+        var memory = MemoryBudget.Of(settings.Performance.MemoryBytes, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+        ReplicaHostOptions options = Options(settings, memory);
         var disk = new PhysicalDisk();
         disk.CreateDirectory(data);
         DivergenceStartGuard.ThrowIfUncleared(settings);
         DataDirectoryLock held = DataDirectoryLock.Acquire(data);
         DivergenceStartGuard.Archive(settings, TimeProvider.System.GetUtcNow());
-        var engine = new Lazy<IStateEngine>(() =>
-            RocksDbEngine.Open(
-                options.Node.StateDirectory,
-                new RocksDbOptions
-                {
-                    MaxOpenFiles = Math.Min(MaxStateFiles, OpenFileLimit.Value / 8),
-                    BlockCacheBytes = RocksDbOptions.BlockCacheFor(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes),
-                }
-            )
-        );
+        var engine = new Lazy<IStateEngine>(() => RocksDbEngine.Open(options.Node.StateDirectory, memory.State(OpenFileLimit.Value)));
         try
         {
             var devices = new ReplicaHostDevices(
@@ -88,7 +79,7 @@ internal static class ReplicaHostFactory
         }
     }
 
-    private static ReplicaHostOptions Options(NodeSettings settings) =>
+    private static ReplicaHostOptions Options(NodeSettings settings, MemoryBudget memory) =>
         new()
         {
             WorkerThreads = settings.Performance.WorkerThreads,
@@ -103,11 +94,17 @@ internal static class ReplicaHostFactory
                 Replicas = settings.Cluster.Replicas,
                 FinalizeAfter = settings.Cluster.FinalizeUpgradeAfter,
                 CacheSize = settings.Performance.CacheSize,
+                MemTableBytes = memory.MemTableBytes,
                 SnapshotInterval = settings.Storage.SnapshotInterval,
                 KeepSnapshots = settings.Storage.KeepSnapshots,
                 ReserveBytes = settings.Storage.ReserveBytes,
                 CheckStateAtBoot = settings.Verification.CheckStateAtBoot,
-                Log = new LogOptions { SegmentBytes = settings.Storage.MaxSegmentBytes, SyncOnWrite = settings.Storage.SyncOnWrite },
+                Log = new LogOptions
+                {
+                    SegmentBytes = settings.Storage.MaxSegmentBytes,
+                    SyncOnWrite = settings.Storage.SyncOnWrite,
+                    EntryCacheBytes = memory.EntryCacheBytes,
+                },
                 Limits = new StateLimits
                 {
                     MaxKeyBytes = settings.Limits.MaxKeyBytes,

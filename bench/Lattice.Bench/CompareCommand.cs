@@ -34,6 +34,8 @@ internal static class CompareCommand
         };
         var kill = new Option<bool>("--kill-leaders") { Description = "At the end, kill the leader and pause the leader once per round" };
         var binary = BenchOptions.Binary();
+        var other = new Option<string?>("--other") { Description = $"Binary of the peer {LatticePeer.OtherName}; by default the same" };
+        var otherMemory = new Option<int>("--other-memory-mb") { Description = $"memory_mb of the peer {LatticePeer.OtherName}" };
         var json = new Option<string?>("--json") { Description = "File for the results as JSON" };
         var svg = new Option<string?>("--svg") { Description = "File for the chart (SVG)" };
         works.AcceptWords(Work.All.Select(w => w.Name));
@@ -51,6 +53,8 @@ internal static class CompareCommand
             verify,
             kill,
             binary,
+            other,
+            otherMemory,
             json,
             svg,
         };
@@ -63,6 +67,11 @@ internal static class CompareCommand
                     parsed.GetValue(verify),
                     parsed.GetValue(nodes)
                 );
+                LatticeSetup otherSetup = setup with
+                {
+                    Binary = Path.GetFullPath(parsed.GetValue(other) ?? setup.Binary),
+                    MemoryMb = parsed.GetValue(otherMemory),
+                };
                 var time = new RoundTime(
                     TimeSpan.FromSeconds(parsed.GetValue(seconds)),
                     TimeSpan.FromSeconds(parsed.GetValue(warmUp)),
@@ -75,7 +84,8 @@ internal static class CompareCommand
                 {
                     foreach (string name in BenchOptions.Words(parsed.GetValue(peers)))
                     {
-                        started.Add(StoreClients.Create(name, Path.Combine(folder, name), setup));
+                        LatticeSetup own = name == LatticePeer.OtherName ? otherSetup : setup;
+                        started.Add(StoreClients.Create(name, Path.Combine(folder, name), own));
                         await started[^1].StartAsync(cancellation).ConfigureAwait(false);
                     }
 

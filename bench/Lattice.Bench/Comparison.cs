@@ -112,7 +112,7 @@ internal static class Comparison
     )
     {
         var started = new TaskCompletionSource();
-        Task<double?> cores = MeasureCoresAsync();
+        Task<(double? Cores, double? Memory)> usage = MeasureUsageAsync();
         RoundResult result;
         if (work.Processes > 1)
         {
@@ -124,23 +124,27 @@ internal static class Comparison
             result = Latencies.Join(work.Name, peer.Name, [await LoadRound.RunAsync(store, work, time, cancellation)], time.Measured);
         }
 
-        return result with
-        {
-            ServerTime = await cores * 1e6 / result.OperationsPerSecond,
-        };
+        (double? cores, double? memory) = await usage;
+        return result with { ServerTime = cores * 1e6 / result.OperationsPerSecond, ServerMemory = memory };
 
-        async Task<double?> MeasureCoresAsync()
+        async Task<(double?, double?)> MeasureUsageAsync()
         {
             if (peer is not ILocalPeer { Processes: var servers })
             {
-                return null;
+                return default;
             }
 
             await started.Task;
             await Task.Delay(time.WarmUp, cancellation);
             (TimeSpan before, long began) = (servers.ProcessorTime, Stopwatch.GetTimestamp());
-            await Task.Delay(time.Measured, cancellation);
-            return (servers.ProcessorTime - before) / Stopwatch.GetElapsedTime(began);
+            double? largest = null;
+            while (Stopwatch.GetElapsedTime(began) < time.Measured)
+            {
+                await Task.Delay(time.Measured / 20, cancellation);
+                largest = OperatingSystem.IsLinux() ? Math.Max(largest ?? 0, servers.LargestMemory) : null;
+            }
+
+            return ((servers.ProcessorTime - before) / Stopwatch.GetElapsedTime(began), largest);
         }
     }
 }

@@ -137,4 +137,7 @@ internal sealed record RoundResult(string Work, string Peer, double OperationsPe
 {
     /// <summary>Processor time of all servers for one operation, in microseconds; null if it is not measured.</summary>
     public double? ServerTime { get; init; }
+
+    /// <summary>Peak of the anonymous memory of the largest server in MiB; null if it is not measured.</summary>
+    public double? ServerMemory { get; init; }
 }

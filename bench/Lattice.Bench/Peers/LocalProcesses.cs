@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
@@ -17,6 +18,13 @@ internal sealed partial class LocalProcesses : IAsyncDisposable
 
     /// <summary>Processor time of all processes since their start.</summary>
     public TimeSpan ProcessorTime => _running.Values.Aggregate(TimeSpan.Zero, (sum, process) => sum + process.TotalProcessorTime);
+
+    /// <summary>Anonymous memory of the largest process in MiB. It leaves out mapped files, which the system can drop.</summary>
+    public double LargestMemory =>
+        _running
+            .Values.SelectMany(process => File.ReadLines($"/proc/{process.Id}/status"))
+            .Where(line => line.StartsWith("RssAnon:", StringComparison.Ordinal))
+            .Max(line => double.Parse(line.AsSpan()["RssAnon:".Length..^"kB".Length], CultureInfo.InvariantCulture) / 1024);
 
     /// <summary>Finds free ports on 127.0.0.1. Each one stays open until the last is found, so that all differ.</summary>
     public static int[] FreePorts(int count)

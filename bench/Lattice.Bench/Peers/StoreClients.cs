@@ -13,6 +13,7 @@ internal static class StoreClients
     public static IReadOnlyList<string> Names { get; } =
     [
         LatticePeer.PeerName,
+        LatticePeer.OtherName,
         EtcdPeer.PeerName,
         LatticeEtcdPeer.PeerName,
         ValkeyPeer.PeerName,
@@ -32,7 +33,7 @@ internal static class StoreClients
     public static IPeer Create(string name, string folder, LatticeSetup lattice) =>
         name switch
         {
-            LatticePeer.PeerName => new LatticePeer(folder, lattice),
+            LatticePeer.PeerName or LatticePeer.OtherName => new LatticePeer(folder, lattice) { Name = name },
             EtcdPeer.PeerName => new EtcdPeer(folder),
             LatticeEtcdPeer.PeerName => new LatticeEtcdPeer(folder, lattice),
             ValkeyPeer.PeerName => new ValkeyPeer(folder),
@@ -50,7 +51,7 @@ internal static class StoreClients
     public static async Task<IStoreClient> ConnectAsync(string name, string address, CancellationToken cancellation) =>
         name switch
         {
-            LatticePeer.PeerName => await LatticeStoreClient.ConnectAsync(address, cancellation).ConfigureAwait(false),
+            LatticePeer.PeerName or LatticePeer.OtherName => await LatticeStoreClient.ConnectAsync(address, cancellation),
             EtcdPeer.PeerName or LatticeEtcdPeer.PeerName => new EtcdStoreClient(address),
             ValkeyPeer.PeerName => new ValkeyStoreClient(address),
             RedisPeer.PeerName => new RedisStoreClient(await ConnectionMultiplexer.ConnectAsync(address)),

@@ -8,6 +8,9 @@ internal sealed record Median(string Work, string Peer, double OperationsPerSeco
     /// <inheritdoc cref="RoundResult.ServerTime"/>
     public double? ServerTime { get; init; }
 
+    /// <summary>The largest <see cref="RoundResult.ServerMemory"/> of all rounds.</summary>
+    public double? ServerMemory { get; init; }
+
     /// <summary>The medians of all workloads and peers, in the order of their first rounds.</summary>
     public static List<Median> Of(IEnumerable<RoundResult> results) => [.. results.GroupBy(r => (r.Work, r.Peer)).Select(g => Of([.. g]))];
 
@@ -31,5 +34,6 @@ internal sealed record Median(string Work, string Peer, double OperationsPerSeco
         )
         {
             ServerTime = rounds[0].ServerTime is null ? null : Middle(rounds.Select(r => r.ServerTime ?? 0)),
+            ServerMemory = rounds.Max(r => r.ServerMemory),
         };
 }

@@ -59,11 +59,11 @@ internal sealed record RunReport(
         }
 
         text.Append(
-                "\n| work | peer | operations/s | p50 us | p99 us | p99.9 us | servers' processor us | errors | "
+                "\n| work | peer | operations/s | p50 us | p99 us | p99.9 us | servers' processor us | server's MiB | errors | "
                     + "throughput, p50, p99 against "
             )
             .Append(Baseline)
-            .Append(" |\n| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: | --- |\n");
+            .Append(" |\n| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | --- |\n");
         foreach (Median m in Medians)
         {
             Median? other = m.Peer == Baseline ? null : Medians.FirstOrDefault(o => o.Work == m.Work && o.Peer == Baseline);
@@ -76,7 +76,8 @@ internal sealed record RunReport(
             text.Append(
                 CultureInfo.InvariantCulture,
                 $"| {Work.All.First(w => w.Name == m.Work).Description} | {m.Peer} | "
-                    + $"{m.OperationsPerSecond:0} | {m.P50:0} | {m.P99:0} | {m.P999:0} | {m.ServerTime:0.0} | {m.Errors} | {ratio} |\n"
+                    + $"{m.OperationsPerSecond:0} | {m.P50:0} | {m.P99:0} | {m.P999:0} | {m.ServerTime:0.0} | {m.ServerMemory:0} | "
+                    + $"{m.Errors} | {ratio} |\n"
             );
         }
 

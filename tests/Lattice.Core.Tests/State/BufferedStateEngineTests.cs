@@ -361,7 +361,8 @@ public sealed class BufferedStateEngineTests
             Assert.True(_behind >= 0, "The engine behind holds what there never was.");
         }
 
-        private string Key() => ((char)('a' + _random.Next(20))).ToString();
+        // Of three kinds of rows. The first key of each is its prefix.
+        private string Key() => $"kind of {_random.Next(3)}{"abcdef"[^_random.Next(7)..]}";
 
         private (string From, string To) Range()
         {

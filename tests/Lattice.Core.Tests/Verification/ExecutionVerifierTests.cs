@@ -118,6 +118,16 @@ public sealed class ExecutionVerifierTests : IDisposable
     public void Dispose() => _engine.Dispose();
 
     [Fact]
+    public void A_replaced_record_is_read_once_for_both_executions()
+    {
+        int before = _engine.Reads;
+
+        Apply(Commands(4, 1_020, new WriteBatchBuilder().Command().Put("{k}a"u8, "new"u8).Command().Put("{k}absent"u8, "new"u8)));
+
+        Assert.Equal(2, _engine.Reads - before);
+    }
+
+    [Fact]
     public void Correct_executions_are_accepted()
     {
         List<Entry> entries = Entries();

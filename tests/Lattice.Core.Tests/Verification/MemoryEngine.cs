@@ -64,7 +64,13 @@ internal sealed class MemoryEngine : IStateEngine
 
     public void Flush() { }
 
-    public byte[]? Get(ReadOnlySpan<byte> key) => Get(_rows, key);
+    public int Reads { get; private set; }
+
+    public byte[]? Get(ReadOnlySpan<byte> key)
+    {
+        Reads++;
+        return Get(_rows, key);
+    }
 
     // Like a cursor of the real engine, it does not see later writes.
     public IStateCursor Cursor(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) => new Walk(_rows, from.Span, to.Span);

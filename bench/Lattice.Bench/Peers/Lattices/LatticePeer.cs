@@ -10,11 +10,14 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
 {
     public const string PeerName = "lattice";
 
+    /// <summary>A second cluster, with another binary or less memory.</summary>
+    public const string OtherName = "lattice-other";
+
     private readonly LocalProcesses _processes = new();
     private readonly int[] _ports = LocalProcesses.FreePorts(4 * setup.Nodes);
     private readonly string _cluster = string.Create(CultureInfo.InvariantCulture, $"bench-{Environment.ProcessId}");
 
-    public string Name => PeerName;
+    public string Name { get; init; } = PeerName;
 
     public bool ServesEtcd { get; init; }
 
@@ -23,6 +26,7 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
             CultureInfo.InvariantCulture,
             $"{setup.Nodes} replicas, fdatasync before the acknowledgement, {setup.Shards} data "
                 + $"group{(setup.Shards == 1 ? "" : "s")}, verification {(setup.Verify ? "on" : "off")}, linearizable reads"
+                + $"{(setup.MemoryMb > 0 ? $", memory_mb = {setup.MemoryMb}" : "")}"
         );
 
     public string Address =>
@@ -131,6 +135,7 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
         }
 
         text.AppendLine(ServesEtcd ? $"[etcd]\naddress = \"{EtcdAddress(node)}\"\nquota_mb = 8192" : "");
+        text.AppendLine(setup.MemoryMb > 0 ? $"[performance]\nmemory_mb = {setup.MemoryMb}" : "");
         text.AppendLine("[storage]").AppendLine("sync_on_write = true");
         text.AppendLine("[verification]").AppendLine(CultureInfo.InvariantCulture, $"enabled = {(setup.Verify ? "true" : "false")}");
         return text.AppendLine("[metrics]")

@@ -5,4 +5,8 @@ namespace Lattice.Bench.Peers.Lattices;
 /// <param name="Shards">Number of data groups.</param>
 /// <param name="Verify">Whether writes are verified before they are acknowledged.</param>
 /// <param name="Nodes">Number of nodes, each with a replica of every group.</param>
-internal sealed record LatticeSetup(string Binary, int Shards, bool Verify, int Nodes = 3);
+internal sealed record LatticeSetup(string Binary, int Shards, bool Verify, int Nodes = 3)
+{
+    /// <summary>The setting <c>memory_mb</c>; 0: the default.</summary>
+    public int MemoryMb { get; init; }
+}

@@ -1,0 +1,32 @@
+using Lattice.Core.Storage;
+
+namespace Lattice.Silo.Hosting;
+
+/// <summary>Divides <c>memory_mb</c> among the caches and write buffers. The rest is for the runtime and for requests.</summary>
+/// <param name="Bytes">Memory of the node.</param>
+internal readonly record struct MemoryBudget(long Bytes)
+{
+    private const long MiB = 1 << 20;
+
+    /// <summary>Size of a memtable before RocksDB. A node has up to nine, and usually five.</summary>
+    public long MemTableBytes => Math.Clamp(Bytes / 128, MiB, 8 * MiB);
+
+    public long EntryCacheBytes => Math.Clamp(Bytes / 64, 4 * MiB, 32 * MiB);
+
+    /// <summary>Without a setting, a node takes a small machine or container for itself, and a quarter of a large one.</summary>
+    /// <param name="configured">The setting; 0 if there is none.</param>
+    /// <param name="available">Memory of the machine, or the part of the container's limit that .NET may use.</param>
+    public static MemoryBudget Of(long configured, long available) =>
+        new(configured > 0 ? configured : Math.Max(available / 4, Math.Min(available, 2048 * MiB)));
+
+    /// <param name="descriptors">Number of files that the process may open.</param>
+    public RocksDbOptions State(int descriptors) =>
+        new()
+        {
+            MemtableBytes = Math.Clamp(Bytes / 32, 8 * MiB, 64 * MiB),
+            BlockCacheBytes = Math.Max(8 * MiB, (Bytes - (256 * MiB)) / 8),
+
+            // An open file of 64 MiB keeps its index and filter in memory: half a MiB with records of 256 bytes.
+            MaxOpenFiles = (int)Math.Min(Math.Max(64, Bytes / (2 * MiB)), descriptors / 8),
+        };
+}
