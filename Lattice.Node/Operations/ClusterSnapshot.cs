@@ -133,6 +133,9 @@ internal sealed class GroupObservation
     /// <summary>Voters that responded and can vote.</summary>
     public IReadOnlyList<int> AvailableVoters => [.. Members.Voters.Where(v => Replicas.GetValueOrDefault(v) is { IsAble: true })];
 
+    /// <summary>The member that can win a forced election. A learner with more entries objects to every voter.</summary>
+    public int ForcedCandidate => MostUpToDate(Members.Voters.Concat(Members.Learners));
+
     /// <summary>Returns what a node reports of one of its replicas.</summary>
     public static GroupMembership Describe(ReplicaStatus replica, GroupUsage usage) =>
         new()

@@ -110,10 +110,10 @@ internal sealed class MajorityRecovery(
         return answers.Any(answer => answer.Kind == OutcomeKind.Malformed) ? null : new ClusterSnapshot(responding, host.Catalog);
     }
 
-    /// <summary>Forces an election on the most up-to-date voter of a group.</summary>
+    /// <summary>Forces an election on the most up-to-date member of a group.</summary>
     public async Task ForceAsync(GroupObservation group)
     {
-        int node = group.MostUpToDate(group.Members.Voters);
+        int node = group.ForcedCandidate;
         byte[] id = new byte[sizeof(uint)];
         BinaryPrimitives.WriteUInt32LittleEndian(id, group.Group);
         if (

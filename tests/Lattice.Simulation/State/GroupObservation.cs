@@ -17,7 +17,6 @@ internal sealed class GroupObservation
 
     public GroupObservation(StateMachine state)
     {
-        // A cursor of the engine would flush the in-memory buffer, and an observer must not change anything.
         using IStateSnapshot view = state.Records.Engine.Snapshot();
         using IStateCursor cursor = view.Cursor(
             StateKeys.EpochStart(state.Group, state.Keys.Epoch),
