@@ -159,6 +159,7 @@ internal sealed class RecoveryRound(RaftCore core)
             return;
         }
 
+        _agreedTick = AllAgree() ? _agreedTick : -1;
         _asking = true;
         NeedsDecision = false;
         _windowTicks = core.Options.ElectionTicks;
@@ -206,7 +207,7 @@ internal sealed class RecoveryRound(RaftCore core)
 
     private void CampaignIfAllAgree()
     {
-        if (_answers.Values.Any(answer => answer.Kind is not (RecoveryAnswerKind.Agrees or RecoveryAnswerKind.Removed)))
+        if (!AllAgree())
         {
             return;
         }
@@ -222,11 +223,20 @@ internal sealed class RecoveryRound(RaftCore core)
         NeedsDecision =
             HasLostAMajority()
             || _answers.Values.Any(answer => answer.Kind == RecoveryAnswerKind.Removed && core.Configurations.Latest.IsVoter(answer.Node));
-        if (!NeedsDecision)
+        if (!NeedsDecision && !(MayBeOfOtherHistory() && IsRecent(_agreedTick)))
         {
             Campaign();
         }
     }
+
+    private bool AllAgree() => _answers.Values.All(answer => answer.Kind is RecoveryAnswerKind.Agrees or RecoveryAnswerKind.Removed);
+
+    /// <summary>
+    /// Whether this replica was restored, and others have other logs. The backup may be of an abandoned history, and look more advanced
+    /// than the data of an intact majority. That majority has to get the time to elect its own leader.
+    /// </summary>
+    private bool MayBeOfOtherHistory() =>
+        core.PassiveKind == RaftRole.Recovering && _answers.Values.Any(answer => answer.Last.Index > 0 && answer.Last != core.Log.Last);
 
     /// <summary>
     /// Whether a majority of the voters has an empty log. These voters may have acknowledged entries that no other node holds. The

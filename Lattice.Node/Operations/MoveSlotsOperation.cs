@@ -113,7 +113,11 @@ internal sealed class MoveSlotsOperation(
         // The records are copied anyway, so the new group begins where the balancer would move it.
         ImmutableArray<int> nodes = PlacementPlanner.ForNewGroup(snapshot.Usage(catalog));
         nodes = nodes.Length < catalog.Replicas ? catalog.NodesOf(request.Group) : nodes;
-        Configuration members = host.StatusOf(SystemCatalog.Group)!.Configuration;
+
+        // A restored node may know other incarnations than the cluster has. No node would begin a group with those.
+        Configuration members = host.StatusOf(SystemCatalog.Group) is { Role: not RaftRole.Recovering } system
+            ? system.Configuration
+            : throw new ShardPlanException("The node that runs the operations has not joined the cluster yet. See 'lattice status'.");
         SystemCatalog next = ShardPlan.Split(catalog, request.Group, request.Slot, members, _id, nodes);
         return next.With(next.Groups.Single(g => g.Id == next.NextMove!.To) with { IsAutomatic = request.Reason is not null });
     }

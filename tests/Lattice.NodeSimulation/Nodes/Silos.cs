@@ -72,7 +72,9 @@ internal sealed class Silos
         {
             Task<T> answer = handle(to);
             await ((Task)answer).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (to.Process.Alive)
+
+            // A machine whose power has failed sends nothing, even if its process has not ended yet.
+            if (to.Process.Alive && answer.Exception?.InnerException is not PowerFailedException)
             {
                 Reply(answer);
             }
