@@ -156,7 +156,18 @@ public sealed class StatusTextTests
     {
         ClusterStatus status = Statuses.Healthy() with
         {
-            Placement = new ClusterPlacement { Groups = [new GroupPlacement { Group = 1, Nodes = [], Slots = slots }] },
+            Placement = new ClusterPlacement
+            {
+                Groups =
+                [
+                    new GroupPlacement
+                    {
+                        Group = 1,
+                        Nodes = [],
+                        Slots = slots,
+                    },
+                ],
+            },
         };
         status = Enumerable.Range(1, 3).Aggregate(status, (s, node) => s.With(node, g => g with { Role = "Recovering", LastIndex = 0 }));
 

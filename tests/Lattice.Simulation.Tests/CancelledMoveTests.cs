@@ -35,15 +35,12 @@ public sealed class CancelledMoveTests
 
         Until(() => cluster.Catalog.LastMove == 1, "the move has ended");
         _clock.RunUntil(_clock.Now + (10 * VirtualClock.Second));
-        Assert.All(
-            new uint[] { 1, 2 },
-            group =>
-            {
-                SlotTable? table = cluster.LeaderOf(group, out _)!.Slots;
-                Assert.Equal(cluster.Catalog.GroupOf(MovedSlot) == group, table?.Owned.Contains(MovedSlot) ?? group == 1);
-                Assert.Null(table?.Move);
-            }
-        );
+        Assert.All(new uint[] { 1, 2 }, group =>
+        {
+            SlotTable? table = cluster.LeaderOf(group, out _)!.Slots;
+            Assert.Equal(cluster.Catalog.GroupOf(MovedSlot) == group, table?.Owned.Contains(MovedSlot) ?? group == 1);
+            Assert.Null(table?.Move);
+        });
     }
 
     private void Until(Func<bool> holds, string what) =>
