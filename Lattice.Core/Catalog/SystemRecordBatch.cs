@@ -13,7 +13,11 @@ public static class SystemRecordBatch
     /// <param name="value">The new value; null to delete the record.</param>
     /// <param name="conditions">Preconditions.</param>
     public static byte[] Write(ReadOnlyMemory<byte> key, byte[]? value, params Condition[] conditions) =>
-        WriteBatch.Encode([new Command(conditions, [value is null ? Operation.Delete(key) : Operation.Put(key, value)])]);
+        WriteBatch.Encode([Change(key, value, conditions)]);
+
+    /// <inheritdoc cref="Write"/>
+    public static Command Change(ReadOnlyMemory<byte> key, byte[]? value, params Condition[] conditions) =>
+        new(conditions, [value is null ? Operation.Delete(key) : Operation.Put(key, value)]);
 
     /// <summary>Requires that the record has the revision at which it was read; 0: that it does not exist.</summary>
     public static Condition IsUnchanged(ReadOnlyMemory<byte> key, ulong revision) =>

@@ -137,6 +137,15 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
 
     private async Task<bool> MoveAsync(SlotTable own, SlotTable to)
     {
+        if (to.Owned.Overlaps(_slots))
+        {
+            _isCancelled = true;
+            throw new SlotMoveException(
+                "Both groups own some of the slots, as after a restore from backups of different ages. The move is cancelled. "
+                    + "'lattice status' shows what to do."
+            );
+        }
+
         SlotTable? receiving = await target
             .ReplaceAsync(to, to with { Move = new SlotMove(SlotMoveRole.Target, order.From, _slots) }, [])
             .ConfigureAwait(false);

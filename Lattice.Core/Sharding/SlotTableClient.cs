@@ -10,7 +10,7 @@ internal sealed class LeadershipLostException() : Exception("This node no longer
 /// <summary>A step of a move was rejected, or the copy differs from the source. The attempt cannot continue.</summary>
 internal sealed class SlotMoveException(string message, Exception? cause = null) : Exception(message, cause)
 {
-    /// <summary>Whether the move was dropped because the clocks of its groups differ. That is no defect.</summary>
+    /// <summary>Whether the move was dropped because its groups differ in their clocks or ages. That is no defect.</summary>
     public bool IsCancelled { get; init; }
 }
 

@@ -48,32 +48,24 @@ internal sealed class SystemRecordStore(ReplicaHost host, LeaderRouter leaders, 
     }
 
     /// <summary>
-    /// Writes a record if its revision is unchanged. If the leader is lost during the write, further attempts show whether it succeeded.
+    /// Writes a record if its revision is unchanged. Each write has a session of its own: it is repeated if the leader is lost, and
+    /// an abandoned attempt that arrives late cannot create a record again that was deleted meanwhile.
     /// </summary>
     /// <param name="key">Key of the record.</param>
     /// <param name="revision">The expected revision; 0 if the record must not exist.</param>
     /// <param name="value">The new value; null to delete the record.</param>
-    /// <param name="within">Timeout of an attempt. All together take at most twice as long.</param>
+    /// <param name="within">Timeout for finding a leader, and again for the write.</param>
     public async Task<SystemWrite> WriteAsync(string key, ulong revision, byte[]? value, TimeSpan within)
     {
-        long began = time.GetTimestamp();
-        SystemWrite? unknown = null;
-        while (true)
+        if (await QueryAsync(QueryBatch.EncodeGets([]), new RetryTimer(time, within)).ConfigureAwait(false) is not { } applied)
         {
-            SystemWrite written = await TryWriteAsync(key, revision, value, within).ConfigureAwait(false);
-            switch (written.Outcome)
-            {
-                case SystemWriteOutcome.Unknown when time.GetElapsedTime(began) < within:
-                    unknown = written;
-                    break;
-                case SystemWriteOutcome.Conflict when unknown is not null && IsResult(written.Record, value):
-                    return written with { Outcome = SystemWriteOutcome.Done };
-                case SystemWriteOutcome.Failed when unknown is not null:
-                    return unknown;
-                default:
-                    return written;
-            }
+            return new SystemWrite(SystemWriteOutcome.Failed, SystemValue.None, Unavailable);
         }
+
+        byte[] name = Encoding.UTF8.GetBytes(key);
+        Command command = SystemRecordBatch.Change(name, value, SystemRecordBatch.IsUnchanged(name, revision));
+        byte[] batch = WriteBatch.Encode(WriteBatch.NewSession(QueryBatch.AppliedIndexOf(applied)), 1, [(1, command)]);
+        return ResultOf(await leaders.WriteAsync(SystemCatalog.Group, batch, new RetryTimer(time, within)).ConfigureAwait(false), value);
     }
 
     /// <summary>Decodes the result of a write.</summary>
@@ -87,10 +79,15 @@ internal sealed class SystemRecordStore(ReplicaHost host, LeaderRouter leaders, 
         };
 
     private async Task<SystemValue?> ReadAsync(ReadOnlyMemory<byte> key, RetryTimer retry) =>
-        await leaders.QueryAsync(SystemCatalog.Group, SystemRecordBatch.Read(key), isLinearizable: true, retry).ConfigureAwait(false)
-            is { Status: ShardStatus.Ok } reply
-            ? SystemRecordBatch.DecodeRead(reply.Payload)
+        await QueryAsync(SystemRecordBatch.Read(key), retry).ConfigureAwait(false) is { } result
+            ? SystemRecordBatch.DecodeRead(result)
             : null;
+
+    private async Task<ReadOnlyMemory<byte>?> QueryAsync(byte[] batch, RetryTimer retry)
+    {
+        ShardReply? reply = await leaders.QueryAsync(SystemCatalog.Group, batch, isLinearizable: true, retry).ConfigureAwait(false);
+        return reply?.Status == ShardStatus.Ok ? reply.Payload : default(ReadOnlyMemory<byte>?);
+    }
 
     /// <summary>Repeats an attempt until it has a result; the default value at the deadline.</summary>
     private async Task<T?> UntilAsync<T>(Func<RetryTimer, Task<T?>> attempt, CancellationToken deadline)
@@ -111,14 +108,8 @@ internal sealed class SystemRecordStore(ReplicaHost host, LeaderRouter leaders, 
         }
     }
 
-    private static bool IsResult(SystemValue record, byte[]? value) =>
-        value is null ? record.Revision == 0 : record.Revision != 0 && record.Value.Span.SequenceEqual(value);
-
-    private async Task<SystemWrite> TryWriteAsync(string key, ulong revision, byte[]? value, TimeSpan within)
+    private static SystemWrite ResultOf(ShardReply reply, byte[]? value)
     {
-        byte[] name = Encoding.UTF8.GetBytes(key);
-        byte[] batch = SystemRecordBatch.Write(name, value, SystemRecordBatch.IsUnchanged(name, revision));
-        ShardReply reply = await leaders.WriteAsync(SystemCatalog.Group, batch, new RetryTimer(time, within)).ConfigureAwait(false);
         switch (reply.Status)
         {
             case ShardStatus.OutcomeUnknown:

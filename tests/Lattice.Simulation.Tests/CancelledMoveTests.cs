@@ -8,7 +8,7 @@ using Lattice.Simulation.Runtime;
 
 namespace Lattice.Simulation.Tests;
 
-/// <summary>The leader of group 1 cancels a merge into group 2, and its successor tries the merge again.</summary>
+/// <summary>The leader of group 1 cancels a merge into group 2.</summary>
 public sealed class CancelledMoveTests
 {
     private const int MovedSlot = 0;
@@ -41,6 +41,24 @@ public sealed class CancelledMoveTests
             Assert.Equal(cluster.Catalog.GroupOf(MovedSlot) == group, table?.Owned.Contains(MovedSlot) ?? group == 1);
             Assert.Null(table?.Move);
         });
+    }
+
+    [Fact]
+    public void A_merge_into_a_group_that_owns_some_of_the_slots_is_cancelled()
+    {
+        SimulatedCluster cluster = QuietCluster.Start(1, _clock, profile => profile with { Shards = 2 });
+        _clock.RunUntil(_clock.Now + (10 * VirtualClock.Second));
+
+        // As after a restore of group 2 from before it gave the slot to group 1.
+        var older = new SlotTable { Version = 1, Owned = SlotSet.Of(slot => slot == MovedSlot || cluster.Catalog.GroupOf(slot) == 2) };
+        byte[] batch = WriteBatch.EncodeInternal(new Command([], [Operation.Put(default, older.Encode())]));
+        cluster.Do(cluster.LeaderOf(_clock, 2), 2, group => group.Write(batch, _ => { }));
+        Until(() => cluster.LeaderOf(2, out _)?.Slots is not null, "both groups own the slot");
+        cluster.Order(_clock, (catalog, _) => ShardPlan.Merge(catalog, 1, into: 2, id: 1));
+
+        Until(() => cluster.Catalog.LastMove == 1, "the move has ended");
+        Assert.Equal(1u, cluster.Catalog.GroupOf(MovedSlot));
+        Assert.Equal(older, cluster.LeaderOf(2, out _)!.Slots);
     }
 
     private void Until(Func<bool> holds, string what) =>
