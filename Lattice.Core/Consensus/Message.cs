@@ -96,7 +96,10 @@ public sealed record Message
     /// <summary>Term of the entry at <see cref="Index"/>.</summary>
     public ulong LogTerm { get; init; }
 
-    /// <summary>Commit index of the sender. In a heartbeat it is limited to the entries that the receiver is known to hold.</summary>
+    /// <summary>
+    /// Commit index of the sender. In a heartbeat it is limited to the entries that the receiver is known to hold. RecoveryVoteReply:
+    /// <see cref="RecoveryAnswer.Quorum"/>.
+    /// </summary>
     public ulong Commit { get; init; }
 
     /// <summary>

@@ -27,7 +27,8 @@ public enum RecoveryAnswerKind : byte
 /// <param name="Incarnation">Incarnation that answered; 0: no answer yet.</param>
 /// <param name="Kind">The answer.</param>
 /// <param name="Last">Last entry of the node's log.</param>
-public readonly record struct RecoveryAnswer(int Node, ulong Incarnation, RecoveryAnswerKind Kind, LogPosition Last);
+/// <param name="Quorum">Votes that the node needs in an election; 0 unless it is a voter that has kept its data.</param>
+public readonly record struct RecoveryAnswer(int Node, ulong Incarnation, RecoveryAnswerKind Kind, LogPosition Last, int Quorum = 0);
 
 /// <summary>
 /// Determines whether a group without a leader can be recovered. After a complete loss the members run under new incarnations, so
@@ -56,8 +57,8 @@ internal sealed class RecoveryRound(RaftCore core)
     private long _soughtTick = -1;
 
     /// <summary>
-    /// Whether no node objected in the latest round, but a majority of the voters has an empty log, or a voter says that it was removed.
-    /// The operator has to decide whether to continue with the remaining data.
+    /// Whether no node objected in the latest round, but a majority of the voters has an empty log, a voter says that it was removed, or
+    /// an intact majority elects no leader. The operator has to decide whether to continue with the remaining data.
     /// </summary>
     public bool NeedsDecision { get; private set; }
 
@@ -121,7 +122,8 @@ internal sealed class RecoveryRound(RaftCore core)
         if (_answers.ContainsKey(message.From))
         {
             var last = new LogPosition(message.Index, message.LogTerm);
-            _answers[message.From] = new RecoveryAnswer(message.From, message.FromIncarnation, (RecoveryAnswerKind)message.HintIndex, last);
+            var kind = (RecoveryAnswerKind)message.HintIndex;
+            _answers[message.From] = new RecoveryAnswer(message.From, message.FromIncarnation, kind, last, (int)message.Commit);
             _terms[message.From] = message.HintTerm;
         }
         else if ((RecoveryAnswerKind)message.HintIndex == RecoveryAnswerKind.MoreAdvanced)
@@ -214,7 +216,7 @@ internal sealed class RecoveryRound(RaftCore core)
 
         // Every group has to continue from the same backup. But most removed peers are gone, so the wait for them ends.
         _agreedTick = _agreedTick < 0 ? core.Ticks : _agreedTick;
-        if (_awaited.Count > 0 && IsRecent(_agreedTick))
+        if ((_awaited.Count > 0 || OthersCanElect()) && IsRecent(_agreedTick))
         {
             return;
         }
@@ -222,8 +224,9 @@ internal sealed class RecoveryRound(RaftCore core)
         // A removed node does not vote. If it is a voter here, its data is from before it was added again.
         NeedsDecision =
             HasLostAMajority()
+            || OthersCanElect()
             || _answers.Values.Any(answer => answer.Kind == RecoveryAnswerKind.Removed && core.Configurations.Latest.IsVoter(answer.Node));
-        if (!NeedsDecision && !(MayBeOfOtherHistory() && IsRecent(_agreedTick)))
+        if (!NeedsDecision)
         {
             Campaign();
         }
@@ -232,11 +235,14 @@ internal sealed class RecoveryRound(RaftCore core)
     private bool AllAgree() => _answers.Values.All(answer => answer.Kind is RecoveryAnswerKind.Agrees or RecoveryAnswerKind.Removed);
 
     /// <summary>
-    /// Whether this replica was restored, and others have other logs. The backup may be of an abandoned history, and look more advanced
-    /// than the data of an intact majority. That majority has to get the time to elect its own leader.
+    /// Whether this replica was restored, and others are an intact majority. The backup may be of an abandoned history, and look more
+    /// advanced than their data. They have to elect their own leader.
     /// </summary>
-    private bool MayBeOfOtherHistory() =>
-        core.PassiveKind == RaftRole.Recovering && _answers.Values.Any(answer => answer.Last.Index > 0 && answer.Last != core.Log.Last);
+    private bool OthersCanElect()
+    {
+        int[] quorums = [.. _answers.Values.Select(answer => answer.Quorum).Where(quorum => quorum > 0)];
+        return core.PassiveKind == RaftRole.Recovering && quorums.Any(quorum => quorum <= quorums.Length);
+    }
 
     /// <summary>
     /// Whether a majority of the voters has an empty log. These voters may have acknowledged entries that no other node holds. The

@@ -84,6 +84,7 @@ internal sealed class Voting(RaftCore core)
         }
 
         LogPosition last = core.Log.Last;
+        bool isIntactVoter = core.PassiveKind == RaftRole.Follower && !core.Configuration.IsEmpty;
         var reply = new Message
         {
             Kind = MessageKind.RecoveryVoteReply,
@@ -93,6 +94,7 @@ internal sealed class Voting(RaftCore core)
             Term = message.Term,
             Index = last.Index,
             LogTerm = last.Term,
+            Commit = isIntactVoter ? (ulong)(core.Configuration.Voters.Count / 2) + 1 : 0,
             HintTerm = core.Term,
             HintIndex = (ulong)answer,
             Reject = answer != RecoveryAnswerKind.Agrees,

@@ -69,7 +69,7 @@ internal sealed partial class RecoveryReporter(
     [LoggerMessage(
         Level = LogLevel.Warning,
         Message = "The cluster has no leader: a majority of its members restarted without data and may have had more than the others, "
-            + "or a member was restored from before it was added again. "
+            + "or a member was restored from a backup that does not fit the others. "
             + "'lattice admin transfer-leadership {Node}' shows the possible data loss and lets the cluster continue"
     )]
     private partial void LogUndecided(int node);

@@ -263,7 +263,7 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
     void INodeScheduler.MoveFailed(Exception reason) =>
         _cluster.Coverage.Count(
             reason is SlotMoveException { IsCancelled: true }
-                ? "node: move cancelled because clocks differ"
+                ? "node: moves cancelled"
                 : throw new SimulationFailure($"Node {_machine.Id} cannot move slots: {reason.Message}", reason)
         );
 
