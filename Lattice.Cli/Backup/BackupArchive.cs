@@ -6,6 +6,7 @@ using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using Lattice.Cli.Import;
 using Lattice.Core.Catalog;
 using Lattice.Core.Disk;
 using Lattice.Core.Maintenance;

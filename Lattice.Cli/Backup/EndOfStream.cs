@@ -1,7 +1,9 @@
+using Lattice.Protocol;
+
 namespace Lattice.Cli.Backup;
 
 /// <summary>A write-only stream that keeps only the last bytes.</summary>
-internal sealed class EndOfStream : Stream
+internal sealed class EndOfStream() : SequentialStream(FileAccess.Write)
 {
     private const int Kept = 1 << 20;
 
@@ -10,25 +12,6 @@ internal sealed class EndOfStream : Stream
 
     /// <summary>The last bytes: all, or at least 1 MiB.</summary>
     public ReadOnlyMemory<byte> Bytes => _bytes.AsMemory(0, _filled);
-
-    /// <inheritdoc/>
-    public override bool CanRead => false;
-
-    /// <inheritdoc/>
-    public override bool CanSeek => false;
-
-    /// <inheritdoc/>
-    public override bool CanWrite => true;
-
-    /// <inheritdoc/>
-    public override long Length => throw new NotSupportedException();
-
-    /// <inheritdoc/>
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     /// <inheritdoc/>
     public override void Write(ReadOnlySpan<byte> buffer)
@@ -46,19 +29,4 @@ internal sealed class EndOfStream : Stream
 
     /// <inheritdoc/>
     public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
-
-    /// <inheritdoc/>
-    public override void Flush()
-    {
-        // There is no buffer to flush.
-    }
-
-    /// <inheritdoc/>
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    /// <inheritdoc/>
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    /// <inheritdoc/>
-    public override void SetLength(long value) => throw new NotSupportedException();
 }

@@ -11,7 +11,7 @@ internal sealed class TableReader : IRecordReader
 
     private readonly CsvReader _table;
     private readonly TimeProvider _time;
-    private readonly TableInput _input;
+    private readonly CountingStream _input;
     private string[]? _columns;
 
     // The read of the next row, if it has begun.
@@ -23,7 +23,7 @@ internal sealed class TableReader : IRecordReader
     /// <summary>Starts at the first line.</summary>
     public TableReader(Stream input, TimeProvider time)
     {
-        (_time, _input) = (time, new TableInput(input));
+        (_time, _input) = (time, new CountingStream(input));
         _table = CsvReader.Create(
             _input,
             new CsvReaderOptions
@@ -99,7 +99,7 @@ internal sealed class TableReader : IRecordReader
 
         _ahead = _table.ReadAsync(cancellation).AsTask();
         await ((Task)_ahead).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (_ahead.IsCompletedSuccessfully && !await _ahead && !_input.EndsWithLineBreak)
+        if (_ahead.IsCompletedSuccessfully && !await _ahead && _input.Last is not ((byte)'\n' or (byte)'\r'))
         {
             throw new ImportLineException("The file ends within this record, so it may be cut off. If it is complete, add a line end.")
             {

@@ -187,12 +187,8 @@ internal sealed class CandidateRole : Role
                 continue;
             }
 
-            var request = new Message
+            var request = new Message(_kind == CampaignKind.PreElection ? MessageKind.PreVote : MessageKind.Vote, Core, node)
             {
-                Kind = _kind == CampaignKind.PreElection ? MessageKind.PreVote : MessageKind.Vote,
-                From = Core.Node,
-                FromIncarnation = Core.Incarnation,
-                To = node,
                 Term = _kind == CampaignKind.PreElection ? Core.Term + 1 : Core.Term,
                 Index = last.Index,
                 LogTerm = last.Term,

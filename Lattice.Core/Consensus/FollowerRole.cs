@@ -33,16 +33,7 @@ internal sealed class FollowerRole(RaftCore core) : Role(core)
         if (Core.Leader != 0)
         {
             // Without a round and a tick, the reply confirms neither a read nor a lease.
-            Core.Outbox.Send(
-                new Message
-                {
-                    Kind = MessageKind.HeartbeatReply,
-                    From = Core.Node,
-                    FromIncarnation = Core.Incarnation,
-                    To = Core.Leader,
-                    Term = Core.Term,
-                }
-            );
+            Core.Outbox.Send(new Message(MessageKind.HeartbeatReply, Core, Core.Leader) { Term = Core.Term });
         }
     }
 
@@ -133,12 +124,8 @@ internal sealed class FollowerRole(RaftCore core) : Role(core)
 
         _forwarded.Add((context, 0));
         Core.Outbox.Send(
-            new Message
+            new Message(MessageKind.ReadIndex, Core, Core.Leader)
             {
-                Kind = MessageKind.ReadIndex,
-                From = Core.Node,
-                FromIncarnation = Core.Incarnation,
-                To = Core.Leader,
                 Term = Core.Term,
                 Context = context,
                 HintIndex = Core.Nonce,
@@ -273,12 +260,8 @@ internal sealed class FollowerRole(RaftCore core) : Role(core)
         {
             LogPosition committed = Core.Log.Committed;
             Core.Outbox.SendAfterPersist(
-                new Message
+                new Message(MessageKind.AppendReply, Core, Core.Leader)
                 {
-                    Kind = MessageKind.AppendReply,
-                    From = Core.Node,
-                    FromIncarnation = Core.Incarnation,
-                    To = Core.Leader,
                     Term = Core.Term,
                     Index = committed.Index,
                     LogTerm = committed.Term,

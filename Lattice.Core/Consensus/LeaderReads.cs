@@ -115,12 +115,8 @@ internal sealed class LeaderReads
         }
 
         _core.Outbox.Send(
-            new Message
+            new Message(MessageKind.ReadIndexReply, _core, read.Origin)
             {
-                Kind = MessageKind.ReadIndexReply,
-                From = _core.Node,
-                FromIncarnation = _core.Incarnation,
-                To = read.Origin,
                 Term = _core.Term,
                 Index = index,
                 Reject = index == 0,

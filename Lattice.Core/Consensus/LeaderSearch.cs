@@ -98,15 +98,5 @@ internal sealed class LeaderSearch(RaftCore core)
         return nodes;
     }
 
-    private void Ask(int node) =>
-        core.Outbox.Send(
-            new Message
-            {
-                Kind = MessageKind.Join,
-                From = core.Node,
-                FromIncarnation = core.Incarnation,
-                To = node,
-                Index = core.Log.LastIndex,
-            }
-        );
+    private void Ask(int node) => core.Outbox.Send(new Message(MessageKind.Join, core, node) { Index = core.Log.LastIndex });
 }

@@ -71,15 +71,6 @@ internal sealed class LeadershipTransfer(RaftCore core, Replicator replicator, L
     public void Tell(Progress member)
     {
         reads.DisableLease();
-        core.Outbox.Send(
-            new Message
-            {
-                Kind = MessageKind.TimeoutNow,
-                From = core.Node,
-                FromIncarnation = core.Incarnation,
-                To = member.Member.Node,
-                Term = core.Term,
-            }
-        );
+        core.Outbox.Send(new Message(MessageKind.TimeoutNow, core, member.Member.Node) { Term = core.Term });
     }
 }

@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace Lattice.Core.Consensus;
 
 /// <summary>Kinds of <see cref="Message"/>. The numbers are part of the wire format.</summary>
@@ -70,6 +72,12 @@ public enum MessageKind : byte
 /// <summary>A message between two replicas of a group. Immutable. Fields that a kind does not use keep their defaults.</summary>
 public sealed record Message
 {
+    public Message() { }
+
+    [SetsRequiredMembers]
+    internal Message(MessageKind kind, RaftCore from, int to) =>
+        (Kind, From, FromIncarnation, To) = (kind, from.Node, from.Incarnation, to);
+
     public required MessageKind Kind { get; init; }
 
     /// <summary>Node id of the sender.</summary>

@@ -95,12 +95,8 @@ internal sealed class MessageGate(RaftCore core)
             // The sender no longer leads, or this replica reached a later term alone. The reply tells the sender the term, because
             // the two would never agree otherwise. The sender ignores it unless this replica is an accepted member.
             core.Outbox.Send(
-                new Message
+                new Message(MessageKind.AppendReply, core, message.From)
                 {
-                    Kind = MessageKind.AppendReply,
-                    From = core.Node,
-                    FromIncarnation = core.Incarnation,
-                    To = message.From,
                     Term = core.Term,
                     Index = message.Index,
                     Reject = true,
@@ -182,12 +178,8 @@ internal sealed class MessageGate(RaftCore core)
         // A configuration that is not applied yet may add the node again.
         LogPosition without = core.Configurations.HasPending ? default : core.Log.Committed;
         core.Outbox.Send(
-            new Message
+            new Message(MessageKind.Removed, core, node)
             {
-                Kind = MessageKind.Removed,
-                From = core.Node,
-                FromIncarnation = core.Incarnation,
-                To = node,
                 Term = core.Term,
                 Index = without.Index,
                 LogTerm = without.Term,

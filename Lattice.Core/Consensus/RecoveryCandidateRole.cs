@@ -66,12 +66,8 @@ internal sealed class RecoveryCandidateRole(RaftCore core, IReadOnlyCollection<i
             if (!_votes.ContainsKey(node))
             {
                 Core.Outbox.SendAfterPersist(
-                    new Message
+                    new Message(MessageKind.RecoveryVote, Core, node)
                     {
-                        Kind = MessageKind.RecoveryVote,
-                        From = Core.Node,
-                        FromIncarnation = Core.Incarnation,
-                        To = node,
                         Term = Core.Term,
                         Index = last.Index,
                         LogTerm = last.Term,

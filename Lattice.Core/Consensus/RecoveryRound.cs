@@ -182,12 +182,8 @@ internal sealed class RecoveryRound(RaftCore core)
             }
 
             core.Outbox.Send(
-                new Message
+                new Message(MessageKind.RecoveryVote, core, node)
                 {
-                    Kind = MessageKind.RecoveryVote,
-                    From = core.Node,
-                    FromIncarnation = core.Incarnation,
-                    To = node,
                     Index = last.Index,
                     LogTerm = last.Term,
                     Context = _round,

@@ -245,12 +245,8 @@ internal sealed class Replicator
             ulong commit = Math.Min(member.Match, _core.Log.Commit);
             member.SentCommit = Math.Max(member.SentCommit, commit);
             _core.Outbox.Send(
-                new Message
+                new Message(MessageKind.Heartbeat, _core, member.Member.Node)
                 {
-                    Kind = MessageKind.Heartbeat,
-                    From = _core.Node,
-                    FromIncarnation = _core.Incarnation,
-                    To = member.Member.Node,
                     Term = _core.Term,
                     Commit = commit,
                     Context = round,
@@ -336,12 +332,8 @@ internal sealed class Replicator
         member.Sent(entries.Count, bytes);
         member.SentCommit = Math.Max(member.SentCommit, Math.Min(log.Commit, previous + (ulong)entries.Count));
         _core.Outbox.Send(
-            new Message
+            new Message(MessageKind.Append, _core, member.Member.Node)
             {
-                Kind = MessageKind.Append,
-                From = _core.Node,
-                FromIncarnation = _core.Incarnation,
-                To = member.Member.Node,
                 Term = _core.Term,
                 Index = previous,
                 LogTerm = term,
@@ -358,15 +350,7 @@ internal sealed class Replicator
         {
             member.BecomeSnapshot(_core.Log.Applied);
             _core.Outbox.Send(
-                new Message
-                {
-                    Kind = MessageKind.Snapshot,
-                    From = _core.Node,
-                    FromIncarnation = _core.Incarnation,
-                    To = member.Member.Node,
-                    Term = _core.Term,
-                    Index = _core.Log.Applied,
-                }
+                new Message(MessageKind.Snapshot, _core, member.Member.Node) { Term = _core.Term, Index = _core.Log.Applied }
             );
         }
 
@@ -383,12 +367,8 @@ internal sealed class Replicator
 
         member.SentCommit = commit;
         _core.Outbox.Send(
-            new Message
+            new Message(MessageKind.Append, _core, member.Member.Node)
             {
-                Kind = MessageKind.Append,
-                From = _core.Node,
-                FromIncarnation = _core.Incarnation,
-                To = member.Member.Node,
                 Term = _core.Term,
                 Index = member.Match,
                 LogTerm = term,

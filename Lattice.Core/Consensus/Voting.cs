@@ -85,12 +85,8 @@ internal sealed class Voting(RaftCore core)
 
         LogPosition last = core.Log.Last;
         bool isIntactVoter = core.PassiveKind == RaftRole.Follower && !core.Configuration.IsEmpty;
-        var reply = new Message
+        var reply = new Message(MessageKind.RecoveryVoteReply, core, message.From)
         {
-            Kind = MessageKind.RecoveryVoteReply,
-            From = core.Node,
-            FromIncarnation = core.Incarnation,
-            To = message.From,
             Term = message.Term,
             Index = last.Index,
             LogTerm = last.Term,
@@ -151,12 +147,8 @@ internal sealed class Voting(RaftCore core)
     private void Reply(Message message, MessageKind kind, bool granted, ulong term)
     {
         LogPosition committed = core.Log.Committed;
-        var reply = new Message
+        var reply = new Message(kind, core, message.From)
         {
-            Kind = kind,
-            From = core.Node,
-            FromIncarnation = core.Incarnation,
-            To = message.From,
             Term = term,
             Reject = !granted,
 

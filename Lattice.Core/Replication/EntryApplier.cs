@@ -92,9 +92,6 @@ internal sealed class EntryApplier
     /// <summary>Recent effects, to locate a difference; null: verification is disabled.</summary>
     public RecentWrites? RecentWrites { get; }
 
-    /// <summary>Timestamps of the latest application, for the callers' traces.</summary>
-    public ApplyTimes Times => _times;
-
     public FaultInjection Faults => _faults;
 
     /// <summary>Whether clients may read the state.</summary>

@@ -61,8 +61,8 @@ internal sealed class NodeProblems(
 
         if (leaderless.Any(replica => replica.NeedsDecision))
         {
-            yield return "The recovery waits for a decision, because most nodes have lost their data, or a member was restored from a backup "
-                + "that does not fit. 'lattice admin transfer-leadership N' shows the possible loss and lets the cluster continue.";
+            yield return "The recovery waits for a decision, because most nodes have lost their data, or a member was restored from a "
+                + "backup that does not fit. 'lattice admin transfer-leadership N' shows the possible loss and lets the cluster continue.";
         }
     }
 }

@@ -3,27 +3,13 @@ using System.IO.Pipelines;
 namespace Lattice.Protocol.Tls;
 
 /// <summary>Adapts the pipes of a connection to a stream and records the first byte received.</summary>
-internal sealed class TransportStream(IDuplexPipe transport) : Stream
+internal sealed class TransportStream(IDuplexPipe transport) : SequentialStream(FileAccess.ReadWrite)
 {
     private readonly Stream _input = transport.Input.AsStream(leaveOpen: true);
     private readonly Stream _output = transport.Output.AsStream(leaveOpen: true);
 
     /// <summary>The first byte received; null if none was.</summary>
     public byte? FirstByte { get; private set; }
-
-    public override bool CanRead => true;
-
-    public override bool CanWrite => true;
-
-    public override bool CanSeek => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     public override int Read(byte[] buffer, int offset, int count) =>
         Note(buffer.AsSpan(offset, count), _input.Read(buffer, offset, count));
@@ -48,10 +34,6 @@ internal sealed class TransportStream(IDuplexPipe transport) : Stream
     public override void Flush() => _output.Flush();
 
     public override Task FlushAsync(CancellationToken cancellationToken) => _output.FlushAsync(cancellationToken);
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     private int Note(ReadOnlySpan<byte> buffer, int read)
     {

@@ -1,4 +1,3 @@
-using Lattice.Cluster.Tests.Harness;
 using Lattice.Core.Catalog;
 using Lattice.Grains;
 using Lattice.Node.Routing;
@@ -16,7 +15,7 @@ public sealed class SystemRecordStoreTests
     {
         await using var cluster = new InProcessCluster(nodes: 1);
         await cluster.StartAsync();
-        IGroupRoutes routes = cluster[1].Services.GetRequiredService<GroupRoutes>();
+        GroupRoutes routes = cluster[1].Services.GetRequiredService<GroupRoutes>();
         var delaying = new FirstWriteDelayed(routes);
         var store = new SystemRecordStore(cluster[1].Host, new LeaderRouter(1, delaying), TimeProvider.System);
         SystemWrite created = await store.WriteAsync("note", 0, [1], Timeout);
