@@ -180,7 +180,7 @@ internal sealed class ClientRequests
     {
         if (applier.MayServe)
         {
-            _queries.Answer(_state, _raft.Leader, applier.ComparedIndex);
+            _queries.Answer(_state, _raft.Leader, applier.ComparedIndex, _raft.Role == RaftRole.Leader);
             applier.Exchange?.Request(_queries.AwaitedIndex, _raft.Configuration);
         }
     }

@@ -3,13 +3,16 @@ namespace Lattice.Core.Replication;
 /// <summary>A request for a read index, which reads share.</summary>
 internal sealed class ReadRound
 {
+    /// <summary>For queries for changes. They do not count as pending while they wait.</summary>
+    public static ReadRound OfChanges { get; } = new() { IsConfirmed = true };
+
     /// <summary>Whether the leader has confirmed the read index; null: no answer yet.</summary>
     public bool? IsConfirmed { get; set; }
 }
 
 /// <summary>
-/// Results of linearizable reads that may not leave yet. A result waits for its read index to be confirmed, and for another replica to
-/// have the digest of the state that it was read from. So a value that only this replica computed reaches no reader.
+/// Results of linearizable reads and of a follower's watches. A result waits for its read index to be confirmed, and for another replica
+/// to have the digest of the state that it was read from. So a value that only this replica computed reaches no reader.
 /// </summary>
 internal sealed class HeldResults(ReplicaSettings settings, ReplicaInbox inbox)
 {
@@ -73,7 +76,11 @@ internal sealed class HeldResults(ReplicaSettings settings, ReplicaInbox inbox)
         Held first = _held.Dequeue();
         _bytes -= first.Outcome.Result.Length;
         LastIndex = _held.Count == 0 ? 0 : LastIndex;
-        inbox.QueryDone();
+        if (first.Round != ReadRound.OfChanges)
+        {
+            inbox.QueryDone();
+        }
+
         first.Completed(outcome);
     }
 }

@@ -19,6 +19,7 @@ internal sealed class QueryQueue(ReplicaSettings settings, ReplicaInbox inbox, T
     private List<Query> _waiting = [];
     private int _ticksWaited;
     private ulong _lastContext;
+    private ulong _comparedForWatches;
     private bool _isNewTurn = true;
 
     // The first ready query, if it was started and interrupted.
@@ -93,8 +94,10 @@ internal sealed class QueryQueue(ReplicaSettings settings, ReplicaInbox inbox, T
 
     /// <summary>Executes queries whose read index has been applied, until the end of the turn.</summary>
     /// <param name="compared">Last entry whose results may leave without a further comparison.</param>
-    public void Answer(StateMachine state, int leader, ulong compared = ulong.MaxValue)
+    /// <param name="isLeader">A leader has sent the result of a write before the comparison, so its watches do not wait either.</param>
+    public void Answer(StateMachine state, int leader, ulong compared = ulong.MaxValue, bool isLeader = false)
     {
+        _comparedForWatches = isLeader ? ulong.MaxValue : compared;
         for (int i = 0; i < _confirmed.Count; i++)
         {
             (ulong index, Round round) = _confirmed[i];
@@ -120,7 +123,7 @@ internal sealed class QueryQueue(ReplicaSettings settings, ReplicaInbox inbox, T
         {
             if (watches is not null && IsForChanges(next))
             {
-                watches.Add(next.Batch, next.Completed, leader);
+                watches.Add(next.Batch, WhenCompared(state, next.Completed), leader);
                 _ready.Dequeue();
                 inbox.QueryDone();
             }
@@ -204,6 +207,18 @@ internal sealed class QueryQueue(ReplicaSettings settings, ReplicaInbox inbox, T
     }
 
     private static bool IsForChanges(Query query) => ChangeQuery.Is(query.Batch.Span);
+
+    private Action<Outcome> WhenCompared(StateMachine state, Action<Outcome> completed) => outcome =>
+        {
+            if (outcome.Kind == OutcomeKind.Done && _comparedForWatches < state.Applied.Index)
+            {
+                _held.Add(ReadRound.OfChanges, state.Applied.Index, outcome, completed);
+            }
+            else
+            {
+                completed(outcome);
+            }
+        };
 
     private void EndPause()
     {

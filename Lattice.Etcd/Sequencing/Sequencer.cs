@@ -17,6 +17,7 @@ internal sealed class Sequencer(IEtcdGroup group, Journal journal, KeySpace spac
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(250);
 
     private Epoch? _epoch;
+    private ulong[] _incarnations = [];
 
     public ProposalQueue Queue { get; } = new();
 
@@ -30,7 +31,10 @@ internal sealed class Sequencer(IEtcdGroup group, Journal journal, KeySpace spac
             Task added = Queue.Added.Next;
             List<PendingProposal> batch = Queue.Take(Math.Min(BatchBytes, journal.MaxMutationBytes));
             bool hasMore = false;
-            if (group.Leader == group.Node)
+
+            // They tell whether the cluster was restored. Read once: during the turn, the keys may move to a group without a replica here.
+            _incarnations = [.. group.Incarnations];
+            if (group.Leader == group.Node && _incarnations.Length > 0)
             {
                 hasMore = await RunTurnAsync(batch);
             }
@@ -103,7 +107,7 @@ internal sealed class Sequencer(IEtcdGroup group, Journal journal, KeySpace spac
 
         var executor = new ProposalExecutor(space.Store, group, journal.MaxMutationBytes, options, log);
         _epoch = new Epoch(space.Store, executor, new Checkpointer(journal, options), leaderChange) { Head = after };
-        if (after.Incarnations.Count == 0 || after.Incarnations.Intersect(group.Incarnations).Any())
+        if (after.Incarnations.Count == 0 || after.Incarnations.Intersect(_incarnations).Any())
         {
             return status;
         }
@@ -161,7 +165,7 @@ internal sealed class Sequencer(IEtcdGroup group, Journal journal, KeySpace spac
         store.CheckTentative();
         after.LogCost += RecordChain.CostOf(records);
         after.Incarnations.Clear();
-        after.Incarnations.AddRange(group.Incarnations);
+        after.Incarnations.AddRange(_incarnations);
         WriteStatus status = await journal.WriteAsync(epoch.Head, after, records);
         if (status == WriteStatus.Executed)
         {

@@ -114,10 +114,12 @@ internal sealed class MoveSlotsOperation(
         ImmutableArray<int> nodes = PlacementPlanner.ForNewGroup(snapshot.Usage(catalog));
         nodes = nodes.Length < catalog.Replicas ? catalog.NodesOf(request.Group) : nodes;
 
-        // A restored node may know other incarnations than the cluster has. No node would begin a group with those.
-        Configuration members = host.StatusOf(SystemCatalog.Group) is { Role: not RaftRole.Recovering } system
-            ? system.Configuration
-            : throw new ShardPlanException("The node that runs the operations has not joined the cluster yet. See 'lattice status'.");
+        // A node that was restored or is cut off may know other members or incarnations than the cluster has.
+        Configuration members =
+            host.StatusOf(SystemCatalog.Group) is { Role: not RaftRole.Recovering, Configuration: var known }
+            && known.Voters.SetEquals(snapshot.System.Members.Voters)
+                ? known
+                : throw new ShardPlanException("The node that runs the operations does not follow the cluster. See 'lattice status'.");
         SystemCatalog next = ShardPlan.Split(catalog, request.Group, request.Slot, members, _id, nodes);
         return next.With(next.Groups.Single(g => g.Id == next.NextMove!.To) with { IsAutomatic = request.Reason is not null });
     }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Lattice.Core.Catalog;
 using Lattice.Core.Hosting;
+using Lattice.Node.Hosting;
 using Lattice.Node.Peers;
 
 namespace Lattice.Node.Routing;
@@ -14,13 +15,14 @@ internal sealed class RemoteGroups : IDisposable
 {
     private readonly ConcurrentDictionary<uint, int> _leaders = new();
     private readonly ConcurrentDictionary<int, TaskCompletionSource> _failures = new();
+    private readonly int _node;
     private readonly ReplicaHost _host;
     private readonly PeerLinks _links;
     private readonly MemberDirectory _members;
 
-    public RemoteGroups(ReplicaHost host, PeerLinks links, MemberDirectory members)
+    public RemoteGroups(NodeInfo self, ReplicaHost host, PeerLinks links, MemberDirectory members)
     {
-        (_host, _links, _members) = (host, links, members);
+        (_node, _host, _links, _members) = (self.Node, host, links, members);
         host.PeerFailed += OnPeerFailed;
     }
 
@@ -40,7 +42,7 @@ internal sealed class RemoteGroups : IDisposable
             return;
         }
 
-        if (reply is { Leader: not 0 and var leader } && leader != asked)
+        if (reply is { Leader: not 0 and var leader } && leader != asked && leader != _node)
         {
             _leaders[group] = leader;
         }
@@ -65,7 +67,7 @@ internal sealed class RemoteGroups : IDisposable
         int first = nodes.IndexOf(after) + 1;
         for (int i = 0; i < nodes.Length; i++)
         {
-            if (nodes[(first + i) % nodes.Length] is var node && _links.Of(node).Alive)
+            if (nodes[(first + i) % nodes.Length] is var node && node != _node && _links.Of(node).Alive)
             {
                 return node;
             }

@@ -64,7 +64,8 @@ internal sealed class SystemRecordStore(ReplicaHost host, LeaderRouter leaders, 
 
         byte[] name = Encoding.UTF8.GetBytes(key);
         Command command = SystemRecordBatch.Change(name, value, SystemRecordBatch.IsUnchanged(name, revision));
-        byte[] batch = WriteBatch.Encode(WriteBatch.NewSession(QueryBatch.AppliedIndexOf(applied)), 1, [(1, command)]);
+        Guid session = WriteBatch.NewSession(QueryBatch.AppliedIndexOf(applied), host.Random.NextBytes);
+        byte[] batch = WriteBatch.Encode(session, 1, [(1, command)]);
         return ResultOf(await leaders.WriteAsync(SystemCatalog.Group, batch, new RetryTimer(time, within)).ConfigureAwait(false), value);
     }
 

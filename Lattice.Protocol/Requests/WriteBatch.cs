@@ -24,11 +24,13 @@ public static class WriteBatch
 
     /// <summary>Creates the id of a new session with a group.</summary>
     /// <param name="applied">Index of an entry that the group has applied (<see cref="QueryBatch.AppliedIndexOf"/>).</param>
-    public static Guid NewSession(ulong applied)
+    public static Guid NewSession(ulong applied) => NewSession(applied, RandomNumberGenerator.Fill);
+
+    internal static Guid NewSession(ulong applied, Action<Span<byte>> fillRandomly)
     {
         Span<byte> id = stackalloc byte[16];
         BinaryPrimitives.WriteUInt64LittleEndian(id, applied);
-        RandomNumberGenerator.Fill(id[8..]);
+        fillRandomly(id[8..]);
         return new Guid(id);
     }
 
@@ -73,7 +75,7 @@ public static class WriteBatch
     public static byte[] Encode(IReadOnlyList<Command> commands) => Encode(Guid.Empty, 0, [.. commands.Select(c => (0UL, c))]);
 
     /// <summary>Encodes a batch of a session.</summary>
-    /// <param name="client">Session id from <see cref="NewSession"/>.</param>
+    /// <param name="client">Session id from <see cref="NewSession(ulong)"/>.</param>
     /// <param name="lowest">Lowest sequence number whose result the session still needs.</param>
     /// <param name="commands">The commands with their sequence numbers.</param>
     public static byte[] Encode(Guid client, ulong lowest, IReadOnlyList<(ulong Sequence, Command Command)> commands) =>

@@ -339,6 +339,23 @@ public sealed class LayerTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Revisions_do_not_repeat_after_a_restore_if_the_leader_lost_its_replica_during_a_write()
+    {
+        var leaving = new FaultyGroup(RealGroup()) { Leads = true, Incarnations = [] };
+        await using (var before = new EtcdLayer(leaving, Usual, NullLogger.Instance))
+        {
+            // The sequencer holds this lock during a turn.
+            leaving.Incarnations = new ulong[] { 11 }.Where(_ => before.Space.Writer.CurrentCount > 0);
+            await PutAsync(before, "k", "kept");
+        }
+
+        var group = new FaultyGroup(RealGroup()) { Leads = true, Incarnations = [12] };
+        await using var restored = new EtcdLayer(group, Usual, NullLogger.Instance);
+
+        Assert.InRange(await PutAsync(restored, "k", "new"), 1 << 20, 1L << 53);
+    }
+
+    [Fact]
     public async Task The_client_compacts_without_the_endpoint()
     {
         long first = await _client.Etcd.PutAsync("k", "1"u8.ToArray());

@@ -33,6 +33,9 @@ internal sealed class ClientScenario
     /// <summary>A group whose replicas receive no messages from each other.</summary>
     public uint? Unavailable { get; set; }
 
+    /// <summary>Messages of this kind are lost.</summary>
+    public MessageKind? Dropped { get; set; }
+
     public VirtualClock Clock { get; } = new();
 
     public SimulatedCluster Cluster { get; }
@@ -89,6 +92,6 @@ internal sealed class ClientScenario
 
     private sealed class Faults(ClientScenario scenario) : DeliberateBreak
     {
-        public override bool Drops(uint group, Message message) => group == scenario.Unavailable;
+        public override bool Drops(uint group, Message message) => group == scenario.Unavailable || message.Kind == scenario.Dropped;
     }
 }

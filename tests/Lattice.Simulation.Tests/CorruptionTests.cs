@@ -1,6 +1,10 @@
 using System.Collections.Concurrent;
+using Lattice.Client;
+using Lattice.Core.Consensus;
+using Lattice.Core.Replication;
 using Lattice.Core.Tracing;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Changes;
 using Lattice.Simulation.Cluster;
 using Lattice.Simulation.Faults;
 using Lattice.Simulation.Runtime;
@@ -51,6 +55,37 @@ public sealed class CorruptionTests(ITestOutputHelper output)
                         }
                     })
             );
+    }
+
+    [Fact]
+    public void A_watch_never_gets_a_value_that_only_a_follower_computed()
+    {
+        var s = new ClientScenario(settings => settings with { LeaseReads = false });
+        s.Run(() => s.Client.GetWatchTokenAsync(KeyRange.Prefix("k/")));
+        uint group = s.GroupOf("k/1");
+        int leader = s.Cluster.LeaderOf(s.Clock, group);
+        Machine follower = s.Cluster.Machines.First(m => m.Id != leader);
+        s.Run(() => s.DelayAsync(500));
+        Replica replica = follower.Process!.Core.Find(group)!;
+        var query = new ChangeQuery("k/"u8.ToArray(), replica.Loop.State.Revision + 1)
+        {
+            Cluster = s.Cluster.Catalog.ClusterId,
+            WaitMs = 2_000,
+            Ranges = [("k/"u8.ToArray(), default)],
+        };
+        Outcome? answer = null;
+        follower.Process.Enter(() => replica.Query(query.Encode(), linearizable: false, outcome => answer = outcome));
+        follower.Corruption = new Corruption(CorruptionKinds.Command, () => false);
+        s.Cluster.Do(follower.Id, group, loop => loop.Faults.Inject(FaultKind.Command, new Random(1)));
+
+        // The digests come after the commit.
+        s.Dropped = MessageKind.Digest;
+        s.Run(() => s.Client.PutAsync("k/1", "right"));
+        s.Until(() => replica.Loop.State.Revision >= query.From);
+        s.Dropped = null;
+        s.Until(() => follower.Corruption is null);
+
+        Assert.NotEqual(OutcomeKind.Done, answer?.Kind);
     }
 
     [Fact]

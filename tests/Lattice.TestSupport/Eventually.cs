@@ -60,7 +60,8 @@ public static class Eventually
     {
         if (Stopwatch.GetElapsedTime(began) > timeout)
         {
-            throw new TimeoutException($"Not within {timeout.TotalSeconds:0.#} s. Last seen:\n{seen}\n{explain?.Invoke()}");
+            string text = seen is Array items ? string.Join(", ", items.Cast<object>()) : $"{seen}";
+            throw new TimeoutException($"Not within {timeout.TotalSeconds:0.#} s. Last seen:\n{text}\n{explain?.Invoke()}");
         }
     }
 }

@@ -1,3 +1,4 @@
+using Lattice.Core.Consensus;
 using Lattice.Simulation.Breaks;
 
 namespace Lattice.NodeSimulation.Runtime;
@@ -12,6 +13,10 @@ internal sealed class FormerFault(string? name) : DeliberateBreak
 
     /// <summary>Whether a backup of the cluster takes the groups as one node has them, without the barrier.</summary>
     public bool SkipsBarrier => name == "skip-barrier";
+
+    /// <summary>Nor did voters say that they are intact, which also keeps such a node from recovering their group.</summary>
+    public override Message? Rewrite(Message message) =>
+        !NamesCluster && message.Kind == MessageKind.RecoveryVoteReply ? message with { Commit = 0 } : null;
 
     /// <summary>Removes the problem that no group serves some slots.</summary>
     public ClusterStatus Rewrite(ClusterStatus status) =>

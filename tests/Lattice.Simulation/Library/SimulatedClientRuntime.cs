@@ -1,4 +1,5 @@
 using Lattice.Client.Gateways;
+using Lattice.Grains.Requests;
 using Lattice.Simulation.Runtime;
 
 namespace Lattice.Simulation.Library;
@@ -16,12 +17,7 @@ internal sealed class SimulatedClientRuntime(VirtualClock clock, SeededRandom ra
 
     public override Guid NewGuid() => random.NextGuid();
 
-    public override Guid NewSession(ulong applied)
-    {
-        byte[] id = base.NewSession(applied).ToByteArray();
-        random.NextBytes(id.AsSpan(sizeof(ulong)));
-        return new Guid(id);
-    }
+    public override Guid NewSession(ulong applied) => WriteBatch.NewSession(applied, random.NextBytes);
 
     public override CancellationTokenSource Deadline(TimeSpan timeout, CancellationToken cancellation) => new(timeout, clock);
 
