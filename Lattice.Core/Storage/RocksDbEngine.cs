@@ -137,7 +137,12 @@ public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
         // This call reports no errors. One of the disk fails the next write or flush.
         using CancellationTokenRegistration stop = cancellation.Register(() => RocksDbLibrary.DisableManualCompaction(_db));
         (byte[] from, byte[] to) = (StateKeys.EpochStart(group, 0), StateKeys.EpochStart(group, uint.MaxValue));
-        RocksDbLibrary.CompactRange(_db, from, (nuint)from.Length, to, (nuint)to.Length);
+        nint options = RocksDbLibrary.CreateCompactOptions();
+
+        // kForceOptimized: an earlier compaction may have kept deleted rows in the last level for a snapshot.
+        RocksDbLibrary.CompactLastLevel(options, mode: 3);
+        RocksDbLibrary.CompactRange(_db, options, from, (nuint)from.Length, to, (nuint)to.Length);
+        RocksDbLibrary.DestroyCompactOptions(options);
     }
 
     /// <inheritdoc/>

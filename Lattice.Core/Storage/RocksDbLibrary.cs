@@ -59,8 +59,17 @@ internal static unsafe partial class RocksDbLibrary
     [LibraryImport(Name, EntryPoint = "rocksdb_get_latest_sequence_number")]
     public static partial long LatestSequence(nint db);
 
-    [LibraryImport(Name, EntryPoint = "rocksdb_compact_range")]
-    public static partial void CompactRange(nint db, ReadOnlySpan<byte> from, nuint fromLength, ReadOnlySpan<byte> to, nuint toLength);
+    [LibraryImport(Name, EntryPoint = "rocksdb_compactoptions_create")]
+    public static partial nint CreateCompactOptions();
+
+    [LibraryImport(Name, EntryPoint = "rocksdb_compactoptions_set_bottommost_level_compaction")]
+    public static partial void CompactLastLevel(nint options, byte mode);
+
+    [LibraryImport(Name, EntryPoint = "rocksdb_compactoptions_destroy")]
+    public static partial void DestroyCompactOptions(nint options);
+
+    [LibraryImport(Name, EntryPoint = "rocksdb_compact_range_opt")]
+    public static partial void CompactRange(nint db, nint options, byte[] from, nuint fromLength, byte[] to, nuint toLength);
 
     [LibraryImport(Name, EntryPoint = "rocksdb_disable_manual_compaction")]
     public static partial void DisableManualCompaction(nint db);

@@ -43,17 +43,28 @@ public sealed class GroupSizeTests
         using var engine = RocksDbEngine.Open(folder.Path, new RocksDbOptions());
         Write(engine, 1, 5_000, 1_000);
         engine.Flush();
-        var keys = new StateKeys(1, epoch: 3);
-        using StateBatch batch = engine.CreateBatch();
-        for (int i = 100; i < 5_000; i++)
-        {
-            RecordRows.Delete(batch, keys, Encoding.UTF8.GetBytes($"key/{i}"), wasLarge: false);
-        }
-
-        engine.Write(batch);
-        engine.Flush();
+        DeleteMost(engine);
 
         Assert.True(SpinWait.SpinUntil(() => engine.ApproximateSize(1) < 200_000, TimeSpan.FromSeconds(30)), "The group stays large.");
+    }
+
+    [Fact]
+    public void A_compaction_frees_the_deleted_records_that_an_earlier_one_kept_for_a_snapshot()
+    {
+        using var folder = new TestFolder();
+        using var engine = RocksDbEngine.Open(folder.Path, new RocksDbOptions());
+        Write(engine, 1, 5_000, 1_000);
+        engine.Flush();
+        using (engine.Snapshot())
+        {
+            DeleteMost(engine);
+            IEngineStatistics figures = engine;
+            Assert.True(SpinWait.SpinUntil(() => figures.GetStatistic("rocksdb.num-files-at-level0") == 0, TimeSpan.FromSeconds(30)));
+        }
+
+        engine.Compact(1, CancellationToken.None);
+
+        Assert.InRange(engine.ApproximateSize(1), 0, 200_000);
     }
 
     [Fact]
@@ -64,6 +75,19 @@ public sealed class GroupSizeTests
         Write(engine, 1, 100, 1_000);
         engine.Dispose();
         Assert.Equal(0, engine.ApproximateSize(1));
+    }
+
+    private static void DeleteMost(RocksDbEngine engine)
+    {
+        var keys = new StateKeys(1, epoch: 3);
+        using StateBatch batch = engine.CreateBatch();
+        for (int i = 100; i < 5_000; i++)
+        {
+            RecordRows.Delete(batch, keys, Encoding.UTF8.GetBytes($"key/{i}"), wasLarge: false);
+        }
+
+        engine.Write(batch);
+        engine.Flush();
     }
 
     private static void Write(RocksDbEngine engine, uint group, int records, int valueBytes)
