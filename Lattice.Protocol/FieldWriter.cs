@@ -7,35 +7,15 @@ internal ref struct FieldWriter(Span<byte> target)
 {
     private Span<byte> _rest = target;
 
-    public void U8(byte value)
-    {
-        _rest[0] = value;
-        _rest = _rest[1..];
-    }
+    public void U8(byte value) => Take(1)[0] = value;
 
-    public void U16(ushort value)
-    {
-        BinaryPrimitives.WriteUInt16LittleEndian(_rest, value);
-        _rest = _rest[2..];
-    }
+    public void U16(ushort value) => BinaryPrimitives.WriteUInt16LittleEndian(Take(2), value);
 
-    public void U32(uint value)
-    {
-        BinaryPrimitives.WriteUInt32LittleEndian(_rest, value);
-        _rest = _rest[4..];
-    }
+    public void U32(uint value) => BinaryPrimitives.WriteUInt32LittleEndian(Take(4), value);
 
-    public void U64(ulong value)
-    {
-        BinaryPrimitives.WriteUInt64LittleEndian(_rest, value);
-        _rest = _rest[8..];
-    }
+    public void U64(ulong value) => BinaryPrimitives.WriteUInt64LittleEndian(Take(8), value);
 
-    public void Raw(scoped ReadOnlySpan<byte> bytes)
-    {
-        bytes.CopyTo(_rest);
-        _rest = _rest[bytes.Length..];
-    }
+    public void Raw(scoped ReadOnlySpan<byte> bytes) => bytes.CopyTo(Take(bytes.Length));
 
     public void Bytes16(ReadOnlySpan<byte> bytes)
     {
@@ -47,5 +27,12 @@ internal ref struct FieldWriter(Span<byte> target)
     {
         U32((uint)bytes.Length);
         Raw(bytes);
+    }
+
+    private Span<byte> Take(int length)
+    {
+        Span<byte> field = _rest[..length];
+        _rest = _rest[length..];
+        return field;
     }
 }

@@ -208,7 +208,8 @@ internal sealed class QueryQueue(ReplicaSettings settings, ReplicaInbox inbox, T
 
     private static bool IsForChanges(Query query) => ChangeQuery.Is(query.Batch.Span);
 
-    private Action<Outcome> WhenCompared(StateMachine state, Action<Outcome> completed) => outcome =>
+    private Action<Outcome> WhenCompared(StateMachine state, Action<Outcome> completed) =>
+        outcome =>
         {
             if (outcome.Kind == OutcomeKind.Done && _comparedForWatches < state.Applied.Index)
             {

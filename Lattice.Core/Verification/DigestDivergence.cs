@@ -23,16 +23,10 @@ internal static class DigestDivergence
         };
 
     public static Divergence Minority(uint group, DigestArbitration arbitration, bool neverAgreed) =>
-        new()
+        Undecided(group, arbitration, neverAgreed) with
         {
-            Kind = DivergenceKind.PeerDigest,
-            Phase = neverAgreed ? DivergencePhase.Boot : DivergencePhase.Exchange,
-            Group = group,
-            Entry = arbitration.Entry,
             Verdict = DivergenceVerdict.Minority,
             Message = $"The state of group {group} after entry {arbitration.Entry.Index} differs from the majority's.",
-            Digests = arbitration.Digests,
-            Checks = new DivergenceChecks { ModelAgreed = true },
         };
 
     public static Divergence NotRepeated(uint group, LogPosition entry, IReadOnlyList<ReplicaDigest> digests) =>

@@ -11,27 +11,17 @@ internal static class PeerReader
         {
             if (element.Section != SettingsSchema.Peers)
             {
-                errors.Add(
-                    new SettingsError(
-                        file,
-                        element.Line,
-                        $"[[{element.Section}]]",
-                        $"no such array of tables.{SettingsValues.Suggest(element.Section, [SettingsSchema.Peers])}"
-                    )
+                Reject(
+                    element.Line,
+                    $"[[{element.Section}]]",
+                    $"no such array of tables.{SettingsValues.Suggest(element.Section, [SettingsSchema.Peers])}"
                 );
             }
             else if (ReadOne(file, element, errors) is { } peer)
             {
                 if (!peers.TryAdd(peer.Id, peer))
                 {
-                    errors.Add(
-                        new SettingsError(
-                            file,
-                            element.Line,
-                            $"{SettingsSchema.Peers}.id",
-                            $"node {peer.Id} is listed twice; each node has one entry."
-                        )
-                    );
+                    Reject(element.Line, $"{SettingsSchema.Peers}.id", $"node {peer.Id} is listed twice; each node has one entry.");
                     continue;
                 }
 
@@ -43,13 +33,10 @@ internal static class PeerReader
                     : peer.Address;
                 if (taken is not null)
                 {
-                    errors.Add(
-                        new SettingsError(
-                            file,
-                            element.Line,
-                            SettingsSchema.Peers,
-                            $"{taken} is used by node {addresses[taken]} already; every address and gateway must be unique."
-                        )
+                    Reject(
+                        element.Line,
+                        SettingsSchema.Peers,
+                        $"{taken} is used by node {addresses[taken]} already; every address and gateway must be unique."
                     );
                 }
             }
@@ -57,17 +44,16 @@ internal static class PeerReader
 
         if (peers.Count == 0 && !errors.Exists(e => e.Key.StartsWith(SettingsSchema.Peers, StringComparison.Ordinal)))
         {
-            errors.Add(
-                new SettingsError(
-                    file,
-                    0,
-                    SettingsSchema.Peers,
-                    "no peers. List every node of the cluster, including this one, as [[cluster.peers]] with id and address."
-                )
+            Reject(
+                0,
+                SettingsSchema.Peers,
+                "no peers. List every node of the cluster, including this one, as [[cluster.peers]] with id and address."
             );
         }
 
         return [.. peers.Values];
+
+        void Reject(int line, string key, string problem) => errors.Add(new SettingsError(file, line, key, problem));
     }
 
     private static PeerSettings? ReadOne(string file, TomlElement element, List<SettingsError> errors)
@@ -85,14 +71,7 @@ internal static class PeerReader
                     id = (long)value.Value;
                     break;
                 case "id":
-                    errors.Add(
-                        new SettingsError(
-                            file,
-                            value.Line,
-                            name,
-                            $"{value.Text} is not a node id; allowed are 1 to {SettingsSchema.MaxNode}."
-                        )
-                    );
+                    Reject(value.Line, name, $"{value.Text} is not a node id; allowed are 1 to {SettingsSchema.MaxNode}.");
                     break;
                 case "address" when value.Value is string text && HostPort.TryParse(text, out _, out _):
                     address = text;
@@ -101,19 +80,10 @@ internal static class PeerReader
                     gateway = text;
                     break;
                 case "address" or "gateway":
-                    errors.Add(
-                        new SettingsError(file, value.Line, name, $"{value.Text} is not \"host:port\" with a port from 1 to 65535.")
-                    );
+                    Reject(value.Line, name, $"{value.Text} is not \"host:port\" with a port from 1 to 65535.");
                     break;
                 default:
-                    errors.Add(
-                        new SettingsError(
-                            file,
-                            value.Line,
-                            name,
-                            $"no such key.{SettingsValues.Suggest(value.Key, SettingsSchema.PeerKeys)}"
-                        )
-                    );
+                    Reject(value.Line, name, $"no such key.{SettingsValues.Suggest(value.Key, SettingsSchema.PeerKeys)}");
                     break;
             }
         }
@@ -125,18 +95,13 @@ internal static class PeerReader
 
         if (id == 0 || address is null)
         {
-            errors.Add(
-                new SettingsError(
-                    file,
-                    element.Line,
-                    SettingsSchema.Peers,
-                    $"{(id == 0 ? "id" : "address")} is missing; a peer has an id and an address."
-                )
-            );
+            Reject(element.Line, SettingsSchema.Peers, $"{(id == 0 ? "id" : "address")} is missing; a peer has an id and an address.");
             return null;
         }
 
         PeerSettings peer = PeerSettings.WithDefaultGateway((int)id, address);
         return gateway is null ? peer : peer with { Gateway = gateway };
+
+        void Reject(int line, string key, string problem) => errors.Add(new SettingsError(file, line, key, problem));
     }
 }
