@@ -31,10 +31,7 @@ internal sealed class Sequencer(IEtcdGroup group, Journal journal, KeySpace spac
             Task added = Queue.Added.Next;
             List<PendingProposal> batch = Queue.Take(Math.Min(BatchBytes, journal.MaxMutationBytes));
             bool hasMore = false;
-
-            // They tell whether the cluster was restored. Read once: during the turn, the keys may move to a group without a replica here.
-            _incarnations = [.. group.Incarnations];
-            if (group.Leader == group.Node && _incarnations.Length > 0)
+            if (group.Leader == group.Node)
             {
                 hasMore = await RunTurnAsync(batch);
             }
@@ -105,6 +102,13 @@ internal sealed class Sequencer(IEtcdGroup group, Journal journal, KeySpace spac
             return status;
         }
 
+        // After the write, a recovery has been applied. But the keys may have moved to a group that has no replica here.
+        _incarnations = [.. group.Incarnations];
+        if (_incarnations.Length == 0)
+        {
+            return WriteStatus.NotExecuted;
+        }
+
         var executor = new ProposalExecutor(space.Store, group, journal.MaxMutationBytes, options, log);
         _epoch = new Epoch(space.Store, executor, new Checkpointer(journal, options), leaderChange) { Head = after };
         if (after.Incarnations.Count == 0 || after.Incarnations.Intersect(_incarnations).Any())
@@ -164,6 +168,7 @@ internal sealed class Sequencer(IEtcdGroup group, Journal journal, KeySpace spac
         Operation[] records = [.. RecordChain.Log.Append(after.Log, entry.ToByteArray(), journal.PieceBytes)];
         store.CheckTentative();
         after.LogCost += RecordChain.CostOf(records);
+        _incarnations = group.Incarnations.ToArray() is { Length: > 0 } current ? current : _incarnations;
         after.Incarnations.Clear();
         after.Incarnations.AddRange(_incarnations);
         WriteStatus status = await journal.WriteAsync(epoch.Head, after, records);

@@ -341,11 +341,11 @@ public sealed class LayerTests : IAsyncLifetime
     [Fact]
     public async Task Revisions_do_not_repeat_after_a_restore_if_the_leader_lost_its_replica_during_a_write()
     {
-        var leaving = new FaultyGroup(RealGroup()) { Leads = true, Incarnations = [] };
+        var leaving = new FaultyGroup(RealGroup()) { Leads = true, Incarnations = [11] };
         await using (var before = new EtcdLayer(leaving, Usual, NullLogger.Instance))
         {
-            // The sequencer holds this lock during a turn.
-            leaving.Incarnations = new ulong[] { 11 }.Where(_ => before.Space.Writer.CurrentCount > 0);
+            await PutAsync(before, "k", "first");
+            leaving.Incarnations = [];
             await PutAsync(before, "k", "kept");
         }
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Lattice.Cli.Status;
+using Lattice.Core.Consensus;
 using Lattice.Node.Status;
 
 namespace Lattice.NodeSimulation.Operators;
@@ -86,6 +87,13 @@ internal sealed partial class Repairs(SimulatedCluster cluster, OperatorConsole 
         else if (view.Problems.Any(problem => problem.StartsWith("The recovery waits", StringComparison.Ordinal)) && _waits++ > 10)
         {
             cluster.Coverage.Count("repairs: elections forced");
+
+            // The decision abandons what only a node has whose own data says that it was removed.
+            foreach (Machine machine in cluster.Machines)
+            {
+                machine.IsStranger |= machine.Process?.Core.Find(0)?.Status.Role == RaftRole.Removed;
+            }
+
             await console.CancelAllAsync();
             await console.StartAsync(OperationKind.TransferLeadership, view.Nodes.First(n => n.IsMember && n.Status.Reachable).Status.Node);
         }
