@@ -110,6 +110,14 @@ public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
         }
 
         AdaptBlobCutoff();
+
+        // RocksDB frees the deleted rows that it keeps for a snapshot only if there is a later write. No row has this key.
+        if (((IEngineStatistics)this).GetStatistic("rocksdb.num-snapshots") > 0)
+        {
+            using StateBatch later = CreateBatch();
+            later.Delete([byte.MaxValue]);
+            Write(later);
+        }
     }
 
     /// <inheritdoc/>

@@ -28,37 +28,25 @@ internal static class DrillCommand
             timeout,
         };
         command.SetAction(
-            (parsed, cancellation) =>
+            async (parsed, cancellation) =>
             {
                 ClusterLocation location = ClusterLocator.Of(shell).Locate(parsed.GetValue(config));
-                return RunAsync(
-                    shell,
-                    location,
-                    (parsed.GetValue(node), parsed.GetRequiredValue(kind), parsed.GetValue(group)),
-                    TimeSpan.FromSeconds(parsed.GetValue(timeout)),
+                var within = TimeSpan.FromSeconds(parsed.GetValue(timeout));
+                await using ClusterConnection connection = await ClusterConnection.OpenAsync(location, within, cancellation);
+                (int id, string fault) = (parsed.GetValue(node), parsed.GetRequiredValue(kind));
+                DrillReply reply = await connection.Administration.DrillAsync(
+                    id,
+                    fault,
+                    parsed.GetValue(group),
+                    Shell.Operator,
                     cancellation
                 );
+                await shell.Out.WriteLineAsync(
+                    reply.IsDone ? reply.Message : throw new CommandFailedException(ExitCodes.Negative, reply.Message)
+                );
+                return ExitCodes.Success;
             }
         );
         return command;
-    }
-
-    private static async Task<int> RunAsync(
-        Shell shell,
-        ClusterLocation location,
-        (int Node, string Kind, uint Group) drill,
-        TimeSpan timeout,
-        CancellationToken cancellation
-    )
-    {
-        await using ClusterConnection connection = await ClusterConnection.OpenAsync(location, timeout, cancellation);
-        DrillReply reply = await connection.Administration.DrillAsync(drill.Node, drill.Kind, drill.Group, Shell.Operator, cancellation);
-        if (!reply.IsDone)
-        {
-            throw new CommandFailedException(ExitCodes.Negative, reply.Message);
-        }
-
-        await shell.Out.WriteLineAsync(reply.Message);
-        return ExitCodes.Success;
     }
 }

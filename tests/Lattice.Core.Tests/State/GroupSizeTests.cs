@@ -5,6 +5,8 @@ namespace Lattice.Core.Tests.State;
 
 public sealed class GroupSizeTests
 {
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+
     [Fact]
     public void Each_group_has_the_size_of_its_own_small_and_large_records()
     {
@@ -45,11 +47,13 @@ public sealed class GroupSizeTests
         engine.Flush();
         DeleteMost(engine);
 
-        Assert.True(SpinWait.SpinUntil(() => engine.ApproximateSize(1) < 200_000, TimeSpan.FromSeconds(30)), "The group stays large.");
+        Assert.True(SpinWait.SpinUntil(() => engine.ApproximateSize(1) < 200_000, Timeout), "The group stays large.");
     }
 
-    [Fact]
-    public void A_compaction_frees_the_deleted_records_that_an_earlier_one_kept_for_a_snapshot()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Deleted_records_that_a_compaction_kept_for_a_snapshot_are_freed_without_further_writes(bool isRequested)
     {
         using var folder = new TestFolder();
         using var engine = RocksDbEngine.Open(folder.Path, new RocksDbOptions());
@@ -59,12 +63,15 @@ public sealed class GroupSizeTests
         {
             DeleteMost(engine);
             IEngineStatistics figures = engine;
-            Assert.True(SpinWait.SpinUntil(() => figures.GetStatistic("rocksdb.num-files-at-level0") == 0, TimeSpan.FromSeconds(30)));
+            Assert.True(SpinWait.SpinUntil(() => figures.GetStatistic("rocksdb.num-files-at-level0") == 0, Timeout));
         }
 
-        engine.Compact(1, CancellationToken.None);
+        if (isRequested)
+        {
+            engine.Compact(1, CancellationToken.None);
+        }
 
-        Assert.InRange(engine.ApproximateSize(1), 0, 200_000);
+        Assert.True(SpinWait.SpinUntil(() => engine.ApproximateSize(1) < 200_000, isRequested ? TimeSpan.Zero : Timeout), "It is large.");
     }
 
     [Fact]
