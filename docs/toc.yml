@@ -15,6 +15,7 @@
 - name: Operate a cluster
   items:
     - { name: Deployment, href: deployment.md }
+    - { name: Kubernetes, href: kubernetes.md }
     - { name: Access, href: operations/security.md }
     - { name: Configuration, href: configuration.md }
     - { name: Command line, href: cli.md }

@@ -31,9 +31,9 @@ jobs:
         with:
           path: ~/.cache/lattice-tests
           key: releases-${{ inputs.arguments }}-${{ hashFiles('tests/build-binary.sh', 'tests/Lattice.FormerClient/*.cs*') }}
-      # Installs kube-apiserver.
+      # Installs kube-apiserver, kubectl and Helm.
       - uses: mamba-org/setup-micromamba@v2
-        if: inputs.arguments == 'full etcd'
+        if: inputs.arguments == 'full etcd' || inputs.arguments == 'full kubernetes'
         with:
           init-shell: none
       - name: .ci/run ${{ inputs.arguments }}

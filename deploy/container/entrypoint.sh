@@ -4,6 +4,8 @@
 #   LATTICE_PEERS        every node, this one included, as 'ID=HOST:PORT ID=HOST:PORT ...'
 #   LATTICE_MEMBERSHIP   'postgresql=CONNECTION' for a cluster that keeps its membership in that database (default: in the cluster itself)
 #   LATTICE_NAME         name of the cluster (default lattice)
+#   LATTICE_ZONE         zone of the node (default: none)
+#   LATTICE_SETTINGS     any other settings, one on each line, as 'TABLE.KEY = VALUE' with the value as in TOML
 #   LATTICE_SECRETS      folder with these files, as far as they exist (default /run/secrets/lattice): tokens.json, operator.token, cluster.secret,
 #                        and for TLS tls.crt, tls.key and ca.crt
 # A file mounted as /etc/lattice/nodeN.toml is used unchanged instead; only LATTICE_NODE is needed then.
@@ -35,6 +37,21 @@ if [[ $node =~ -([0-9]+)$ ]]; then
 fi
 [[ $node =~ ^[1-9][0-9]*$ ]] || { echo "entrypoint: LATTICE_NODE=$node is neither a node id nor a name that ends in -NUMBER" >&2; exit 64; }
 
+# Replaces the line of a key: the generated file has one for each, most as a comment.
+set_toml() {
+    local i table=
+    for i in "${!lines[@]}"; do
+        [[ ${lines[i]} != \[* ]] || table=${lines[i]}
+        if [[ $table == "[$1]" && ${lines[i]#\# } == "$2 = "* ]]; then
+            lines[i]="$2 = $3"
+            return
+        fi
+    done
+    echo "entrypoint: LATTICE_SETTINGS has '$1.$2', which is no setting; docs/configuration.md lists them" >&2
+    exit 64
+}
+set_key() { set_toml "$1" "$2" "\"$3\""; }
+
 config=/etc/lattice/node$node.toml
 if [[ ! -e $config ]]; then
     peers=()
@@ -44,18 +61,33 @@ if [[ ! -e $config ]]; then
 
     # 'config generate' reads LATTICE_MEMBERSHIP itself: the connection may hold a password, and others can see arguments.
     umask 077
-    lattice config generate "$node" "$config" "${peers[@]}"
-    set_key() {
-        sed -i -e "/^\[$1\]/,/^\[/ s|^# $2 = .*|$2 = \"$3\"|" "$config"
-    }
+    draft=$config.partial
+    rm -f "$draft"
+    lattice config generate "$node" "$draft" "${peers[@]}" >/dev/null
+    mapfile -t lines <"$draft"
+
     set_key metrics address 0.0.0.0:9001
     set_key metrics health_address 0.0.0.0:9101
     set_key cluster name "${LATTICE_NAME:-lattice}"
+    [[ -z ${LATTICE_ZONE:-} ]] || set_key node zone "$LATTICE_ZONE"
     secrets=${LATTICE_SECRETS:-/run/secrets/lattice}
     for file in tokens_file=tokens.json operator_token_file=operator.token cluster_secret_file=cluster.secret \
         tls_certificate=tls.crt tls_key=tls.key tls_ca=ca.crt; do
         [[ ! -e $secrets/${file#*=} ]] || set_key security "${file%%=*}" "$secrets/${file#*=}"
     done
+    while read -r setting; do
+        if [[ $setting =~ ^([a-z_]+)\.([a-z_]+)\ *=\ *(.+)$ ]]; then
+            set_toml "${BASH_REMATCH[@]:1}"
+        elif [[ -n $setting ]]; then
+            # Without the value, which may be a password.
+            echo "entrypoint: the line of LATTICE_SETTINGS that begins with '${setting%%[ =]*}' is not 'TABLE.KEY = VALUE'" >&2
+            exit 64
+        fi
+    done <<<"${LATTICE_SETTINGS:-}"
+
+    # Only a complete file gets the name: a restarted container would use a part of one.
+    printf '%s\n' "${lines[@]}" >"$draft"
+    mv "$draft" "$config"
 elif grep -Eq '^ *http *= *"(mutual-)?tls"' "$config" && ! grep -Eq '^ *health_address *= *"[^"]' "$config"; then
     echo "entrypoint: the container's health check will fail, since it does not speak TLS: set health_address = \"127.0.0.1:9101\" in [metrics] of $config" >&2
 fi

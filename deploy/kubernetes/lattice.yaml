@@ -1,53 +1,36 @@
-# Three nodes as a StatefulSet: pod lattice-K is node K+1. docs/deployment.md describes it. On a machine with the lattice binary and kubectl:
+# Three nodes as a StatefulSet: pod lattice-K is node K+1. Written by deploy/helm/manifest.sh from the Helm chart, which has more options.
+# docs/kubernetes.md describes both. On a machine with the lattice binary and kubectl:
 #   umask 077 && mkdir access
 #   openssl rand -hex 32 > access/cluster.secret
 #   lattice token create operator --role admin --tokens-file access/tokens.json > access/operator.token
 #   kubectl create secret generic lattice-access --from-file=access
 #   kubectl apply -f lattice.yaml
 #   kubectl exec lattice-0 -- lattice status
-# To create a token for an application: 'kubectl exec lattice-0 -- lattice token create shop --role write'. All nodes accept it at once.
-# To encrypt all connections, add tls.crt, tls.key and ca.crt to the secret lattice-access (docs/operations/security.md). Without them, use a network that
-# encrypts between pods.
-# To grow: 'lattice admin add-node 4 lattice-3.lattice:5001' in a pod, then add '4=lattice-3.lattice:5001' to LATTICE_PEERS and set replicas to 4.
-# For a cluster that keeps its membership in PostgreSQL, add LATTICE_MEMBERSHIP to 'env', from a secret: 'postgresql=Host=db;Database=lattice;Username=lattice;Password=...'.
-# All nodes need the same value, so keep it when you take over a newer version of this file (docs/operations/configuration.md).
-# A node that diverged ends with exit code 65 at each restart, until 'lattice admin clear-divergence N --yes' has run on its volume.
-apiVersion: v1
-kind: Service
-metadata:
-  name: lattice
-  labels: { app: lattice }
-spec:
-  clusterIP: None
-  # Nodes find each other before they serve.
-  publishNotReadyAddresses: true
-  selector: { app: lattice }
-  ports:
-    - { name: silo, port: 5001 }
-    - { name: gateway, port: 30001 }
-    - { name: metrics, port: 9001 }
----
-# Limits who may connect, if the cluster's network enforces policies. Tokens and secret apply in any case.
+# Both containers need the same 'image' and 'env'. If you have added LATTICE_MEMBERSHIP, keep it when you take over a newer version of this file.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: lattice
 spec:
   podSelector:
-    matchLabels: { app: lattice }
+    matchLabels: { app: "lattice" }
   policyTypes: [Ingress]
   ingress:
     # Nodes.
     - from:
-        - podSelector: { matchLabels: { app: lattice } }
+        - podSelector: { matchLabels: { app: "lattice" } }
       ports: [{ port: 5001 }, { port: 30001 }]
-    # Applications: pods of this namespace with the label lattice-client: "true".
+    # Applications.
     - from:
-        - podSelector: { matchLabels: { lattice-client: "true" } }
+        - podSelector:
+            matchLabels:
+              lattice-client: "true"
       ports: [{ port: 30001 }]
-    # Prometheus, in the namespace "monitoring".
+    # Prometheus.
     - from:
-        - namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: monitoring } }
+        - namespaceSelector:
+            matchLabels:
+              kubernetes.io/metadata.name: monitoring
       ports: [{ port: 9001 }]
     # The kubelet's probes.
     - ports: [{ port: 9101 }]
@@ -59,7 +42,22 @@ metadata:
 spec:
   maxUnavailable: 1
   selector:
-    matchLabels: { app: lattice }
+    matchLabels: { app: "lattice" }
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: lattice
+  labels: { app: "lattice" }
+spec:
+  clusterIP: None
+  # Nodes find each other before they serve.
+  publishNotReadyAddresses: true
+  selector: { app: "lattice" }
+  ports:
+    - { name: gateway, port: 30001 }
+    - { name: metrics, port: 9001 }
+    - { name: silo, port: 5001 }
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -74,15 +72,17 @@ spec:
   # Time to catch up before the next one is replaced.
   minReadySeconds: 15
   selector:
-    matchLabels: { app: lattice }
+    matchLabels: { app: "lattice" }
   template:
     metadata:
-      labels: { app: lattice }
+      labels: { app: "lattice" }
       annotations:
         prometheus.io/scrape: "true"
         prometheus.io/port: "9001"
+        kubectl.kubernetes.io/default-container: lattice
     spec:
       terminationGracePeriodSeconds: 30
+      automountServiceAccountToken: false
       securityContext:
         runAsNonRoot: true
         runAsUser: 990
@@ -94,17 +94,69 @@ spec:
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
-                matchLabels: { app: lattice }
-      containers:
-        - name: lattice
-          image: lattice
+                matchLabels: { app: "lattice" }
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: { app: "lattice" }
+      initContainers:
+        # Keeps the node stopped while the ConfigMap of the volume 'stopped' names the pod. No probe interrupts a restore in here.
+        - name: stopped
+          command: [bash, -c, 'trap "exit 143" TERM; while [ -e "/run/lattice-stopped/$HOSTNAME" ]; do sleep 1; done']
+          image: "lattice"
           env:
             - name: LATTICE_PEERS
               value: "1=lattice-0.lattice:5001 2=lattice-1.lattice:5001 3=lattice-2.lattice:5001"
+            - name: LATTICE_ZONE
+              valueFrom:
+                fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" }
+          resources:
+            limits:
+              memory: 4Gi
+            requests:
+              cpu: "1"
+              memory: 1Gi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/lattice }
+            - { name: configuration, mountPath: /etc/lattice }
+            - { name: temporary, mountPath: /tmp }
+            - { name: access, mountPath: /run/secrets/lattice, readOnly: true }
+            - { name: stopped, mountPath: /run/lattice-stopped, readOnly: true }
+      containers:
+        - name: lattice
+          image: "lattice"
+          env:
+            - name: LATTICE_PEERS
+              value: "1=lattice-0.lattice:5001 2=lattice-1.lattice:5001 3=lattice-2.lattice:5001"
+            - name: LATTICE_ZONE
+              valueFrom:
+                fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" }
+          resources:
+            limits:
+              memory: 4Gi
+            requests:
+              cpu: "1"
+              memory: 1Gi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/lattice }
+            - { name: configuration, mountPath: /etc/lattice }
+            - { name: temporary, mountPath: /tmp }
+            - { name: access, mountPath: /run/secrets/lattice, readOnly: true }
+            - { name: stopped, mountPath: /run/lattice-stopped, readOnly: true }
           ports:
-            - { name: silo, containerPort: 5001 }
             - { name: gateway, containerPort: 30001 }
             - { name: metrics, containerPort: 9001 }
+            - { name: silo, containerPort: 5001 }
             - { name: health, containerPort: 9101 }
           # A large state is checked before the node serves.
           startupProbe:
@@ -118,18 +170,6 @@ spec:
             httpGet: { path: /health/live, port: health }
             periodSeconds: 10
             failureThreshold: 6
-          resources:
-            requests: { cpu: "1", memory: 1Gi }
-            limits: { memory: 4Gi }
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
-          volumeMounts:
-            - { name: data, mountPath: /var/lib/lattice }
-            - { name: configuration, mountPath: /etc/lattice }
-            - { name: temporary, mountPath: /tmp }
-            - { name: access, mountPath: /run/secrets/lattice, readOnly: true }
       volumes:
         - name: configuration
           emptyDir: { medium: Memory, sizeLimit: 1Mi }
@@ -137,6 +177,8 @@ spec:
           emptyDir: {}
         - name: access
           secret: { secretName: lattice-access, defaultMode: 0440 }
+        - name: stopped
+          configMap: { name: lattice-stopped, optional: true }
   volumeClaimTemplates:
     - metadata: { name: data }
       spec:

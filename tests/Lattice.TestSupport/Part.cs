@@ -42,6 +42,9 @@ public enum Part
     /// <summary>The planned procedures of the manual, and the files of <c>deploy</c>.</summary>
     Procedures,
 
+    /// <summary>The Helm chart, and the procedures for its pods.</summary>
+    Kubernetes,
+
     /// <summary>The manual's responses to incidents, and full disks.</summary>
     Incidents,
 

@@ -142,10 +142,10 @@ public sealed class ManifestTests
         );
         foreach (JsonNode? variable in Manifest.Container["env"]!.AsArray())
         {
-            JsonNode? from = variable!["valueFrom"]?["secretKeyRef"];
-            start.Environment[Manifest.Word(variable["name"])] = from is null
+            // The zone comes from a label of the pod.
+            start.Environment[Manifest.Word(variable!["name"])] = variable["valueFrom"] is null
                 ? Manifest.Word(variable["value"])
-                : File.ReadAllText(machine.PathOf($"/var/secrets/{Manifest.Word(from["name"])}/{Manifest.Word(from["key"])}"));
+                : "north";
         }
 
         ProcessResult result = ProcessResult.Of(start, []);
@@ -159,6 +159,7 @@ public sealed class ManifestTests
             (string[])
                 [
                     "node2.toml: valid",
+                    "zone = \"north\"",
                     $"tokens_file = \"{secrets}/tokens.json\"",
                     $"cluster_secret_file = \"{secrets}/cluster.secret\"",
                     $"address = \"0.0.0.0:{Manifest.Ports["metrics"]}\"",

@@ -230,6 +230,7 @@ public sealed class ScriptTests(ITestOutputHelper output)
             .. Directory.GetFiles(Deploy, "*.sh", SearchOption.AllDirectories),
             .. OtherScripts.Select(script => Path.Combine(Repository.Root, script)),
             .. Directory.GetFiles(Path.Combine(Repository.Root, "tests/Lattice.EndToEnd.Tests/Manual/Shims")),
+            .. Directory.GetFiles(Path.Combine(Repository.Root, "tests/Lattice.EndToEnd.Tests/Kubernetes/Shims")),
         ];
         ProcessResult.OfTool("shellcheck", scripts).AssertSucceeded();
     }

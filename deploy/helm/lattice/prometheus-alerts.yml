@@ -1,0 +1,1 @@
+../../prometheus/prometheus-alerts.yml

@@ -1,0 +1,109 @@
+{{- $running := dig "spec" "replicas" 0 (lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name) | int }}
+{{- if lt (add1 .Values.nodes) $running }}
+{{- fail (printf "The cluster has %d nodes, and could lose its majority with nodes=%v. Remove one at a time, each after 'lattice admin remove-node'." $running .Values.nodes) }}
+{{- end }}
+{{- $access := .Values.secrets.access | default (printf "%s-access" .Release.Name) -}}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ .Release.Name }}
+spec:
+  serviceName: {{ .Release.Name }}
+  replicas: {{ .Values.nodes }}
+  # Together: a majority has to be there before any of them is ready.
+  podManagementPolicy: Parallel
+  updateStrategy: { type: RollingUpdate }
+  # Time to catch up before the next one is replaced.
+  minReadySeconds: 15
+  selector:
+    matchLabels: {{ include "lattice.labels" . }}
+  template:
+    metadata:
+      labels: {{ include "lattice.labels" . }}
+      annotations:
+        prometheus.io/scrape: "true"
+        prometheus.io/port: "9001"
+        kubectl.kubernetes.io/default-container: lattice
+    spec:
+      terminationGracePeriodSeconds: 30
+      automountServiceAccountToken: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 990
+        runAsGroup: 990
+        fsGroup: 990
+        seccompProfile: { type: RuntimeDefault }
+      {{- with .Values.imagePullSecrets }}
+      imagePullSecrets: {{ toJson . }}
+      {{- end }}
+      {{- with .Values.placement.nodeSelector }}
+      nodeSelector: {{ toJson . }}
+      {{- end }}
+      {{- with .Values.placement.tolerations }}
+      tolerations: {{ toJson . }}
+      {{- end }}
+      {{- if .Values.placement.separateHosts }}
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {{ include "lattice.labels" . }}
+      {{- end }}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: {{ eq .Values.placement.zones "required" | ternary "DoNotSchedule" "ScheduleAnyway" }}
+          labelSelector:
+            matchLabels: {{ include "lattice.labels" . }}
+      initContainers:
+        # Keeps the node stopped while the ConfigMap of the volume 'stopped' names the pod. No probe interrupts a restore in here.
+        - name: stopped
+          command: [bash, -c, 'trap "exit 143" TERM; while [ -e "/run/lattice-stopped/$HOSTNAME" ]; do sleep 1; done']
+          {{- include "lattice.container" . | nindent 10 }}
+      containers:
+        - name: lattice
+          {{- include "lattice.container" . | nindent 10 }}
+          ports:
+            {{- range $name, $port := include "lattice.ports" . | fromYaml }}
+            - { name: {{ $name }}, containerPort: {{ $port }} }
+            {{- end }}
+            - { name: health, containerPort: 9101 }
+          # A large state is checked before the node serves.
+          startupProbe:
+            httpGet: { path: /health/live, port: health }
+            periodSeconds: 5
+            failureThreshold: 180
+          readinessProbe:
+            httpGet: { path: /health/ready, port: health }
+            periodSeconds: 5
+          livenessProbe:
+            httpGet: { path: /health/live, port: health }
+            periodSeconds: 10
+            failureThreshold: 6
+      volumes:
+        - name: configuration
+          emptyDir: { medium: Memory, sizeLimit: 1Mi }
+        - name: temporary
+          emptyDir: {}
+        - name: access
+          {{- if .Values.secrets.tls }}
+          projected:
+            defaultMode: 0440
+            sources:
+              - secret: { name: {{ $access }} }
+              - secret: { name: {{ .Values.secrets.tls }} }
+          {{- else }}
+          secret: { secretName: {{ $access }}, defaultMode: 0440 }
+          {{- end }}
+        - name: stopped
+          configMap: { name: {{ .Release.Name }}-stopped, optional: true }
+  volumeClaimTemplates:
+    - metadata: { name: data }
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.storage.className }}
+        storageClassName: {{ . }}
+        {{- end }}
+        resources:
+          requests: { storage: {{ .Values.storage.size }} }

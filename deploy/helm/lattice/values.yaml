@@ -1,0 +1,61 @@
+# docs/kubernetes.md has the procedures. NAME stands for the name of the release.
+
+# Pod NAME-K is node K + 1. The cluster has to be told of a change: see "Add or remove a node".
+nodes: 3
+
+image: lattice
+imagePullSecrets: []
+
+# Of each node. Kubernetes does not allow a change after the installation; resize the claims themselves.
+storage:
+  size: 20Gi
+  # Empty: the default class.
+  className: ""
+
+resources:
+  requests: { cpu: "1", memory: 1Gi }
+  limits: { memory: 4Gi }
+
+placement:
+  # false allows a trial on one machine.
+  separateHosts: true
+  # "required": a pod waits rather than make the zones uneven. All hosts then need the label topology.kubernetes.io/zone.
+  zones: preferred
+  nodeSelector: {}
+  tolerations: []
+
+secrets:
+  # Has cluster.secret, tokens.json and operator.token. Empty: NAME-access.
+  access: ""
+  # Has tls.crt, tls.key and ca.crt, as cert-manager writes them. Empty: those of the secret above, if it has them.
+  tls: ""
+
+# Serves etcd's API on port 2379.
+etcd:
+  enabled: false
+
+# Tables and keys of docs/configuration.md, for example: { cluster: { replicas: 3 }, telemetry: { log_level: debug } }
+settings: {}
+
+# Further variables of the nodes, such as LATTICE_MEMBERSHIP from a secret.
+env: []
+
+# Evictions take one node at a time.
+disruptionBudget: true
+
+# Has an effect only if the cluster's network enforces policies. Tokens apply in any case.
+networkPolicy:
+  enabled: true
+  # Peers that may use the gateways and etcd's API.
+  clients:
+    - podSelector: { matchLabels: { lattice-client: "true" } }
+  # Peers that may read the metrics and the status page.
+  monitoring:
+    - namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: monitoring } }
+
+# Objects of the Prometheus Operator.
+prometheus:
+  serviceMonitor: false
+  rules: false
+  # The labels by which your Prometheus selects these objects.
+  labels: {}
