@@ -31,7 +31,6 @@ internal sealed class EntryApplier
     private readonly WriteTimings.Group? _timings;
     private readonly ReplicaCounters _counters;
     private readonly FaultInjection _faults;
-    private readonly bool _leaseReads;
 
     // Entries to apply next, executed or not, whose effects cannot be committed to the state yet. Later entries stay in the log
     // meanwhile, and not in memory.
@@ -60,7 +59,6 @@ internal sealed class EntryApplier
         _requests = requests;
         _counters = counters;
         _timings = components.Timings;
-        _leaseReads = settings.LeaseReads;
         _faults = new FaultInjection(_state, _raft, trace);
         if (settings.Verify)
         {
@@ -98,12 +96,9 @@ internal sealed class EntryApplier
     public bool MayServe =>
         Exchange is null || Exchange.MayServe || (_raft.Role == RaftRole.Leader && Exchange.HasNoComparablePeer(_raft.Configuration));
 
-    /// <summary>
-    /// Last entry whose state linearizable reads may return. Without a limit if no replica can compare, and for reads by lease, whose
-    /// purpose is to need no messages.
-    /// </summary>
+    /// <summary>Last entry whose state another replica has confirmed. Without a limit if no replica can compare.</summary>
     public ulong ComparedIndex =>
-        Exchange is { MayServe: true } && !_leaseReads && _raft.Configuration.Voters.Count > 1 ? Exchange.AgreedIndex : ulong.MaxValue;
+        Exchange is { MayServe: true } && _raft.Configuration.Voters.Count > 1 ? Exchange.AgreedIndex : ulong.MaxValue;
 
     /// <summary>Whether the state differs from another replica's, and the difference is undecided.</summary>
     public bool IsDisputed => Exchange is { MayApply: false };

@@ -60,7 +60,7 @@ internal sealed class QueryQueue(ReplicaSettings settings, ReplicaInbox inbox, T
         // The read index of a leader with a committed entry of its term will be its commit index. It executes the queries at once, so
         // that one round trip confirms both the leadership and the state. Queries for changes send their own results.
         var round = new Round(_waiting, new ReadRound());
-        if (node.Role == RaftRole.Leader && applied.Term == node.Term && compared < node.Commit && !_waiting.Exists(IsForChanges))
+        if (node.Role == RaftRole.Leader && applied.Term == node.Term && MustWait(node.Commit, compared) && !_waiting.Exists(IsForChanges))
         {
             _confirmed.Add((node.Commit, round));
             round = round with { Queries = [] };
@@ -134,7 +134,7 @@ internal sealed class QueryQueue(ReplicaSettings settings, ReplicaInbox inbox, T
                 EndPause();
                 _ready.Dequeue();
                 var outcome = new Outcome(OutcomeKind.Done, answer, leader);
-                if (next.Round is { } round && (round.IsConfirmed != true || compared < state.Applied.Index))
+                if (next.Round is { } round && (round.IsConfirmed != true || MustWait(state.Applied.Index, compared)))
                 {
                     _held.Add(round, state.Applied.Index, outcome, next.Completed);
                 }
@@ -207,6 +207,9 @@ internal sealed class QueryQueue(ReplicaSettings settings, ReplicaInbox inbox, T
     }
 
     private static bool IsForChanges(Query query) => ChangeQuery.Is(query.Batch.Span);
+
+    // The purpose of reads by lease is to need no messages.
+    private bool MustWait(ulong index, ulong compared) => compared < index && !settings.LeaseReads;
 
     private Action<Outcome> WhenCompared(StateMachine state, Action<Outcome> completed) =>
         outcome =>

@@ -99,8 +99,10 @@ internal sealed class DigestTable(uint group)
     /// Verifies that the loaded sums add up to the stored total, and that the stored configuration matches its digest.
     /// </summary>
     /// <exception cref="StateDivergenceException">They do not match.</exception>
-    public void CheckStored(GroupMeta meta, ReadOnlySpan<byte> configuration)
+    public void CheckStored(RecordStore store, DivergencePhase phase)
     {
+        byte[] Read(RowKind kind) => store.Engine.Get(store.Keys.Fill(kind, default)) ?? throw GroupMeta.Damaged(group);
+        (GroupMeta meta, byte[] configuration) = (GroupMeta.Decode(group, Read(RowKind.Meta)), Read(RowKind.Configuration));
         bool configurationIsSound = _sums[ConfigurationBucket] == RowHash.Of(group, RowKind.Configuration, default, configuration);
         if (!configurationIsSound || Total(meta.Applied, meta.Revision, meta.ClockMs) != meta.Digest)
         {
@@ -108,7 +110,7 @@ internal sealed class DigestTable(uint group)
                 new Divergence
                 {
                     Kind = DivergenceKind.StoredDigest,
-                    Phase = DivergencePhase.Boot,
+                    Phase = phase,
                     Group = group,
                     Entry = meta.Applied,
                     Message = configurationIsSound

@@ -1,4 +1,5 @@
 using Lattice.Core.Commands;
+using Lattice.Core.Divergences;
 using Lattice.Core.Storage;
 using Lattice.Grains.Requests;
 
@@ -96,6 +97,7 @@ internal sealed class MoveJournal(SlotSet slots)
         // The digests in memory include entries that the leader has executed ahead.
         var stored = new DigestTable(records.Keys.Group);
         stored.Load(records.Engine, records.Keys);
+        stored.CheckStored(records, DivergencePhase.Read);
         UInt128 total = 0;
         foreach (UInt128 sum in stored.Sums[..DigestTable.RecordBuckets])
         {

@@ -351,7 +351,7 @@ public sealed class StateMachine
             digests.Load(_engine, keys);
             expiries.Load();
             sessions.Load();
-            digests.CheckStored(_meta, _engine.Get(keys.Fill(RowKind.Configuration, default)) ?? throw GroupMeta.Damaged(Group));
+            digests.CheckStored(store, DivergencePhase.Boot);
             _slots.Table = SlotReader.ReadTable(store);
         }
         else

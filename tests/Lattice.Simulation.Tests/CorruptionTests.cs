@@ -57,10 +57,12 @@ public sealed class CorruptionTests(ITestOutputHelper output)
             );
     }
 
-    [Fact]
-    public void A_watch_never_gets_a_value_that_only_a_follower_computed()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_watch_never_gets_a_value_that_only_a_follower_computed(bool leaseReads)
     {
-        var s = new ClientScenario(settings => settings with { LeaseReads = false });
+        var s = new ClientScenario(settings => settings with { LeaseReads = leaseReads });
         s.Run(() => s.Client.GetWatchTokenAsync(KeyRange.Prefix("k/")));
         uint group = s.GroupOf("k/1");
         int leader = s.Cluster.LeaderOf(s.Clock, group);

@@ -1,5 +1,7 @@
 using Lattice.Core.Commands;
+using Lattice.Core.Divergences;
 using Lattice.Core.State;
+using Lattice.Core.Storage;
 using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
 
@@ -55,6 +57,20 @@ public sealed class CopyDigestTests : IDisposable
         _source.Put("plain", "2");
 
         Assert.False(SourceAgrees);
+    }
+
+    [Fact]
+    public void A_damaged_digest_of_the_source_is_a_divergence_and_not_a_wrong_copy()
+    {
+        CopyAll();
+        RecordStore records = _source.Machine.Records;
+        using StateBatch damage = records.Engine.CreateBatch();
+        damage.Put(records.Keys.Fill(RowKind.Digest, [0, 7]), [1, .. new byte[15]]);
+        records.Engine.Write(damage);
+
+        Divergence found = Assert.Throws<StateDivergenceException>(() => SourceAgrees).Divergence;
+
+        Assert.Equal((DivergenceKind.StoredDigest, DivergencePhase.Read), (found.Kind, found.Phase));
     }
 
     [Fact]
