@@ -25,7 +25,10 @@ public sealed class ChartTests
           names: { kind: $kind, plural: ${kind,,}s }
           scope: Namespaced
           versions:
-            - { name: v1, served: true, storage: true, schema: { openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true } } }
+            - name: v1
+              served: true
+              storage: true
+              schema: { openAPIV3Schema: { type: object, x-kubernetes-preserve-unknown-fields: true } }
         END
         done
         until kubectl get servicemonitors,prometheusrules; do ((SECONDS < 60)); sleep 0.2; done
