@@ -28,37 +28,29 @@ internal static class BackupCommand
         command.SetAction(
             async (parsed, cancellation) =>
             {
-                string folder = Directory.CreateTempSubdirectory("lattice-bench-").FullName;
-                try
+                using var folder = new ScratchFolder();
+                var peer = new LatticePeer(
+                    folder.Path,
+                    new LatticeSetup(Path.GetFullPath(parsed.GetValue(binary)!), Shards: 4, Verify: true)
+                );
+                await using (peer.ConfigureAwait(false))
                 {
-                    var peer = new LatticePeer(
-                        folder,
-                        new LatticeSetup(Path.GetFullPath(parsed.GetValue(binary)!), Shards: 4, Verify: true)
-                    );
-                    await using (peer.ConfigureAwait(false))
-                    {
-                        await peer.StartAsync(cancellation).ConfigureAwait(false);
-                        return await BackupSoak
-                            .RunAsync(
-                                peer,
-                                folder,
-                                (
-                                    parsed.GetValue(size),
-                                    parsed.GetValue(writers),
-                                    TimeSpan.FromSeconds(parsed.GetValue(seconds)),
-                                    parsed.GetValue(rounds)
-                                ),
-                                Console.Out,
-                                cancellation
-                            )
-                            .ConfigureAwait(false)
-                            ? 0
-                            : 1;
-                    }
-                }
-                finally
-                {
-                    Directory.Delete(folder, recursive: true);
+                    await peer.StartAsync(cancellation).ConfigureAwait(false);
+                    return await BackupSoak
+                        .RunAsync(
+                            peer,
+                            folder.Path,
+                            (
+                                parsed.GetValue(size),
+                                parsed.GetValue(writers),
+                                TimeSpan.FromSeconds(parsed.GetValue(seconds)),
+                                parsed.GetValue(rounds)
+                            ),
+                            cancellation
+                        )
+                        .ConfigureAwait(false)
+                        ? 0
+                        : 1;
                 }
             }
         );

@@ -1,9 +1,9 @@
 using System.CommandLine;
-using System.Globalization;
 using System.Text.Json;
 using Lattice.Bench.Load;
 using Lattice.Bench.Peers;
 using Lattice.Bench.Peers.Lattices;
+using Lattice.Bench.Report;
 
 namespace Lattice.Bench;
 
@@ -29,22 +29,15 @@ internal static class BalanceCommand
         command.SetAction(
             async (parsed, cancellation) =>
             {
-                string folder = Directory.CreateTempSubdirectory("lattice-bench-").FullName;
-                try
-                {
-                    var peer = new LatticePeer(
-                        folder,
-                        new LatticeSetup(Path.GetFullPath(parsed.GetValue(binary)!), 1, Verify: true, Nodes)
-                    );
-                    await using var ending = peer.ConfigureAwait(false);
-                    await peer.StartAsync(cancellation).ConfigureAwait(false);
-                    var work = new Work("balance", 1, parsed.GetValue(clients), 256, 0, parsed.GetValue(records));
-                    await RunAsync(peer, work, cancellation).ConfigureAwait(false);
-                }
-                finally
-                {
-                    Directory.Delete(folder, recursive: true);
-                }
+                using var folder = new ScratchFolder();
+                var peer = new LatticePeer(
+                    folder.Path,
+                    new LatticeSetup(Path.GetFullPath(parsed.GetValue(binary)!), 1, Verify: true, Nodes)
+                );
+                await using var ending = peer.ConfigureAwait(false);
+                await peer.StartAsync(cancellation).ConfigureAwait(false);
+                var work = new Work("balance", 1, parsed.GetValue(clients), 256, 0, parsed.GetValue(records));
+                await RunAsync(peer, work, cancellation).ConfigureAwait(false);
             }
         );
         return command;
@@ -65,15 +58,24 @@ internal static class BalanceCommand
         int from = nodes.First(node => node != group.GetProperty("leader").GetInt32());
         int to = Enumerable.Range(1, Nodes).Except(nodes).Single();
 
-        await Console.Out.WriteLineAsync("| during | seconds | writes/s | errors |\n| --- | ---: | ---: | ---: |").ConfigureAwait(false);
-        await MeasureAsync("warm-up", Task.Delay(Undisturbed, cancellation)).ConfigureAwait(false);
-        foreach (string change in new[] { string.Create(CultureInfo.InvariantCulture, $"move-group 1 --from {from} --to {to}"), "split 1" })
+        var table = new Table(1, "during", "takes s", "writes/s before", "writes/s meanwhile", "share");
+        await MeasureAsync(Task.Delay(2 * Undisturbed, cancellation));
+        foreach ((string name, string change) in new[] { ("a move", $"move-group 1 --from {from} --to {to}"), ("a split", "split 1") })
         {
-            await MeasureAsync("no change", Task.Delay(Undisturbed, cancellation)).ConfigureAwait(false);
-            await MeasureAsync(change, AdminAsync(change)).ConfigureAwait(false);
+            (RoundResult before, _) = await MeasureAsync(Task.Delay(Undisturbed, cancellation));
+            (RoundResult during, int seconds) = await MeasureAsync(AdminAsync(change));
+            table.Add(
+                name,
+                $"{seconds}",
+                Table.Rate(before.OperationsPerSecond, before.Errors),
+                Table.Rate(during.OperationsPerSecond, during.Errors),
+                Table.Percent(during.OperationsPerSecond / before.OperationsPerSecond)
+            );
         }
 
-        async Task MeasureAsync(string name, Task during)
+        Console.Write(table);
+
+        async Task<(RoundResult, int Seconds)> MeasureAsync(Task during)
         {
             var seconds = new List<Latencies>();
             do
@@ -82,12 +84,7 @@ internal static class BalanceCommand
             } while (!during.IsCompleted);
 
             await during.ConfigureAwait(false);
-            RoundResult all = Latencies.Join(work.Name, peer.Name, [.. seconds], seconds.Count * Second.Measured);
-            string row = string.Create(
-                CultureInfo.InvariantCulture,
-                $"| {name} | {seconds.Count} | {all.OperationsPerSecond:N0} | {all.Errors} |"
-            );
-            await Console.Out.WriteLineAsync(row).ConfigureAwait(false);
+            return (Latencies.Join(work.Name, peer.Name, [.. seconds], seconds.Count * Second.Measured), seconds.Count);
         }
     }
 }

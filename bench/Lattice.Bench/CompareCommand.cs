@@ -32,10 +32,11 @@ internal static class CompareCommand
             Description = "Whether Lattice verifies writes before it acknowledges them",
             DefaultValueFactory = _ => true,
         };
-        var kill = new Option<bool>("--kill-leaders") { Description = "At the end, kill the leader and pause the leader once per round" };
+        var kill = new Option<bool>("--kill-leaders") { Description = "Instead of the workloads, kill and pause the leader in each round" };
         var binary = BenchOptions.Binary();
         var other = new Option<string?>("--other") { Description = $"Binary of the peer {LatticePeer.OtherName}; by default the same" };
         var otherMemory = new Option<int>("--other-memory-mb") { Description = $"memory_mb of the peer {LatticePeer.OtherName}" };
+        var otherUnverified = new Option<bool>("--other-unverified") { Description = $"Turn verification off in {LatticePeer.OtherName}" };
         var json = new Option<string?>("--json") { Description = "File for the results as JSON" };
         var svg = new Option<string?>("--svg") { Description = "File for the chart (SVG)" };
         works.AcceptWords(Work.All.Select(w => w.Name));
@@ -55,6 +56,7 @@ internal static class CompareCommand
             binary,
             other,
             otherMemory,
+            otherUnverified,
             json,
             svg,
         };
@@ -71,28 +73,32 @@ internal static class CompareCommand
                 {
                     Binary = Path.GetFullPath(parsed.GetValue(other) ?? setup.Binary),
                     MemoryMb = parsed.GetValue(otherMemory),
+                    Verify = setup.Verify && !parsed.GetValue(otherUnverified),
                 };
                 var time = new RoundTime(
                     TimeSpan.FromSeconds(parsed.GetValue(seconds)),
                     TimeSpan.FromSeconds(parsed.GetValue(warmUp)),
                     TimeSpan.FromSeconds(parsed.GetValue(firstWarmUp))
                 );
-                List<Work> chosen = [.. BenchOptions.Words(parsed.GetValue(works)).Select(name => Work.All.First(w => w.Name == name))];
-                string folder = Directory.CreateTempSubdirectory("lattice-bench-").FullName;
+                List<Work> chosen = parsed.GetValue(kill)
+                    ? []
+                    : [.. BenchOptions.Words(parsed.GetValue(works)).Select(name => Work.All.First(w => w.Name == name))];
+                using var folder = new ScratchFolder();
                 var started = new List<IPeer>();
                 try
                 {
                     foreach (string name in BenchOptions.Words(parsed.GetValue(peers)))
                     {
                         LatticeSetup own = name == LatticePeer.OtherName ? otherSetup : setup;
-                        started.Add(StoreClients.Create(name, Path.Combine(folder, name), own));
+                        started.Add(StoreClients.Create(name, Path.Combine(folder.Path, name), own));
                         await started[^1].StartAsync(cancellation).ConfigureAwait(false);
+                        await Console.Error.WriteLineAsync($"{name}: {started[^1].Description}");
                     }
 
                     RunReport report = await Comparison
                         .RunAsync(started, chosen, time, parsed.GetValue(rounds), parsed.GetValue(kill), Console.Error, cancellation)
                         .ConfigureAwait(false);
-                    await Console.Out.WriteAsync(report.Markdown()).ConfigureAwait(false);
+                    Console.Write(report.ToTable());
                     await BenchOptions.WriteAsync(parsed.GetValue(json), report.Json(), cancellation).ConfigureAwait(false);
                     await BenchOptions.WriteAsync(parsed.GetValue(svg), BarChart.Svg(report.Medians), cancellation).ConfigureAwait(false);
                 }
@@ -102,8 +108,6 @@ internal static class CompareCommand
                     {
                         await peer.DisposeAsync().ConfigureAwait(false);
                     }
-
-                    Directory.Delete(folder, recursive: true);
                 }
             }
         );

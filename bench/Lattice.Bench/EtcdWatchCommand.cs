@@ -37,20 +37,13 @@ internal static class EtcdWatchCommand
                     parsed.GetValue(writers),
                     parsed.GetValue(puts)
                 );
-                string folder = Directory.CreateTempSubdirectory("lattice-bench-").FullName;
-                try
-                {
-                    await using var lattice = new LatticeEtcdPeer(
-                        folder,
-                        new LatticeSetup(Path.GetFullPath(parsed.GetValue(binary)!), 1, Verify: true)
-                    );
-                    await using var etcd = new EtcdPeer(folder);
-                    await CompareAsync([lattice, etcd], work, parsed.GetValue(rounds), parsed.GetValue(warmUp), cancellation);
-                }
-                finally
-                {
-                    Directory.Delete(folder, recursive: true);
-                }
+                using var folder = new ScratchFolder();
+                await using var lattice = new LatticeEtcdPeer(
+                    folder.Path,
+                    new LatticeSetup(Path.GetFullPath(parsed.GetValue(binary)!), 1, Verify: true)
+                );
+                await using var etcd = new EtcdPeer(folder.Path);
+                await CompareAsync([lattice, etcd], work, parsed.GetValue(rounds), parsed.GetValue(warmUp), cancellation);
             }
         );
         return command;

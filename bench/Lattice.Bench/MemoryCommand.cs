@@ -37,29 +37,22 @@ internal static class MemoryCommand
         command.SetAction(
             async (parsed, cancellation) =>
             {
-                string folder = Directory.CreateTempSubdirectory("lattice-bench-").FullName;
-                try
+                using var folder = new ScratchFolder();
+                var setup = new LatticeSetup(Path.GetFullPath(parsed.GetValue(binary)!), Shards: 4, Verify: true);
+                var peer = new LatticePeer(folder.Path, setup);
+                await using (peer.ConfigureAwait(false))
                 {
-                    var setup = new LatticeSetup(Path.GetFullPath(parsed.GetValue(binary)!), Shards: 4, Verify: true);
-                    var peer = new LatticePeer(folder, setup);
-                    await using (peer.ConfigureAwait(false))
-                    {
-                        await peer.StartAsync(cancellation).ConfigureAwait(false);
-                        return await RunAsync(
-                                peer,
-                                setup.Nodes,
-                                new Work("memory", 1, parsed.GetValue(clients), 256, 0.5),
-                                parsed.GetValue(minutes),
-                                cancellation
-                            )
-                            .ConfigureAwait(false)
-                            ? 0
-                            : 1;
-                    }
-                }
-                finally
-                {
-                    Directory.Delete(folder, recursive: true);
+                    await peer.StartAsync(cancellation).ConfigureAwait(false);
+                    return await RunAsync(
+                            peer,
+                            setup.Nodes,
+                            new Work("memory", 1, parsed.GetValue(clients), 256, 0.5),
+                            parsed.GetValue(minutes),
+                            cancellation
+                        )
+                        .ConfigureAwait(false)
+                        ? 0
+                        : 1;
                 }
             }
         );

@@ -3,7 +3,9 @@ using Lattice.Bench;
 
 return await new RootCommand("Measures Lattice, alone and in comparison with its peers.")
 {
+    ReportCommand.Create(),
     CompareCommand.Create(),
+    StartCommand.Create(),
     RecipesCommand.Create(),
     EtcdWatchCommand.Create(),
     BackupCommand.Create(),

@@ -42,31 +42,24 @@ internal static class RecipesCommand
         command.SetAction(
             async (parsed, cancellation) =>
             {
-                string folder = Directory.CreateTempSubdirectory("lattice-bench-").FullName;
-                try
-                {
-                    await using var lattice = new LatticePeer(
-                        folder,
-                        new LatticeSetup(Path.GetFullPath(parsed.GetValue(binary)!), 1, Verify: true)
-                    );
-                    await using var redis = new RedisPeer(folder);
-                    await using var etcd = new EtcdPeer(folder);
-                    await Task.WhenAll(lattice.StartAsync(cancellation), redis.StartAsync(cancellation), etcd.StartAsync(cancellation));
-                    await using var client = await LatticeClient.ConnectAsync(LatticeStoreClient.Options(lattice.Address), cancellation);
-                    await using var connection = await ConnectionMultiplexer.ConnectAsync(redis.Address);
-                    using var etcdRecipes = new EtcdRecipes(etcd.Address);
-                    (IPeer, IRecipes)[] peers =
-                    [
-                        (lattice, new LatticeRecipes(client)),
-                        (redis, new RedisRecipes(connection.GetDatabase())),
-                        (etcd, etcdRecipes),
-                    ];
-                    await RunAsync(peers, parsed.GetValue(rounds), TimeSpan.FromSeconds(parsed.GetValue(seconds)), cancellation);
-                }
-                finally
-                {
-                    Directory.Delete(folder, recursive: true);
-                }
+                using var folder = new ScratchFolder();
+                await using var lattice = new LatticePeer(
+                    folder.Path,
+                    new LatticeSetup(Path.GetFullPath(parsed.GetValue(binary)!), 1, Verify: true)
+                );
+                await using var redis = new RedisPeer(folder.Path);
+                await using var etcd = new EtcdPeer(folder.Path);
+                await Task.WhenAll(lattice.StartAsync(cancellation), redis.StartAsync(cancellation), etcd.StartAsync(cancellation));
+                await using var client = await LatticeClient.ConnectAsync(LatticeStoreClient.Options(lattice.Address), cancellation);
+                await using var connection = await ConnectionMultiplexer.ConnectAsync(redis.Address);
+                using var etcdRecipes = new EtcdRecipes(etcd.Address);
+                (IPeer, IRecipes)[] peers =
+                [
+                    (lattice, new LatticeRecipes(client)),
+                    (redis, new RedisRecipes(connection.GetDatabase())),
+                    (etcd, etcdRecipes),
+                ];
+                await RunAsync(peers, parsed.GetValue(rounds), TimeSpan.FromSeconds(parsed.GetValue(seconds)), cancellation);
             }
         );
         return command;
@@ -96,11 +89,7 @@ internal static class RecipesCommand
             }
         }
 
-        Array.ForEach(peers, each => Console.WriteLine($"- {each.Peer.Name}: {each.Peer.Description}"));
-        Console.WriteLine("\n| workload | peer | operations/s | p50 ms | p99 ms | errors |\n| --- | --- | ---: | ---: | ---: | ---: |");
-        foreach (Median m in Median.Of(results.Skip(All.Length * peers.Length)))
-        {
-            Console.WriteLine($"| {m.Work} | {m.Peer} | {m.OperationsPerSecond:N0} | {m.P50 / 1e3:N2} | {m.P99 / 1e3:N2} | {m.Errors} |");
-        }
+        Array.ForEach(peers, each => Console.Error.WriteLine($"{each.Peer.Name}: {each.Peer.Description}"));
+        Console.Write(RunReport.LoadTable(Median.Of(results.Skip(All.Length * peers.Length)), name => name));
     }
 }

@@ -30,7 +30,6 @@ internal static class ScaleCommand
         var rounds = BenchOptions.Positive("--rounds", "Rounds per value; the report shows medians", 3);
         var binary = BenchOptions.Binary();
         var json = new Option<string?>("--json") { Description = "File for the results as JSON" };
-        var svg = new Option<string?>("--svg") { Description = "File for the chart (SVG)" };
         var command = new Command(
             "scale",
             "Measures throughput, latency, memory, idle cost, snapshot and restart of clusters of several sizes."
@@ -44,7 +43,6 @@ internal static class ScaleCommand
             rounds,
             binary,
             json,
-            svg,
         };
         command.SetAction(
             async (parsed, cancellation) =>
@@ -61,27 +59,20 @@ internal static class ScaleCommand
                 var points = new List<GrowthPoint>();
                 foreach (int value in at)
                 {
-                    string folder = Directory.CreateTempSubdirectory("lattice-bench-").FullName;
-                    try
-                    {
-                        points.Add(
-                            await GrowthRun
-                                .RunAsync(
-                                    value,
-                                    growth.Of(value),
-                                    Path.GetFullPath(parsed.GetValue(binary)!),
-                                    folder,
-                                    time,
-                                    parsed.GetValue(rounds),
-                                    cancellation
-                                )
-                                .ConfigureAwait(false)
-                        );
-                    }
-                    finally
-                    {
-                        Directory.Delete(folder, recursive: true);
-                    }
+                    using var folder = new ScratchFolder();
+                    points.Add(
+                        await GrowthRun
+                            .RunAsync(
+                                value,
+                                growth.Of(value),
+                                Path.GetFullPath(parsed.GetValue(binary)!),
+                                folder.Path,
+                                time,
+                                parsed.GetValue(rounds),
+                                cancellation
+                            )
+                            .ConfigureAwait(false)
+                    );
 
                     await Console
                         .Error.WriteLineAsync(
@@ -95,9 +86,8 @@ internal static class ScaleCommand
                 }
 
                 var report = new GrowthReport(growth, time, points);
-                await Console.Out.WriteAsync(report.Markdown()).ConfigureAwait(false);
+                Console.Write(report.ToTable());
                 await BenchOptions.WriteAsync(parsed.GetValue(json), report.Json(), cancellation).ConfigureAwait(false);
-                await BenchOptions.WriteAsync(parsed.GetValue(svg), report.Svg(), cancellation).ConfigureAwait(false);
             }
         );
         return command;

@@ -29,21 +29,14 @@ internal static class WatchCommand
         command.SetAction(
             async (parsed, cancellation) =>
             {
-                string folder = Directory.CreateTempSubdirectory("lattice-bench-").FullName;
-                try
-                {
-                    var peer = new LatticePeer(folder, new LatticeSetup(Path.GetFullPath(parsed.GetValue(binary)!), 1, Verify: true, 3));
-                    await using var ending = peer.ConfigureAwait(false);
-                    await peer.StartAsync(cancellation).ConfigureAwait(false);
-                    var time = new RoundTime(TimeSpan.FromSeconds(parsed.GetValue(seconds)), TimeSpan.FromSeconds(parsed.GetValue(warmUp)));
-                    var load = new WatchLoad(parsed.GetValue(watchers), parsed.GetValue(keys), parsed.GetValue(writes), time);
-                    await load.RunAsync(peer.Address, parsed.GetValue(clients), cancellation).ConfigureAwait(false);
-                    await Console.Out.WriteLineAsync(load.Report()).ConfigureAwait(false);
-                }
-                finally
-                {
-                    Directory.Delete(folder, recursive: true);
-                }
+                using var folder = new ScratchFolder();
+                var peer = new LatticePeer(folder.Path, new LatticeSetup(Path.GetFullPath(parsed.GetValue(binary)!), 1, Verify: true, 3));
+                await using var ending = peer.ConfigureAwait(false);
+                await peer.StartAsync(cancellation).ConfigureAwait(false);
+                var time = new RoundTime(TimeSpan.FromSeconds(parsed.GetValue(seconds)), TimeSpan.FromSeconds(parsed.GetValue(warmUp)));
+                var load = new WatchLoad(parsed.GetValue(watchers), parsed.GetValue(keys), parsed.GetValue(writes), time);
+                await load.RunAsync(peer.Address, parsed.GetValue(clients), cancellation).ConfigureAwait(false);
+                Console.Write(load.Report());
             }
         );
         return command;

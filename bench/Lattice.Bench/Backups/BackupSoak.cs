@@ -4,6 +4,7 @@ using System.Text;
 using Lattice.Bench.Load;
 using Lattice.Bench.Peers;
 using Lattice.Bench.Peers.Lattices;
+using Lattice.Bench.Report;
 
 namespace Lattice.Bench.Backups;
 
@@ -37,72 +38,53 @@ internal static class BackupSoak
         LatticePeer peer,
         string folder,
         (double GiB, int Clients, TimeSpan Seconds, int Rounds) what,
-        TextWriter output,
         CancellationToken cancellation
     )
     {
-        long began = Stopwatch.GetTimestamp();
         IStoreClient store = await StoreClients.ConnectAsync(peer.Name, peer.Address, cancellation).ConfigureAwait(false);
         await using var closing = store.ConfigureAwait(false);
         await FillAsync(store, (int)(what.GiB * (1 << 30) / RecordBytes), cancellation).ConfigureAwait(false);
-        await output
-            .WriteLineAsync(
-                string.Create(CultureInfo.InvariantCulture, $"filled {what.GiB} GiB in {Stopwatch.GetElapsedTime(began).TotalSeconds:0} s")
-            )
-            .ConfigureAwait(false);
 
+        var table = new Table(0, "takes s", "writes/s before", "writes/s meanwhile", "share", "node, MiB more", "command, MiB more");
         var shares = new List<double>();
         bool isFlat = true;
         for (int round = 0; round < what.Rounds; round++)
         {
             var before = new MemoryPeak();
+            RoundResult usual;
             using (before.Watch(() => peer.ResidentBytes(Node), () => true, SampleInterval))
             {
-                RoundResult usual = await LoadAsync(store, what.Clients, new RoundTime(what.Seconds, what.Seconds / 2), cancellation)
-                    .ConfigureAwait(false);
-                await output
-                    .WriteLineAsync(
-                        string.Create(
-                            CultureInfo.InvariantCulture,
-                            $"before: {usual.OperationsPerSecond:0} writes/s, "
-                                + $"p99 {usual.P99:0} us; node {Node} has {MiB(before.Bytes)} MiB at most"
-                        )
-                    )
-                    .ConfigureAwait(false);
-                (double share, bool staysFlat) = await BackUpAsync(
-                        peer,
-                        store,
-                        folder,
-                        what.Clients,
-                        (usual.OperationsPerSecond, before.Bytes),
-                        output,
-                        cancellation
-                    )
-                    .ConfigureAwait(false);
-                shares.Add(share);
-                isFlat &= staysFlat;
+                usual = await LoadAsync(store, what.Clients, new RoundTime(what.Seconds, what.Seconds / 2), cancellation);
             }
+
+            long began = Stopwatch.GetTimestamp();
+            (double during, long nodeBytes, long commandMore) = await BackUpAsync(peer, store, folder, what.Clients, cancellation);
+            long nodeMore = nodeBytes - before.Bytes;
+            shares.Add(during / usual.OperationsPerSecond);
+            isFlat &= nodeMore < MaxBytesMore && commandMore < MaxBytesMore;
+            table.Add(
+                $"{Stopwatch.GetElapsedTime(began).TotalSeconds:0}",
+                $"{usual.OperationsPerSecond:N0}",
+                $"{during:N0}",
+                Table.Percent(shares[^1]),
+                $"{MiB(nodeMore)}",
+                $"{MiB(commandMore)}"
+            );
         }
 
+        Console.Write(table);
         double median = shares.Order().ElementAt(shares.Count / 2);
-        await output
-            .WriteLineAsync(
-                string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"median of {shares.Count} rounds: {median:P0} of before (at least {LeastShare:P0})"
-                )
-            )
-            .ConfigureAwait(false);
+        await Console.Error.WriteLineAsync(
+            $"Median share: {median:P0}. Limits: at least {LeastShare:P0}, and less than {MiB(MaxBytesMore)} MiB more memory."
+        );
         return isFlat && median >= LeastShare;
     }
 
-    private static async Task<(double Share, bool IsFlat)> BackUpAsync(
+    private static async Task<(double WritesPerSecond, long NodeBytes, long CommandBytesMore)> BackUpAsync(
         LatticePeer peer,
         IStoreClient store,
         string folder,
         int clients,
-        (double OperationsPerSecond, long NodeBytes) before,
-        TextWriter output,
         CancellationToken cancellation
     )
     {
@@ -133,45 +115,15 @@ internal static class BackupSoak
         }
 
         await command.WaitForExitAsync(cancellation).ConfigureAwait(false);
-        (string result, string errors) = (await printed.ConfigureAwait(false), await said.ConfigureAwait(false));
+        await printed;
+        string errors = await said;
         if (command.ExitCode != 0)
         {
             throw new InvalidOperationException($"The backup failed: {errors}");
         }
 
         // The backup ended during the last interval.
-        double during = rates.Count > 1 ? rates.SkipLast(1).Average() : rates[0];
-        double share = during / before.OperationsPerSecond;
-        (long nodeMore, long cliMore) = (node.Bytes - before.NodeBytes, cli.Bytes - cli.First);
-        await output
-            .WriteLineAsync(
-                string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"backup: {result.Trim()} Whole command {Stopwatch.GetElapsedTime(began).TotalSeconds:0} s, "
-                        + $"file {MiB(new FileInfo(file).Length)} MiB"
-                )
-            )
-            .ConfigureAwait(false);
-        await output
-            .WriteLineAsync(
-                string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"during: {during:0} writes/s "
-                        + $"({string.Join(", ", rates.Select(rate => rate.ToString("0", CultureInfo.InvariantCulture)))}; "
-                        + $"{Round.TotalSeconds:0} s each), {share:P0} of before"
-                )
-            )
-            .ConfigureAwait(false);
-        await output
-            .WriteLineAsync(
-                string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"memory: node {Node} {MiB(node.Bytes)} MiB at most, {MiB(nodeMore)} more; command {MiB(cli.First)} MiB "
-                        + $"when connected, {MiB(cli.Bytes)} at most, {MiB(cliMore)} more (each less than {MiB(MaxBytesMore)})"
-                )
-            )
-            .ConfigureAwait(false);
-        return (share, nodeMore < MaxBytesMore && cliMore < MaxBytesMore);
+        return (rates.Count > 1 ? rates.SkipLast(1).Average() : rates[0], node.Bytes, cli.Bytes - cli.First);
     }
 
     private static async Task FillAsync(IStoreClient store, int records, CancellationToken cancellation) =>

@@ -7,7 +7,7 @@ namespace Lattice.Bench.Load;
 internal sealed class Requests(IStoreClient store, Work work)
 {
     private const int LongestScan = 100;
-    private const int FillersAtOnce = 256;
+    private const int FillersAtOnce = 1024;
 
     private readonly Zipfian? _ranks = work.Choice == KeyChoice.Uniform ? null : new Zipfian(work.Keys);
 

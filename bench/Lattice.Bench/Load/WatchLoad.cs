@@ -1,7 +1,7 @@
 using System.Diagnostics;
-using System.Globalization;
 using HdrHistogram;
 using Lattice.Bench.Peers.Lattices;
+using Lattice.Bench.Report;
 using Lattice.Client;
 
 namespace Lattice.Bench.Load;
@@ -48,22 +48,20 @@ internal sealed class WatchLoad(int watchers, int keys, int writesPerSecond, Rou
         }
     }
 
-    public string Report()
+    public Table Report()
     {
         var events = _arrivals
             .SelectMany((own, watcher) => own.Select((at, i) => (Write: (i * keys) + (watcher % keys), At: at)))
             .Where(e => e.Write >= _unmeasured);
         double seconds = Stopwatch.GetElapsedTime(_writes[_unmeasured].Sent, events.Max(e => e.At)).TotalSeconds;
-        return string.Join(
-            '\n',
-            "| time | per second | p50 us | p99 us |\n| --- | ---: | ---: | ---: |",
-            Row("write to acknowledgement", _writes.Skip(_unmeasured), seconds),
-            Row("acknowledgement to watcher", events.Select(e => (_writes[e.Write].Acknowledged, e.At)), seconds),
-            Row("write to watcher", events.Select(e => (_writes[e.Write].Sent, e.At)), seconds)
-        );
+        var table = new Table(1, "from", "per second", "p50 / p99 ms");
+        table.Add(Row("a write to its acknowledgement", _writes.Skip(_unmeasured), seconds));
+        table.Add(Row("the acknowledgement to a watcher", events.Select(e => (_writes[e.Write].Acknowledged, e.At)), seconds));
+        table.Add(Row("a write to a watcher", events.Select(e => (_writes[e.Write].Sent, e.At)), seconds));
+        return table;
     }
 
-    private static string Row(string name, IEnumerable<(long From, long To)> spans, double seconds)
+    private static string[] Row(string name, IEnumerable<(long From, long To)> spans, double seconds)
     {
         var all = new LongHistogram(1, Latencies.LongestMicroseconds, 3);
         foreach ((long from, long to) in spans)
@@ -71,10 +69,7 @@ internal sealed class WatchLoad(int watchers, int keys, int writesPerSecond, Rou
             all.RecordValue((long)Math.Clamp(Stopwatch.GetElapsedTime(from, to).TotalMicroseconds, 1, Latencies.LongestMicroseconds));
         }
 
-        return string.Create(
-            CultureInfo.InvariantCulture,
-            $"| {name} | {all.TotalCount / seconds:N0} | {all.GetValueAtPercentile(50)} | {all.GetValueAtPercentile(99)} |"
-        );
+        return [name, $"{all.TotalCount / seconds:N0}", Table.Milliseconds(all.GetValueAtPercentile(50), all.GetValueAtPercentile(99))];
     }
 
     private async Task<long[]> WatchAsync(LatticeClient client, int key, WatchToken start, CancellationToken cancellation)

@@ -11,6 +11,9 @@ internal sealed record Median(string Work, string Peer, double OperationsPerSeco
     /// <summary>The largest <see cref="RoundResult.ServerMemory"/> of all rounds.</summary>
     public double? ServerMemory { get; init; }
 
+    /// <summary>The difference between the fastest and the slowest round, as a share of the median.</summary>
+    public double Spread { get; init; }
+
     /// <summary>The medians of all workloads and peers, in the order of their first rounds.</summary>
     public static List<Median> Of(IEnumerable<RoundResult> results) => [.. results.GroupBy(r => (r.Work, r.Peer)).Select(g => Of([.. g]))];
 
@@ -34,6 +37,9 @@ internal sealed record Median(string Work, string Peer, double OperationsPerSeco
         )
         {
             ServerTime = rounds[0].ServerTime is null ? null : Middle(rounds.Select(r => r.ServerTime ?? 0)),
+            Spread =
+                (rounds.Max(r => r.OperationsPerSecond) - rounds.Min(r => r.OperationsPerSecond))
+                / Middle(rounds.Select(r => r.OperationsPerSecond)),
             ServerMemory = rounds.Max(r => r.ServerMemory),
         };
 }

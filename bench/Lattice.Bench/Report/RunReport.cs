@@ -1,10 +1,7 @@
-using System.Globalization;
 using System.Runtime.InteropServices;
-using System.Text;
 using System.Text.Json;
 using Lattice.Bench.Load;
 using Lattice.Bench.Peers;
-using Lattice.Bench.Peers.Etcd;
 
 namespace Lattice.Bench.Report;
 
@@ -20,9 +17,6 @@ internal sealed record RunReport(
     IReadOnlyList<LeaderLossResult> Losses
 )
 {
-    /// <summary>The peer to which the others are compared.</summary>
-    public const string Baseline = EtcdPeer.PeerName;
-
     private static readonly JsonSerializerOptions JsonOptions = new()
     {
         WriteIndented = true,
@@ -50,50 +44,47 @@ internal sealed record RunReport(
             JsonOptions
         );
 
-    public string Markdown()
+    public Table ToTable() => Losses.Count > 0 ? LossTable() : LoadTable(Medians, name => Work.All.First(w => w.Name == name).Description);
+
+    /// <summary>Compares the other peers with the first. With one peer, it compares the other loads with the first.</summary>
+    public static Table LoadTable(IReadOnlyList<Median> medians, Func<string, string> describe)
     {
-        var text = new StringBuilder();
-        foreach (IPeer peer in Peers)
+        Median first = medians[0];
+        bool isAlone = medians.All(m => m.Peer == first.Peer);
+        string relation = isAlone ? "share" : $"{first.Peer} does";
+        var table = new Table(2, "load", "store", "ops/s", relation, "spread", "p50 / p99 ms", "CPU µs", "MiB");
+        foreach (IGrouping<string, Median> work in medians.GroupBy(m => m.Work))
         {
-            text.Append("- ").Append(peer.Name).Append(": ").Append(peer.Description).Append('\n');
-        }
-
-        text.Append(
-                "\n| work | peer | operations/s | p50 us | p99 us | p99.9 us | servers' processor us | server's MiB | errors | "
-                    + "throughput, p50, p99 against "
-            )
-            .Append(Baseline)
-            .Append(" |\n| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | --- |\n");
-        foreach (Median m in Medians)
-        {
-            Median? other = m.Peer == Baseline ? null : Medians.FirstOrDefault(o => o.Work == m.Work && o.Peer == Baseline);
-            string ratio = other is null
-                ? ""
-                : string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"{m.OperationsPerSecond / other.OperationsPerSecond:0.00}, {m.P50 / other.P50:0.00}, {m.P99 / other.P99:0.00}"
-                );
-            text.Append(
-                CultureInfo.InvariantCulture,
-                $"| {Work.All.First(w => w.Name == m.Work).Description} | {m.Peer} | "
-                    + $"{m.OperationsPerSecond:0} | {m.P50:0} | {m.P99:0} | {m.P999:0} | {m.ServerTime:0.0} | {m.ServerMemory:0} | "
-                    + $"{m.Errors} | {ratio} |\n"
-            );
-        }
-
-        if (Losses.Count > 0)
-        {
-            text.Append("\n| peer | leader | rounds | time without writes, median ms | longest ms |\n| --- | --- | ---: | ---: | ---: |\n");
-            foreach (IGrouping<(string Peer, LeaderFault Fault), LeaderLossResult> peer in Losses.GroupBy(l => (l.Peer, l.Fault)))
+            Median own = work.First();
+            foreach (Median m in work)
             {
-                text.Append(
-                    CultureInfo.InvariantCulture,
-                    $"| {peer.Key.Peer} | {peer.Key.Fault} | {peer.Count()} | {Median.Middle(peer.Select(l => l.WithoutWritesMs)):0} | "
-                        + $"{peer.Max(l => l.WithoutWritesMs):0} |\n"
+                table.Add(
+                    m == own ? describe(m.Work) : "",
+                    isAlone ? "" : m.Peer,
+                    Table.Rate(m.OperationsPerSecond, m.Errors),
+                    isAlone ? Table.Percent(m.OperationsPerSecond / first.OperationsPerSecond)
+                        : m == own ? ""
+                        : $"{own.OperationsPerSecond / m.OperationsPerSecond:0.00} ×",
+                    Table.Percent(m.Spread),
+                    Table.Milliseconds(m.P50, m.P99),
+                    $"{m.ServerTime:N0}",
+                    $"{m.ServerMemory:N0}"
                 );
             }
         }
 
-        return text.ToString();
+        return table;
+    }
+
+    private Table LossTable()
+    {
+        var table = new Table(2, "the leader is", "store", "median ms", "longest ms");
+        foreach (var rounds in Losses.GroupBy(l => (l.Fault, l.Peer), l => l.WithoutWritesMs))
+        {
+            string fault = rounds.Key.Fault == LeaderFault.Killed ? "killed" : "paused";
+            table.Add(fault, rounds.Key.Peer, $"{Median.Middle(rounds):N0}", $"{rounds.Max():N0}");
+        }
+
+        return table;
     }
 }

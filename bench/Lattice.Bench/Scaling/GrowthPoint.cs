@@ -26,4 +26,8 @@ internal sealed record GrowthPoint(
     double SnapshotSeconds,
     double RestartSeconds,
     long Errors
-);
+)
+{
+    /// <summary>The reads of RocksDB alone from the files of a node; null unless the records exceed the node's caches.</summary>
+    public double? EngineReadsPerSecond { get; init; }
+}

@@ -1,13 +1,11 @@
-using System.Globalization;
 using System.Runtime.InteropServices;
-using System.Text;
 using System.Text.Json;
 using Lattice.Bench.Load;
 using Lattice.Bench.Report;
 
 namespace Lattice.Bench.Scaling;
 
-/// <summary>The cost of a growing parameter as a table, JSON and a chart.</summary>
+/// <summary>The cost of a growing parameter as a table and as JSON.</summary>
 /// <param name="Growth">The parameter.</param>
 /// <param name="Time">Duration of a round.</param>
 /// <param name="Points">The results.</param>
@@ -36,36 +34,42 @@ internal sealed record GrowthReport(Growth Growth, RoundTime Time, IReadOnlyList
             JsonOptions
         );
 
-    public string Markdown()
+    /// <summary>The shares are those of the first row.</summary>
+    public Table ToTable()
     {
-        var text = new StringBuilder();
-        text.Append(
-            CultureInfo.InvariantCulture,
-            $"| {Growth.Unit} | writes/s | p50, p99 us | reads/s | p50, p99 us | MiB a node | idle ms/s | snapshot s | "
-                + $"restart s | errors |\n| ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |\n"
+        var table = new Table(
+            0,
+            Growth.Unit,
+            "writes/s",
+            "share",
+            "p50 / p99 ms",
+            "reads/s",
+            "share",
+            "p50 / p99 ms",
+            "RocksDB alone, reads/s",
+            "MiB",
+            "idle, % of a core",
+            "snapshot s",
+            "restart s"
         );
         foreach (GrowthPoint p in Points)
         {
-            text.Append(
-                CultureInfo.InvariantCulture,
-                $"| {p.Value:N0} | {p.WritesPerSecond:N0} | {p.WriteP50:N0}, {p.WriteP99:N0} | "
-                    + $"{p.ReadsPerSecond:N0} | {p.ReadP50:N0}, {p.ReadP99:N0} | {p.NodeMiB:N0} | "
-                    + $"{p.IdleMs:N0} | {p.SnapshotSeconds:0.0} | {p.RestartSeconds:0.0} | {p.Errors} |\n"
+            table.Add(
+                $"{p.Value:N0}",
+                Table.Rate(p.WritesPerSecond, p.Errors),
+                Table.Percent(p.WritesPerSecond / Points[0].WritesPerSecond),
+                Table.Milliseconds(p.WriteP50, p.WriteP99),
+                $"{p.ReadsPerSecond:N0}",
+                Table.Percent(p.ReadsPerSecond / Points[0].ReadsPerSecond),
+                Table.Milliseconds(p.ReadP50, p.ReadP99),
+                $"{p.EngineReadsPerSecond:N0}",
+                $"{p.NodeMiB:N0}",
+                $"{p.IdleMs / 10:0}",
+                $"{p.SnapshotSeconds:0.0}",
+                $"{p.RestartSeconds:0.0}"
             );
         }
 
-        return text.ToString();
+        return table;
     }
-
-    public string Svg() =>
-        LineChart.Svg(
-            Growth.Unit,
-            [.. Points.Select(p => p.Value.ToString("N0", CultureInfo.InvariantCulture))],
-            [
-                new Line("writes/s", [.. Points.Select(p => p.WritesPerSecond)]),
-                new Line("reads/s", [.. Points.Select(p => p.ReadsPerSecond)]),
-                new Line("p99 of writes, us", [.. Points.Select(p => p.WriteP99)]),
-                new Line("MiB a node", [.. Points.Select(p => (double)p.NodeMiB)]),
-            ]
-        );
 }

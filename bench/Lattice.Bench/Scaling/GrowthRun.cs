@@ -10,6 +10,7 @@ namespace Lattice.Bench.Scaling;
 internal static class GrowthRun
 {
     private const int Killed = 2;
+    private const int UncachedRecords = 1_000_000;
 
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Idle = TimeSpan.FromSeconds(10);
@@ -45,6 +46,11 @@ internal static class GrowthRun
         await peer.KillAsync(Killed).ConfigureAwait(false);
         began = Stopwatch.GetTimestamp();
         await peer.RestartAsync(Killed, cancellation).ConfigureAwait(false);
+        double restart = Stopwatch.GetElapsedTime(began).TotalSeconds;
+
+        // The newest records are only in the log until a checkpoint.
+        await peer.RunAsync(["admin", "compact-log", "1", "1000"], cancellation);
+        await peer.Processes.DisposeAsync();
         return new GrowthPoint(
             value,
             writes.OperationsPerSecond,
@@ -56,9 +62,14 @@ internal static class GrowthRun
             memory,
             idle,
             snapshot,
-            Stopwatch.GetElapsedTime(began).TotalSeconds,
+            restart,
             writes.Errors + reads.Errors
-        );
+        )
+        {
+            EngineReadsPerSecond = at is { Shards: 1, Records: >= UncachedRecords }
+                ? EngineReads.PerSecond(peer.StateFolder(1), at.Records, time)
+                : null,
+        };
     }
 
     private static async Task<Median> LoadAsync(IStoreClient store, Work work, RoundTime time, int rounds, CancellationToken cancellation)

@@ -84,21 +84,21 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
 
     public Task KillAsync(int node) => _processes.KillAsync(node);
 
+    public string StateFolder(int node) => Path.Combine(folder, $"var/lib/lattice/node-{node}/state");
+
     public string EtcdAddress(int node) => $"127.0.0.1:{_ports[(3 * setup.Nodes) + node - 1]}";
 
-    /// <summary>Runs a command of the binary on this cluster.</summary>
+    /// <summary>Runs a command of the binary on this cluster, and returns its output.</summary>
     /// <exception cref="InvalidOperationException">The command failed; the message contains its output.</exception>
-    public async Task RunAsync(string[] arguments, CancellationToken cancellation)
+    public async Task<string> RunAsync(string[] arguments, CancellationToken cancellation)
     {
         using Process command = Command(arguments);
         Task<string> printed = command.StandardOutput.ReadToEndAsync(cancellation);
         string said = await command.StandardError.ReadToEndAsync(cancellation).ConfigureAwait(false);
-        await printed.ConfigureAwait(false);
         await command.WaitForExitAsync(cancellation).ConfigureAwait(false);
-        if (command.ExitCode != 0)
-        {
-            throw new InvalidOperationException($"'lattice {string.Join(' ', arguments)}' failed: {said}");
-        }
+        return command.ExitCode == 0
+            ? await printed
+            : throw new InvalidOperationException($"'lattice {string.Join(' ', arguments)}' failed: {said}");
     }
 
     /// <summary>Starts a command of the binary on this cluster; the caller reads its output.</summary>
