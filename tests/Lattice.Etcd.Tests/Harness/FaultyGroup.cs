@@ -19,7 +19,12 @@ internal sealed class FaultyGroup(IEtcdGroup real) : IEtcdGroup
 
     public (int ValueBytes, int Operations) Limits => real.Limits;
 
-    public IEnumerable<ulong> Incarnations { get; set; } = real.Incarnations;
+    /// <summary>Follows the real group unless it is set. Just after the bootstrap, that has none yet.</summary>
+    public IEnumerable<ulong> Incarnations
+    {
+        get => field ?? real.Incarnations;
+        set;
+    }
 
     public bool HasMajority { get; set; } = true;
 
