@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using Lattice.Client.Gateways;
 using Lattice.Client.Groups;
+using Lattice.Client.Recipes;
 using Lattice.Client.Watches;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
@@ -13,7 +14,7 @@ namespace Lattice.Client;
 /// A client of a Lattice cluster. Create one for each process: all members are thread-safe, and concurrent requests share network
 /// calls. Requests are retried when a node fails, and a retried write is applied only once.
 /// </summary>
-public sealed partial class LatticeClient : ILatticeClient, IAsyncDisposable
+public sealed partial class LatticeClient : ILatticeClient, ILimitedScans, IAsyncDisposable
 {
     private readonly LatticeClientOptions _options;
     private readonly IGatewayPool _pool;
@@ -159,40 +160,16 @@ public sealed partial class LatticeClient : ILatticeClient, IAsyncDisposable
             : _writer.ExecuteAsync(command, cancellation);
 
     /// <inheritdoc/>
-    public async IAsyncEnumerable<ScannedRecord> ScanAsync(
+    public IAsyncEnumerable<ScannedRecord> ScanAsync(
         ReadOnlyMemory<byte> from = default,
         ReadOnlyMemory<byte> to = default,
         bool keysOnly = false,
         ReadConsistency consistency = ReadConsistency.Linearizable,
-        [EnumeratorCancellation] CancellationToken cancellation = default
-    )
-    {
-        int? slot = new KeyRange(from, to).Slot;
-        MergedScan? scan = null;
-        ReadOnlyMemory<byte>? last = null;
-        Func<Topology, Task<ScannedRecord?>> next = async known =>
-        {
-            // After a rejection, a new scan continues after the last record, with the groups that have the slots then.
-            MergedScan current = scan
-                ?? new MergedScan(
-                    known,
-                    group => Reader(group, consistency),
-                    last is { } key ? (byte[])[.. key.Span, 0] : from,
-                    to,
-                    keysOnly,
-                    slot
-                );
-            scan = null;
-            ScannedRecord? record = await current.NextAsync(cancellation).ConfigureAwait(false);
-            scan = current;
-            return record;
-        };
-        while (await _map.ReadAsync(next, cancellation).ConfigureAwait(false) is { } record)
-        {
-            last = record.Key;
-            yield return record;
-        }
-    }
+        CancellationToken cancellation = default
+    ) => ScanFromAsync(new ScanPage(from, to, 0, keysOnly), consistency, cancellation);
+
+    IAsyncEnumerable<ScannedRecord> ILimitedScans.ScanAsync(KeyRange range, uint wanted, CancellationToken cancellation) =>
+        ScanFromAsync(new ScanPage(range.From, range.To, wanted, KeysOnly: false), ReadConsistency.Linearizable, cancellation);
 
     /// <inheritdoc/>
     public IAsyncEnumerable<ScannedRecord> ScanPrefixAsync(string prefix, CancellationToken cancellation = default)
@@ -254,6 +231,37 @@ public sealed partial class LatticeClient : ILatticeClient, IAsyncDisposable
         }
 
         return end;
+    }
+
+    private async IAsyncEnumerable<ScannedRecord> ScanFromAsync(
+        ScanPage first,
+        ReadConsistency consistency,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
+    {
+        int? slot = new KeyRange(first.From, first.To).Slot;
+        MergedScan? scan = null;
+        ReadOnlyMemory<byte>? last = null;
+        Func<Topology, Task<ScannedRecord?>> next = async known =>
+        {
+            // After a rejection, a new scan continues after the last record, with the groups that have the slots then.
+            MergedScan current = scan
+                ?? new MergedScan(
+                    known,
+                    group => Reader(group, consistency),
+                    last is { } key ? first with { From = (byte[])[.. key.Span, 0] } : first,
+                    slot
+                );
+            scan = null;
+            ScannedRecord? record = await current.NextAsync(cancellation).ConfigureAwait(false);
+            scan = current;
+            return record;
+        };
+        while (await _map.ReadAsync(next, cancellation).ConfigureAwait(false) is { } record)
+        {
+            last = record.Key;
+            yield return record;
+        }
     }
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);

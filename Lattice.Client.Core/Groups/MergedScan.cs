@@ -14,19 +14,12 @@ internal sealed class MergedScan
     // Advanced only for the next record, so that a locked key does not hold back the records before it.
     private Source? _last;
 
-    public MergedScan(
-        Topology topology,
-        Func<uint, GroupReader> readerOf,
-        ReadOnlyMemory<byte> from,
-        ReadOnlyMemory<byte> to,
-        bool keysOnly,
-        int? slot = null
-    ) =>
+    public MergedScan(Topology topology, Func<uint, GroupReader> readerOf, ScanPage first, int? slot = null) =>
         _sources = [
             .. (slot is { } only ? [topology.GroupOf(only)] : topology.Groups).Select(group => new Source(
                 readerOf(group),
                 topology.SlotsOf(group),
-                new ScanPage(from, to, 0, keysOnly)
+                first
             )),
         ];
 

@@ -4,7 +4,7 @@ using Lattice.Grains.Requests;
 namespace Lattice.Client.Recipes;
 
 /// <summary>The keys of another client that begin with a prefix.</summary>
-internal sealed class PrefixedClient(ILatticeClient inner, ReadOnlyMemory<byte> prefix) : ILatticeClient, IClientClock
+internal sealed class PrefixedClient(ILatticeClient inner, ReadOnlyMemory<byte> prefix) : ILatticeClient, IClientClock, ILimitedScans
 {
     public TimeProvider Time => IClientClock.Of(inner);
 
@@ -50,11 +50,11 @@ internal sealed class PrefixedClient(ILatticeClient inner, ReadOnlyMemory<byte> 
     )
     {
         KeyRange range = Full(new KeyRange(from, to));
-        return inner
-            .ScanAsync(range.From, range.To, keysOnly, consistency, cancellation)
-            .Where(found => found.Key.Length > prefix.Length)
-            .Select(found => found with { Key = found.Key[prefix.Length..] });
+        return Shortened(inner.ScanAsync(range.From, range.To, keysOnly, consistency, cancellation));
     }
+
+    public IAsyncEnumerable<ScannedRecord> ScanAsync(KeyRange range, uint wanted, CancellationToken cancellation) =>
+        Shortened(ILimitedScans.Of(inner, Full(range), wanted, cancellation));
 
     public IAsyncEnumerable<Change> WatchAsync(
         KeyRange range,
@@ -87,4 +87,7 @@ internal sealed class PrefixedClient(ILatticeClient inner, ReadOnlyMemory<byte> 
 
     private KeyRange Full(KeyRange range) =>
         new(range.From.IsEmpty ? prefix : Full(range.From), range.To.IsEmpty ? KeyRange.Prefix(prefix).To : Full(range.To));
+
+    private IAsyncEnumerable<ScannedRecord> Shortened(IAsyncEnumerable<ScannedRecord> records) =>
+        records.Where(found => found.Key.Length > prefix.Length).Select(found => found with { Key = found.Key[prefix.Length..] });
 }

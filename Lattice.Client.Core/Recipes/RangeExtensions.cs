@@ -1,4 +1,5 @@
 using System.Buffers.Text;
+using Lattice.Client.Recipes;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
 
@@ -41,7 +42,10 @@ public static class RangeExtensions
         }
 
         var records = new List<ScannedRecord>();
-        await foreach (ScannedRecord record in client.ScanAsync(from, range.To, cancellation: cancellation).ConfigureAwait(false))
+
+        // One more record tells whether this page is the last.
+        IAsyncEnumerable<ScannedRecord> scan = ILimitedScans.Of(client, new KeyRange(from, range.To), (uint)limit + 1, cancellation);
+        await foreach (ScannedRecord record in scan.ConfigureAwait(false))
         {
             if (records.Count == limit)
             {

@@ -40,7 +40,14 @@ internal static class Comparison
 
             var results = new List<RoundResult>();
             Work? filled = null;
-            foreach (Work work in works)
+
+            // Loads of one peer are compared with each other, so they alternate too. But not if one leaves work for compaction behind: that
+            // would slow down the others, and raise its own share.
+            bool alternates =
+                peers.Count == 1
+                && works.All(work => work is { ReadRatio: 0, Write: WriteKind.Update } && work.ValueSize == works[0].ValueSize);
+            (int passes, int repeats) = alternates ? (rounds, 1) : (1, rounds);
+            foreach ((int pass, Work work) in Enumerable.Range(0, passes).SelectMany(pass => works.Select(work => (pass, work))))
             {
                 IPeer[] suited = [.. peers.Where(peer => work.Suits(stores[peer.Name]))];
 
@@ -54,7 +61,7 @@ internal static class Comparison
                 }
 
                 filled = work.ReadRatio > 0 ? work : null;
-                for (int round = 1; round <= rounds; round++)
+                for (int round = pass + 1; round <= pass + repeats; round++)
                 {
                     foreach (IPeer peer in suited)
                     {

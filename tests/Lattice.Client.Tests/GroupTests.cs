@@ -401,11 +401,11 @@ public class GroupTests
         var gateway = new FakeGateway(1, (group, query) => Task.FromResult(groups.Answer(group, query)));
         GroupReader[] readers = [.. Enumerable.Range(0, Groups).Select(g => Reader((uint)g, gateway, Options()))];
         var topology = new Topology(new ClusterTopology { Name = "", Slots = [new(0, 0), new(100, 1), new(200, 2)] });
-        Assert.Equal(keys, await ScanAsync(new MergedScan(topology, group => readers[group], default, default, keysOnly: false)));
+        Assert.Equal(keys, await ScanAsync(new MergedScan(topology, group => readers[group], new(default, default, 0, false))));
         Assert.True(gateway.Calls.Count > 2 * Groups, "Pages are small here, so there have to be many.");
         Assert.Equal(
             keys[10..20],
-            await ScanAsync(new MergedScan(topology, group => readers[group], B("key-10"), B("key-20"), keysOnly: true))
+            await ScanAsync(new MergedScan(topology, group => readers[group], new(B("key-10"), B("key-20"), 0, true)))
         );
     }
 

@@ -1,0 +1,15 @@
+using Lattice.Grains;
+using Lattice.Grains.Requests;
+
+namespace Lattice.Client.Recipes;
+
+/// <summary>A client that fetches fewer records for a caller who knows how many it will read.</summary>
+internal interface ILimitedScans
+{
+    /// <summary>A linearizable scan whose pages have at most <paramref name="wanted"/> records.</summary>
+    IAsyncEnumerable<ScannedRecord> ScanAsync(KeyRange range, uint wanted, CancellationToken cancellation);
+
+    static IAsyncEnumerable<ScannedRecord> Of(ILatticeClient client, KeyRange range, uint wanted, CancellationToken cancellation) =>
+        (client as ILimitedScans)?.ScanAsync(range, wanted, cancellation)
+        ?? client.ScanAsync(range.From, range.To, cancellation: cancellation);
+}
