@@ -1,6 +1,7 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Lattice.Cli.Archives;
 using Lattice.Cli.Backup;
 using Lattice.Cli.Benchmark;
 using Lattice.Cli.Cluster;
@@ -35,6 +36,9 @@ namespace Lattice.Cli;
 [JsonSerializable(typeof(BackupManifest))]
 [JsonSerializable(typeof(BackupReport))]
 [JsonSerializable(typeof(RestoreReport))]
+[JsonSerializable(typeof(TimelineReport))]
+[JsonSerializable(typeof(ReplayReport))]
+[JsonSerializable(typeof(HistoryReport))]
 [JsonSerializable(typeof(TokensOutput))]
 [JsonSerializable(typeof(ImportReport))]
 [JsonSerializable(typeof(PrefixReport))]

@@ -62,5 +62,11 @@ internal sealed class ReplicaService(GrainId self, Silo host, ILoggerFactory log
 
     public ValueTask BackupClose(Guid id, bool isWhole) => calls.BackupClose(id, isWhole);
 
+    public ValueTask<ReadOnlyMemory<byte>> ArchiveLogs(ReadOnlyMemory<byte> request) => calls.ArchiveLogs(request);
+
+    public ValueTask<BackupTicket> ArchiveOpen(ulong id) => calls.ArchiveOpen(id);
+
+    public ValueTask<BackupPart> ArchivePart(ulong id, long number) => calls.ArchivePart(id, number);
+
     public ValueTask Shutdown() => calls.Shutdown();
 }

@@ -1,4 +1,5 @@
 using Lattice.Core.Threading;
+using Lattice.Node.Archiving;
 using Lattice.Node.Backup;
 using Lattice.Node.Calls;
 using Lattice.Node.HomeGroups;
@@ -31,6 +32,7 @@ internal static class NodeServices
             .AddStatus()
             .AddOperations()
             .AddBackup()
+            .AddArchiving()
             .AddTokens()
             .AddCalls();
 }

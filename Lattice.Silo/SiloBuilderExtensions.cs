@@ -156,6 +156,7 @@ public static class SiloBuilderExtensions
                 .InformationalVersion,
             DataDirectory = settings.Storage.DataDirectory,
             SyncOnWrite = settings.Storage.SyncOnWrite,
+            Archive = settings.Archive.Policy,
             AllowDrills = settings.Verification.AllowDrills,
             Settings = SettingsPrinter.OfReports(settings),
             StartedAt = TimeProvider.System.GetUtcNow(),

@@ -7,8 +7,8 @@ usage() {
 Usage: install.sh [--binary FILE] [--dry-run]
 
 Installs FILE (default: ./lattice) as /usr/local/bin/lattice, the user and group 'lattice', the folders /etc/lattice,
-/var/lib/lattice, /var/log/lattice and /var/backups, the unit lattice@.service, timers for the health check and the weekly
-maintenance (not enabled), the scripts as /usr/local/bin/lattice-*.sh, and log rotation. Running nodes keep their binary
+/var/lib/lattice, /var/log/lattice and /var/backups, the unit lattice@.service, timers for the health check, the weekly
+maintenance and the archive (not enabled), the scripts as /usr/local/bin/lattice-*.sh, and log rotation. Running nodes keep their binary
 until they are restarted, for example with lattice-rolling-restart.sh.
 
   --binary FILE   the binary made by 'dotnet publish'

@@ -23,6 +23,7 @@
     - { name: Metrics, href: metrics.md }
     - { name: Status page, href: page.md }
     - { name: Operations, href: operations/README.md }
+    - { name: Continuous archive, href: operations/archive.md }
     - { name: Scale out, href: operations/scaling.md }
     - { name: Software update, href: operations/software-update.md }
     - { name: Upgrades, href: upgrades.md }
@@ -32,5 +33,6 @@
     - { name: Architecture, href: internals/architecture.md }
     - { name: Transactions, href: internals/transactions.md }
     - { name: Watches, href: internals/watches.md }
+    - { name: Archive, href: internals/archive.md }
     - { name: Wire formats, href: internals/wire-format.md }
     - { name: State format, href: internals/state-format.md }

@@ -63,6 +63,15 @@ internal static class NodeRestore
         return CreateAndReplace(settings, data, archive, options, now);
     }
 
+    /// <summary>Fails as <see cref="Run"/> would, before a long preparation.</summary>
+    public static void ThrowIfRunning(NodeSettings settings)
+    {
+        if (Directory.Exists(settings.Storage.DataDirectory))
+        {
+            Lock(settings.Node, settings.Storage.DataDirectory).Dispose();
+        }
+    }
+
     /// <summary>Creates the data directory first, for its lock: it blocks a second restore and the start of the node.</summary>
     private static RestoreReport CreateAndReplace(
         NodeSettings settings,

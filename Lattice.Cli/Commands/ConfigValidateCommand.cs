@@ -33,6 +33,7 @@ internal static class ConfigValidateCommand
                 [
                     .. BootstrapSettings.Conflicts(loaded.Settings, layout),
                     .. SecurityFileCheck.Errors(loaded.Settings.Security),
+                    .. loaded.Settings.Archive.KeyErrors(),
                     .. UnreadableByService(shell, path, loaded.Settings),
                 ];
                 if (unusable.Length > 0)
@@ -44,7 +45,7 @@ internal static class ConfigValidateCommand
 
                 IEnumerable<string> ineffective = layout is not null ? BootstrapSettings.Ineffective(loaded.Settings, layout) : [];
                 IEnumerable<string> files = SecurityFileCheck.Warnings(loaded.Settings.Security, DateTimeOffset.UtcNow);
-                foreach (string warning in loaded.Warnings.Concat(ineffective).Concat(files))
+                foreach (string warning in loaded.Warnings.Concat(ineffective).Concat(files).Concat(loaded.Settings.Archive.MissingFiles()))
                 {
                     await shell.Error.WriteLineAsync($"{path}: warning: {warning}");
                 }
@@ -61,7 +62,7 @@ internal static class ConfigValidateCommand
         Path.GetDirectoryName(Path.GetFullPath(path)) != Path.GetFullPath(shell.Paths.ConfigurationDirectory)
             ? []
             : ServiceUser
-                .Unreadable([path, .. SecurityFileCheck.Files(settings.Security).Select(f => f.Path)])
+                .Unreadable([path, .. SecurityFileCheck.Files(settings.Security).Select(f => f.Path), .. settings.Archive.Files])
                 .Select(file =>
                     $"the service's user '{ServiceUser.Name}' has no permission to read {file}. "
                     + $"Run: chgrp {ServiceUser.Name} {file} && chmod 640 {file}"

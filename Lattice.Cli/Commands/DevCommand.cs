@@ -4,7 +4,7 @@ using Lattice.Cli.Dev;
 
 namespace Lattice.Cli.Commands;
 
-/// <summary><c>lattice dev</c>: runs a local cluster. <c>--demo</c> demonstrates a failover.</summary>
+/// <summary><c>lattice dev</c>: runs a local cluster. <c>--demo</c> demonstrates a failover, <c>--demo-restore</c> the archive.</summary>
 internal static class DevCommand
 {
     private const int MaxNodes = 9;
@@ -28,16 +28,33 @@ internal static class DevCommand
         {
             Description = "Demonstrate a failover: start, write, kill the leader, read back, restart. Exit code 1 if anything went wrong",
         };
-        var command = new Command("dev", "Runs a local cluster as child processes until Ctrl-C.") { nodes, root, demo };
+        var restore = new Option<bool>("--demo-restore")
+        {
+            Description =
+                "Demonstrate the archive: write, delete by mistake, restore the second before. Exit code 1 if anything went wrong",
+        };
+        var command = new Command("dev", "Runs a local cluster as child processes until Ctrl-C.") { nodes, root, demo, restore };
+        command.Validators.Add(result =>
+        {
+            if (result.GetValue(demo) && result.GetValue(restore))
+            {
+                result.AddError("Give --demo or --demo-restore, not both.");
+            }
+        });
         command.SetAction(
             async (parsed, cancellation) =>
             {
-                bool tour = parsed.GetValue(demo);
-                await using DevCluster cluster = DevCluster.Create(parsed.GetValue(root), parsed.GetValue(nodes), usualPorts: !tour);
+                (bool failsOver, bool restores) = (parsed.GetValue(demo), parsed.GetValue(restore));
+                await using DevCluster cluster = DevCluster.Create(
+                    parsed.GetValue(root),
+                    parsed.GetValue(nodes),
+                    usualPorts: !failsOver && !restores,
+                    restores ? RestoreDemo.CreateArchive : null
+                );
                 return await (
-                    tour
-                        ? new FailoverDemo(cluster, shell.Out).RunAsync(cancellation)
-                        : new DevRunner(cluster, shell, DevRuntimeFile.OfUser()).RunAsync(cancellation)
+                    failsOver ? new FailoverDemo(cluster, shell.Out).RunAsync(cancellation)
+                    : restores ? new RestoreDemo(cluster, shell).RunAsync(cancellation)
+                    : new DevRunner(cluster, shell, DevRuntimeFile.OfUser()).RunAsync(cancellation)
                 );
             }
         );

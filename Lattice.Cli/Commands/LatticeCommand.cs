@@ -33,6 +33,7 @@ internal static class LatticeCommand
             AdminCommand.Create(shell),
             TokenCommand.Create(shell),
             BackupCommand.Create(shell),
+            ArchiveCommand.Create(shell),
             RestoreCommand.Create(shell),
             DevCommand.Create(shell),
             BenchmarkCommand.Create(shell),

@@ -1,3 +1,4 @@
+using Lattice.Cli.Archives;
 using Lattice.Cli.Output;
 
 namespace Lattice.Cli.Commands;
@@ -5,6 +6,12 @@ namespace Lattice.Cli.Commands;
 /// <summary>JSON output with the number of records that a command counted, deleted or restored. Documented in <c>docs/cli.md</c>.</summary>
 internal sealed record PrefixReport(string? Prefix, string? PrefixBase64, long Records)
 {
+    /// <summary>What a restore found before it wrote.</summary>
+    public PrefixDifference? Difference { get; init; }
+
+    /// <summary>The state from which it restored; null for a backup.</summary>
+    public ReplayReport? Archive { get; init; }
+
     /// <summary>The prefix is text if it is UTF-8, else base64.</summary>
     public static PrefixReport Of(ReadOnlySpan<byte> prefix, long records)
     {

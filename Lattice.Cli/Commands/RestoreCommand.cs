@@ -1,19 +1,21 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
+using Lattice.Cli.Archives;
 using Lattice.Cli.Backup;
 using Lattice.Cli.Cluster;
 using Lattice.Silo.Configuration;
 
 namespace Lattice.Cli.Commands;
 
-/// <summary><c>lattice restore N FILE</c>: on the machine of a stopped node, replaces its data by a backup.</summary>
+/// <summary><c>lattice restore N</c>: on the machine of a stopped node, replaces its data by a backup or an archived moment.</summary>
 internal static class RestoreCommand
 {
     public static Command Create(Shell shell)
     {
         Argument<int> node = CommonOptions.Node<int>("Id of the node, which must be stopped");
-        var file = new Argument<string>("FILE") { Description = "Backup to restore" };
+        var file = new Argument<string?>("FILE") { Description = "Backup to restore", Arity = ArgumentArity.ZeroOrOne };
+        var archive = new ArchiveArguments();
         var force = new Option<bool>("--force")
         {
             Description = "Also accept the backup of another node, or of an earlier cluster with this name",
@@ -26,7 +28,7 @@ internal static class RestoreCommand
         Option<bool> json = CommonOptions.Json();
         var command = new Command(
             "restore",
-            "Replaces the data of a stopped node on this machine by a backup. Keeps the former data in another folder."
+            "Replaces the data of a stopped node on this machine by a backup, or by a moment of the archive. Keeps the former data."
         )
         {
             node,
@@ -35,23 +37,53 @@ internal static class RestoreCommand
             newMembers,
             config,
             json,
+            archive.At,
             RestorePrefixCommand.Create(shell),
         };
-        command.SetAction(parsed =>
-            Run(
-                shell,
-                parsed.GetValue(node),
-                parsed.GetRequiredValue(file),
-                (parsed.GetValue(config), new RestoreOptions(parsed.GetValue(force), parsed.GetValue(newMembers)), parsed.GetValue(json))
-            )
+        Array.ForEach(archive.All, command.Add);
+        archive.RequireOneSource(command, file);
+        command.SetAction(
+            async (parsed, cancellation) =>
+            {
+                NodeSettings settings = LocalNode.Load(shell, parsed.GetValue(node), parsed.GetValue(config));
+                var options = new RestoreOptions(parsed.GetValue(force), parsed.GetValue(newMembers));
+                if (parsed.GetValue(file) is { } path)
+                {
+                    RestoreReport report = NodeRestore.Run(settings, Path.GetFullPath(path), options, TimeProvider.System.GetUtcNow());
+                    return Print(shell, settings, report, (options, parsed.GetValue(json)));
+                }
+
+                NodeRestore.ThrowIfRunning(settings);
+                string beside = Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(settings.Storage.DataDirectory))!;
+                using OpenArchive source = archive.Open(shell, parsed, settings, beside, cancellation);
+                string exported = Path.Combine(source.Scratch, "moment.tar.gz");
+                ReplayReport replay = await source.ExportAsync(parsed.GetValue(archive.At)!.Value, exported);
+                cancellation.ThrowIfCancellationRequested();
+                RestoreReport restored = NodeRestore.Run(settings, exported, options, TimeProvider.System.GetUtcNow());
+                return Print(shell, settings, restored with { File = source.Address }, (options, parsed.GetValue(json)), replay);
+            }
         );
         return command;
     }
 
-    private static int Run(Shell shell, int node, string archive, (string? Config, RestoreOptions Restore, bool Json) options)
+    private static int Print(
+        Shell shell,
+        NodeSettings settings,
+        RestoreReport report,
+        (RestoreOptions Restore, bool Json) options,
+        ReplayReport? replay = null
+    )
     {
-        NodeSettings settings = LocalNode.Load(shell, node, options.Config);
-        RestoreReport report = NodeRestore.Run(settings, Path.GetFullPath(archive), options.Restore, TimeProvider.System.GetUtcNow());
+        int node = settings.Node;
+        if (replay is not null)
+        {
+            (options.Json ? shell.Error : shell.Out).WriteLine(replay.Describe());
+            if (settings.Security.TokensFile.Length > 0)
+            {
+                shell.Error.WriteLine("lattice: Tokens that were revoked after that moment are valid again. Revoke them once more.");
+            }
+        }
+
         foreach (string notice in report.Backup.Notices)
         {
             shell.Error.WriteLine($"lattice: {notice}");
@@ -72,9 +104,17 @@ internal static class RestoreCommand
         {
             shell.Out.WriteLine(restored);
             shell.Out.WriteLine(
-                $"Members of the restored cluster: {Names(report.Members)}. Restore each from this backup with --new-members and the "
-                    + "same peers, then start all of them. No node with data of the former cluster may run."
+                $"Members of the restored cluster: {Names(report.Members)}. Restore each from this "
+                    + $"{(replay is null ? "backup" : "moment")} with --new-members and the same peers, "
+                    + "then start all of them. No node with data of the former cluster may run."
             );
+        }
+        else if (replay is not null)
+        {
+            shell.Out.WriteLine(
+                $"{restored} Restore all nodes with the same --at before you start one: a node with later data would take the others along."
+            );
+            PrintMembers(shell, settings, report.Members);
         }
         else
         {

@@ -1,89 +1,96 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
+using Lattice.Archive.Replay;
+using Lattice.Cli.Archives;
 using Lattice.Cli.Backup;
-using Lattice.Cli.Import;
 using Lattice.Cli.Operations;
 using Lattice.Cli.Output;
-using Lattice.Client;
 using Lattice.Grains;
-using Lattice.Grains.Requests;
-using Command = System.CommandLine.Command;
 
 namespace Lattice.Cli.Commands;
 
-/// <summary><c>lattice restore prefix PREFIX FILE</c>: writes selected records of a backup into a running cluster.</summary>
+/// <summary><c>lattice restore prefix PREFIX</c>: writes selected records of a backup or of the archive into a running cluster.</summary>
 internal static class RestorePrefixCommand
 {
     public static Command Create(Shell shell)
     {
         var prefix = new Argument<string>("PREFIX") { Description = "Prefix of the keys to restore" };
-        var file = new Argument<string>("FILE") { Description = "Backup of the cluster or of a node" };
+        var file = new Argument<string?>("FILE") { Description = "Backup of the cluster or of a node", Arity = ArgumentArity.ZeroOrOne };
         var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation" };
-        return DataCommand.Create(
+        var dryRun = new Option<bool>("--dry-run") { Description = "Only count the differences" };
+        var archive = new ArchiveArguments();
+        Command command = DataCommand.Create(
             shell,
             "prefix",
-            "Writes the records with a prefix from a backup into the running cluster.",
-            [prefix, file, yes],
+            "Writes the records with a prefix from a backup, or from a moment of the archive, into the running cluster.",
+            [prefix, file, yes, dryRun, archive.At, .. archive.All],
             async (call, cancellation) =>
             {
                 byte[] wanted = call.Key(call.Parsed.GetRequiredValue(prefix));
-                using var backup = new BackupRecords(Path.GetFullPath(call.Parsed.GetRequiredValue(file)), shell.Error);
-                string which = $"whose keys begin with '{ByteText.Escape(wanted)}'";
-                string warning = string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"This resets the records {which} to their values in '{backup.Manifest.Cluster}' at "
-                        + $"{backup.Manifest.TakenAt:yyyy-MM-dd HH:mm:ss} UTC. Later changes to them are lost. "
-                        + $"Records that are not in the backup stay."
+                var run = new Run(call, wanted, call.Parsed.GetValue(dryRun), call.Parsed.GetValue(yes));
+                if (call.Parsed.GetValue(file) is { } path)
+                {
+                    using var backup = new BackupRecords(Path.GetFullPath(path), shell.Error);
+                    var records = new PrefixRestore(call.Client, wanted, now => backup.Read(wanted, now));
+                    return await run.RestoreAsync(records, backup.Manifest.Cluster, backup.Manifest.TakenAt, replay: null, cancellation);
+                }
+
+                using OpenArchive source = archive.Open(shell, call.Parsed, settings: null, scratch: null, cancellation);
+                using RestoredState state = await source.RestoreAsync(call.Parsed.GetValue(archive.At)!.Value);
+                var replay = ReplayReport.Of(state);
+                await shell.Error.WriteLineAsync(replay.Describe());
+                return await run.RestoreAsync(
+                    PrefixRestore.Of(call.Client, wanted, state),
+                    replay.Cluster,
+                    replay.Reached,
+                    replay,
+                    cancellation
                 );
-                OperationConfirmation.Require(
-                    shell,
-                    new OperationPlan { Warning = warning, Confirmation = "yes" },
-                    call.Parsed.GetValue(yes)
-                );
-                long restored = await RestoreAsync(call.Client, backup, wanted, cancellation);
-                await (
-                    call.Json
-                        ? shell.Out.WriteLineAsync(JsonSerializer.Serialize(PrefixReport.Of(wanted, restored), CliJson.Lines.PrefixReport))
-                    : restored > 0
-                        ? shell.Out.WriteLineAsync(
-                            string.Create(CultureInfo.InvariantCulture, $"restored {restored} {(restored == 1 ? "record" : "records")}")
-                        )
-                    : shell.Error.WriteLineAsync($"lattice: The backup has no records {which}; nothing was changed.")
-                );
-                return restored > 0 ? ExitCodes.Success : ExitCodes.Negative;
             }
         );
+        archive.RequireOneSource(command, file);
+        return command;
     }
 
-    private static async Task<long> RestoreAsync(LatticeClient client, BackupRecords backup, byte[] prefix, CancellationToken cancellation)
+    private sealed record Run(DataInvocation Call, byte[] Prefix, bool IsDry, bool IsAgreed)
     {
-        var writer = new RecordWriter(record => client.PutAsync(record.Key, record.Value, record.TimeToLive, CancellationToken.None));
-        try
+        /// <summary>A backup has no <paramref name="replay"/>.</summary>
+        public async Task<int> RestoreAsync(
+            PrefixRestore records,
+            string cluster,
+            DateTimeOffset at,
+            ReplayReport? replay,
+            CancellationToken cancellation
+        )
         {
-            DateTimeOffset now = TimeProvider.System.GetUtcNow();
-            foreach (ScannedRecord record in backup.Read(prefix, now))
+            string source = replay is null ? "backup" : "archive";
+            string which = $"whose keys begin with '{ByteText.Escape(Prefix)}'";
+            PrefixDifference? difference = IsDry || replay is not null ? await records.CompareAsync(cancellation) : null;
+            long restored = 0;
+            if (!IsDry && difference is not { Missing: 0, Changed: 0 })
             {
-                cancellation.ThrowIfCancellationRequested();
-                await writer.AddAsync(
-                    new ImportRecord(0, record.Key.ToArray(), record.Record.Value.ToArray(), record.Record.ExpiresAt - now)
+                string warning = string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{(difference is null ? "" : $"{difference.Describe()}.\n")}This resets the records {which} to their values in "
+                        + $"'{cluster}' at {at:yyyy-MM-dd HH:mm:ss} UTC. Later changes to them are lost. "
+                        + $"Records that are not in the {source} stay."
                 );
+                OperationConfirmation.Require(Call.Shell, new OperationPlan { Warning = warning, Confirmation = "yes" }, IsAgreed);
+                restored = await records.WriteAsync(skipsUnchanged: replay is not null, cancellation);
             }
 
-            await writer.FinishAsync();
-            return writer.Written;
-        }
-        catch (LatticeException e) when (e is not LatticeAccessException)
-        {
-            throw new CommandFailedException(
-                ExitCodes.Unavailable,
-                string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"{writer.Written} records or more were restored, then: {e.Message} Repeat the command. "
-                        + $"Records that are already restored are written again with the same value."
-                ),
-                e
+            bool hasRecords = restored > 0 || difference is not (null or { Missing: 0, Changed: 0, Unchanged: 0 });
+            PrefixReport report = PrefixReport.Of(Prefix, restored) with { Difference = difference, Archive = replay };
+            await (
+                Call.Json ? Call.Shell.Out.WriteLineAsync(JsonSerializer.Serialize(report, CliJson.Lines.PrefixReport))
+                : !hasRecords ? Call.Shell.Error.WriteLineAsync($"lattice: The {source} has no records {which}; nothing was changed.")
+                : restored == 0 ? Call.Shell.Out.WriteLineAsync($"{difference!.Describe()}; nothing was changed")
+                : Call.Shell.Out.WriteLineAsync(
+                    string.Create(CultureInfo.InvariantCulture, $"restored {restored} {(restored == 1 ? "record" : "records")}")
+                )
             );
+            return hasRecords ? ExitCodes.Success : ExitCodes.Negative;
         }
     }
 }

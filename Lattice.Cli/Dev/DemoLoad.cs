@@ -1,12 +1,15 @@
 using System.Diagnostics;
 using System.Text;
 using Lattice.Client;
+using Lattice.Grains.Requests;
 
 namespace Lattice.Cli.Dev;
 
 /// <summary>Concurrent writers that retry through the loss of a leader, and measure the longest delay.</summary>
 internal sealed class DemoLoad(LatticeClient client, int records, int writers)
 {
+    public const string Prefix = "demo/";
+
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(20);
 
     private int _next = -1;
@@ -19,7 +22,7 @@ internal sealed class DemoLoad(LatticeClient client, int records, int writers)
     /// <summary>The longest delay of a write after the leader was lost.</summary>
     public TimeSpan LongestWait => Stopwatch.GetElapsedTime(0, Volatile.Read(ref _longestWait));
 
-    public static byte[] Key(int i) => Encoding.UTF8.GetBytes($"demo/{i:0000}");
+    public static byte[] Key(int i) => Encoding.UTF8.GetBytes($"{Prefix}{i:0000}");
 
     public static byte[] Value(int i) => Encoding.UTF8.GetBytes($"record {i} {new string('x', 200)}");
 
@@ -29,6 +32,25 @@ internal sealed class DemoLoad(LatticeClient client, int records, int writers)
     /// <summary>Writes all records.</summary>
     public Task RunAsync(CancellationToken cancellation) =>
         Task.WhenAll(Enumerable.Range(0, writers).Select(_ => Task.Run(() => WriteAsync(cancellation), cancellation)));
+
+    /// <summary>Reads all records, and counts those that are missing or differ.</summary>
+    public async Task<int> CountMissingAsync(CancellationToken cancellation)
+    {
+        int missing = 0;
+        await Parallel.ForEachAsync(
+            Enumerable.Range(0, records),
+            new ParallelOptions { MaxDegreeOfParallelism = writers, CancellationToken = cancellation },
+            async (i, token) =>
+            {
+                LatticeRecord? record = await client.GetAsync(Key(i), cancellation: token);
+                if (record is null || !record.Value.Span.SequenceEqual(Value(i)))
+                {
+                    Interlocked.Increment(ref missing);
+                }
+            }
+        );
+        return missing;
+    }
 
     private async Task WriteAsync(CancellationToken cancellation)
     {
@@ -54,7 +76,7 @@ internal sealed class DemoLoad(LatticeClient client, int records, int writers)
         }
         catch (LatticeException)
         {
-            // A retry with the same value is idempotent. DemoTour bounds the total time.
+            // A retry with the same value is idempotent. The demo bounds the total time.
             return false;
         }
     }

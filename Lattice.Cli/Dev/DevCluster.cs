@@ -34,14 +34,15 @@ internal sealed class DevCluster : IAsyncDisposable
     /// <param name="root">The folder; null for a temporary one.</param>
     /// <param name="nodes">Number of nodes; null for those with a configuration file, else three.</param>
     /// <param name="usualPorts">Whether to use the default ports if they are free.</param>
-    public static DevCluster Create(string? root, int? nodes, bool usualPorts)
+    /// <param name="settings">Gets the folder of a new cluster, and returns further settings of its nodes.</param>
+    public static DevCluster Create(string? root, int? nodes, bool usualPorts, Func<string, Dictionary<string, object>>? settings = null)
     {
         string folder = root is null ? Directory.CreateTempSubdirectory("lattice-dev-").FullName : Path.GetFullPath(root);
         var paths = new LatticePaths(folder);
         List<int> present = Present(paths);
         if (present.Count == 0)
         {
-            present = Generate(paths, PortPlan.For(nodes ?? 3, usualPorts));
+            present = Generate(paths, PortPlan.For(nodes ?? 3, usualPorts), settings?.Invoke(folder) ?? []);
         }
         else if (nodes is { } wanted && wanted != present.Count)
         {
@@ -120,12 +121,12 @@ internal sealed class DevCluster : IAsyncDisposable
                     .Order(),
             ];
 
-    private static List<int> Generate(LatticePaths paths, PortPlan plan)
+    private static List<int> Generate(LatticePaths paths, PortPlan plan, Dictionary<string, object> further)
     {
         Directory.CreateDirectory(paths.ConfigurationDirectory);
         foreach (PeerSettings peer in plan.Peers)
         {
-            var values = new Dictionary<string, object>(StringComparer.Ordinal)
+            var values = new Dictionary<string, object>(further, StringComparer.Ordinal)
             {
                 ["metrics.address"] = plan.Metrics[peer.Id],
                 ["metrics.show_data"] = true,

@@ -1,70 +1,31 @@
-using System.Diagnostics;
 using System.Globalization;
 using Lattice.Cli.Cluster;
-using Lattice.Cli.Status;
 using Lattice.Client;
-using Lattice.Grains.Requests;
 using Lattice.Node.Status;
 
 namespace Lattice.Cli.Dev;
 
-/// <summary>
-/// Demonstrates how a local cluster behaves when its leader is killed during writes. Checks every statement that it prints.
-/// </summary>
-internal sealed class FailoverDemo(DevCluster cluster, TextWriter output)
+/// <summary>Demonstrates how a local cluster behaves when its leader is killed during writes.</summary>
+internal sealed class FailoverDemo(DevCluster cluster, TextWriter output) : Demo(cluster, output)
 {
     private const int Records = 1000;
     private const int KillAfter = 300;
     private const int Writers = 16;
     private const uint DataGroup = 1;
 
-    // On a busy machine, three nodes that are not compiled ahead of time need half a minute to start.
-    private static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(90);
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
-
-    private readonly long _began = Stopwatch.GetTimestamp();
-
-    /// <summary>Runs the demonstration.</summary>
-    /// <returns>0 if all checks passed, else 1.</returns>
-    public async Task<int> RunAsync(CancellationToken cancellation)
+    protected override async Task<string> TourAsync(DevClient watch, ClusterView view, CancellationToken cancellation)
     {
-        await using var watch = new DevClient(cluster.Location);
-        try
-        {
-            await TourAsync(watch, cancellation);
-            return ExitCodes.Success;
-        }
-        catch (Exception e)
-            when (!cancellation.IsCancellationRequested
-                && e is DemoFailedException or LatticeException or CommandFailedException or TimeoutException
-            )
-        {
-            Say($"FAILED: {e.Message}");
-            foreach (DevNode node in cluster.Nodes)
-            {
-                output.WriteLine($"--- end of the log of node {node.Id}\n{node.Tail()}");
-            }
-
-            return ExitCodes.Negative;
-        }
-    }
-
-    private async Task TourAsync(DevClient watch, CancellationToken cancellation)
-    {
-        Say($"Starting {cluster.Nodes.Count} nodes as separate processes in {cluster.Root}.");
-        cluster.StartAll();
-        ClusterView view = await WaitAsync(watch, v => v.Health == ClusterHealth.Healthy, "the cluster to be healthy", cancellation);
         Show(view);
 
-        ClusterConnection connection = await ClusterConnection.OpenAsync(cluster.Location, StepTimeout, cancellation);
+        ClusterConnection connection = await ClusterConnection.OpenAsync(Cluster.Location, StepTimeout, cancellation);
         await using (connection)
         {
             Say($"Writing {Records:N0} records with {Writers} writers; each is acknowledged when a majority has it on disk.");
-            DevNode victim = cluster.Nodes.Single(n => n.Id == DataLeader(view).Node);
+            DevNode victim = Cluster.Nodes.Single(n => n.Id == DataLeader(view).Node);
             await WriteThroughLossAsync(connection.Client, victim, cancellation);
 
             Say("Reading everything back.");
-            int missing = await CountMissingAsync(connection.Client, cancellation);
+            int missing = await new DemoLoad(connection.Client, Records, Writers).CountMissingAsync(cancellation);
             if (missing > 0)
             {
                 throw new DemoFailedException($"{missing} of {Records} acknowledged records are missing or differ.");
@@ -86,15 +47,7 @@ internal sealed class FailoverDemo(DevCluster cluster, TextWriter output)
             await RestartAsync(watch, victim, cancellation);
         }
 
-        Say("Stopping all nodes.");
-        await watch.DisposeAsync();
-        await cluster.StopAllAsync();
-        if (cluster.Nodes.FirstOrDefault(n => n.ExitCode is not 0) is { } failed)
-        {
-            throw new DemoFailedException($"Node {failed.Id} ended with exit code {failed.ExitCode} instead of 0.");
-        }
-
-        Say("Done: no acknowledged write was lost.");
+        return "no acknowledged write was lost.";
     }
 
     /// <summary>The leader of the first data group, and its term.</summary>
@@ -126,24 +79,6 @@ internal sealed class FailoverDemo(DevCluster cluster, TextWriter output)
         );
     }
 
-    private static async Task<int> CountMissingAsync(LatticeClient client, CancellationToken cancellation)
-    {
-        int missing = 0;
-        await Parallel.ForEachAsync(
-            Enumerable.Range(0, Records),
-            new ParallelOptions { MaxDegreeOfParallelism = Writers, CancellationToken = cancellation },
-            async (i, token) =>
-            {
-                LatticeRecord? record = await client.GetAsync(DemoLoad.Key(i), cancellation: token);
-                if (record is null || !record.Value.Span.SequenceEqual(DemoLoad.Value(i)))
-                {
-                    Interlocked.Increment(ref missing);
-                }
-            }
-        );
-        return missing;
-    }
-
     private async Task RestartAsync(DevClient watch, DevNode victim, CancellationToken cancellation)
     {
         Say($"Starting node {victim.Id} again.");
@@ -171,47 +106,4 @@ internal sealed class FailoverDemo(DevCluster cluster, TextWriter output)
         Say($"Node {victim.Id} has caught up.");
         Show(view);
     }
-
-    private static async Task<ClusterView> WaitAsync(
-        DevClient watch,
-        Func<ClusterView, bool> condition,
-        string what,
-        CancellationToken cancellation
-    )
-    {
-        long start = Stopwatch.GetTimestamp();
-        while (true)
-        {
-            ClusterView view = await watch.AskAsync(cancellation);
-            if (condition(view))
-            {
-                return view;
-            }
-
-            if (Stopwatch.GetElapsedTime(start) > StepTimeout)
-            {
-                throw new DemoFailedException(
-                    $"Waited {StepTimeout.TotalSeconds:0} s for {what}. The present status:\n{StatusText.Render(view)}"
-                );
-            }
-
-            await Task.Delay(PollInterval, cancellation);
-        }
-    }
-
-    private void Show(ClusterView view)
-    {
-        foreach (string line in StatusText.Render(view).TrimEnd().Split('\n'))
-        {
-            output.WriteLine($"           {line}");
-        }
-    }
-
-    private void Say(string text) =>
-        output.WriteLine(
-            string.Create(CultureInfo.InvariantCulture, $"[{Stopwatch.GetElapsedTime(_began).TotalSeconds, 6:0.00} s] {text}")
-        );
 }
-
-/// <summary>A check of the demonstration failed.</summary>
-internal sealed class DemoFailedException(string message) : Exception(message);

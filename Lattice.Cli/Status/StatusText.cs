@@ -63,7 +63,7 @@ internal static class StatusText
             text.Append("Problem: ").Append(problem.ReplaceLineEndings(" ").Replace(". ", ".\n  ", StringComparison.Ordinal)).Append('\n');
         }
 
-        text.Append(PlacementText.Of(view.Placement));
+        text.Append(PlacementText.Of(view.Placement)).Append(ArchiveText.Of(view.Archive));
         return text.Append("Verification: ").Append(VerificationText.Of(view)).Append('\n').Append(CredentialText.Of(view)).ToString();
     }
 

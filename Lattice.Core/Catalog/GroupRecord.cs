@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Lattice.Core.Consensus;
 
 namespace Lattice.Core.Catalog;
 
@@ -7,6 +8,9 @@ namespace Lattice.Core.Catalog;
 /// <param name="Founders">Initial members by node id, each with its incarnation; 0: none accepted yet.</param>
 public sealed record GroupRecord(uint Id, ImmutableSortedDictionary<int, ulong> Founders)
 {
+    /// <summary>Where the first configuration of a data group stands.</summary>
+    public static LogPosition FirstEntry { get; } = new(1, 1);
+
     /// <summary>
     /// The placement: nodes that are to store the group, with the preferred leader first. The group's leader changes the members to
     /// these nodes. Empty: every node stores the group.

@@ -149,6 +149,15 @@ public sealed record SystemCatalog
     /// <param name="chosen">Node that an operator chose to lead all groups; 0: none.</param>
     public int PreferredLeaderOf(uint group, int chosen) => IsOn(group, chosen) ? chosen : NodesOf(group)[0];
 
+    /// <summary>The configuration with which a group begins.</summary>
+    public Configuration FirstMembersOf(GroupRecord group) =>
+        new()
+        {
+            ClusterId = ClusterId,
+            Voters = [.. group.Founders.Keys],
+            Incarnations = group.Founders,
+        };
+
     /// <summary>Changes the placement of a group.</summary>
     public SystemCatalog Place(uint group, ImmutableArray<int> nodes) => With(Groups[(int)group - 1] with { Nodes = nodes });
 

@@ -51,6 +51,7 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
         Trace.Record(TraceKind.Boot, TraceEvent.NodeLevel, first: Identity.Incarnation, second: (ulong)wal.Recovery.Entries);
         Space = new DiskSpace(devices.Disk, options.DataDirectory, options.ReserveBytes);
         Space.Look();
+        Hold = new LogHold(options.MaxHeldLogBytes, wal, Space);
         Checkpoints = new StateCheckpoints(this, options, _engine);
         _bootstrap = new CatalogBootstrap(options);
         _levels = new FeatureLevelController(options, devices.Time);
@@ -79,6 +80,8 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
     public WriteAheadLog Log { get; }
 
     public StateCheckpoints Checkpoints { get; }
+
+    public LogHold Hold { get; }
 
     public LogStall Stall { get; }
 

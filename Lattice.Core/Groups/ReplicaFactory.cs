@@ -27,9 +27,6 @@ internal sealed class ReplicaFactory(
     ClusterWallClock wallClock
 )
 {
-    /// <summary>Where the first configuration of a data group stands.</summary>
-    private static readonly LogPosition First = new(1, 1);
-
     /// <summary>Records in memory, shared by all groups.</summary>
     public RecordCache Cache { get; } = new(options.CacheSize);
 
@@ -58,7 +55,7 @@ internal sealed class ReplicaFactory(
             var state = new StateMachine(engine, record.Id, catalog.Limits, Cache, slot => catalog.FirstGroupOf(slot) == record.Id);
             if (isFirstMember && state.Applied.Index == 0)
             {
-                state.Bootstrap(FirstConfiguration(catalog, record), First);
+                state.Bootstrap(catalog.FirstMembersOf(record), GroupRecord.FirstEntry);
             }
 
             // An earlier attempt may have written the state, and failed to flush it.
@@ -82,16 +79,8 @@ internal sealed class ReplicaFactory(
 
     /// <summary>Whether a new group should be led by this node: it campaigns at once, without an election timeout.</summary>
     public bool LeadsFirst(Replica replica, IReplicaContext context) =>
-        replica.Loop.State.Applied == First
+        replica.Loop.State.Applied == GroupRecord.FirstEntry
         && LeaderBalancer.Preferred(replica.Group, replica.Loop.State.Configuration, context) == options.Node;
-
-    private static Configuration FirstConfiguration(SystemCatalog catalog, GroupRecord record) =>
-        new()
-        {
-            ClusterId = catalog.ClusterId,
-            Voters = [.. record.Founders.Keys],
-            Incarnations = record.Founders,
-        };
 
     private void Check(StateMachine state)
     {

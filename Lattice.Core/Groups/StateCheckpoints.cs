@@ -33,6 +33,7 @@ internal sealed class StateCheckpoints(NodeCore core, NodeCoreOptions options, B
         {
             ulong keep = pinning.Contains(replica.Group) ? 0 : (ulong)options.SnapshotInterval;
             ulong upTo = Math.Min(status.Applied.Index, status.LastIndex > keep ? status.LastIndex - keep : 0);
+            upTo = core.Hold.Limit(replica.Group, upTo);
             if (upTo >= status.FirstIndex)
             {
                 replica.Do(r => r.Compact(keepForMembers ? r.CompactionLimit(upTo) : upTo));

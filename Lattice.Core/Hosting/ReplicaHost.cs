@@ -112,6 +112,15 @@ public sealed class ReplicaHost : IAsyncDisposable
         set => _core.Layer = value;
     }
 
+    /// <inheritdoc cref="LogHold.Archived"/>
+    public IReadOnlyDictionary<uint, ulong> Archived
+    {
+        set => _core.Hold.Archived = value;
+    }
+
+    /// <summary>Milliseconds since 1970 by the clocks of most nodes.</summary>
+    public ulong CalendarMs => _core.CalendarMs(_core.Records.Members.Voters);
+
     public IDisk Disk { get; }
 
     public Random Random { get; }

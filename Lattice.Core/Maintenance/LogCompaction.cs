@@ -116,7 +116,8 @@ internal sealed class LogCompaction(NodeCore core, BallastFile ballast, TimeProv
         GroupLog log = replica.Log;
         ulong first = log.FirstIndex;
         bool isIdle = log.LastSegment is { } segment && segment + FilesOfTheBusy <= core.Log.NewestSegment;
-        replica.Compact(Math.Min(durable, isIdle ? log.LastIndex : log.LastIndex - Math.Min(keep, log.LastIndex)));
+        ulong upTo = Math.Min(durable, isIdle ? log.LastIndex : log.LastIndex - Math.Min(keep, log.LastIndex));
+        replica.Compact(core.Hold.Limit(replica.Group, upTo));
         return new CompactedGroup(replica.Group, log.FirstIndex - first, (ulong)log.Count);
     }
 

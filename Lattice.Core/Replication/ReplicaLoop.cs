@@ -121,6 +121,9 @@ internal sealed class ReplicaLoop : IDisposable
     /// <summary>The comparison with other replicas; null: it is switched off.</summary>
     public DigestExchange? Exchange => _applier.Exchange;
 
+    /// <inheritdoc cref="EntryApplier.ComparedIndex"/>
+    public ulong ComparedIndex => _applier.ComparedIndex;
+
     /// <summary>Recent effects of entries; null: nothing is compared.</summary>
     public RecentWrites? RecentWrites => _applier.RecentWrites;
 

@@ -50,6 +50,9 @@ public sealed record NodeCoreOptions
     /// <summary>Snapshot files to retain (<c>keep_snapshots</c>).</summary>
     public int KeepSnapshots { get; init; } = 5;
 
+    /// <summary>Size up to which the log keeps the entries that the archive lacks; 0: there is no archive.</summary>
+    public long MaxHeldLogBytes { get; init; }
+
     /// <summary>Free bytes that the data directory's volume needs for the node to accept writes (<c>reserve_mb</c>); 0: none.</summary>
     public long ReserveBytes { get; init; }
 

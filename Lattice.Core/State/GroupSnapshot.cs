@@ -42,6 +42,10 @@ public sealed class GroupSnapshot : IDisposable
     internal IStateCursor Rows() =>
         RecordRows.Cursor(_view, StateKeys.Prefix(Group, _epoch, RowKind.Record), StateKeys.Prefix(Group, _epoch, RowKind.Expiry));
 
+    /// <summary>A cursor over the records from a key on.</summary>
+    internal IStateCursor RecordsFrom(ReadOnlySpan<byte> key) =>
+        RecordRows.Cursor(_view, new StateKeys(Group, _epoch).Record(key).ToArray(), StateKeys.Prefix(Group, _epoch, RowKind.Session));
+
     /// <summary>Verifies the metadata rows, which are otherwise only read when the node starts.</summary>
     /// <exception cref="StateDivergenceException">A row is damaged.</exception>
     internal void CheckMeta()

@@ -39,10 +39,13 @@ internal sealed class BackupStream : IAsyncDisposable
     /// <summary>Whether the client has disconnected.</summary>
     public bool IsAbandoned { get; private set; }
 
+    /// <summary>Starts the <see cref="Timeout"/> again.</summary>
+    public void KeepOpen() => _idle.Change(Timeout, System.Threading.Timeout.InfiniteTimeSpan);
+
     /// <summary>Reads a part: the next one, or the previous one again if its response was lost.</summary>
     public async ValueTask<BackupPart> ReadAsync(long number)
     {
-        _idle.Change(Timeout, System.Threading.Timeout.InfiniteTimeSpan);
+        KeepOpen();
         await _turn.WaitAsync();
         try
         {

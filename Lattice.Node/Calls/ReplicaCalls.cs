@@ -2,6 +2,7 @@ using Lattice.Core.Divergences;
 using Lattice.Core.Hosting;
 using Lattice.Core.Maintenance;
 using Lattice.Core.Reports;
+using Lattice.Node.Archiving;
 using Lattice.Node.Backup;
 using Lattice.Node.Hosting;
 using Lattice.Node.Peers;
@@ -26,6 +27,7 @@ internal sealed class ReplicaCalls(
     NodeTraceSource trace,
     NodeLoadSource load,
     BackupService backups,
+    ArchiveSource archive,
     SampleSource samples,
     HaltNotices halts,
     IEtcdHost etcd,
@@ -122,6 +124,12 @@ internal sealed class ReplicaCalls(
     public ValueTask<BackupPart> BackupRead(Guid id, long number) => backups.ReadAsync(id, number);
 
     public ValueTask BackupClose(Guid id, bool isWhole) => backups.CloseAsync(id, isWhole);
+
+    public ValueTask<ReadOnlyMemory<byte>> ArchiveLogs(ReadOnlyMemory<byte> request) => archive.ReadLogsAsync(request);
+
+    public ValueTask<BackupTicket> ArchiveOpen(ulong id) => archive.OpenSnapshotAsync(id);
+
+    public ValueTask<BackupPart> ArchivePart(ulong id, long number) => archive.ReadSnapshotAsync(id, number);
 
     public ValueTask Shutdown()
     {

@@ -45,6 +45,9 @@ internal sealed record NodeInfo
     /// <summary>Address of the node's web page, host:port; empty if it has none.</summary>
     public string PageAddress { get; init; } = "";
 
+    /// <summary>Null: the node's configuration names no archive.</summary>
+    public ArchivePolicy? Archive { get; init; }
+
     /// <summary>Start time of the process.</summary>
     public required DateTimeOffset StartedAt { get; init; }
 

@@ -81,6 +81,9 @@ internal sealed record ClusterView
     /// <summary>What needs an operator, each with its remedy.</summary>
     public IReadOnlyList<string> Problems { get; init; } = [];
 
+    /// <summary>Null: the cluster has no archive.</summary>
+    public ArchiveReport? Archive { get; init; }
+
     /// <summary>Number of groups that hold data.</summary>
     public int DataGroups { get; init; }
 
@@ -209,6 +212,7 @@ internal sealed record ClusterView
             GroupsPartlySeen = [.. groups.Where(g => g.IsPartlySeen).Select(g => g.Group)],
             Nodes = nodes,
             Problems = problems,
+            Archive = ArchiveReport.Of(informed, clockMs),
             DataGroups = data.Count,
             Placement = status.Placement is { } placement ? PlacementReport.Of(placement, groups) : null,
         };

@@ -14,6 +14,7 @@ internal sealed class NodeStatusSource(
     MemberDirectory members,
     PeerLinks links,
     NodeProblems problems,
+    ArchiveState archive,
     VerifierReports verifiers,
     INodeCredentials credentials,
     PeerDirectory peers,
@@ -51,6 +52,8 @@ internal sealed class NodeStatusSource(
             TokensFingerprint = credentials.TokensFingerprint,
             MembershipFailure = peers.Database?.Failure ?? "",
             Problems = problems.Find(status).ToArray(),
+            ArchivedUntilMs = archive.ForStatus,
+            ArchiveFailure = archive.Failure,
         };
     }
 

@@ -23,6 +23,8 @@ internal sealed record StatusReport
 
     public IReadOnlyList<string> Problems { get; init; } = [];
 
+    public ArchiveReport? Archive { get; init; }
+
     /// <summary>Creates the report for all nodes or for one of them.</summary>
     public static StatusReport Of(ClusterView view, int? onlyNode = null) =>
         new()
@@ -46,6 +48,7 @@ internal sealed record StatusReport
             Verification = ComparisonReport.Of(view),
             Placement = view.Placement,
             Problems = view.Problems,
+            Archive = view.Archive,
             Nodes = [.. view.Nodes.Where(n => onlyNode is null || n.Status.Node == onlyNode).Select(NodeReport.Of)],
         };
 }

@@ -139,6 +139,14 @@ public sealed record NodeStatus
         get => field ?? [];
         init;
     }
+
+    /// <summary>The newest moment that the archive can restore, in Unix milliseconds. 0: unknown. Null: no archive.</summary>
+    [Id(100)]
+    public long? ArchivedUntilMs { get; init; }
+
+    /// <summary>What keeps this node from writing the archive, with the remedy; null if nothing does.</summary>
+    [Id(101)]
+    public string? ArchiveFailure { get; init; }
 }
 
 /// <summary>Status of a replica of a group.</summary>

@@ -133,6 +133,20 @@ internal interface IReplicaCalls
     [ResponseTimeout("00:00:05")]
     ValueTask BackupClose(Guid id, bool isWhole);
 
+    /// <summary>Returns the next entries of the groups that this node leads (<c>LogRequest</c>, <c>LogSlice</c>).</summary>
+    [Alias("archive-logs")]
+    [ResponseTimeout("00:00:05")]
+    ValueTask<ReadOnlyMemory<byte>> ArchiveLogs(ReadOnlyMemory<byte> request);
+
+    /// <summary>Takes a snapshot of those groups for the archive.</summary>
+    [Alias("archive-open")]
+    [ResponseTimeout("00:00:05")]
+    ValueTask<BackupTicket> ArchiveOpen(ulong id);
+
+    [Alias("archive-part")]
+    [ResponseTimeout("00:00:30")]
+    ValueTask<BackupPart> ArchivePart(ulong id, long number);
+
     /// <summary>Shuts the node down as SIGTERM does.</summary>
     [Alias("stop")]
     [ResponseTimeout("00:00:05")]

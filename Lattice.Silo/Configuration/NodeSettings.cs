@@ -47,6 +47,9 @@ public sealed record NodeSettings
     /// <summary><c>[security]</c></summary>
     public required SecuritySettings Security { get; init; }
 
+    /// <summary><c>[archive]</c></summary>
+    internal ArchiveSettings Archive { get; init; } = ArchiveSettings.Off;
+
     /// <summary><c>[etcd]</c></summary>
     internal EtcdSettings Etcd { get; init; } = EtcdSettings.Off;
 

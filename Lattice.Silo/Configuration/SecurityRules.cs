@@ -1,4 +1,5 @@
 using System.Net;
+using Lattice.Archive.Targets;
 
 namespace Lattice.Silo.Configuration;
 
@@ -55,6 +56,12 @@ internal static class SecurityRules
         {
             yield return $"cluster.peers.gateway: tokens and records cross the network to {settings.Self.Gateway} unencrypted. "
                 + "Set tls_certificate, tls_key and tls_ca in [security].";
+        }
+
+        if (TargetAddress.IsBucket(settings.Archive.Target) && settings.Archive.KeyFile.Length == 0)
+        {
+            yield return "archive.key_file: not set, so everyone who can read the bucket can read all records. Write the output of "
+                + "'openssl rand -base64 32' to a file, and name it here on all nodes.";
         }
 
         if (settings.Etcd.Address.Length > 0 && IsReachable(settings.Etcd.Address) && security.Tls is null)

@@ -76,6 +76,7 @@ internal static partial class SettingsRules
             Error("metrics.health_address", $"{settings.HealthAddress} is already in use; every address must be unique.");
         }
 
+        settings.Archive.Check(Error);
         settings.Etcd.Check(settings.Limits, others.Append(settings.HealthAddress), Error);
         if (settings.Consensus.ElectionTimeout < HeartbeatsPerElectionTimeout * settings.Consensus.Heartbeat)
         {

@@ -321,6 +321,7 @@ internal static class SettingsSchema
             "Transport security of the [metrics] endpoint. \"plain\": HTTP. \"tls\": HTTPS. \"mutual-tls\": HTTPS that "
                 + "requires a client certificate signed by tls_ca."
         ),
+        .. ArchiveSettings.Schema,
         .. EtcdSettings.Schema,
         new(
             "metrics",

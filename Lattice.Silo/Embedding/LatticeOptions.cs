@@ -80,6 +80,9 @@ public sealed class LatticeOptions
     /// <summary>Tokens, cluster secret and TLS.</summary>
     public SecurityOptions Security { get; } = new();
 
+    /// <summary>Continuous archive.</summary>
+    public ArchiveOptions Archive { get; } = new();
+
     /// <summary>Endpoint for etcd's clients.</summary>
     public EtcdOptions Etcd { get; } = new();
 }

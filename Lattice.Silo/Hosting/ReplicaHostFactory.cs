@@ -98,6 +98,7 @@ internal static class ReplicaHostFactory
                 SnapshotInterval = settings.Storage.SnapshotInterval,
                 KeepSnapshots = settings.Storage.KeepSnapshots,
                 ReserveBytes = settings.Storage.ReserveBytes,
+                MaxHeldLogBytes = settings.Archive.IsOn ? settings.Archive.MaxLogBytes : 0,
                 CheckStateAtBoot = settings.Verification.CheckStateAtBoot,
                 Log = new LogOptions
                 {

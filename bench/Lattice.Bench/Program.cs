@@ -9,6 +9,7 @@ return await new RootCommand("Measures Lattice, alone and in comparison with its
     RecipesCommand.Create(),
     EtcdWatchCommand.Create(),
     BackupCommand.Create(),
+    ArchiveCommand.Create(),
     WatchCommand.Create(),
     BalanceCommand.Create(),
     ScaleCommand.Create(),

@@ -114,6 +114,25 @@ groups:
           summary: "The last backup is {{ $value | humanizeDuration }} old"
           runbook_url: docs/operations/alerts.md#latticenobackup
 
+      # A node that is cut off knows only an older moment, so the newest of all counts.
+      - alert: LatticeArchiveBehind
+        expr: min(lattice_archive_age_seconds) > 300
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The newest moment in the archive is {{ $value | humanizeDuration }} old"
+          runbook_url: docs/operations/alerts.md#latticearchivebehind
+
+      - alert: LatticeArchiveUnverified
+        expr: min(lattice_archive_verification_age_seconds) > 2 * 86400
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The archive was not verified for two days"
+          runbook_url: docs/operations/alerts.md#latticearchiveunverified
+
       - alert: LatticeNeverBackedUp
         expr: absent(lattice_backup_last_success_timestamp_seconds) and on () (up{job="lattice"} == 1)
         for: 2h

@@ -34,7 +34,7 @@ public sealed class UsageTests : IDisposable
 
     [Theory]
     [InlineData("lattice backup verify <FILE>", "backup", "verify")]
-    [InlineData("lattice restore prefix <PREFIX> <FILE>", "restore", "prefix")]
+    [InlineData("lattice restore prefix <PREFIX> [<FILE>]", "restore", "prefix")]
     [InlineData("lattice backup <N> <FILE>", "backup")]
     public void Help_shows_the_arguments_of_the_command_only(string usage, params string[] command)
     {

@@ -12,7 +12,9 @@ public sealed class ArchitectureTests
     {
         ["Lattice.Protocol"] = [],
         ["Lattice.Core"] = ["Lattice.Protocol"],
-        ["Lattice.Node"] = ["Lattice.Core"],
+        ["Lattice.Archive"] = ["Lattice.Core"],
+        ["Lattice.Archive.Buckets"] = ["Lattice.Archive"],
+        ["Lattice.Node"] = ["Lattice.Archive"],
         ["Lattice.Protocol.Serializers"] = [],
         ["Lattice.Grains.Abstractions"] = ["Lattice.Protocol"],
         ["Lattice.Grains"] = ["Lattice.Node", "Lattice.Grains.Abstractions"],
@@ -21,7 +23,7 @@ public sealed class ArchitectureTests
         ["Lattice.Client.Core"] = ["Lattice.Protocol"],
         ["Lattice.Client"] = ["Lattice.Client.Core", "Lattice.Grains.Abstractions"],
         ["Lattice.Orleans"] = ["Lattice.Client"],
-        ["Lattice.Cli"] = ["Lattice.Silo", "Lattice.Client"],
+        ["Lattice.Cli"] = ["Lattice.Silo", "Lattice.Client", "Lattice.Archive.Buckets"],
         ["Lattice.Aspire.Client"] = ["Lattice.Client"],
         ["Lattice.Aspire.Hosting"] = [],
         ["Lattice.AspNetCore"] = ["Lattice.Client"],
@@ -35,7 +37,8 @@ public sealed class ArchitectureTests
         ["Lattice.Core"] =
             "Disk Threading Telemetry Upgrade Wire Consensus Tracing Divergences Log Storage Commands State Snapshots Verification "
             + "Reports Catalog Balancing Replication Startup Sharding Groups Maintenance Monitoring Hosting",
-        ["Lattice.Node"] = "Hosting Peers Telemetry Routing HomeGroups Verifiers Status Operations Backup Tokens Calls",
+        ["Lattice.Archive"] = "Targets Format Timelines Logs Replay",
+        ["Lattice.Node"] = "Hosting Peers Telemetry Routing HomeGroups Verifiers Status Operations Backup Archiving Tokens Calls",
         ["Lattice.Grains.Abstractions"] = "Access Connections",
         ["Lattice.Grains"] = "Placement",
         ["Lattice.Etcd"] = "Mvcc Snapshots Storage Keys Sequencing Services Transport",
@@ -45,7 +48,7 @@ public sealed class ArchitectureTests
         ["Lattice.Client.Core"] = "Gateways Groups Watches Recipes Coordination InMemory",
         ["Lattice.Client"] = "Compatibility",
         ["Lattice.Orleans"] = "Connections Membership Directories Streams Storage Reminders Transactions Hosting",
-        ["Lattice.Cli"] = "Output Cluster Configuration Operations Benchmark Import Status Dev Transactions Backup Commands",
+        ["Lattice.Cli"] = "Output Cluster Configuration Operations Benchmark Import Status Transactions Backup Archives Dev Commands",
     };
 
     private static readonly TimeSpan RegexTimeout = TimeSpan.FromSeconds(10);

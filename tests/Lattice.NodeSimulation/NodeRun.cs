@@ -1,5 +1,6 @@
 using Lattice.Node.Status;
 using Lattice.NodeSimulation.Applications;
+using Lattice.NodeSimulation.Archives;
 using Lattice.NodeSimulation.Checks;
 using Lattice.NodeSimulation.Nodes;
 using Lattice.NodeSimulation.Operators;
@@ -9,7 +10,7 @@ namespace Lattice.NodeSimulation;
 
 /// <summary>
 /// One cluster of whole nodes through two histories. In each, applications, operations, backups and faults overlap. Then the operator
-/// repairs the cluster, which must have lost nothing, and restores all nodes.
+/// repairs the cluster, which must have lost nothing, and restores all nodes. With odd seeds, the cluster has an archive.
 /// </summary>
 internal sealed class NodeRun
 {
@@ -34,7 +35,11 @@ internal sealed class NodeRun
         ClusterProfile profile = DrawProfile(_random.Fork());
         trace.Line(0, $"seed {options.Seed}: {profile}");
         _cluster = new SimulatedCluster(profile, new FormerFault(options.Break), clock, _random.Fork(), trace, new Coverage());
-        _silos = new Silos(_cluster, _random.Fork());
+        var ofArchive = new SeededRandom(~options.Seed);
+        _silos = new Silos(_cluster, _random.Fork())
+        {
+            Archive = options.Seed % 2 == 1 ? new SimulatedArchive(_cluster, profile.ClockSkew, ofArchive) : null,
+        };
         _bank = new Bank(_silos, _random.Fork());
         _console = new OperatorConsole(_silos, _random.Fork());
         _shelf = new BackupShelf(_cluster, _console.Client, _bank, _random.Fork());
@@ -98,11 +103,20 @@ internal sealed class NodeRun
 
     private void Disturb()
     {
+        SimulatedArchive? archive = _silos.Archive;
+        if (archive is not null)
+        {
+            _cluster.Await("a timeline of the archive", archive.BeginAsync);
+        }
+
         using var stop = new CancellationTokenSource();
         Task work = Task.WhenAll(
-            ((Func<CancellationToken, Task>[])[_bank.RunAsync, _console.RunAsync, _shelf.RunAsync]).Select(run =>
-                _cluster.Spawn(() => run(stop.Token))
+            (
+                (Func<CancellationToken, Task>?[])
+                    [_bank.RunAsync, _console.RunAsync, _shelf.RunAsync, archive is null ? null : archive.DisturbAsync]
             )
+                .OfType<Func<CancellationToken, Task>>()
+                .Select(run => _cluster.Spawn(() => run(stop.Token)))
         );
         CancellationToken stopped = stop.Token;
         _ = _cluster.Spawn(() => _faults.RunAsync(stopped));
@@ -110,7 +124,13 @@ internal sealed class NodeRun
         stop.Cancel();
         _faults.HealAll();
         _cluster.Await("the applications and the operator", () => work);
+        ulong endMs = (ulong)_cluster.Clock.GetUtcNow().ToUnixTimeMilliseconds();
         _cluster.Await("the repair", () => _repairs.RunAsync());
+        if (archive is not null)
+        {
+            _cluster.Await("the archive", async () => _shelf.All.AddRange(await archive.CheckAsync(_bank, endMs, _shelf.History)));
+        }
+
         Check([new Period(_bank.Acknowledged, _bank.Sent)], "After the faults");
     }
 

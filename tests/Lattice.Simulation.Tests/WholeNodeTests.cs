@@ -15,6 +15,9 @@ public sealed class WholeNodeTests
     private static readonly string[] Exercised =
     [
         "applications: etcd writes",
+        "archive: failed requests",
+        "archive: moments restored",
+        "archive: timelines after Restore",
         "backups: of the cluster",
         "checks: nodes became ready",
         "fault: a node is restored",

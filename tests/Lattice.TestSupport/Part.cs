@@ -24,6 +24,9 @@ public enum Part
     /// <summary>Backups and restores.</summary>
     Restore,
 
+    /// <summary>The continuous archive, in a directory, S3 and Azure, and restores from it.</summary>
+    Archive,
+
     /// <summary>Drills, tampered data and scrubs.</summary>
     Verification,
 

@@ -34,6 +34,17 @@ secrets:
 etcd:
   enabled: false
 
+# The continuous archive (docs/operations/archive.md). Credentials come from serviceAccountName or env.
+archive:
+  # s3://BUCKET/PREFIX or azblob://ACCOUNT/CONTAINER/PREFIX. Empty: no archive.
+  target: ""
+  # With archive.key of the access secret.
+  encrypted: true
+  keepDays: 14
+
+# An existing service account, for example one that has a role for the bucket. Empty: the default one.
+serviceAccountName: ""
+
 # Tables and keys of docs/configuration.md, for example: { cluster: { replicas: 3 }, telemetry: { log_level: debug } }
 settings: {}
 

@@ -56,6 +56,9 @@ internal sealed class TestCluster : IDisposable
     /// <summary>The folder that replaces <c>/</c>.</summary>
     public string Root { get; }
 
+    /// <summary>Further environment variables of the nodes and commands that start from now on.</summary>
+    public Dictionary<string, string> Variables { get; init; } = [];
+
     public IReadOnlyCollection<int> Nodes => _ports.Keys;
 
     public IEnumerable<string> Gateways => _ports.Values.Select(p => $"127.0.0.1:{p.Gateway}");
@@ -136,7 +139,7 @@ internal sealed class TestCluster : IDisposable
             former.Dispose();
         }
 
-        return _running[node] = new NodeProcess(node, ConfigurationOf(node), Root, binary);
+        return _running[node] = new NodeProcess(node, ConfigurationOf(node), Root, binary, Variables);
     }
 
     public void StartAll(string? binary = null)
@@ -169,6 +172,7 @@ internal sealed class TestCluster : IDisposable
     {
         var start = new ProcessStartInfo(binary, arguments);
         start.Environment["LATTICE_ROOT"] = Root;
+        Variables.ToList().ForEach(variable => start.Environment[variable.Key] = variable.Value);
         return ProcessResult.Of(start, input);
     }
 

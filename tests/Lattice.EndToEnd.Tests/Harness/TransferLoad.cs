@@ -19,6 +19,9 @@ internal sealed class TransferLoad
     /// <summary>The acknowledged writes; those of a key in order. A deletion has no value.</summary>
     public ConcurrentQueue<(string Key, ulong Revision, string? Value)> History { get; } = new();
 
+    /// <summary>The acknowledged transfers; those of a writer in order.</summary>
+    public ConcurrentQueue<(int Writer, DateTimeOffset Began, DateTimeOffset Acknowledged)> Times { get; } = new();
+
     public void WaitForMore(int writes)
     {
         int wanted = History.Count + writes;
@@ -36,6 +39,7 @@ internal sealed class TransferLoad
         (string from, string to, string note) = ($"{Prefix}from-{writer}", $"{Prefix}to-{writer}", $"{Prefix}note-{writer}");
         for (int i = 1; !_isStopped; i++)
         {
+            DateTimeOffset began = DateTimeOffset.UtcNow;
             CommandResult result = await client.ExecuteAsync(
                 new Command(
                     [],
@@ -48,6 +52,7 @@ internal sealed class TransferLoad
                     ]
                 )
             );
+            Times.Enqueue((writer, began, DateTimeOffset.UtcNow));
             History.Enqueue((from, result.Revision, $"{-i}"));
             History.Enqueue((to, result.Revision, $"{i}"));
             History.Enqueue((note, result.Revision, i % 2 == 0 ? null : "0"));

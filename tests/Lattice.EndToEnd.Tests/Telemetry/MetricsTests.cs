@@ -14,10 +14,12 @@ public sealed class MetricsTests(MeasuredCluster measured) : IClassFixture<Measu
         "application/openmetrics-text;version=1.0.0,application/openmetrics-text;version=0.0.1;q=0.75,"
         + "text/plain;version=0.0.4;q=0.5,*/*;q=0.1";
 
-    // Only secured clusters, and those with a membership database, have these metrics. Their own tests check them.
+    // Only clusters with security, an archive, etcd or a membership database have these metrics. Their own tests check them.
     private static readonly string[] OfOtherClusters =
     [
         "lattice_access_denied_total counter",
+        "lattice_archive_age_seconds gauge",
+        "lattice_archive_verification_age_seconds gauge",
         "lattice_credential_expiry_timestamp_seconds gauge",
         "lattice_etcd_quota_bytes gauge",
         "lattice_etcd_revision gauge",

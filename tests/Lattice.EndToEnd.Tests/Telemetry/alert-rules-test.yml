@@ -364,6 +364,35 @@ tests:
       - eval_time: 9m
         alertname: LatticeNoBackup
 
+  # Node 1 is cut off. Later, the target of the archive is away too, and the nightly verification fails.
+  - interval: 1m
+    input_series:
+      - series: 'lattice_archive_age_seconds{instance="n1", job="lattice"}'
+        values: '0+60x30'
+      - series: 'lattice_archive_age_seconds{instance="n2", job="lattice"}'
+        values: '5x10 60+60x19'
+      - series: 'lattice_archive_verification_age_seconds{instance="n2", job="lattice"}'
+        values: '172500+60x30'
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: LatticeArchiveBehind
+      - eval_time: 20m
+        alertname: LatticeArchiveBehind
+        exp_alerts:
+          - exp_labels: {severity: "warning"}
+            exp_annotations:
+              summary: 'The newest moment in the archive is 10m 0s old'
+              runbook_url: docs/operations/alerts.md#latticearchivebehind
+      - eval_time: 10m
+        alertname: LatticeArchiveUnverified
+      - eval_time: 20m
+        alertname: LatticeArchiveUnverified
+        exp_alerts:
+          - exp_labels: {severity: "warning"}
+            exp_annotations:
+              summary: 'The archive was not verified for two days'
+              runbook_url: docs/operations/alerts.md#latticearchiveunverified
+
   # There has never been a backup.
   - interval: 1m
     input_series:

@@ -18,12 +18,21 @@ internal sealed class Bank(Silos silos, SeededRandom random)
     private readonly SimulatedCluster _cluster = silos.Cluster;
     private readonly LatticeClient _client = ClientConnection.CreateClient(silos, random.Fork(), timeoutSeconds: 4);
     private readonly long _pauseMs = random.Pick([30, 150]);
+    private readonly List<(DateTimeOffset At, Period Then)> _history = [(default, new Period(Contents.None, Contents.None))];
     private int _transfers;
     private long _etcdRevision;
 
-    public Contents Acknowledged { get; private set; } = Contents.None;
+    public Contents Acknowledged
+    {
+        get => _history[^1].Then.Acknowledged;
+        private set => _history.Add((_cluster.Clock.GetUtcNow(), new Period(value, Sent)));
+    }
 
-    public Contents Sent { get; private set; } = Contents.None;
+    public Contents Sent
+    {
+        get => _history[^1].Then.Sent;
+        private set => _history.Add((_cluster.Clock.GetUtcNow(), new Period(Acknowledged, value)));
+    }
 
     public Task RunAsync(CancellationToken stop) =>
         Task.WhenAll(((Func<Task>[])[TransferAsync, TransferAsync, CountAsync, CountAsync]).Select(step => RepeatAsync(step, stop)));
@@ -39,6 +48,16 @@ internal sealed class Bank(Silos silos, SeededRandom random)
         Dictionary<string, string> records = await _cluster.RetryAsync(async () =>
             await _client.ScanAsync().ToDictionaryAsync(found => Encoding.UTF8.GetString(found.Key.Span), found => found.Record.Text)
         );
+        return new Contents([.. TransfersIn(records)], Number((await _cluster.RetryAsync(() => _client.Etcd.GetAsync(Counter)))?.Text));
+    }
+
+    /// <summary>Returns a period of the present history.</summary>
+    public Period PeriodOf(DateTimeOffset from, DateTimeOffset to) =>
+        new(_history.FindLast(step => step.At <= from).Then.Acknowledged, _history.FindLast(step => step.At <= to).Then.Sent);
+
+    /// <summary>Returns the transfers in all records, after a check that each is there as a whole.</summary>
+    public int[] TransfersIn(Dictionary<string, string> records)
+    {
         int[] transfers = [.. Enumerable.Range(1, _transfers).Where(number => records.ContainsKey(ReceiptOf(number)))];
         foreach (int account in Enumerable.Range(0, Accounts))
         {
@@ -51,13 +70,14 @@ internal sealed class Bank(Silos silos, SeededRandom random)
             }
         }
 
-        return new Contents([.. transfers], Number((await _cluster.RetryAsync(() => _client.Etcd.GetAsync(Counter)))?.Text));
+        return transfers;
     }
 
     /// <summary>Begins a new history after a restore.</summary>
     public void ContinueFrom(Contents contents)
     {
-        Acknowledged = Sent = contents;
+        _history.Clear();
+        _history.Add((default, new Period(contents, contents)));
 
         // A key space that had never been written begins again.
         _etcdRevision = contents.Count == 0 ? 0 : _etcdRevision;

@@ -1,5 +1,6 @@
 using Lattice.Core.Groups;
 using Lattice.Core.Startup;
+using Lattice.NodeSimulation.Archives;
 
 namespace Lattice.NodeSimulation.Nodes;
 
@@ -22,6 +23,9 @@ internal sealed class Silos
     }
 
     public SimulatedCluster Cluster { get; }
+
+    /// <summary>Null: the nodes have none.</summary>
+    public SimulatedArchive? Archive { get; init; }
 
     /// <summary>The processes that the membership lists. Some may have died.</summary>
     public SortedDictionary<int, SimulatedNode> Members { get; } = [];
@@ -107,7 +111,7 @@ internal sealed class Silos
 
     private NodeCore Open(NodeProcess process, NodeCoreOptions options, NodeDevices devices)
     {
-        var node = new SimulatedNode(this, process, options, devices);
+        var node = new SimulatedNode(this, process, options with { MaxHeldLogBytes = Archive is null ? 0 : 1L << 30 }, devices);
         _latest[node.Id] = node;
         process.Died += () => NoticeDeath(node.Id);
         return node.Host.Core;

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 
@@ -48,6 +49,12 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
         }
 
         Directory.CreateDirectory(Path.Combine(folder, "etc/lattice"));
+        if (setup.IsArchived)
+        {
+            Directory.CreateDirectory(Archive);
+            await File.WriteAllTextAsync(Archive + ".key", Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)), cancellation);
+        }
+
         for (int node = 1; node <= setup.Nodes; node++)
         {
             await File.WriteAllTextAsync(ConfigurationFile(node), Configuration(node), cancellation).ConfigureAwait(false);
@@ -58,6 +65,8 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
     }
 
     public LocalProcesses Processes => _processes;
+
+    private string Archive => Path.Combine(folder, "archive");
 
     public async Task<int> LeaderAsync(int silent, CancellationToken cancellation)
     {
@@ -136,6 +145,7 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
 
         text.AppendLine(ServesEtcd ? $"[etcd]\naddress = \"{EtcdAddress(node)}\"\nquota_mb = 8192" : "");
         text.AppendLine(setup.MemoryMb > 0 ? $"[performance]\nmemory_mb = {setup.MemoryMb}" : "");
+        text.AppendLine(setup.IsArchived ? $"[archive]\ntarget = '{Archive}'\nkey_file = '{Archive}.key'" : "");
         text.AppendLine("[storage]").AppendLine("sync_on_write = true");
         text.AppendLine("[verification]").AppendLine(CultureInfo.InvariantCulture, $"enabled = {(setup.Verify ? "true" : "false")}");
         return text.AppendLine("[metrics]")

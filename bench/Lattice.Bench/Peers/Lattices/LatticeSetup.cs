@@ -9,4 +9,7 @@ internal sealed record LatticeSetup(string Binary, int Shards, bool Verify, int 
 {
     /// <summary>The setting <c>memory_mb</c>; 0: the default.</summary>
     public int MemoryMb { get; init; }
+
+    /// <summary>Whether the cluster writes an encrypted archive to a directory on the same disk.</summary>
+    public bool IsArchived { get; init; }
 }

@@ -20,6 +20,13 @@
 {{- if .Values.etcd.enabled }}
 etcd.address = "0.0.0.0:2379"
 {{- end }}
+{{- if .Values.archive.target }}
+archive.target = {{ toJson .Values.archive.target }}
+archive.keep_days = {{ toJson .Values.archive.keepDays }}
+{{- if .Values.archive.encrypted }}
+archive.key_file = "/run/secrets/lattice/archive.key"
+{{- end }}
+{{- end }}
 {{- range $table, $keys := .Values.settings }}
 {{- range $key, $value := $keys }}
 {{ $table }}.{{ $key }} = {{ toJson $value }}

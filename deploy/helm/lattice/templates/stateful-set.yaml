@@ -27,6 +27,9 @@ spec:
     spec:
       terminationGracePeriodSeconds: 30
       automountServiceAccountToken: false
+      {{- with .Values.serviceAccountName }}
+      serviceAccountName: {{ quote . }}
+      {{- end }}
       securityContext:
         runAsNonRoot: true
         runAsUser: 990

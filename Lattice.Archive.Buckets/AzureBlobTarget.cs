@@ -1,0 +1,68 @@
+using Azure;
+using Azure.Identity;
+using Azure.Storage.Blobs;
+using Azure.Storage.Blobs.Models;
+using Lattice.Archive.Targets;
+
+namespace Lattice.Archive.Buckets;
+
+/// <summary>A container in Azure, reached by the connection string in the environment, or else the default credential.</summary>
+internal sealed class AzureBlobTarget(string account, string container, string prefix) : IArchiveTarget
+{
+    private const string ConnectionVariable = "AZURE_STORAGE_CONNECTION_STRING";
+
+    private readonly BlobContainerClient _container = Connect(account, container);
+
+    public async Task<bool> CreateAsync(string name, ArraySegment<byte> content, CancellationToken cancellation)
+    {
+        try
+        {
+            await Blob(name).UploadAsync(new BinaryData(content.AsMemory()), overwrite: false, cancellation);
+            return true;
+        }
+        catch (RequestFailedException e)
+            when (e.ErrorCode == BlobErrorCode.BlobAlreadyExists || e.ErrorCode == BlobErrorCode.ConditionNotMet)
+        {
+            return false;
+        }
+    }
+
+    public async Task<byte[]?> ReadAsync(string name, CancellationToken cancellation)
+    {
+        try
+        {
+            return (await Blob(name).DownloadContentAsync(cancellation)).Value.Content.ToArray();
+        }
+        catch (RequestFailedException e) when (e.ErrorCode == BlobErrorCode.BlobNotFound)
+        {
+            return null;
+        }
+    }
+
+    public async Task<IReadOnlyList<string>> ListAsync(string folder, CancellationToken cancellation)
+    {
+        string start = $"{prefix}{folder}/";
+        return await _container
+            .GetBlobsByHierarchyAsync(BlobTraits.None, BlobStates.None, "/", start, cancellation)
+            .Select(found => (found.IsPrefix ? found.Prefix : found.Blob.Name)[start.Length..].TrimEnd('/'))
+            .ToListAsync(cancellation);
+    }
+
+    public Task DeleteAsync(string name, CancellationToken cancellation) => Blob(name).DeleteIfExistsAsync(cancellationToken: cancellation);
+
+    public void Dispose() { }
+
+    private static BlobContainerClient Connect(string account, string container)
+    {
+        // A fixed version, because the SDK's newest one reaches the regions and emulators later.
+        var options = new BlobClientOptions(BlobClientOptions.ServiceVersion.V2024_08_04) { Retry = { MaxRetries = 2 } };
+        BlobContainerClient client = Environment.GetEnvironmentVariable(ConnectionVariable) is [_, ..] connection
+            ? new(connection, container, options)
+            : new(new Uri($"https://{account}.blob.core.windows.net/{container}"), new DefaultAzureCredential(), options);
+        return client.AccountName is null || string.Equals(client.AccountName, account, StringComparison.OrdinalIgnoreCase)
+            ? client
+            : throw new InvalidOperationException($"{ConnectionVariable} is for the account {client.AccountName}, not {account}.");
+    }
+
+    private BlobClient Blob(string name) => _container.GetBlobClient(prefix + name);
+}

@@ -1,0 +1,50 @@
+using System.Text.Json.Serialization;
+
+namespace Lattice.Archive.Format;
+
+/// <summary>Why a timeline began. The names are part of the format.</summary>
+internal enum TimelineCause
+{
+    /// <summary>The target was empty.</summary>
+    First,
+
+    /// <summary>The cluster was restored, or cannot read where its former timeline ends.</summary>
+    Restore,
+
+    /// <summary>No replica had the next entries of a group, or the group was recovered after a loss of its majority.</summary>
+    Gap,
+
+    /// <summary>The clocks of the cluster were set back.</summary>
+    Clock,
+
+    /// <summary>Encryption was turned on or off.</summary>
+    Encryption,
+}
+
+/// <summary>The first object of a timeline. It is not encrypted, so that it outlasts every key.</summary>
+/// <param name="Id">Random. Binds the other objects to this timeline.</param>
+/// <param name="Replaces">The timeline that the same cluster has left for this one; 0: none.</param>
+internal sealed record TimelineHeader(
+    ulong Id,
+    ulong ClusterId,
+    string ClusterName,
+    ulong BeganMs,
+    bool IsEncrypted,
+    TimelineCause Cause,
+    int Replaces
+);
+
+/// <summary>The last object of a snapshot.</summary>
+/// <param name="Parts">Number of the objects that make up its file.</param>
+/// <param name="LoggedBytes">The timeline's <see cref="Segment.LoggedBytes"/> when it was taken.</param>
+internal sealed record SnapshotManifest(int Parts, long Bytes, long LoggedBytes);
+
+/// <summary>Names a snapshot of all groups.</summary>
+/// <param name="TakenMs">It has no later write.</param>
+/// <param name="FirstSegment">Earlier segments have no entry that it lacks.</param>
+internal readonly record struct SnapshotName(ulong TakenMs, long FirstSegment);
+
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, UseStringEnumConverter = true)]
+[JsonSerializable(typeof(TimelineHeader))]
+[JsonSerializable(typeof(SnapshotManifest))]
+internal sealed partial class ArchiveJson : JsonSerializerContext;

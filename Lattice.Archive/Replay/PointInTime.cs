@@ -1,0 +1,178 @@
+using Lattice.Archive.Format;
+using Lattice.Archive.Timelines;
+using Lattice.Core.Disk;
+using Lattice.Core.Sharding;
+using Lattice.Core.Snapshots;
+using Lattice.Core.State;
+using Lattice.Core.Storage;
+using Lattice.Core.Wire;
+
+namespace Lattice.Archive.Replay;
+
+/// <summary>Builds the state of a cluster at a moment of a timeline. The same moment gives the same state on every machine.</summary>
+/// <param name="disk">Has the scratch folder.</param>
+/// <param name="scratch">A folder for the snapshot's file.</param>
+/// <param name="createEngine">Returns an empty engine. The one before it is disposed by then.</param>
+internal sealed class PointInTime(Timeline timeline, IDisk disk, string scratch, Func<IStateEngine> createEngine)
+{
+    // A consistent state may be earlier than the moment: by the difference of the leaders' clocks, or by an election during a move.
+    private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(5);
+
+    private long _bytes;
+
+    /// <summary>Gets the bytes that were read so far, and the moment that they reach.</summary>
+    public Action<long, ulong>? Progress { get; init; }
+
+    /// <summary>Gets what has gone wrong without ending the replay.</summary>
+    public Action<string>? Warn { get; init; }
+
+    private string SnapshotPath => Path.Combine(scratch, "archived.snap");
+
+    /// <exception cref="ArchiveException">The moment cannot be restored. The message has the last one that can.</exception>
+    public async Task<RestoredState> RestoreAsync(ulong atMs)
+    {
+        SnapshotName snapshot = await FetchSnapshotAsync(atMs);
+        for (ulong untilMs = atMs; ; )
+        {
+            (RestoredState state, ulong? movedMs) = await ReplayAsync(snapshot, untilMs, changed: null);
+            if (movedMs is null && state.Info.CreatedMs >= Moment.Before(atMs, Tolerance))
+            {
+                return state;
+            }
+
+            state.Dispose();
+
+            // Slots were between two groups. That lasts for milliseconds, so it is rare.
+            untilMs =
+                movedMs - 1
+                ?? throw Unreachable("The groups have no consistent state at that time.", Math.Max(state.Info.CreatedMs, snapshot.TakenMs));
+        }
+    }
+
+    /// <summary>Reports the changes of all records until a moment, from the last snapshot before another one.</summary>
+    /// <exception cref="ArchiveException">The changes so far are not all, and the last of them may be wrong.</exception>
+    public async Task TraceAsync(ulong sinceMs, ulong untilMs, Action<ulong, Effect> changed) =>
+        (await ReplayAsync(await FetchSnapshotAsync(sinceMs), untilMs, changed)).State.Dispose();
+
+    private static ArchiveException Unreachable(string cause, ulong? lastMs, Exception? inner = null) =>
+        new(
+            lastMs is { } last
+                ? $"{cause} The last moment before it that can be restored is {Moment.Text(last)}."
+                : $"{cause} No earlier moment of this timeline can be restored.",
+            inner
+        );
+
+    /// <summary>An entry without a recorded digest is proven by a later one: the same entries give the same states.</summary>
+    private static async Task ProveAsync(ClusterReplay replay, SegmentStream segments)
+    {
+        foreach (ReplayedGroup group in replay.Groups.ToList())
+        {
+            while (!group.IsProven)
+            {
+                if (group.Next is null)
+                {
+                    replay.Add(await segments.NextAsync());
+                }
+                else
+                {
+                    group.Commit();
+                }
+            }
+        }
+    }
+
+    /// <summary>Fetches the newest snapshot up to a moment whose objects are intact.</summary>
+    private async Task<SnapshotName> FetchSnapshotAsync(ulong atMs)
+    {
+        var failures = new List<string>();
+        foreach (SnapshotName snapshot in (await timeline.ListSnapshotsAsync()).Where(snapshot => snapshot.TakenMs <= atMs).Reverse())
+        {
+            try
+            {
+                SnapshotManifest manifest = await timeline.ReadAsync(snapshot);
+                using IDiskFile file = disk.Open(SnapshotPath, DiskFileMode.Create);
+                file.Truncate(0);
+                for (int part = 0; part < manifest.Parts; part++)
+                {
+                    ReadOnlyMemory<byte> bytes = await timeline.ReadPartAsync(snapshot, part);
+                    file.Write(file.Length, bytes.Span);
+                    Progress?.Invoke(_bytes += bytes.Length, snapshot.TakenMs);
+                }
+
+                failures.ForEach(failure => Warn?.Invoke($"{failure} An older snapshot is used."));
+                return snapshot;
+            }
+            catch (ArchiveException e)
+            {
+                failures.Add(e.Message);
+            }
+        }
+
+        string outcome = $"Timeline {timeline.Number} has no usable snapshot until {Moment.Text(atMs)}, so it cannot restore that time.";
+        throw new ArchiveException(failures is [var newest, ..] ? $"{newest} {outcome}" : outcome);
+    }
+
+    /// <summary>Returns the last moment that older snapshots reach without the segments of this one; null if there is none.</summary>
+    private async Task<ulong?> FindEndBeforeAsync(SnapshotName snapshot)
+    {
+        try
+        {
+            ulong endMs = snapshot.FirstSegment == 0 ? 0 : (await timeline.ReadAsync(snapshot.FirstSegment - 1)).CompleteMs;
+            return (await timeline.ListSnapshotsAsync()).Any(older => older.TakenMs <= endMs) ? endMs : null;
+        }
+        catch (ArchiveException)
+        {
+            return null;
+        }
+    }
+
+    /// <returns>The state, and the time of the last change of slots if the groups do not have each of them exactly once.</returns>
+    private async Task<(RestoredState State, ulong? MovedMs)> ReplayAsync(
+        SnapshotName snapshot,
+        ulong untilMs,
+        Action<ulong, Effect>? changed
+    )
+    {
+        var segments = new SegmentStream(timeline, snapshot.FirstSegment, await timeline.FindLastAsync() ?? -1);
+        var engine = new ScratchState(createEngine());
+        List<GroupSnapshot> views = [];
+        ulong provenMs = 0;
+        try
+        {
+            using SnapshotFileReader file = SnapshotFile.Open(disk, SnapshotPath);
+            var replay = new ClusterReplay(engine.Engine, file) { Changed = changed };
+            for (ulong completeMs = 0; completeMs < untilMs; )
+            {
+                provenMs = completeMs;
+                Segment segment = await segments.NextAsync();
+                replay.Add(segment);
+                replay.Advance(untilMs);
+                engine.FlushIfFull();
+                completeMs = segment.CompleteMs;
+                Progress?.Invoke(_bytes += segment.Entries.Sum(entry => (long)entry.Data.Length), Math.Min(completeMs, untilMs));
+            }
+
+            (ulong reachedMs, long entries) = (Math.Min(untilMs, (replay.WaitingMs - 1) ?? untilMs), replay.Entries);
+            views.AddRange(replay.Groups.Select(group => group.State!.OpenSnapshot()));
+            await ProveAsync(replay, segments);
+            SnapshotFileInfo info = file.Info with
+            {
+                Number = views.Aggregate(0UL, (sum, view) => sum + view.Metadata.Position.Index),
+                CreatedMs = reachedMs,
+            };
+            bool isWhole = replay.LayoutChangedMs == 0 || SlotCoverage.Of(views).IsWhole;
+            return (new RestoredState(info, views, engine) { Entries = entries }, isWhole ? null : replay.LayoutChangedMs);
+        }
+        catch (Exception e)
+        {
+            views.ForEach(view => view.Dispose());
+            engine.Dispose();
+            if (e is ArchiveException or StateFormatException or SnapshotCorruptException)
+            {
+                throw Unreachable(e.Message, provenMs >= snapshot.TakenMs ? provenMs : await FindEndBeforeAsync(snapshot), e);
+            }
+
+            throw;
+        }
+    }
+}

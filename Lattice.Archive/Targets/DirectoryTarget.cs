@@ -1,0 +1,150 @@
+using Lattice.Core.Disk;
+
+namespace Lattice.Archive.Targets;
+
+/// <summary>Objects as files. The directory is never created: without it, its volume is probably not mounted.</summary>
+internal sealed class DirectoryTarget(string root) : IArchiveTarget
+{
+    private const string Unfinished = ".unfinished";
+
+    private static readonly PhysicalDisk Disk = new();
+    private static readonly TimeSpan LongestWrite = TimeSpan.FromDays(1);
+
+    public Task<bool> CreateAsync(string name, ArraySegment<byte> content, CancellationToken cancellation) =>
+        RunAsync(() => Create(Path.Combine(root, name), content), cancellation);
+
+    public Task<byte[]?> ReadAsync(string name, CancellationToken cancellation) =>
+        RunAsync(() => IfFound(() => File.ReadAllBytes(Path.Combine(root, name))), cancellation);
+
+    public Task<IReadOnlyList<string>> ListAsync(string folder, CancellationToken cancellation) =>
+        RunAsync<IReadOnlyList<string>>(() => IfFound(() => List(Path.Combine(root, folder))) ?? [], cancellation);
+
+    public Task DeleteAsync(string name, CancellationToken cancellation) => RunAsync(() => Delete(name), cancellation);
+
+    public void Dispose() { }
+
+    private static string[] List(string folder) =>
+        [.. Directory.EnumerateFileSystemEntries(folder).Select(entry => Path.GetFileName(entry))];
+
+    // File.Exists would take every error for absence, and the archive would then delete what seems unused.
+    private T? IfFound<T>(Func<T> read)
+        where T : class
+    {
+        try
+        {
+            return read();
+        }
+        catch (IOException e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        {
+            RequireRoot();
+            return null;
+        }
+    }
+
+    private bool Create(string path, ArraySegment<byte> content)
+    {
+        string written = Path.Combine(root, Guid.NewGuid().ToString("N") + Unfinished);
+        var options = new FileStreamOptions
+        {
+            Mode = FileMode.CreateNew,
+            Access = FileAccess.Write,
+            BufferSize = 0,
+        };
+        if (!OperatingSystem.IsWindows())
+        {
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
+        }
+
+        try
+        {
+            using (var file = new FileStream(written, options))
+            {
+                file.Write(content);
+                file.Flush(flushToDisk: true);
+            }
+
+            CreateFolders(Path.GetDirectoryName(path)!);
+            if (!ExclusiveName.TryGive(written, path))
+            {
+                return false;
+            }
+
+            Disk.SyncDirectory(Path.GetDirectoryName(path)!);
+            return true;
+        }
+        finally
+        {
+            File.Delete(written);
+        }
+    }
+
+    // The root may have gone while the file was written.
+    private void CreateFolders(string folder)
+    {
+        if (!Directory.Exists(folder))
+        {
+            RequireRoot();
+            Disk.CreateDirectory(folder);
+        }
+    }
+
+    private void RequireRoot()
+    {
+        if (!Directory.Exists(root))
+        {
+            throw new DirectoryNotFoundException($"The directory {root} does not exist. Create it, or mount its volume.");
+        }
+    }
+
+    private bool Delete(string name)
+    {
+        if (File.Exists(Path.Combine(root, name)))
+        {
+            File.Delete(Path.Combine(root, name));
+        }
+
+        for (string? folder = Path.GetDirectoryName(name); folder is { Length: > 0 }; folder = Path.GetDirectoryName(folder))
+        {
+            string path = Path.Combine(root, folder);
+            if (!Directory.Exists(path) || Directory.EnumerateFileSystemEntries(path).Any())
+            {
+                break;
+            }
+
+            Directory.Delete(path);
+        }
+
+        // Those of processes that died while they wrote.
+        foreach (FileInfo left in new DirectoryInfo(root).EnumerateFiles("*" + Unfinished))
+        {
+            if (DateTime.UtcNow - left.LastWriteTimeUtc > LongestWrite && left.Exists)
+            {
+                left.Delete();
+            }
+        }
+
+        return true;
+    }
+
+    // On a thread of its own, because a network file system may never return.
+    private Task<T> RunAsync<T>(Func<T> work, CancellationToken cancellation) =>
+        Task
+            .Factory.StartNew(
+                () =>
+                {
+                    try
+                    {
+                        RequireRoot();
+                        return work();
+                    }
+                    catch (UnauthorizedAccessException e)
+                    {
+                        throw new IOException(e.Message, e);
+                    }
+                },
+                cancellation,
+                TaskCreationOptions.LongRunning,
+                TaskScheduler.Default
+            )
+            .WaitAsync(cancellation);
+}

@@ -1,0 +1,20 @@
+namespace Lattice.Archive.Targets;
+
+/// <summary>
+/// A store of objects that never change. Slashes in their names form folders. Thread-safe. Every method fails with an
+/// <see cref="IOException"/> if the store is away, full or refuses.
+/// </summary>
+internal interface IArchiveTarget : IDisposable
+{
+    /// <summary>Creates an object atomically and durably. Returns false if it exists: that is how concurrent writers are found.</summary>
+    Task<bool> CreateAsync(string name, ArraySegment<byte> content, CancellationToken cancellation);
+
+    /// <summary>Returns null if there is no such object.</summary>
+    Task<byte[]?> ReadAsync(string name, CancellationToken cancellation);
+
+    /// <summary>Returns the objects and folders directly in a folder, without its name and in any order.</summary>
+    Task<IReadOnlyList<string>> ListAsync(string folder, CancellationToken cancellation);
+
+    /// <summary>Deletes an object, if it exists.</summary>
+    Task DeleteAsync(string name, CancellationToken cancellation);
+}

@@ -1,0 +1,112 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+using System.Globalization;
+using Lattice.Archive.Format;
+using Lattice.Archive.Targets;
+using Lattice.Cli.Cluster;
+using Lattice.Silo.Configuration;
+
+namespace Lattice.Cli.Archives;
+
+/// <summary>The options of the commands that read an archive.</summary>
+internal sealed class ArchiveArguments
+{
+    private static readonly string[] TimeFormats =
+    [
+        "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK",
+        "yyyy-MM-dd HH:mm:ss.FFFFFFFK",
+        "yyyy-MM-dd HH:mm:ss 'UTC'",
+    ];
+
+    public Option<string?> From { get; } =
+        new("--from") { Description = "The archive: a bucket or directory. Default: [archive] target", HelpName = "TARGET" };
+
+    public Option<string?> KeyFile { get; } =
+        new("--key-file") { Description = "Keys of the archive. Default: [archive] key_file", HelpName = "FILE" };
+
+    public Option<int?> Timeline { get; } = new("--timeline") { Description = "Use only this timeline of the archive", HelpName = "N" };
+
+    public Option<string?> Scratch { get; } =
+        new("--scratch") { Description = "Folder with room for three times the data, for the replay", HelpName = "DIR" };
+
+    public Option<ulong?> At { get; } = Time("--at", "The moment to restore from the archive");
+
+    /// <summary>Those for a replay, without the time.</summary>
+    public Option[] All => [From, KeyFile, Timeline, Scratch];
+
+    public static Option<ulong?> Time(string name, string meaning) =>
+        new(name)
+        {
+            Description = $"{meaning}: 2026-03-01T14:30:00Z. UTC unless it has an offset",
+            HelpName = "TIME",
+            CustomParser = Parse,
+        };
+
+    /// <summary>Lets a command take either a backup or a moment of an archive.</summary>
+    public void RequireOneSource(Command command, Argument file) =>
+        command.Validators.Add(result =>
+        {
+            bool hasFile = result.GetResult(file) is { Tokens.Count: > 0 };
+            if (hasFile ? All.Append(At).Any(option => result.GetResult(option) is { Implicit: false }) : result.GetResult(At) is null)
+            {
+                result.AddError(
+                    hasFile
+                        ? "Give the backup FILE or the options of an archive, not both."
+                        : "Required argument missing: the backup FILE, or --at TIME for the archive."
+                );
+            }
+        });
+
+    /// <summary>Without the settings of a node, looks for a configuration. The default scratch folder is the temporary one.</summary>
+    public OpenArchive Open(Shell shell, ParseResult parsed, NodeSettings? settings, string? scratch, CancellationToken cancellation)
+    {
+        string? given = parsed.GetValue(From);
+        ArchiveSettings configured = (settings ?? FindSettings(shell, parsed.GetValue<string?>("--config"), given is null))?.Archive
+            ?? ArchiveSettings.Off;
+        string address = given is null or "" || TargetAddress.IsBucket(given) ? given ?? configured.Target : Path.GetFullPath(given);
+        if (
+            (address.Length == 0 ? "the configuration has no [archive] target. Give one with --from." : TargetAddress.MistakeIn(address)) is
+            { } mistake
+        )
+        {
+            throw new CommandFailedException(ExitCodes.Usage, $"No archive was read: {mistake}");
+        }
+
+        return new OpenArchive(shell, address, parsed.GetValue(KeyFile) ?? configured.KeyFile, cancellation)
+        {
+            OnlyTimeline = parsed.GetValue(Timeline),
+            ScratchParent = parsed.GetValue(Scratch) ?? scratch ?? Path.GetTempPath(),
+        };
+    }
+
+    private static NodeSettings? FindSettings(Shell shell, string? config, bool isRequired)
+    {
+        try
+        {
+            (string file, LatticePaths paths) = ClusterLocator.Of(shell).FindFile(config);
+            SettingsResult loaded = SettingsFile.Load(file, node: null, paths);
+            return loaded.Settings
+                ?? throw new CommandFailedException(
+                    ExitCodes.Negative,
+                    $"The configuration '{file}' has mistakes. Correct them, or give the archive with --from:\n"
+                        + string.Join('\n', loaded.Errors)
+                );
+        }
+        catch (CommandFailedException e) when (config is null && (!isRequired || e.ExitCode == ExitCodes.Unavailable))
+        {
+            return null;
+        }
+    }
+
+    private static ulong? Parse(ArgumentResult result)
+    {
+        string text = result.Tokens[0].Value;
+        if (DateTimeOffset.TryParseExact(text, TimeFormats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time))
+        {
+            return Moment.Of(time);
+        }
+
+        result.AddError($"'{text}' is no time. Write it as 2026-03-01T14:30:00Z, or as '2026-03-01 15:30:00.250+01:00'.");
+        return null;
+    }
+}

@@ -1,0 +1,75 @@
+using System.Globalization;
+using Lattice.Archive.Format;
+using Lattice.Archive.Replay;
+using Lattice.Archive.Timelines;
+
+namespace Lattice.Cli.Archives;
+
+// JSON output, documented in docs/cli.md. Fields may be added, never changed or removed.
+
+/// <summary>A state from the archive: its moment, the entries executed after its snapshot, and the digests of its groups.</summary>
+internal sealed record ReplayReport(string Cluster, DateTimeOffset Reached, long Entries, IReadOnlyList<ReplayedGroupReport> Groups)
+{
+    public static ReplayReport Of(RestoredState state) =>
+        new(
+            state.Info.ClusterName,
+            Moment.ToTime(state.Info.CreatedMs),
+            state.Entries,
+            [
+                .. state.Groups.Select(g => new ReplayedGroupReport(
+                    g.Group,
+                    g.Applied.Index,
+                    g.Digest.ToString("x32", CultureInfo.InvariantCulture)
+                )),
+            ]
+        );
+
+    public string Describe() =>
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"Reached {Moment.Text(Moment.Of(Reached))} of '{Cluster}' after {Entries:N0} log entries. "
+                + $"The digests of all {Groups.Count} groups match those that the cluster recorded."
+        );
+}
+
+internal sealed record ReplayedGroupReport(uint Group, ulong AppliedIndex, string Digest);
+
+/// <summary>A line of <c>lattice archive list</c>. The times are null if nothing can be restored, or damage hides the end.</summary>
+internal sealed record TimelineReport(
+    int Timeline,
+    string Cluster,
+    string Cause,
+    bool Encrypted,
+    DateTimeOffset? From,
+    DateTimeOffset? To,
+    string? Damage
+)
+{
+    public static TimelineReport Of(TimelineRange range) =>
+        new(
+            range.Timeline.Number,
+            range.Timeline.Header.ClusterName,
+            range.Timeline.Header.Cause.ToString().ToLowerInvariant(),
+            range.Timeline.Header.IsEncrypted,
+            (range.IsRestorable || range.Damage is not null) && range.FromMs is { } from ? Moment.ToTime(from) : null,
+            range.IsRestorable ? Moment.ToTime(range.ToMs!.Value) : null,
+            range.Damage
+        );
+}
+
+/// <summary>A line of <c>lattice archive history</c>, with the record after the change.</summary>
+internal sealed record HistoryReport(DateTimeOffset At, int Timeline, Output.RecordReport Record);
+
+/// <summary>How the records with a prefix in a backup or archive differ from those of the cluster.</summary>
+/// <param name="Missing">The cluster does not have them.</param>
+/// <param name="Changed">The cluster has another value or expiry.</param>
+/// <param name="Unchanged">The cluster has the same.</param>
+/// <param name="Newer">Only the cluster has them. They stay.</param>
+internal sealed record PrefixDifference(long Missing, long Changed, long Unchanged, long Newer)
+{
+    public string Describe() =>
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"{Missing:N0} missing in the cluster, {Changed:N0} changed, {Unchanged:N0} unchanged, {Newer:N0} only in the cluster"
+        );
+}

@@ -1,0 +1,102 @@
+using System.Diagnostics;
+using System.Globalization;
+using Lattice.Cli.Status;
+using Lattice.Client;
+using Lattice.Node.Status;
+
+namespace Lattice.Cli.Dev;
+
+/// <summary>A demonstration on a local cluster. It checks every statement that it prints.</summary>
+internal abstract class Demo(DevCluster cluster, TextWriter output)
+{
+    // On a busy machine, three nodes that are not compiled ahead of time need half a minute to start.
+    protected static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+
+    private readonly long _began = Stopwatch.GetTimestamp();
+
+    protected DevCluster Cluster => cluster;
+
+    /// <summary>Runs the demonstration.</summary>
+    /// <returns>0 if all checks passed, else 1.</returns>
+    public async Task<int> RunAsync(CancellationToken cancellation)
+    {
+        await using var watch = new DevClient(cluster.Location);
+        try
+        {
+            Say($"Starting {cluster.Nodes.Count} nodes as separate processes in {cluster.Root}.");
+            cluster.StartAll();
+            ClusterView view = await WaitAsync(watch, v => v.Health == ClusterHealth.Healthy, "the cluster to be healthy", cancellation);
+            string outcome = await TourAsync(watch, view, cancellation);
+            Say("Stopping all nodes.");
+            await watch.DisposeAsync();
+            await cluster.StopAllAsync();
+            if (cluster.Nodes.FirstOrDefault(n => n.ExitCode is not 0) is { } failed)
+            {
+                throw new DemoFailedException($"Node {failed.Id} ended with exit code {failed.ExitCode} instead of 0.");
+            }
+
+            Say($"Done: {outcome}");
+            return ExitCodes.Success;
+        }
+        catch (Exception e)
+            when (!cancellation.IsCancellationRequested
+                && e is DemoFailedException or LatticeException or CommandFailedException or TimeoutException or IOException
+            )
+        {
+            Say($"FAILED: {e.Message}");
+            foreach (DevNode node in cluster.Nodes)
+            {
+                output.WriteLine($"--- end of the log of node {node.Id}\n{node.Tail()}");
+            }
+
+            return ExitCodes.Negative;
+        }
+    }
+
+    /// <summary>Begins with a healthy cluster. Returns what was shown, for the last line.</summary>
+    protected abstract Task<string> TourAsync(DevClient watch, ClusterView view, CancellationToken cancellation);
+
+    protected static async Task<ClusterView> WaitAsync(
+        DevClient watch,
+        Func<ClusterView, bool> condition,
+        string what,
+        CancellationToken cancellation
+    )
+    {
+        long start = Stopwatch.GetTimestamp();
+        while (true)
+        {
+            ClusterView view = await watch.AskAsync(cancellation);
+            if (condition(view))
+            {
+                return view;
+            }
+
+            if (Stopwatch.GetElapsedTime(start) > StepTimeout)
+            {
+                throw new DemoFailedException(
+                    $"Waited {StepTimeout.TotalSeconds:0} s for {what}. The present status:\n{StatusText.Render(view)}"
+                );
+            }
+
+            await Task.Delay(PollInterval, cancellation);
+        }
+    }
+
+    protected void Show(ClusterView view)
+    {
+        foreach (string line in StatusText.Render(view).TrimEnd().Split('\n'))
+        {
+            output.WriteLine($"           {line}");
+        }
+    }
+
+    protected void Say(string text) =>
+        output.WriteLine(
+            string.Create(CultureInfo.InvariantCulture, $"[{Stopwatch.GetElapsedTime(_began).TotalSeconds, 6:0.00} s] {text}")
+        );
+}
+
+/// <summary>A check of the demonstration failed.</summary>
+internal sealed class DemoFailedException(string message) : Exception(message);

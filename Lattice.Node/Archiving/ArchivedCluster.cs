@@ -1,0 +1,54 @@
+using System.Collections.Immutable;
+using Lattice.Core.Catalog;
+using Lattice.Core.Consensus;
+using Lattice.Core.Hosting;
+using Lattice.Core.Replication;
+using Lattice.Grains.Requests;
+using Lattice.Node.Peers;
+using Lattice.Protocol.Peers;
+using Lattice.Protocol.Threading;
+
+namespace Lattice.Node.Archiving;
+
+/// <summary>The cluster, as the archiver sees and asks it.</summary>
+internal sealed class ArchivedCluster(ReplicaHost host, MemberDirectory members, PeerLinks links, PeerDirectory peers, TimeProvider time)
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
+
+    public TimeProvider Time => time;
+
+    public ulong NowMs => host.CalendarMs;
+
+    public SystemCatalog Catalog => host.Catalog;
+
+    /// <summary>The leader of the system group archives.</summary>
+    public bool IsArchiver => host.Catalog.IsBootstrapped && host.StatusOf(SystemCatalog.Group)?.Role == RaftRole.Leader;
+
+    /// <inheritdoc cref="Archive.Format.Segment.Incarnations"/>
+    public ImmutableArray<ulong> Incarnations =>
+        host.StatusOf(SystemCatalog.Group)?.Configuration is { } system
+            ? [.. system.Voters.Select(system.IncarnationOf).Where(id => id != 0)]
+            : [];
+
+    public ulong NewId() => (ulong)host.Random.NextInt64(1, long.MaxValue);
+
+    /// <summary>Returns true if this node still archives, and its catalog is that of the cluster.</summary>
+    public async Task<bool> ConfirmAsync(CancellationToken cancellation)
+    {
+        Task<Outcome> read = host.QueryAsync(SystemCatalog.Group, QueryBatch.EncodeGets([]), linearizable: true);
+        return await read.WaitAtMostAsync(Timeout, time, cancellation) && (await read).Kind == OutcomeKind.Done && IsArchiver;
+    }
+
+    /// <summary>Asks all nodes that seem to run. The answer of a silent one is the default value.</summary>
+    public Task<(int Node, T? Answer)[]> AskAllAsync<T>(Func<IReplicaCalls, ValueTask<T>> query) =>
+        Task.WhenAll(
+            members
+                .Members()
+                .Where(node => links.Find(node)?.Silence is null)
+                .Select(async node => (node, await peers.AskAsync(node, query, Timeout)))
+        );
+
+    /// <summary>Returns null if the node does not answer.</summary>
+    public Task<BackupPart?> ReadSnapshotAsync(int node, ulong id, long number) =>
+        peers.AskAsync(node, peer => peer.ArchivePart(id, number), System.Threading.Timeout.InfiniteTimeSpan);
+}

@@ -1,0 +1,9 @@
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Lattice.Node.Archiving;
+
+internal static class ArchivingServices
+{
+    public static IServiceCollection AddArchiving(this IServiceCollection services) =>
+        services.AddSingleton<ArchiveSource>().AddSingleton<ArchivedCluster>().AddSingleton<SnapshotBarrier>().AddHostedService<Archiver>();
+}

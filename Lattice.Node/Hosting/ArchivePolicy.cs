@@ -1,0 +1,22 @@
+using Lattice.Archive.Format;
+using Lattice.Archive.Targets;
+
+namespace Lattice.Node.Hosting;
+
+/// <summary>Where and how often the cluster is archived. Immutable.</summary>
+/// <param name="Address">The target, for messages.</param>
+/// <param name="Keep">Time for which a moment stays restorable.</param>
+internal sealed record ArchivePolicy(string Address, Func<IArchiveTarget> OpenTarget, Func<ArchiveKeys> LoadKeys, TimeSpan Keep)
+{
+    /// <summary>Longest time for which entries are collected before they are written.</summary>
+    public TimeSpan Interval { get; init; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>A snapshot is due after this much log, or as much as the last one had if that is more.</summary>
+    public long LogBytesPerSnapshot { get; init; } = 1L << 30;
+
+    /// <summary>Time for which no replica has the next entry of a group, before a new timeline begins.</summary>
+    public TimeSpan GapAfter { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>Time between two deletions of old objects.</summary>
+    public TimeSpan CleanupInterval { get; init; } = TimeSpan.FromMinutes(5);
+}

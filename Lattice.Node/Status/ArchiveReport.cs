@@ -1,0 +1,27 @@
+namespace Lattice.Node.Status;
+
+/// <summary>The archive in the status of a cluster. It has no part in the health: a target that is away must not stop a restart.</summary>
+/// <param name="Until">The newest moment that can be restored; null if no node knows one.</param>
+/// <param name="AgeSeconds">Time since then.</param>
+/// <param name="Failures">What needs an operator, each with its remedy.</param>
+internal sealed record ArchiveReport(DateTimeOffset? Until, double? AgeSeconds, IReadOnlyList<string> Failures)
+{
+    /// <summary>Returns null if no node has an archive.</summary>
+    public static ArchiveReport? Of(IReadOnlyList<NodeStatus> reachable, long clockMs)
+    {
+        if (reachable.Max(node => node.ArchivedUntilMs) is not { } untilMs)
+        {
+            return null;
+        }
+
+        List<string> failures = [.. reachable.Select(node => node.ArchiveFailure).OfType<string>().Distinct(StringComparer.Ordinal)];
+        if (reachable.Where(node => node.ArchivedUntilMs is null).Select(node => node.Node).ToList() is [_, ..] others)
+        {
+            failures.Add($"Node {string.Join(", ", others)} has no [archive] target, so the archive may stall. Set it on every node.");
+        }
+
+        return untilMs == 0
+            ? new ArchiveReport(null, null, failures)
+            : new ArchiveReport(DateTimeOffset.FromUnixTimeMilliseconds(untilMs), Math.Max(0, clockMs - untilMs) / 1000.0, failures);
+    }
+}

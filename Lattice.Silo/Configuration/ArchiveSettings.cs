@@ -1,0 +1,81 @@
+using Lattice.Archive.Format;
+using Lattice.Archive.Targets;
+using Lattice.Node.Hosting;
+using static Lattice.Silo.Configuration.SettingsSchema;
+
+namespace Lattice.Silo.Configuration;
+
+/// <summary><c>[archive]</c></summary>
+/// <param name="Target">A bucket or directory; empty: there is no archive.</param>
+/// <param name="KeyFile">Empty: the archive is not encrypted.</param>
+/// <param name="KeepDays">Days for which a moment stays restorable.</param>
+/// <param name="Interval">Longest time for which entries are collected before they are written.</param>
+/// <param name="MaxLogBytes">Size up to which the log keeps the entries that the target lacks.</param>
+internal sealed record ArchiveSettings(string Target, string KeyFile, int KeepDays, TimeSpan Interval, long MaxLogBytes)
+{
+    public static ArchiveSettings Off { get; } = new("", "", 14, TimeSpan.FromSeconds(5), 2L << 30);
+
+    public static IEnumerable<SettingDefinition> Schema =>
+        [
+            Optional(
+                "archive",
+                "target",
+                "Where all writes are archived, the same on all nodes: \"s3://BUCKET/PREFIX\", \"azblob://ACCOUNT/CONTAINER/PREFIX\" or a "
+                    + "shared directory. Empty: no archive."
+            ),
+            Optional("archive", "key_file", "File with the keys of the archive. The first one encrypts. Empty: no encryption."),
+            Integer("archive", "keep_days", Off.KeepDays, 1, 36_500, "Days for which any moment can be restored."),
+            Integer(
+                "archive",
+                "interval_seconds",
+                (long)Off.Interval.TotalSeconds,
+                1,
+                60,
+                "Seconds for which writes are collected before they are sent to the target."
+            ),
+            Integer(
+                "archive",
+                "max_log_mb",
+                Off.MaxLogBytes >> 20,
+                1,
+                1_000_000,
+                "Size in MiB up to which the log keeps the writes that the target does not have yet. Beyond it, the archive gets a gap."
+            ),
+        ];
+
+    public bool IsOn => Target.Length > 0;
+
+    public ArchivePolicy? Policy =>
+        IsOn
+            ? new ArchivePolicy(Target, () => TargetAddress.Open(Target), () => ArchiveKeys.Load(KeyFile), TimeSpan.FromDays(KeepDays))
+            {
+                Interval = Interval,
+            }
+            : null;
+
+    public string[] Files => IsOn && KeyFile.Length > 0 ? [KeyFile] : [];
+
+    public IEnumerable<string> MissingFiles() =>
+        Files.Where(file => !File.Exists(file)).Select(file => $"archive.key_file: {file} does not exist on this machine.");
+
+    public string[] KeyErrors()
+    {
+        try
+        {
+            Array.ForEach(Array.FindAll(Files, File.Exists), file => ArchiveKeys.Load(file));
+            return [];
+        }
+        catch (IOException e)
+        {
+            return [$"archive.key_file: {e.Message}"];
+        }
+    }
+
+    public void Check(Action<string, string> error)
+    {
+        if (IsOn && TargetAddress.MistakeIn(Target) is { } mistake)
+        {
+            error("archive.target", $"not valid; {mistake}");
+        }
+    }
+}

@@ -1,0 +1,99 @@
+using System.Security.Cryptography;
+using System.Text;
+using Lattice.Archive.Format;
+using Lattice.Archive.Replay;
+using Lattice.Archive.Targets;
+using Lattice.Archive.Timelines;
+using Lattice.Client;
+using Lattice.Core.Disk;
+using Lattice.Core.Storage;
+using Lattice.Node.Status;
+using Lattice.Silo.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Lattice.Cluster.Tests.Archiving;
+
+/// <summary>One node with two groups and an archive in a directory.</summary>
+internal sealed class ArchivedNodes : IAsyncDisposable
+{
+    public static readonly TimeSpan Deadline = TimeSpan.FromSeconds(120);
+
+    private readonly TestFolder _folder = new();
+
+    private ArchivedNodes(string? target, bool encrypts, long maxLogBytes)
+    {
+        Target = target ?? Directory.CreateDirectory(_folder.File("archive")).FullName;
+        KeyFile = encrypts ? _folder.File("archive.key") : "";
+        File.WriteAllText(_folder.File("archive.key"), NewKey());
+        var archive = new ArchiveSettings(Target, KeyFile, KeepDays: 1, TimeSpan.FromMilliseconds(100), maxLogBytes);
+        Cluster = new InProcessCluster(1)
+        {
+            ConfigureNode = s => s with { Archive = archive, Storage = s.Storage with { SnapshotInterval = 10 } },
+        };
+    }
+
+    public InProcessCluster Cluster { get; }
+
+    public LatticeClient Client { get; private set; } = null!;
+
+    public string Target { get; }
+
+    public string KeyFile { get; }
+
+    public ArchiveState State => Cluster[1].Services.GetRequiredService<ArchiveState>();
+
+    public static string NewKey() => Convert.ToBase64String(RandomNumberGenerator.GetBytes(ArchiveKeys.KeyBytes)) + "\n";
+
+    public static async Task<ArchivedNodes> StartAsync(bool encrypts = true, string? target = null, long maxLogBytes = 1L << 30)
+    {
+        var nodes = new ArchivedNodes(target, encrypts, maxLogBytes);
+        await nodes.Cluster.StartAsync();
+        nodes.Client = await nodes.Cluster.ConnectAsync();
+        await (target is null ? Eventually.HoldsAsync(() => nodes.State.NewestMs > 0, Deadline, "the first snapshot") : Task.CompletedTask);
+        return nodes;
+    }
+
+    /// <summary>Returns a moment after all writes so far, and before all later ones.</summary>
+    public static async Task<ulong> MarkAsync()
+    {
+        ulong markMs = Moment.Of(DateTimeOffset.UtcNow) + 1;
+        await Eventually.HoldsAsync(() => Moment.Of(DateTimeOffset.UtcNow) > markMs, Deadline, "the clock advances");
+        return markMs;
+    }
+
+    /// <summary>Writes until the archive has a moment, because an idle cluster extends it only once a minute.</summary>
+    public Task WaitForAsync(ulong atMs) =>
+        Eventually.HoldsAsync(() => Client.PutAsync("tick", ""), _ => State.NewestMs >= atMs, Deadline, $"the archive ({State.Failure})");
+
+    public static ArchiveRoot RootOf(string target, string keyFile) =>
+        new(new ObjectStore(new DirectoryTarget(target), TimeProvider.System, default), () => ArchiveKeys.Load(keyFile));
+
+    public static async Task<TimelineRange[]> RangesOfAsync(string target, string keyFile) =>
+        await Task.WhenAll((await RootOf(target, keyFile).ListAsync(damaged: _ => { })).Select(TimelineRange.OfAsync));
+
+    /// <summary>Returns the records below <c>k/</c> as one text.</summary>
+    public static async Task<string> RestoreAsync(string target, string keyFile, ulong atMs)
+    {
+        using var scratch = new TestFolder();
+        Timeline timeline = TimelineRange.Choose(await RangesOfAsync(target, keyFile), atMs);
+        using RestoredState state = await new PointInTime(timeline, new PhysicalDisk(), scratch.Path, () =>
+            RocksDbEngine.Open(scratch.File(Guid.NewGuid().ToString("N")), new RocksDbOptions())
+        ).RestoreAsync(atMs);
+        return string.Join(
+            ' ',
+            state
+                .Records("k/"u8.ToArray())
+                .Select(found => $"{Encoding.UTF8.GetString(found.Key.Span[2..])}={Encoding.UTF8.GetString(found.Record.Value.Span)}")
+                .Order(StringComparer.Ordinal)
+        );
+    }
+
+    public Task<string> RestoreAsync(ulong atMs) => RestoreAsync(Target, KeyFile, atMs);
+
+    public async ValueTask DisposeAsync()
+    {
+        await Client.DisposeAsync();
+        await Cluster.DisposeAsync();
+        _folder.Dispose();
+    }
+}

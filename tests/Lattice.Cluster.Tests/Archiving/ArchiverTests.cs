@@ -1,0 +1,92 @@
+using Lattice.Archive.Format;
+using Lattice.Core.Maintenance;
+using Lattice.Grains.Requests;
+using static Lattice.Cluster.Tests.Archiving.ArchivedNodes;
+
+namespace Lattice.Cluster.Tests.Archiving;
+
+/// <summary>The archive of a running node. The simulation of whole nodes has failovers and moves.</summary>
+public sealed class ArchiverTests
+{
+    [Fact]
+    public async Task Moments_are_restored_over_a_change_of_the_key_an_absent_target_and_a_restore()
+    {
+        await using ArchivedNodes nodes = await StartAsync();
+        await nodes.Client.PutAsync("k/a", "secret-1");
+        ulong lease = await nodes.Client.GrantLeaseAsync(TimeSpan.FromHours(1));
+        await nodes.Client.ExecuteAsync(new Command([], [Operation.PutWithLease("k/lock"u8.ToArray(), "held"u8.ToArray(), lease)]));
+        ulong first = await MarkAsync();
+        byte[] backup = await nodes.Cluster.BackUpAsync();
+        await File.WriteAllTextAsync(nodes.KeyFile + ".new", NewKey() + await File.ReadAllTextAsync(nodes.KeyFile));
+        File.Move(nodes.KeyFile + ".new", nodes.KeyFile, overwrite: true);
+
+        Directory.Move(nodes.Target, nodes.Target + ".away");
+        await Eventually.HoldsAsync(() => nodes.Client.PutAsync("tick", ""), _ => nodes.State.Failure is not null, Deadline, "a failure");
+        await nodes.Client.PutAsync("k/b", "secret-2");
+        ulong away = await MarkAsync();
+        await nodes.Client.DeleteAsync("k/a");
+        await CompactAsync(nodes);
+        Directory.Move(nodes.Target + ".away", nodes.Target);
+        ulong deleted = await MarkAsync();
+        await nodes.WaitForAsync(deleted);
+
+        await nodes.Cluster.RestoreAsync(backup);
+        await Eventually.HoldsAsync(() => nodes.State.NewestMs > 0, Deadline, "a new timeline");
+        await nodes.Client.PutAsync("k/c", "secret-3");
+        ulong restored = await MarkAsync();
+        await nodes.WaitForAsync(restored);
+
+        Assert.Equal(
+            ["a=secret-1", "a=secret-1 b=secret-2", "b=secret-2", "a=secret-1 c=secret-3"],
+            await Task.WhenAll(((ulong[])[first, away, deleted, restored]).Select(nodes.RestoreAsync))
+        );
+        Assert.Equal([TimelineCause.First, TimelineCause.Restore], await CausesAsync(nodes));
+        await nodes.Cluster.StopAsync(1);
+        Assert.DoesNotContain(Directory.GetFiles(nodes.Target, "*", SearchOption.AllDirectories), file =>
+            File.ReadAllText(file).Contains("secret-", StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
+    [Full(Part.Archive)]
+    public async Task Beyond_the_limit_of_the_log_the_archive_shows_a_gap_and_begins_again()
+    {
+        await using ArchivedNodes nodes = await StartAsync(encrypts: false, maxLogBytes: 1);
+        await nodes.Client.PutAsync("k/a", "1");
+        ulong before = await MarkAsync();
+        await nodes.WaitForAsync(before);
+        Directory.Move(nodes.Target, nodes.Target + ".away");
+        await Eventually.HoldsAsync(() => nodes.Client.PutAsync("tick", ""), _ => nodes.State.Failure is not null, Deadline, "a failure");
+        await nodes.Client.PutAsync("k/a", "2");
+        ulong lost = await MarkAsync();
+        await CompactAsync(nodes);
+        Directory.Move(nodes.Target + ".away", nodes.Target);
+
+        await nodes.WaitForAsync(lost);
+
+        Assert.Equal([TimelineCause.First, TimelineCause.Gap], await CausesAsync(nodes));
+        Assert.Equal(("a=1", "a=2"), (await nodes.RestoreAsync(before), await nodes.RestoreAsync(nodes.State.NewestMs)));
+        ArchiveException refusal = await Assert.ThrowsAsync<ArchiveException>(() => nodes.RestoreAsync(lost));
+        Assert.Contains("The last moment before it that can be restored", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Full(Part.Archive)]
+    public async Task A_second_cluster_leaves_the_target_of_the_first_alone_and_says_so()
+    {
+        await using ArchivedNodes first = await StartAsync();
+        await using ArchivedNodes second = await StartAsync(target: first.Target);
+
+        await Eventually.HoldsAsync(() => second.State.Failure is not null, Deadline, "the second cluster notices the first");
+
+        Assert.Contains("archive of another cluster", second.State.Failure, StringComparison.Ordinal);
+        Assert.Equal([TimelineCause.First], await CausesAsync(first));
+        await second.Client.PutAsync("k/still", "served");
+    }
+
+    private static Task<CompactedLog> CompactAsync(ArchivedNodes nodes) =>
+        Task.Run(() => nodes.Cluster[1].Host.Administration.CompactLog(keep: 0));
+
+    private static async Task<IEnumerable<TimelineCause>> CausesAsync(ArchivedNodes nodes) =>
+        (await RangesOfAsync(nodes.Target, nodes.KeyFile)).Select(range => range.Timeline.Header.Cause);
+}

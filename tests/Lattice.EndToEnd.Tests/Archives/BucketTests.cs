@@ -1,0 +1,63 @@
+using Lattice.EndToEnd.Tests.Harness;
+using static Lattice.EndToEnd.Tests.Archives.ArchiveCommands;
+
+namespace Lattice.EndToEnd.Tests.Archives;
+
+[Full(Part.Archive)]
+public sealed class BucketTests
+{
+    [Theory]
+    [InlineData("s3")]
+    [InlineData("azblob")]
+    public async Task A_bucket_that_was_away_restores_a_moment_of_that_time(string scheme)
+    {
+        using var server = new BucketServer(scheme);
+        using var folder = new TestFolder();
+        using var cluster = new TestCluster(nodes: 1, Settings(server.Target, WriteKey(folder.File("key"))))
+        {
+            Variables = server.Variables,
+        };
+        cluster.StartAll();
+        cluster.WaitUntilHealthy();
+        cluster.WaitForArchive(DateTimeOffset.UtcNow);
+
+        server.Stop();
+        await using (TestStore store = await TestStore.ConnectAsync(cluster))
+        {
+            await Task.WhenAll(Enumerable.Range(0, 100).Select(i => store.PutAsync($"kept/{i}", Random.Shared.GetHexString(100_000))));
+        }
+
+        (string records, string at) = (cluster.Succeed("scan", "kept/"), Text(DateTimeOffset.UtcNow));
+        cluster.Succeed("delete", "--prefix", "kept/", "--yes");
+        string status = Eventually.Holds(
+            () => cluster.Succeed("status"),
+            text => text.Contains("cannot write to", StringComparison.Ordinal),
+            Deadline
+        );
+        Assert.Contains("Healthy", status, StringComparison.Ordinal);
+        server.Start();
+        cluster.WaitForArchive(DateTimeOffset.UtcNow);
+
+        Assert.Equal("restored 100 records\n", cluster.Succeed("restore", "prefix", "kept/", "--at", at, "--yes"));
+        Assert.Equal(records, cluster.Succeed("scan", "kept/"));
+        Assert.Matches(@"^Timeline.*\n1 .* yes +first\n$", cluster.Succeed("archive", "list"));
+        cluster.Succeed("archive", "verify");
+        cluster.Succeed("archive", "verify");
+        ProcessResult otherKey = cluster.Run("archive", "verify", "--key-file", WriteKey(folder.File("other")));
+        Assert.Equal((1, true), (otherKey.ExitCode, otherKey.Errors.Contains("not in the key file", StringComparison.Ordinal)));
+        ProcessResult noBucket = cluster.Run(
+            "archive",
+            "list",
+            "--from",
+            server.Target.Replace("archives", "none", StringComparison.Ordinal)
+        );
+        Assert.Equal((1, true), (noBucket.ExitCode, noBucket.Errors.Contains("Check the bucket", StringComparison.Ordinal)));
+
+        // The next archiver deletes the record of the first verification, and reads the time of the second.
+        cluster[1].Kill();
+        cluster.Start(1);
+        cluster.WaitUntilHealthy();
+        cluster.WaitForArchive(DateTimeOffset.UtcNow);
+        Assert.Equal(0, cluster.ArchiveStatus().GetProperty("failures").GetArrayLength());
+    }
+}

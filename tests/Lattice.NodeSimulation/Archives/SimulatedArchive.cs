@@ -1,0 +1,132 @@
+using System.Text;
+using Lattice.Archive.Format;
+using Lattice.Archive.Replay;
+using Lattice.Archive.Timelines;
+using Lattice.Node.Hosting;
+using Lattice.NodeSimulation.Applications;
+using Lattice.NodeSimulation.Operators;
+
+namespace Lattice.NodeSimulation.Archives;
+
+/// <summary>The archive of a run. Restores random moments of it, and compares them with what the applications had done by then.</summary>
+internal sealed class SimulatedArchive
+{
+    private const int Moments = 6;
+
+    private readonly SimulatedCluster _cluster;
+    private readonly SeededRandom _random;
+    private readonly SimulatedBucket _bucket;
+    private readonly ArchiveKeys _keys;
+    private readonly ArchiveRoot _root;
+    private readonly long _logBytesPerSnapshot;
+    private readonly TimeSpan _margin;
+    private int _firstTimeline;
+    private ulong _beganMs;
+
+    public SimulatedArchive(SimulatedCluster cluster, TimeSpan clockSkew, SeededRandom random)
+    {
+        (_cluster, _random, _bucket) = (cluster, random, new SimulatedBucket(cluster, random.Fork()));
+        _keys = random.Chance(0.3) ? new ArchiveKeys([new byte[ArchiveKeys.KeyBytes]]) : ArchiveKeys.None;
+        _root = new ArchiveRoot(new ObjectStore(_bucket.Connect(process: null), cluster.Clock, default), () => _keys);
+        _logBytesPerSnapshot = random.Pick([20_000, 1L << 30]);
+        _margin = TimeSpan.FromSeconds(1) + clockSkew;
+    }
+
+    private ulong NowMs => Moment.Of(_cluster.Clock.GetUtcNow());
+
+    public ArchivePolicy PolicyOf(NodeProcess process) =>
+        new("the bucket", () => _bucket.Connect(process), () => _keys, TimeSpan.FromDays(1))
+        {
+            Interval = TimeSpan.FromMilliseconds(500),
+            LogBytesPerSnapshot = _logBytesPerSnapshot,
+            GapAfter = TimeSpan.FromSeconds(6),
+            CleanupInterval = TimeSpan.FromSeconds(5),
+        };
+
+    /// <summary>Waits until the present history can be restored. After a restore of the cluster, that needs a new timeline.</summary>
+    public async Task BeginAsync() => _beganMs = (await WaitUntilAsync(NowMs)).Max(range => range.FromMs)!.Value;
+
+    public async Task DisturbAsync(CancellationToken stop)
+    {
+        for (_bucket.HasFaults = true; !stop.IsCancellationRequested; _bucket.IsAway = !_bucket.IsAway && _random.Chance(0.3))
+        {
+            await _cluster.DelayAsync(_random.Between(100, 2_000));
+        }
+
+        (_bucket.HasFaults, _bucket.IsAway) = (false, false);
+    }
+
+    /// <summary>Checks moments up to the end of the applications' work, and returns them as backups.</summary>
+    public async Task<List<Backup>> CheckAsync(Bank bank, ulong endMs, int history)
+    {
+        List<TimelineRange> ranges = await WaitUntilAsync(Math.Max(endMs, _beganMs));
+        _firstTimeline = ranges[^1].Timeline.Number + 1;
+        ranges.ForEach(range => _cluster.Coverage.Count($"archive: timelines after {range.Timeline.Header.Cause}"));
+        var backups = new List<Backup>();
+        for (int i = 0; i < Moments; i++)
+        {
+            ulong atMs = (ulong)_random.Between((long)_beganMs, (long)Math.Max(endMs, _beganMs));
+            if (ranges.FindLast(range => range.FromMs <= atMs && atMs <= range.ToMs) is { } found)
+            {
+                backups.Add(await RestoreAsync(found.Timeline, atMs, bank, history));
+            }
+            else if (ranges.Skip(1).All(range => range.Timeline.Header.Cause is not (TimelineCause.Gap or TimelineCause.Clock)))
+            {
+                throw new SimulationFailure($"The archive does not have {Moment.Text(atMs)}, and shows no gap.");
+            }
+        }
+
+        return backups;
+    }
+
+    private async Task<List<TimelineRange>> WaitUntilAsync(ulong atMs)
+    {
+        while (true)
+        {
+            var ranges = new List<TimelineRange>();
+            foreach (Timeline timeline in await _root.ListAsync(damage => throw new SimulationFailure(damage)))
+            {
+                ranges.Add(await TimelineRange.OfAsync(timeline));
+            }
+
+            ranges.RemoveAll(range => range.Timeline.Number < _firstTimeline);
+            if (ranges is [.., { IsRestorable: true } last] && last.ToMs >= atMs)
+            {
+                return ranges;
+            }
+
+            await _cluster.DelayAsync(500);
+        }
+    }
+
+    private async Task<Backup> RestoreAsync(Timeline timeline, ulong atMs, Bank bank, int history)
+    {
+        var scratch = new Machine(0, _cluster.Clock, _random.Fork(), new Coverage());
+        scratch.Disk.CreateDirectory("/scratch");
+        using RestoredState state = await new PointInTime(timeline, scratch.Disk, "/scratch", () =>
+        {
+            scratch.Store.Wipe();
+            return scratch.Store.Open();
+        }).RestoreAsync(atMs);
+        DateTimeOffset reached = Moment.ToTime(state.Info.CreatedMs);
+        _cluster.Trace.Line(0, $"OPERATOR restores {Moment.Text(atMs)} of timeline {timeline.Number}, and reaches {reached:mm:ss.fff}");
+        _cluster.Coverage.Count($"archive: moments restored{(atMs - state.Info.CreatedMs > 1000 ? ", more than a second early" : "")}");
+        Period period = bank.PeriodOf(reached - _margin, Moment.ToTime(atMs) + _margin);
+        int[] transfers = bank.TransfersIn(
+            state.Records([]).ToDictionary(r => Encoding.UTF8.GetString(r.Key.Span), r => Encoding.UTF8.GetString(r.Record.Value.Span))
+        );
+
+        // etcd's keys can only be read in a cluster, after one of these backups is restored.
+        if (period.Contradict(new Contents([.. transfers], period.Acknowledged.Count)) is { } contradiction)
+        {
+            throw new SimulationFailure($"In the archive at {Moment.Text(atMs)}, {contradiction}.");
+        }
+
+        return new Backup(
+            Cli.Archives.OpenArchive.ManifestOf(state),
+            [.. state.Parts().SelectMany(part => part.ToArray())],
+            period,
+            history
+        );
+    }
+}

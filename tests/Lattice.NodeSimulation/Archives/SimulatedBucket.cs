@@ -1,0 +1,66 @@
+using Lattice.Archive.Targets;
+
+namespace Lattice.NodeSimulation.Archives;
+
+/// <summary>A store of objects that is slow, loses replies, and is away at times.</summary>
+internal sealed class SimulatedBucket(SimulatedCluster cluster, SeededRandom random)
+{
+    private readonly SortedDictionary<string, byte[]> _objects = new(StringComparer.Ordinal);
+    private readonly long _meanDelayMs = random.Pick([1, 20, 100]);
+
+    public bool HasFaults { get; set; }
+
+    public bool IsAway { get; set; }
+
+    /// <param name="process">Null for the operator, whose requests always succeed at once.</param>
+    public IArchiveTarget Connect(NodeProcess? process) => new Connection(this, process);
+
+    private Task<T> RunAsync<T>(NodeProcess? process, Func<T> request, CancellationToken cancellation)
+    {
+        if (process is null)
+        {
+            return Task.FromResult(request());
+        }
+
+        var done = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        // A request that has left takes effect even if its process has died or given up.
+        cluster.Clock.After(process.Alive ? Delay() : long.MaxValue / 2, () =>
+        {
+            T? result = IsAway ? default : request();
+            bool fails = IsAway || (HasFaults && random.Chance(0.01));
+            cluster.Coverage.Count("archive: failed requests", fails ? 1 : 0);
+            process.After(Delay(), () => _ = fails ? done.TrySetException(new IOException("No reply.")) : done.TrySetResult(result!));
+        });
+        return done.Task.WaitAsync(cancellation);
+
+        long Delay() => random.Exponential(_meanDelayMs * VirtualClock.Millisecond / 2);
+    }
+
+    private sealed class Connection(SimulatedBucket bucket, NodeProcess? process) : IArchiveTarget
+    {
+        public Task<bool> CreateAsync(string name, ArraySegment<byte> content, CancellationToken cancellation) =>
+            bucket.RunAsync(process, () => bucket._objects.TryAdd(name, [.. content]), cancellation);
+
+        public Task<byte[]?> ReadAsync(string name, CancellationToken cancellation) =>
+            bucket.RunAsync(process, () => bucket._objects.GetValueOrDefault(name)?.ToArray(), cancellation);
+
+        public Task<IReadOnlyList<string>> ListAsync(string folder, CancellationToken cancellation) =>
+            bucket.RunAsync<IReadOnlyList<string>>(
+                process,
+                () =>
+                    [
+                        .. bucket
+                            ._objects.Keys.Where(name => name.StartsWith(folder + "/", StringComparison.Ordinal))
+                            .Select(name => name[(folder.Length + 1)..].Split('/')[0])
+                            .Distinct(),
+                    ],
+                cancellation
+            );
+
+        public Task DeleteAsync(string name, CancellationToken cancellation) =>
+            bucket.RunAsync(process, () => bucket._objects.Remove(name), cancellation);
+
+        public void Dispose() { }
+    }
+}
