@@ -44,6 +44,9 @@ internal static partial class ExecutableCopy
     [LibraryImport("libc", EntryPoint = "execv", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Execute(string path, string?[] arguments);
 
+    [LibraryImport("libc", EntryPoint = "link", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Link(string existing, string name);
+
     /// <summary>
     /// Deletes the diagnostic socket of this process (for <c>dotnet-trace</c>, <c>dotnet-counters</c> and <c>dotnet-dump</c>).
     /// Its name contains the process id and start time, which do not change. The new runtime does not listen if the name is
@@ -114,8 +117,8 @@ internal static partial class ExecutableCopy
     }
 
     /// <summary>
-    /// Copies the file and renames it atomically. Several nodes may start at once, and the machine may fail: a file with the
-    /// final name is always complete.
+    /// Copies the file and names it atomically. Several nodes may start at once, and the machine may fail: a file with the final
+    /// name is always complete. It is never replaced, because <see cref="RemoveOthers"/> would not see who runs the former one.
     /// </summary>
     private static void Copy(string self, string copy)
     {
@@ -128,13 +131,15 @@ internal static partial class ExecutableCopy
                 RandomAccess.FlushToDisk(written);
             }
 
-            File.Move(unfinished, copy, overwrite: true);
+            // Some file systems have no links.
+            if (Link(unfinished, copy) != 0 && !File.Exists(copy))
+            {
+                File.Move(unfinished, copy);
+            }
         }
-        catch (IOException)
+        finally
         {
-            // The volume may be full.
             File.Delete(unfinished);
-            throw;
         }
     }
 

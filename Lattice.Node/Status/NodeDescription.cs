@@ -41,7 +41,15 @@ internal sealed class NodeDescription(NodeInfo node, ReplicaHost host, TimeProvi
             return "";
         }
 
-        using FileStream file = File.OpenRead(binary);
-        return Convert.ToHexStringLower(SHA256.HashData(file));
+        try
+        {
+            using FileStream file = File.OpenRead(binary);
+            return Convert.ToHexStringLower(SHA256.HashData(file));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The report must be written regardless: it keeps a diverged node from starting.
+            return "";
+        }
     }
 }

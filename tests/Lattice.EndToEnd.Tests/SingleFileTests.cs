@@ -49,6 +49,23 @@ public sealed class SingleFileTests
     }
 
     [Fact]
+    public void Nodes_that_start_at_once_share_one_copy_so_that_no_later_version_removes_it_under_them()
+    {
+        using var cluster = new TestCluster();
+        string cache = cluster.Variables["CACHE_DIRECTORY"] = Path.Combine(cluster.Root, "cache");
+
+        cluster.StartAll();
+
+        string[] programs = Eventually.Holds(
+            () => cluster.Nodes.Select(node => cluster[node].Program).ToArray(),
+            all => all.All(program => Path.GetDirectoryName(program) == cache),
+            StartTimeout,
+            cluster.Logs
+        );
+        Assert.Equal(Directory.GetFiles(cache), programs.Distinct());
+    }
+
+    [Fact]
     public void A_command_does_not_change_the_terminal_modes()
     {
         // Runs the command on a new pseudo terminal.
