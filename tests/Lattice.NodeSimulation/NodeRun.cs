@@ -149,8 +149,10 @@ internal sealed class NodeRun
             }
         }
 
-        // No frame outlives the processes at both ends of its connection.
         _cluster.Clock.RunUntil(_cluster.Clock.Now + (3 * VirtualClock.Second));
+
+        // A link may have a longer backlog, but no frame outlives the processes at both ends of its connection.
+        _cluster.Network.CloseConnections();
         _cluster.Machines.ToList().ForEach(machine => machine.KeptDown = false);
         _cluster.ForgetHistory();
         _silos.Members.Clear();

@@ -9,6 +9,7 @@ namespace Lattice.Simulation.Network;
 internal sealed class SimulatedNetwork(VirtualClock clock, SeededRandom random, Coverage coverage)
 {
     private readonly Dictionary<(int From, int To), Link> _links = [];
+    private int _connections;
 
     /// <summary>Quality of all links without their own.</summary>
     public LinkQuality Default { get; set; } = new();
@@ -82,6 +83,16 @@ internal sealed class SimulatedNetwork(VirtualClock clock, SeededRandom random, 
         }
     }
 
+    /// <summary>Loses the messages in flight, as when all processes have ended.</summary>
+    public void CloseConnections()
+    {
+        _connections++;
+        foreach (Link link in _links.Values)
+        {
+            link.Reset(link.Quality);
+        }
+    }
+
     private void Schedule(Link link, LinkQuality quality, long arrival, Action deliver)
     {
         if (!quality.Reorders)
@@ -94,10 +105,11 @@ internal sealed class SimulatedNetwork(VirtualClock clock, SeededRandom random, 
         }
 
         link.LastArrival = Math.Max(arrival, link.LastArrival);
+        int connection = _connections;
         clock.At(arrival, () =>
         {
             // Messages in flight are lost when the link is cut.
-            if (link.Cuts == 0)
+            if (link.Cuts == 0 && connection == _connections)
             {
                 deliver();
             }
