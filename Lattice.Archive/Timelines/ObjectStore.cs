@@ -16,7 +16,7 @@ internal sealed class ObjectStore(IArchiveTarget target, TimeProvider time, Canc
     public async Task<bool> CreateAsync(string name, ArraySegment<byte> content) =>
         await RunAsync(token => target.CreateAsync(name, content, token))
         // An SDK repeats a request whose reply was lost, and then finds its own object.
-        || (await RunAsync(token => target.ReadAsync(name, token))).AsSpan().SequenceEqual(content);
+        || (await FindAsync(name)).AsSpan().SequenceEqual(content);
 
     /// <summary>Creates an existing object again. Some stores with the API of S3 ignore the condition, and would mix two writers.</summary>
     /// <exception cref="ArchiveException">The target has accepted that.</exception>
@@ -29,10 +29,13 @@ internal sealed class ObjectStore(IArchiveTarget target, TimeProvider time, Canc
         }
     }
 
+    /// <summary>Returns null if there is no such object.</summary>
+    public Task<byte[]?> FindAsync(string name) => RunAsync(token => target.ReadAsync(name, token));
+
     /// <exception cref="ArchiveException">The object is missing, or <paramref name="decode"/> has rejected it.</exception>
     public async Task<T> ReadAsync<T>(string name, Func<byte[], T> decode)
     {
-        byte[]? bytes = await RunAsync(token => target.ReadAsync(name, token));
+        byte[]? bytes = await FindAsync(name);
         try
         {
             return decode(bytes ?? throw new InvalidDataException("is missing"));

@@ -22,7 +22,7 @@ internal sealed class ArchiveArguments
         new("--from") { Description = "The archive: a bucket or directory. Default: [archive] target", HelpName = "TARGET" };
 
     public Option<string?> KeyFile { get; } =
-        new("--key-file") { Description = "Keys of the archive. Default: [archive] key_file", HelpName = "FILE" };
+        new("--key-file") { Description = "Keys of the archive or backup. Default: [archive] key_file", HelpName = "FILE" };
 
     public Option<int?> Timeline { get; } = new("--timeline") { Description = "Use only this timeline of the archive", HelpName = "N" };
 
@@ -47,7 +47,8 @@ internal sealed class ArchiveArguments
         command.Validators.Add(result =>
         {
             bool hasFile = result.GetResult(file) is { Tokens.Count: > 0 };
-            if (hasFile ? All.Append(At).Any(option => result.GetResult(option) is { Implicit: false }) : result.GetResult(At) is null)
+            Option[] ofArchive = [From, Timeline, Scratch, At];
+            if (hasFile ? ofArchive.Any(option => result.GetResult(option) is { Implicit: false }) : result.GetResult(At) is null)
             {
                 result.AddError(
                     hasFile
@@ -78,6 +79,10 @@ internal sealed class ArchiveArguments
             ScratchParent = parsed.GetValue(Scratch) ?? scratch ?? Path.GetTempPath(),
         };
     }
+
+    /// <summary>Returns <c>[archive] key_file</c>; empty without one, or without a configuration.</summary>
+    public static string ConfiguredKeyFile(Shell shell, ParseResult parsed) =>
+        FindSettings(shell, parsed.GetValue<string?>("--config"), isRequired: false)?.Archive.KeyFile ?? "";
 
     private static NodeSettings? FindSettings(Shell shell, string? config, bool isRequired)
     {

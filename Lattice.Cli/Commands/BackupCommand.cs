@@ -21,7 +21,7 @@ internal static class BackupCommand
         Argument<int> node = CommonOptions.Node<int>("Id of the node to back up");
         var file = new Argument<string>("FILE")
         {
-            Description = "Backup to write (.tar.gz). An existing file is replaced when the new one is complete",
+            Description = "Backup to write (.tar.gz), or an address in a bucket. An existing file is replaced when the new one is complete",
         };
         Option<string?> config = CommonOptions.Config();
         Option<bool> json = CommonOptions.Json();
@@ -30,6 +30,7 @@ internal static class BackupCommand
         {
             Description = "Write the backup even if it may be outdated or have transactions in part, for example without a majority",
         };
+        Option<string?> key = BackupLocation.KeyFile("Encrypt the backup with this key. Default in a bucket: [archive] key_file");
         var clusterFile = new Argument<string>("FILE") { Description = file.Description };
 
         // A subcommand, because it takes the place of the argument N.
@@ -37,6 +38,7 @@ internal static class BackupCommand
         {
             clusterFile,
             force,
+            key,
             config,
             json,
             timeout,
@@ -46,6 +48,7 @@ internal static class BackupCommand
             node,
             file,
             force,
+            key,
             config,
             json,
             timeout,
@@ -57,15 +60,19 @@ internal static class BackupCommand
         cluster.SetAction((parsed, cancellation) => Run(parsed, null, parsed.GetRequiredValue(clusterFile), cancellation));
         return command;
 
-        Task<int> Run(ParseResult parsed, int? source, string path, CancellationToken cancellation) =>
-            RunAsync(
+        async Task<int> Run(ParseResult parsed, int? source, string path, CancellationToken cancellation)
+        {
+            using var target = new BackupLocation(shell, parsed, path, cancellation);
+            await target.PrepareAsync();
+            return await RunAsync(
                 shell,
                 ClusterLocator.Of(shell).Locate(parsed.GetValue(config)),
-                (source, Path.GetFullPath(path), parsed.GetValue(force)),
+                (source, target, parsed.GetValue(force)),
                 TimeSpan.FromSeconds(parsed.GetValue(timeout)),
                 parsed.GetValue(json),
                 cancellation
             );
+        }
     }
 
     private static Command CreateVerify(Shell shell)
@@ -76,15 +83,23 @@ internal static class BackupCommand
         {
             file,
             json,
+            BackupLocation.KeyFile(),
+            CommonOptions.Config(),
         };
-        command.SetAction((parsed, _) => VerifyAsync(shell, Path.GetFullPath(parsed.GetRequiredValue(file)), parsed.GetValue(json)));
+        command.SetAction(
+            async (parsed, cancellation) =>
+            {
+                using var backup = new BackupLocation(shell, parsed, parsed.GetRequiredValue(file), cancellation);
+                return await VerifyAsync(shell, backup, parsed.GetValue(json));
+            }
+        );
         return command;
     }
 
     private static async Task<int> RunAsync(
         Shell shell,
         ClusterLocation location,
-        (int? Node, string File, bool IsForced) what,
+        (int? Node, BackupLocation Target, bool IsForced) what,
         TimeSpan timeout,
         bool json,
         CancellationToken cancellation
@@ -108,7 +123,7 @@ internal static class BackupCommand
 
             try
             {
-                BackupReport report = await WriteAsync(shell, sources, what.File, began, cancellation);
+                BackupReport report = await WriteAsync(shell, sources, what.Target, began, cancellation);
                 sources.Stored();
                 await PrintAsync(shell, report, json, "written and checked");
                 return ExitCodes.Success;
@@ -117,7 +132,7 @@ internal static class BackupCommand
             {
                 throw new CommandFailedException(
                     ExitCodes.Negative,
-                    $"The backup could not be written to {what.File}: {e.Message} An earlier backup in that file is unchanged.",
+                    $"The backup could not be written to {what.Target.Address}: {e.Message} An earlier backup there is unchanged.",
                     e
                 );
             }
@@ -136,11 +151,12 @@ internal static class BackupCommand
     private static async Task<BackupReport> WriteAsync(
         Shell shell,
         BackupSources sources,
-        string file,
+        BackupLocation target,
         long began,
         CancellationToken cancellation
     )
     {
+        string file = target.PlainFile;
         BackupManifest manifest = sources.Describe();
         Directory.CreateDirectory(Path.GetDirectoryName(file)!);
         using var archive = new BackupArchiveWriter(file, manifest);
@@ -152,8 +168,9 @@ internal static class BackupCommand
         progress.Done();
         _ = BackupArchive.Verify(archive.PartialPath, dutyCycle);
         archive.Commit();
+        await target.StoreAsync();
         return new BackupReport(
-            file,
+            target.Address,
             new FileInfo(file).Length,
             archive.SnapshotBytes,
             manifest,
@@ -173,8 +190,10 @@ internal static class BackupCommand
         }
     }
 
-    private static async Task<int> VerifyAsync(Shell shell, string file, bool json)
+    private static async Task<int> VerifyAsync(Shell shell, BackupLocation backup, bool json)
     {
+        long began = Stopwatch.GetTimestamp();
+        string file = await backup.FetchAsync();
         if (!File.Exists(file))
         {
             throw new CommandFailedException(ExitCodes.Negative, $"The backup {file} does not exist.");
@@ -182,12 +201,11 @@ internal static class BackupCommand
 
         try
         {
-            long began = Stopwatch.GetTimestamp();
             BackupArchive.Content content = BackupArchive.Verify(file);
             await PrintAsync(
                 shell,
                 new BackupReport(
-                    file,
+                    backup.Address,
                     new FileInfo(file).Length,
                     content.SnapshotBytes,
                     content.Manifest,

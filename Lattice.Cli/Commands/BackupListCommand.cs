@@ -24,12 +24,15 @@ internal static class BackupListCommand
             keysOnly,
             json,
             base64,
+            BackupLocation.KeyFile(),
+            CommonOptions.Config(),
         };
         command.SetAction(
             async (parsed, cancellation) =>
             {
                 byte[] wanted = DataInvocation.Key(parsed.GetValue(prefix) ?? "", parsed.GetValue(base64));
-                using var backup = new BackupRecords(Path.GetFullPath(parsed.GetRequiredValue(file)), shell.Error);
+                using var location = new BackupLocation(shell, parsed, parsed.GetRequiredValue(file), cancellation);
+                using var backup = new BackupRecords(await location.FetchAsync(), shell.Error);
                 var lines = new LineBuffer(shell);
                 await using (lines)
                 {

@@ -49,8 +49,9 @@ internal static class RestoreCommand
                 var options = new RestoreOptions(parsed.GetValue(force), parsed.GetValue(newMembers));
                 if (parsed.GetValue(file) is { } path)
                 {
-                    RestoreReport report = NodeRestore.Run(settings, Path.GetFullPath(path), options, TimeProvider.System.GetUtcNow());
-                    return Print(shell, settings, report, (options, parsed.GetValue(json)));
+                    using var backup = new BackupLocation(shell, parsed, path, cancellation) { Settings = settings };
+                    RestoreReport report = NodeRestore.Run(settings, await backup.FetchAsync(), options, TimeProvider.System.GetUtcNow());
+                    return Print(shell, settings, report with { File = backup.Address }, (options, parsed.GetValue(json)));
                 }
 
                 NodeRestore.ThrowIfRunning(settings);

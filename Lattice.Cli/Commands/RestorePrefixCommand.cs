@@ -31,7 +31,8 @@ internal static class RestorePrefixCommand
                 var run = new Run(call, wanted, call.Parsed.GetValue(dryRun), call.Parsed.GetValue(yes));
                 if (call.Parsed.GetValue(file) is { } path)
                 {
-                    using var backup = new BackupRecords(Path.GetFullPath(path), shell.Error);
+                    using var location = new BackupLocation(shell, call.Parsed, path, cancellation);
+                    using var backup = new BackupRecords(await location.FetchAsync(), shell.Error);
                     var records = new PrefixRestore(call.Client, wanted, now => backup.Read(wanted, now));
                     return await run.RestoreAsync(records, backup.Manifest.Cluster, backup.Manifest.TakenAt, replay: null, cancellation);
                 }

@@ -53,6 +53,15 @@ public sealed class BucketTests
         );
         Assert.Equal((1, true), (noBucket.ExitCode, noBucket.Errors.Contains("Check the bucket", StringComparison.Ordinal)));
 
+        // A backup takes the key of the archive.
+        string backup = $"{server.Target}/backups/weekly";
+        cluster.Succeed("backup", "--cluster", backup);
+        Assert.Contains("never replaced", cluster.Run("backup", "1", backup).Errors, StringComparison.Ordinal);
+        Assert.Contains("no complete backup", cluster.Run("backup", "verify", $"{backup}-2").Errors, StringComparison.Ordinal);
+        ProcessResult locked = cluster.Run("backup", "verify", backup, "--key-file", folder.File("other"));
+        Assert.Contains("not in the key file", locked.Errors, StringComparison.Ordinal);
+        Assert.Equal(records, cluster.Succeed("backup", "list", backup, "kept/"));
+
         // The next archiver deletes the record of the first verification, and reads the time of the second.
         cluster[1].Kill();
         cluster.Start(1);

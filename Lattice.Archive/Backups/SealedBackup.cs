@@ -1,0 +1,80 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using Lattice.Archive.Format;
+
+namespace Lattice.Archive.Backups;
+
+/// <summary>
+/// A backup file as a head and numbered parts in envelopes (<c>docs/internals/archive.md</c>). Each part is bound to the head and its
+/// number, and the last one is empty. So no part can be left out, moved or taken from another backup.
+/// </summary>
+internal sealed class SealedBackup
+{
+    public const int HeadBytes = 22;
+    public const int PartBytes = 8 << 20;
+
+    // "LTBK", version, whether it is encrypted, random id.
+    private const byte Version = 1;
+    private const int VersionAt = 4;
+    private const int EncryptedAt = 5;
+    private const int IdAt = 6;
+
+    private SealedBackup(byte[] head) => Head = head;
+
+    public byte[] Head { get; }
+
+    public bool IsEncrypted => Head[EncryptedAt] != 0;
+
+    public string Id => Convert.ToHexStringLower(Head.AsSpan(IdAt));
+
+    public static SealedBackup New(bool isEncrypted) =>
+        new([.. "LTBK"u8, Version, (byte)(isEncrypted ? 1 : 0), .. RandomNumberGenerator.GetBytes(HeadBytes - IdAt)]);
+
+    /// <summary>Returns null if the bytes are no head.</summary>
+    /// <exception cref="ArchiveException">It is of a later version.</exception>
+    public static SealedBackup? Parse(byte[] head) =>
+        head.Length != HeadBytes || !head.AsSpan().StartsWith("LTBK"u8) ? null
+        : head[VersionAt] == Version ? new SealedBackup(head)
+        : throw new ArchiveException($"It has format {head[VersionAt]}, but this version of Lattice reads format {Version}.");
+
+    public async Task WriteAsync(Stream plain, ArchiveKeys keys, Func<long, ArraySegment<byte>, Task> write)
+    {
+        byte[] buffer = new byte[PartBytes];
+        int length;
+        long number = 0;
+        do
+        {
+            length = await plain.ReadAtLeastAsync(buffer, PartBytes, throwOnEndOfStream: false);
+            await write(number, Envelope.Seal(buffer.AsSpan(0, length), PlaceOf(number), keys.Current, compress: false));
+            number++;
+        } while (length > 0);
+    }
+
+    /// <param name="read">Returns the parts in turn; null for a missing one.</param>
+    /// <exception cref="ArchiveException">A part is missing or does not open.</exception>
+    public async Task ReadAsync(Func<long, Task<byte[]?>> read, ArchiveKeys keys, Stream plain)
+    {
+        for (long number = 0; ; number++)
+        {
+            ReadOnlyMemory<byte> content;
+            try
+            {
+                byte[] part = await read(number) ?? throw new InvalidDataException("is missing");
+                content = Envelope.Open(part, PlaceOf(number), IsEncrypted ? keys : null);
+            }
+            catch (InvalidDataException e)
+            {
+                throw new ArchiveException($"Its part {number} {e.Message}.", e);
+            }
+
+            if (content.IsEmpty)
+            {
+                return;
+            }
+
+            await plain.WriteAsync(content);
+        }
+    }
+
+    private string PlaceOf(long number) => string.Create(CultureInfo.InvariantCulture, $"backup/{Convert.ToHexStringLower(Head)}/{number}");
+}

@@ -1,0 +1,59 @@
+using Lattice.EndToEnd.Tests.Harness;
+using static Lattice.EndToEnd.Tests.Archives.ArchiveCommands;
+
+namespace Lattice.EndToEnd.Tests.Archives;
+
+[Full(Part.Archive)]
+public sealed class EncryptedBackupTests
+{
+    [Fact]
+    public async Task An_encrypted_backup_restores_a_node_and_opens_only_whole_and_with_its_key()
+    {
+        using var folder = new TestFolder();
+        (string key, string backup, string plain) = (WriteKey(folder.File("key")), folder.File("backup.enc"), folder.File("plain.tar.gz"));
+        using var cluster = new TestCluster(nodes: 1);
+        string temporary = cluster.Variables["TMPDIR"] = Directory.CreateDirectory(folder.File("tmp")).FullName;
+        cluster.StartAll();
+        cluster.WaitUntilHealthy();
+        await using (TestStore store = await TestStore.ConnectAsync(cluster))
+        {
+            // More than one part.
+            await Task.WhenAll(Enumerable.Range(0, 200).Select(i => store.PutAsync($"kept/{i}", Random.Shared.GetHexString(100_000))));
+        }
+
+        string records = cluster.Succeed("scan", "kept/");
+        cluster.Succeed("backup", "1", plain);
+        cluster.Succeed("backup", "1", backup, "--key-file", key);
+        byte[] bytes = File.ReadAllBytes(backup);
+        Assert.NotEqual(-1, File.ReadAllBytes(plain).AsSpan().IndexOf("backup.json"u8));
+        Assert.Equal(-1, bytes.AsSpan().IndexOf("backup.json"u8));
+
+        AssertRefused("no key file is given", backup);
+        AssertRefused("not in the key file", backup, "--key-file", WriteKey(folder.File("other")));
+        AssertRefused("It is not encrypted", plain, "--key-file", key);
+        AssertRefused("part 1 is damaged", Changed([.. bytes[..^1000], (byte)~bytes[^1000], .. bytes[^999..]]), "--key-file", key);
+        AssertRefused("part 2 is missing", Changed(bytes[..^66]), "--key-file", key);
+        AssertRefused("part 0 is damaged", Changed([.. bytes[..5], 0, .. bytes[6..]]));
+
+        cluster.Succeed("delete", "--prefix", "kept/", "--yes");
+        Assert.Equal("restored 111 records\n", cluster.Succeed("restore", "prefix", "kept/1", backup, "--key-file", key, "--yes"));
+        cluster[1].Terminate();
+        Assert.Contains(backup, cluster.Succeed("restore", "1", backup, "--key-file", key), StringComparison.Ordinal);
+        cluster.Start(1);
+        cluster.WaitUntilHealthy();
+        Assert.Equal(records, cluster.Succeed("scan", "kept/"));
+        Assert.Empty(Directory.GetDirectories(temporary, "lattice-backup-*"));
+
+        string Changed(byte[] content)
+        {
+            File.WriteAllBytes(folder.File("changed"), content);
+            return folder.File("changed");
+        }
+
+        void AssertRefused(string reason, params string[] arguments)
+        {
+            ProcessResult result = cluster.Run(["backup", "verify", .. arguments]);
+            Assert.True(result.ExitCode == 1 && result.Errors.Contains(reason, StringComparison.Ordinal), result.ToString());
+        }
+    }
+}
