@@ -94,6 +94,10 @@ public sealed class LatticeAdminClient
     public Task<BackupTicket> OpenBackupAsync(int node, Guid id, string who, CancellationToken cancellation = default) =>
         _calls.CallAsync(AdminCalls.BackupOpen, new BackupOpenArguments(node, id, who), cancellation);
 
+    /// <summary>Returns the incident whose rebuild was acknowledged; empty: there is none; null: the node did not respond.</summary>
+    internal Task<string?> AcknowledgeRebuildAsync(int node, string who, CancellationToken cancellation) =>
+        _calls.CallOnceAsync(AdminCalls.AcknowledgeRebuild, new AcknowledgeArguments(node, who), cancellation);
+
     /// <summary>Starts a backup of some groups of a node.</summary>
     internal Task<BackupTicket> OpenGroupBackupAsync(int node, Guid id, string who, uint[] groups, CancellationToken cancellation) =>
         _calls.CallAsync(AdminCalls.BackupOpen, new BackupOpenArguments(node, id, who, groups), cancellation);

@@ -52,6 +52,8 @@ internal sealed class ReplicaService(GrainId self, Silo host, ILoggerFactory log
 
     public ValueTask<DrillReply> Drill(string kind, uint group, string who) => calls.Drill(kind, group, who);
 
+    public ValueTask<string> AcknowledgeRebuild(string who) => calls.AcknowledgeRebuild(who);
+
     public ValueTask<VerifyProgress> Verify(bool begin) => calls.Verify(begin);
 
     public ValueTask<BackupTicket> BackupOpen(Guid id, string who) => calls.BackupOpen(id, who);

@@ -118,6 +118,15 @@ public static class LatticeServer
                 await HaltedNodeAnalysis.AddAsync(settings, errors, cancellation).ConfigureAwait(false);
             }
 
+            if (AutomaticRebuild.IsDue(settings))
+            {
+                process.Restarts.RetryRebuild();
+                if (e.IsNew)
+                {
+                    return Diverged;
+                }
+            }
+
             await errors.WriteLineAsync($"lattice: ERROR: {AccessMessages.Elsewhere(e.Message)}").ConfigureAwait(false);
             return Diverged;
         }

@@ -106,15 +106,17 @@ public static class SiloBuilderExtensions
         silo.AddLatticeGrains();
         PeerWiring.Configure(silo);
         silo.Services.AddSingleton(services =>
-            ReplicaHostFactory.Open(
+        {
+            ActivatorUtilities.CreateInstance<AutomaticRebuild>(services).ClearIfDiverged();
+            return ReplicaHostFactory.Open(
                 services.GetRequiredService<NodeSettings>(),
                 services.GetRequiredService<IOptions<ClusterOptions>>().Value.ClusterId,
                 services.GetRequiredService<PeerTransport>(),
                 services.GetRequiredService<LamportClock>(),
                 services.GetRequiredService<LatticeMeter>(),
                 services.GetRequiredService<ILoggerFactory>()
-            )
-        );
+            );
+        });
         silo.Services.AddSingleton(services => services.GetRequiredService<NodeStorage>().Host);
         silo.Services.AddSingleton<ILocalSiloDetails>(services =>
             ActivatorUtilities.CreateInstance<NodeSiloDetails>(services, new Lazy<NodeStorage>(services.GetRequiredService<NodeStorage>))

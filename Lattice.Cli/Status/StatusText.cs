@@ -71,6 +71,7 @@ internal static class StatusText
         incident.Kind switch
         {
             IncidentKind.Difference => "differs from the majority",
+            _ when incident.Outcome.Length > 0 => "rebuilt after a divergence",
             _ => incident.Class.Length > 0 ? $"halted: {incident.Class}" : "halted",
         };
 

@@ -28,6 +28,7 @@ internal sealed class CallHandlers(
         calls.Map(AdminCalls.Incidents, (_, _) => incidents.AskAsync());
         calls.Map(AdminCalls.StopNode, (a, _) => relay.StopAsync(a.Node));
         calls.Map(AdminCalls.Drill, (a, caller) => relay.DrillAsync(a.Node, a.Kind, a.Group, caller.Describe(a.Who)));
+        calls.Map(AdminCalls.AcknowledgeRebuild, (a, caller) => relay.AcknowledgeRebuildAsync(a.Node, caller.Describe(a.Who)));
         calls.Map(AdminCalls.Verify, (a, _) => relay.VerifyAsync(a.Node, a.Begin));
         calls.Map(AdminCalls.BackupOpen, (a, caller) => relay.OpenBackupAsync(a.Node, a.Id, caller.Describe(a.Who), a.Groups));
         calls.Map(AdminCalls.BackupRead, (a, _) => relay.ReadBackupAsync(a.Node, a.Id, a.Number));

@@ -27,6 +27,9 @@ internal sealed class NodeRelay(NodeInfo self, PeerDirectory peers)
             $"Node {node} did not respond, so it is unknown whether the fault was injected: see 'lattice status {node}'."
         );
 
+    public Task<string?> AcknowledgeRebuildAsync(int node, string who) =>
+        peers.AskAsync(node, peer => peer.AcknowledgeRebuild(who), Unlimited);
+
     public async Task<VerifyProgress> VerifyAsync(int node, bool begin) =>
         await peers.AskAsync(node, peer => peer.Verify(begin), Unlimited)
         ?? new VerifyProgress { Failure = $"Node {node} does not respond: see 'lattice status {node}'." };

@@ -22,6 +22,7 @@ internal sealed partial class PeerListener(
     GroupRoutes system,
     MajorityRecovery recovery,
     NodeStatusSource status,
+    StatusCollector cluster,
     ILogger<PeerListener> logger
 )
 {
@@ -88,6 +89,11 @@ internal sealed partial class PeerListener(
             PeerRequest.Describe => recovery.Answer(kind, body.Span),
             PeerRequest.ForceElection when body.Length == sizeof(uint) => recovery.Answer(kind, body.Span),
             PeerRequest.Status => new Outcome(OutcomeKind.Done, CallCodec.Encode(status.Get()), 0),
+            PeerRequest.ClusterStatus => new Outcome(
+                OutcomeKind.Done,
+                CallCodec.Encode(await cluster.GetAsync((int)PeerGreeting.Timeout.TotalMilliseconds / 2).ConfigureAwait(false)),
+                0
+            ),
             _ => Outcome.Failed(OutcomeKind.Malformed),
         };
         return [(byte)outcome.Kind, .. outcome.Result.Span];

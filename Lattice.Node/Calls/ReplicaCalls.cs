@@ -5,6 +5,7 @@ using Lattice.Core.Reports;
 using Lattice.Node.Archiving;
 using Lattice.Node.Backup;
 using Lattice.Node.Hosting;
+using Lattice.Node.Operations;
 using Lattice.Node.Peers;
 using Lattice.Node.Routing;
 using Lattice.Node.Status;
@@ -30,6 +31,8 @@ internal sealed class ReplicaCalls(
     ArchiveSource archive,
     SampleSource samples,
     HaltNotices halts,
+    RebuildNotice rebuild,
+    AuditTrail audit,
     IEtcdHost etcd,
     IFailureDetector detector,
     IHostApplicationLifetime lifetime
@@ -98,6 +101,8 @@ internal sealed class ReplicaCalls(
     public async ValueTask<ReplicaSample?> Sample(uint group, ulong index) => await samples.GetAsync(group, index);
 
     public ValueTask<DrillReply> Drill(string kind, uint group, string who) => drills.RunAsync(kind, group, who);
+
+    public async ValueTask<string> AcknowledgeRebuild(string who) => await Task.Run(() => rebuild.Acknowledge(who, audit));
 
     public ValueTask<VerifyProgress> Verify(bool begin)
     {

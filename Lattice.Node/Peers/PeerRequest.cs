@@ -22,4 +22,7 @@ internal enum PeerRequest : byte
 
     /// <summary>Asks for the receiver's <see cref="NodeStatus"/>, as JSON.</summary>
     Status,
+
+    /// <summary>Asks for the <see cref="Grains.ClusterStatus"/> that the receiver collects, as JSON.</summary>
+    ClusterStatus,
 }

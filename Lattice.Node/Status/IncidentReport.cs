@@ -83,7 +83,7 @@ internal sealed record IncidentReport
             text,
             incident.ResolvedAt is { } resolved
                 ? string.Create(CultureInfo.InvariantCulture, $"Resolved {resolved.UtcDateTime:yyyy-MM-dd HH:mm:ss}Z: {incident.Outcome}")
-                : ""
+                : incident.Outcome
         );
         return text.ToString();
     }

@@ -2,6 +2,7 @@ using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
 using Lattice.Node.Hosting;
 using Lattice.Node.Peers;
+using Lattice.Node.Verifiers;
 
 namespace Lattice.Node.Status;
 
@@ -12,6 +13,7 @@ internal sealed class NodeProblems(
     MemberDirectory members,
     PeerLinks links,
     DuplicateNodes duplicates,
+    RebuildNotice rebuild,
     IEtcdHost etcd
 )
 {
@@ -22,6 +24,12 @@ internal sealed class NodeProblems(
         {
             yield return $"The disk of node {node.Node} has completed no write for {status.LogStall.TotalSeconds:0} s. "
                 + "Check the disk and its file system.";
+        }
+
+        if (rebuild.Pending is { } rebuilt)
+        {
+            yield return $"Node {node.Node} has replaced its data after the divergence {rebuilt.Incident}. Look at the cause in "
+                + $"'lattice admin incidents', then run 'lattice admin acknowledge-rebuild {node.Node}'.";
         }
 
         foreach (int stranger in status.Strangers.Intersect(members.Members()))

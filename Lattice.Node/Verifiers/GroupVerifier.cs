@@ -108,7 +108,7 @@ internal sealed partial class GroupVerifier(
     {
         if (incident.IsOpen)
         {
-            LogOpened(group, incident.Message, incident.Id);
+            LogOpened(group, incident.Outcome.Length > 0 ? incident.Outcome : incident.Message, incident.Id);
         }
         else
         {

@@ -17,6 +17,7 @@ internal sealed class IncidentContent
 internal sealed class IncidentRecorder(uint group)
 {
     private const int Remembered = 100;
+    private const string Rebuilt = "The node has rebuilt itself and agrees with the others. No operator has acknowledged that yet.";
 
     private readonly List<Incident> _incidents = [];
 
@@ -53,7 +54,16 @@ internal sealed class IncidentRecorder(uint group)
         {
             if (_incidents[i].IsOpen && EndOf(_incidents[i], round) is { } outcome)
             {
-                _incidents[i] = _incidents[i] with { ResolvedAt = now, Outcome = outcome };
+                _incidents[i] = AwaitsAcknowledgement(_incidents[i], round)
+                    ? _incidents[i] with
+                    {
+                        Outcome = Rebuilt,
+                    }
+                    : _incidents[i] with
+                    {
+                        ResolvedAt = now,
+                        Outcome = outcome,
+                    };
             }
         }
 
@@ -169,6 +179,9 @@ internal sealed class IncidentRecorder(uint group)
             );
         }
     }
+
+    private static bool AwaitsAcknowledgement(Incident incident, VerifierRound round) =>
+        incident.Kind == IncidentKind.Halt && round.Samples.Any(s => s.Node == incident.Nodes[0] && s.AwaitsAcknowledgement);
 
     /// <summary>Returns how an incident was resolved; null if it is still open.</summary>
     private string? EndOf(Incident incident, VerifierRound round)

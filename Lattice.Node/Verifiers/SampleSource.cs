@@ -4,11 +4,14 @@ using Lattice.Protocol.Peers;
 
 namespace Lattice.Node.Verifiers;
 
-internal sealed class SampleSource(NodeInfo node, ReplicaHost host, HaltNotices halts)
+internal sealed class SampleSource(NodeInfo node, ReplicaHost host, HaltNotices halts, RebuildNotice rebuild)
 {
     /// <summary>Returns the status of the local replica; null if this node has no such group.</summary>
     public async Task<ReplicaSample?> GetAsync(uint group, ulong index) =>
         await host.Evidence.SampleAsync(group, index).ConfigureAwait(false) is { } sample
-            ? ReplicaSamples.Of(sample, node.StartedAt, halts.Of(group))
+            ? ReplicaSamples.Of(sample, node.StartedAt, halts.Of(group)) with
+            {
+                AwaitsAcknowledgement = rebuild.Pending is not null,
+            }
             : null;
 }

@@ -7,6 +7,7 @@ internal static class VerifierServices
     public static IServiceCollection AddVerifiers(this IServiceCollection services) =>
         services
             .AddSingleton<HaltNotices>()
+            .AddSingleton<RebuildNotice>()
             .AddSingleton<SampleSource>()
             .AddSingleton<SampleCollector>()
             .AddSingleton<IncidentCollector>()

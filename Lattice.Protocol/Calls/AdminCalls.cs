@@ -17,6 +17,7 @@ internal static class AdminCalls
     public static readonly AdminCall<NodeArguments, bool> StopNode = new("INodeGrain.Stop");
     public static readonly AdminCall<DrillArguments, DrillReply> Drill = new("INodeGrain.Drill");
     public static readonly AdminCall<NoArguments, IncidentHistory> Incidents = new("INodeGrain.Incidents", LatticeRole.Read);
+    public static readonly AdminCall<AcknowledgeArguments, string?> AcknowledgeRebuild = new("INodeGrain.AcknowledgeRebuild");
     public static readonly AdminCall<VerifyArguments, VerifyProgress> Verify = new("INodeGrain.Verify");
     public static readonly AdminCall<BackupOpenArguments, BackupTicket> BackupOpen = new("INodeGrain.BackupOpen");
     public static readonly AdminCall<BackupReadArguments, BackupPart> BackupRead = new("INodeGrain.BackupRead");
@@ -47,6 +48,8 @@ internal sealed record NodeArguments(int Node);
 
 internal sealed record DrillArguments(int Node, string Kind, uint Group, string Who);
 
+internal sealed record AcknowledgeArguments(int Node, string Who);
+
 internal sealed record VerifyArguments(int Node, bool Begin);
 
 internal sealed record BackupOpenArguments(int Node, Guid Id, string Who, uint[]? Groups = null);
@@ -74,6 +77,7 @@ internal sealed record RevokeTokenArguments(string Name, string Who);
 [JsonSerializable(typeof(TraceArguments))]
 [JsonSerializable(typeof(NodeArguments))]
 [JsonSerializable(typeof(DrillArguments))]
+[JsonSerializable(typeof(AcknowledgeArguments))]
 [JsonSerializable(typeof(VerifyArguments))]
 [JsonSerializable(typeof(BackupOpenArguments))]
 [JsonSerializable(typeof(BackupReadArguments))]
@@ -84,6 +88,7 @@ internal sealed record RevokeTokenArguments(string Name, string Who);
 [JsonSerializable(typeof(RevokeTokenArguments))]
 [JsonSerializable(typeof(OperationRequest))]
 [JsonSerializable(typeof(bool))]
+[JsonSerializable(typeof(string))]
 [JsonSerializable(typeof(ClusterStatus))]
 [JsonSerializable(typeof(TraceStory))]
 [JsonSerializable(typeof(DrillReply))]

@@ -112,6 +112,11 @@ internal interface IReplicaCalls
     [ResponseTimeout("00:00:05")]
     ValueTask<DrillReply> Drill(string kind, uint group, string who);
 
+    /// <summary>Ends the report that this node has rebuilt itself. Returns the id of the incident; empty if there is none.</summary>
+    [Alias("acknowledge-rebuild")]
+    [ResponseTimeout("00:00:05")]
+    ValueTask<string> AcknowledgeRebuild(string who);
+
     /// <summary>Starts a check of all data of this node, or returns its progress.</summary>
     [Alias("verify")]
     [ResponseTimeout("00:00:05")]

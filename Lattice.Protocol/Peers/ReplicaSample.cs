@@ -47,4 +47,8 @@ internal sealed record ReplicaSample
     /// <summary>Halts in this group that were reported to the node.</summary>
     [Id(10)]
     public IReadOnlyList<Incident> Halts { get; init; } = [];
+
+    /// <summary>Whether the node has rebuilt itself, and no operator has acknowledged that.</summary>
+    [Id(11)]
+    public bool AwaitsAcknowledgement { get; init; }
 }

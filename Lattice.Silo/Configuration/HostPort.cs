@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 
 namespace Lattice.Silo.Configuration;
 
@@ -29,5 +30,12 @@ public static class HostPort
             && Uri.CheckHostName(host) != UriHostNameType.Unknown
             && int.TryParse(address.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out port)
             && port is >= 1 and <= MaxPort;
+    }
+
+    /// <summary>Returns an end point whose name, if any, is resolved at each connection.</summary>
+    internal static EndPoint EndPointOf(string address)
+    {
+        (string host, int port) = Parse(address);
+        return IPAddress.TryParse(host, out IPAddress? ip) ? new IPEndPoint(ip, port) : new DnsEndPoint(host, port);
     }
 }

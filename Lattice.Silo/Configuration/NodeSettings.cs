@@ -199,7 +199,11 @@ public sealed record VerificationSettings(
     bool AllowDrills,
     bool RedactValues,
     long KeepDivergenceBytes
-);
+)
+{
+    /// <summary>Whether the node clears a divergence by itself.</summary>
+    public bool RebuildsOnDivergence { get; init; }
+}
 
 /// <summary><c>[limits]</c></summary>
 /// <param name="MaxKeyBytes">Maximum size of a key.</param>

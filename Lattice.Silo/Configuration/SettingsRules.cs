@@ -40,6 +40,11 @@ internal static partial class SettingsRules
             );
         }
 
+        if (settings.Verification is { RebuildsOnDivergence: true, Enabled: false })
+        {
+            Error("verification.on_divergence", "\"rebuild\" needs enabled = true, because only verified nodes can be known to agree.");
+        }
+
         if (!ClusterName().IsMatch(settings.Cluster.Name))
         {
             Error(

@@ -169,6 +169,14 @@ internal static class SettingsSchema
                     + "when it is read, and the whole state by the scrub. Use it if the full check makes starts too slow."
             )
             .In("Verification.CheckStateAtBoot"),
+        Choice(
+                "verification",
+                "on_divergence",
+                [("halt", false), ("rebuild", true)],
+                "halt: a diverged node stays down until an operator clears it. rebuild: it keeps its data as evidence, and takes all "
+                    + "data from the other nodes if a majority agrees; at most once a day."
+            )
+            .In("Verification.RebuildsOnDivergence"),
         Integer(
             "verification",
             "scrub_mb_per_second",

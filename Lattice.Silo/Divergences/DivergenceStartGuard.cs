@@ -11,13 +11,15 @@ namespace Lattice.Silo.Divergences;
 internal static class DivergenceStartGuard
 {
     /// <summary>
-    /// Throws if the marker exists and the node has a log. An operator who deleted the log has cleared the divergence, because
+    /// Whether the marker exists and the node has a log. An operator who deleted the log has cleared the divergence, because
     /// the diverged state cannot be replayed.
     /// </summary>
+    public static bool IsUncleared(NodeSettings settings) => File.Exists(PathOf(settings)) && HasLog(settings);
+
     /// <exception cref="UnclearedDivergenceException">The divergence is not cleared.</exception>
     public static void ThrowIfUncleared(NodeSettings settings)
     {
-        if (File.Exists(PathOf(settings)) && HasLog(settings))
+        if (IsUncleared(settings))
         {
             throw new UnclearedDivergenceException(DescribeRemedy(settings));
         }

@@ -1,4 +1,3 @@
-using System.Net;
 using Lattice.Node.Routing;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Hosting;
@@ -28,12 +27,12 @@ internal static class SiloWithoutNode
             services.AddSingleton<IConfigurationValidator, NoGatewayValidator>();
         }
 
-        SecurityWiring.GuardConnections(silo, settings.Security);
+        SecurityWiring.GuardConnections(services, settings.Security);
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, SecurityFilesStartCheck>();
         services.AddSingleton<FrameConnector>();
         services.AddSingleton<ISystemRecords>(provided => new RemoteSystemGroup(
             settings.Cluster.Name,
-            settings.Cluster.Peers.ToDictionary(peer => peer.Id, peer => EndPointOf(peer.Address)),
+            settings.Cluster.Peers.ToDictionary(peer => peer.Id, peer => HostPort.EndPointOf(peer.Address)),
             provided.GetRequiredService<FrameConnector>(),
             provided.GetRequiredService<TimeProvider>()
         ));
@@ -51,11 +50,5 @@ internal static class SiloWithoutNode
 
         // The application's clustering takes precedence, as on nodes.
         services.TryAddSingleton<IMembershipTable>(provided => provided.GetRequiredService<ReplicatedMembershipTable>());
-    }
-
-    private static EndPoint EndPointOf(string address)
-    {
-        (string host, int port) = HostPort.Parse(address);
-        return IPAddress.TryParse(host, out IPAddress? ip) ? new IPEndPoint(ip, port) : new DnsEndPoint(host, port);
     }
 }

@@ -18,6 +18,12 @@ public sealed class VerificationOptions : OptionsSection
     public string? BootCheck { get; set; }
 
     /// <summary>
+    /// <c>on_divergence</c>: "halt": a diverged node does not start until an operator clears it. "rebuild": at the next start of the
+    /// application, it takes all data from an agreeing majority.
+    /// </summary>
+    public string? OnDivergence { get; set; }
+
+    /// <summary>
     /// <c>scrub_mb_per_second</c>: Rate in MiB/s at which the background scrub reads and checks the node's data. 0: no scrub.
     /// </summary>
     public int? ScrubMbPerSecond { get; set; }

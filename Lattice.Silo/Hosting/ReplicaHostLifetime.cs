@@ -2,6 +2,7 @@ using Lattice.Core.Divergences;
 using Lattice.Core.Hosting;
 using Lattice.Node.Peers;
 using Lattice.Protocol.Threading;
+using Lattice.Silo.Configuration;
 using Lattice.Silo.Divergences;
 using Lattice.Silo.Membership;
 using Lattice.Silo.Peers;
@@ -138,6 +139,12 @@ internal sealed class ReplicaHostLifetime(
         if (reason is StateDivergenceException diverged)
         {
             await divergences.ExplainAsync(diverged.Divergence).ConfigureAwait(false);
+            if (
+                !lifetime.ApplicationStopping.IsCancellationRequested && AutomaticRebuild.IsDue(services.GetRequiredService<NodeSettings>())
+            )
+            {
+                services.GetService<SiloRestartPolicy>()?.PlanRebuild();
+            }
         }
 
         lifetime.StopApplication();

@@ -26,7 +26,7 @@ internal static partial class SecurityWiring
             services.GetService<TokenStore>()
         ));
         silo.Services.AddHostedService<SecurityWarnings>();
-        GuardConnections(silo, security);
+        GuardConnections(silo.Services, security);
         if (security.TokensFile.Length > 0)
         {
             silo.Services.AddSingleton(new TokenFile(security.TokensFile));
@@ -59,21 +59,21 @@ internal static partial class SecurityWiring
     }
 
     /// <summary>Encrypts the silo's connections and requires the cluster's secret, also on silos that are no nodes.</summary>
-    public static void GuardConnections(ISiloBuilder silo, SecuritySettings security)
+    public static void GuardConnections(IServiceCollection services, SecuritySettings security)
     {
-        silo.Services.AddSingleton<AccessLog>();
+        services.AddSingleton<AccessLog>();
         if (security.Tls is not null)
         {
             // First, so that TLS is the outermost layer.
-            AddTls(silo, security.Tls);
+            AddTls(services, security.Tls);
         }
 
         if (security.ClusterSecretFile.Length > 0)
         {
-            silo.Services.AddSingleton(_ => ClusterSecret.Read(security.ClusterSecretFile));
-            silo.Services.AddSingleton<SiloConnectionGuard>();
-            silo.Services.AddSingleton<OutgoingSiloConnectionGuard>();
-            silo.Configure<SiloConnectionOptions>(o =>
+            services.AddSingleton(_ => ClusterSecret.Read(security.ClusterSecretFile));
+            services.AddSingleton<SiloConnectionGuard>();
+            services.AddSingleton<OutgoingSiloConnectionGuard>();
+            services.Configure<SiloConnectionOptions>(o =>
             {
                 o.ConfigureSiloInboundConnection(connection => connection.UseMiddleware<SiloConnectionGuard>());
                 o.ConfigureSiloOutboundConnection(connection => connection.UseMiddleware<OutgoingSiloConnectionGuard>());
@@ -89,15 +89,15 @@ internal static partial class SecurityWiring
         services.GetService<TokenStore>();
     }
 
-    private static void AddTls(ISiloBuilder silo, TlsSettings tls)
+    private static void AddTls(IServiceCollection services, TlsSettings tls)
     {
-        silo.Services.AddSingleton(services =>
+        services.AddSingleton(provided =>
         {
-            ILogger logger = services.GetRequiredService<ILoggerFactory>().CreateLogger(typeof(TlsFiles).FullName!);
+            ILogger logger = provided.GetRequiredService<ILoggerFactory>().CreateLogger(typeof(TlsFiles).FullName!);
             return new TlsFiles(tls.CertificateFile, tls.KeyFile, tls.AuthorityFile, problem => LogNotRenewed(logger, problem));
         });
-        silo.Services.AddSingleton<TlsEndpoints>();
-        silo.Configure<SiloConnectionOptions>(o =>
+        services.AddSingleton<TlsEndpoints>();
+        services.Configure<SiloConnectionOptions>(o =>
         {
             o.ConfigureSiloInboundConnection(c =>
                 c.ApplicationServices.GetRequiredService<TlsEndpoints>().Guard(c, TlsPeer.Node, "a connection to the port of nodes")

@@ -3,7 +3,7 @@ namespace Lattice.Silo.Hosting;
 /// <summary>
 /// Decides whether a node restarts within its process. It does after a fatal error of Orleans, usually because the other nodes
 /// declared the silo dead while it was paused or disconnected. That cause is over by then, and not every node has a service
-/// manager. After its first restart, the node also retries failed starts.
+/// manager. After its first restart, the node also retries failed starts. A node that rebuilds itself restarts in the same way.
 /// </summary>
 internal sealed class SiloRestartPolicy(TimeProvider time)
 {
@@ -21,6 +21,7 @@ internal sealed class SiloRestartPolicy(TimeProvider time)
     private readonly Queue<long> _failures = new();
     private volatile bool _isPlanned;
     private bool _hasRestarted;
+    private bool _retriesRebuild;
 
     /// <summary>Whether the node restarts after it has stopped.</summary>
     public bool IsPlanned => _isPlanned;
@@ -40,6 +41,12 @@ internal sealed class SiloRestartPolicy(TimeProvider time)
         return _isPlanned = _failures.Count <= Limit;
     }
 
+    /// <summary>Plans the restart after a divergence. <see cref="Divergences.AutomaticRebuild"/> has its own limit.</summary>
+    public void PlanRebuild() => _isPlanned = true;
+
+    /// <summary>Lets a start that the divergence has prevented be repeated after a pause.</summary>
+    public void RetryRebuild() => _retriesRebuild = true;
+
     /// <summary>Cancels the restart, because a component did not stop. The process exits instead.</summary>
     public void GiveUp() => _isPlanned = _hasRestarted = false;
 
@@ -53,6 +60,6 @@ internal sealed class SiloRestartPolicy(TimeProvider time)
         }
 
         Pause = Pause == TimeSpan.Zero ? FirstPause : TimeSpan.FromTicks(Math.Min(2 * Pause.Ticks, LongestPause.Ticks));
-        return _hasRestarted && exitCode == LatticeServer.CannotStart;
+        return Interlocked.Exchange(ref _retriesRebuild, false) || (_hasRestarted && exitCode == LatticeServer.CannotStart);
     }
 }

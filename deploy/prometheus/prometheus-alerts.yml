@@ -114,6 +114,14 @@ groups:
           summary: "The last backup is {{ $value | humanizeDuration }} old"
           runbook_url: docs/operations/alerts.md#latticenobackup
 
+      - alert: LatticeNodeRebuilt
+        expr: lattice_rebuild_unacknowledged > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} diverged and has replaced its data"
+          runbook_url: docs/operations/alerts.md#latticenoderebuilt
+
       # A node that is cut off knows only an older moment, so the newest of all counts.
       - alert: LatticeArchiveBehind
         expr: min(lattice_archive_age_seconds) > 300

@@ -13,6 +13,7 @@ internal static class AdminCommand
             VerifyCommand.Create(shell),
             DrillCommand.Create(shell),
             ClearDivergenceCommand.Create(shell),
+            AcknowledgeRebuildCommand.Create(shell),
             SnapshotCommand.Create(shell),
             CompactLogCommand.Create(shell),
             TransferLeadershipCommand.Create(shell),

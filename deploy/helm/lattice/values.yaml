@@ -42,6 +42,9 @@ archive:
   encrypted: true
   keepDays: 14
 
+# halt: a diverged node waits for an operator. rebuild: it takes its data from the others (docs/operations/state-divergence.md).
+onDivergence: halt
+
 # An existing service account, for example one that has a role for the bucket. Empty: the default one.
 serviceAccountName: ""
 

@@ -10,7 +10,7 @@ public sealed class ChartTests
 {
     private const string AllOptions =
         "--set nodes=5,etcd.enabled=true,secrets.tls=certificate,placement.zones=required,placement.nodeSelector.disk=fast,"
-        + "archive.target=s3://bucket/lattice,serviceAccountName=archiver,"
+        + "archive.target=s3://bucket/lattice,serviceAccountName=archiver,onDivergence=rebuild,"
         + "placement.tolerations[0].operator=Exists,imagePullSecrets[0].name=registry,storage.className=fast,settings.cluster.replicas=3,"
         + "env[0].name=TZ,env[0].value=UTC,prometheus.serviceMonitor=true,prometheus.rules=true,prometheus.labels.release=main";
 

@@ -364,6 +364,24 @@ tests:
       - eval_time: 9m
         alertname: LatticeNoBackup
 
+  # A node rebuilds itself, and an operator acknowledges that ten minutes later.
+  - interval: 1m
+    input_series:
+      - series: 'lattice_rebuild_unacknowledged{instance="n1", job="lattice"}'
+        values: '0x4 1x9 0x9'
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: LatticeNodeRebuilt
+      - eval_time: 10m
+        alertname: LatticeNodeRebuilt
+        exp_alerts:
+          - exp_labels: {severity: "warning", instance: "n1", job: "lattice"}
+            exp_annotations:
+              summary: 'n1 diverged and has replaced its data'
+              runbook_url: docs/operations/alerts.md#latticenoderebuilt
+      - eval_time: 20m
+        alertname: LatticeNodeRebuilt
+
   # Node 1 is cut off. Later, the target of the archive is away too, and the nightly verification fails.
   - interval: 1m
     input_series:

@@ -20,6 +20,9 @@
 {{- if .Values.etcd.enabled }}
 etcd.address = "0.0.0.0:2379"
 {{- end }}
+{{- if ne .Values.onDivergence "halt" }}
+verification.on_divergence = {{ toJson .Values.onDivergence }}
+{{- end }}
 {{- if .Values.archive.target }}
 archive.target = {{ toJson .Values.archive.target }}
 archive.keep_days = {{ toJson .Values.archive.keepDays }}

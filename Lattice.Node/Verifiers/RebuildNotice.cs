@@ -1,0 +1,48 @@
+using Lattice.Core.Hosting;
+using Lattice.Core.Telemetry;
+using Lattice.Node.Hosting;
+using Lattice.Node.Operations;
+
+namespace Lattice.Node.Verifiers;
+
+/// <summary>Reports that this node has rebuilt itself, until an operator acknowledges it. Thread-safe.</summary>
+internal sealed class RebuildNotice
+{
+    private readonly Lock _gate = new();
+    private readonly NodeInfo _node;
+    private readonly ReplicaHost _host;
+    private readonly TimeProvider _time;
+    private volatile RebuildRecord? _pending;
+
+    public RebuildNotice(NodeInfo node, ReplicaHost host, LatticeMeter meter, TimeProvider time)
+    {
+        (_node, _host, _time) = (node, host, time);
+        _pending = RebuildRecord.Read(host.Disk, node.DataDirectory) is { IsAcknowledged: false } record ? record : null;
+        meter.CreateObservableGauge(
+            "lattice_rebuild_unacknowledged",
+            () => _pending is null ? 0 : 1,
+            description: "1 if this node has rebuilt itself after a divergence, until 'lattice admin acknowledge-rebuild'."
+        );
+    }
+
+    /// <summary>The rebuild that waits for an operator; null: none.</summary>
+    public RebuildRecord? Pending => _pending;
+
+    /// <summary>Returns the id of the acknowledged incident; empty if there is none.</summary>
+    public string Acknowledge(string who, AuditTrail audit)
+    {
+        lock (_gate)
+        {
+            if (_pending is not { } rebuild)
+            {
+                return "";
+            }
+
+            DateTimeOffset now = _time.GetUtcNow();
+            new RebuildRecord(rebuild.At ?? now, rebuild.Incident, IsAcknowledged: true).Write(_host.Disk, _node.DataDirectory);
+            _pending = null;
+            _ = audit.NoteAsync(new AuditEvent(now, who, $"acknowledge-rebuild {_node.Node}", "done", rebuild.Incident, Guid.Empty));
+            return rebuild.Incident;
+        }
+    }
+}
