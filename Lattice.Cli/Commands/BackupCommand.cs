@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
+using Lattice.Cli.Archives;
 using Lattice.Cli.Backup;
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Output;

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Lattice.Cli.Archives;
 using Lattice.Cli.Backup;
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Output;

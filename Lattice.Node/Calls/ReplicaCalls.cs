@@ -35,7 +35,8 @@ internal sealed class ReplicaCalls(
     AuditTrail audit,
     IEtcdHost etcd,
     IFailureDetector detector,
-    IHostApplicationLifetime lifetime
+    IHostApplicationLifetime lifetime,
+    TimeProvider time
 ) : IReplicaCalls
 {
     public ValueTask Deliver(ReadOnlyMemory<byte> frame)
@@ -102,7 +103,17 @@ internal sealed class ReplicaCalls(
 
     public ValueTask<DrillReply> Drill(string kind, uint group, string who) => drills.RunAsync(kind, group, who);
 
-    public async ValueTask<string> AcknowledgeRebuild(string who) => await Task.Run(() => rebuild.Acknowledge(who, audit));
+    public async ValueTask<string> AcknowledgeRebuild(string who)
+    {
+        DateTimeOffset now = time.GetUtcNow();
+        string incident = await Task.Run(() => rebuild.Acknowledge(now));
+        if (incident.Length > 0)
+        {
+            _ = audit.NoteAsync(new AuditEvent(now, who, $"acknowledge-rebuild {info.Node}", "done", incident, Guid.Empty));
+        }
+
+        return incident;
+    }
 
     public ValueTask<VerifyProgress> Verify(bool begin)
     {

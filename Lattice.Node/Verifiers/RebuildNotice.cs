@@ -1,7 +1,6 @@
 using Lattice.Core.Hosting;
 using Lattice.Core.Telemetry;
 using Lattice.Node.Hosting;
-using Lattice.Node.Operations;
 
 namespace Lattice.Node.Verifiers;
 
@@ -11,12 +10,11 @@ internal sealed class RebuildNotice
     private readonly Lock _gate = new();
     private readonly NodeInfo _node;
     private readonly ReplicaHost _host;
-    private readonly TimeProvider _time;
     private volatile RebuildRecord? _pending;
 
-    public RebuildNotice(NodeInfo node, ReplicaHost host, LatticeMeter meter, TimeProvider time)
+    public RebuildNotice(NodeInfo node, ReplicaHost host, LatticeMeter meter)
     {
-        (_node, _host, _time) = (node, host, time);
+        (_node, _host) = (node, host);
         _pending = RebuildRecord.Read(host.Disk, node.DataDirectory) is { IsAcknowledged: false } record ? record : null;
         meter.CreateObservableGauge(
             "lattice_rebuild_unacknowledged",
@@ -29,7 +27,7 @@ internal sealed class RebuildNotice
     public RebuildRecord? Pending => _pending;
 
     /// <summary>Returns the id of the acknowledged incident; empty if there is none.</summary>
-    public string Acknowledge(string who, AuditTrail audit)
+    public string Acknowledge(DateTimeOffset now)
     {
         lock (_gate)
         {
@@ -38,10 +36,8 @@ internal sealed class RebuildNotice
                 return "";
             }
 
-            DateTimeOffset now = _time.GetUtcNow();
             new RebuildRecord(rebuild.At ?? now, rebuild.Incident, IsAcknowledged: true).Write(_host.Disk, _node.DataDirectory);
             _pending = null;
-            _ = audit.NoteAsync(new AuditEvent(now, who, $"acknowledge-rebuild {_node.Node}", "done", rebuild.Incident, Guid.Empty));
             return rebuild.Incident;
         }
     }

@@ -7,8 +7,8 @@ using Lattice.Node.Status;
 using Lattice.Node.Verifiers;
 using Lattice.Protocol.Calls;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Hosting;
 using Lattice.Silo.Peers;
+using Lattice.Silo.Security;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -73,7 +73,7 @@ internal sealed class AutomaticRebuild(NodeSettings settings, ILocalSiloDetails 
     {
         // The connections of the silo depend on the replicas, so these have only its encryption and its secret.
         IServiceCollection services = new ServiceCollection().AddSingleton(loggers).AddLogging().AddSingleton(TimeProvider.System);
-        SecurityWiring.GuardConnections(services, settings.Security);
+        ConnectionGuards.AddTo(services, settings.Security);
         await using ServiceProvider provider = services.BuildServiceProvider();
         FrameConnector connector = ActivatorUtilities.CreateInstance<FrameConnector>(provider, silo);
         Outcome[] answers = await Task.WhenAll(

@@ -3,6 +3,7 @@ using Lattice.Silo.Configuration;
 using Lattice.Silo.Hosting;
 using Lattice.Silo.Membership;
 using Lattice.Silo.Peers;
+using Lattice.Silo.Security;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
@@ -27,7 +28,7 @@ internal static class SiloWithoutNode
             services.AddSingleton<IConfigurationValidator, NoGatewayValidator>();
         }
 
-        SecurityWiring.GuardConnections(services, settings.Security);
+        ConnectionGuards.AddTo(services, settings.Security);
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, SecurityFilesStartCheck>();
         services.AddSingleton<FrameConnector>();
         services.AddSingleton<ISystemRecords>(provided => new RemoteSystemGroup(

@@ -11,7 +11,7 @@ using Orleans.Configuration;
 namespace Lattice.Silo.Hosting;
 
 /// <summary>Configures authentication and TLS of a silo from <c>[security]</c>.</summary>
-internal static partial class SecurityWiring
+internal static class SecurityWiring
 {
     public static void Configure(ISiloBuilder silo, SecuritySettings security)
     {
@@ -26,7 +26,7 @@ internal static partial class SecurityWiring
             services.GetService<TokenStore>()
         ));
         silo.Services.AddHostedService<SecurityWarnings>();
-        GuardConnections(silo.Services, security);
+        ConnectionGuards.AddTo(silo.Services, security);
         if (security.TokensFile.Length > 0)
         {
             silo.Services.AddSingleton(new TokenFile(security.TokensFile));
@@ -58,29 +58,6 @@ internal static partial class SecurityWiring
         });
     }
 
-    /// <summary>Encrypts the silo's connections and requires the cluster's secret, also on silos that are no nodes.</summary>
-    public static void GuardConnections(IServiceCollection services, SecuritySettings security)
-    {
-        services.AddSingleton<AccessLog>();
-        if (security.Tls is not null)
-        {
-            // First, so that TLS is the outermost layer.
-            AddTls(services, security.Tls);
-        }
-
-        if (security.ClusterSecretFile.Length > 0)
-        {
-            services.AddSingleton(_ => ClusterSecret.Read(security.ClusterSecretFile));
-            services.AddSingleton<SiloConnectionGuard>();
-            services.AddSingleton<OutgoingSiloConnectionGuard>();
-            services.Configure<SiloConnectionOptions>(o =>
-            {
-                o.ConfigureSiloInboundConnection(connection => connection.UseMiddleware<SiloConnectionGuard>());
-                o.ConfigureSiloOutboundConnection(connection => connection.UseMiddleware<OutgoingSiloConnectionGuard>());
-            });
-        }
-    }
-
     /// <summary>Reads all files, so that errors are reported before the node listens.</summary>
     public static void Check(IServiceProvider services)
     {
@@ -88,27 +65,4 @@ internal static partial class SecurityWiring
         services.GetService<ClusterSecret>();
         services.GetService<TokenStore>();
     }
-
-    private static void AddTls(IServiceCollection services, TlsSettings tls)
-    {
-        services.AddSingleton(provided =>
-        {
-            ILogger logger = provided.GetRequiredService<ILoggerFactory>().CreateLogger(typeof(TlsFiles).FullName!);
-            return new TlsFiles(tls.CertificateFile, tls.KeyFile, tls.AuthorityFile, problem => LogNotRenewed(logger, problem));
-        });
-        services.AddSingleton<TlsEndpoints>();
-        services.Configure<SiloConnectionOptions>(o =>
-        {
-            o.ConfigureSiloInboundConnection(c =>
-                c.ApplicationServices.GetRequiredService<TlsEndpoints>().Guard(c, TlsPeer.Node, "a connection to the port of nodes")
-            );
-            o.ConfigureSiloOutboundConnection(c => c.ApplicationServices.GetRequiredService<TlsEndpoints>().Encrypt(c));
-            o.ConfigureGatewayInboundConnection(c =>
-                c.ApplicationServices.GetRequiredService<TlsEndpoints>().Guard(c, TlsPeer.Client, "a connection to the gateway")
-            );
-        });
-    }
-
-    [LoggerMessage(Level = LogLevel.Error, Message = "{Problem} The previous certificates stay in use")]
-    private static partial void LogNotRenewed(ILogger logger, string problem);
 }

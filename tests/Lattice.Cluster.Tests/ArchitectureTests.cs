@@ -37,7 +37,7 @@ public sealed class ArchitectureTests
         ["Lattice.Core"] =
             "Disk Threading Telemetry Upgrade Wire Consensus Tracing Divergences Log Storage Commands State Snapshots Verification "
             + "Reports Catalog Balancing Replication Startup Sharding Groups Maintenance Monitoring Hosting",
-        ["Lattice.Archive"] = "Targets Format Timelines Logs Replay",
+        ["Lattice.Archive"] = "Targets Format Timelines Logs Replay Backups",
         ["Lattice.Node"] = "Hosting Peers Telemetry Routing HomeGroups Verifiers Status Operations Backup Archiving Tokens Calls",
         ["Lattice.Grains.Abstractions"] = "Access Connections",
         ["Lattice.Grains"] = "Placement",

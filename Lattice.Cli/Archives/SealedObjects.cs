@@ -3,7 +3,7 @@ using Lattice.Archive.Backups;
 using Lattice.Archive.Targets;
 using Lattice.Archive.Timelines;
 
-namespace Lattice.Cli.Backup;
+namespace Lattice.Cli.Archives;
 
 /// <summary>A backup in a bucket: an object for each part, and the head, which is written last.</summary>
 internal sealed class SealedObjects(IArchiveTarget target, CancellationToken cancellation) : ISealedStore

@@ -2,11 +2,11 @@ using System.CommandLine;
 using Lattice.Archive.Backups;
 using Lattice.Archive.Format;
 using Lattice.Archive.Targets;
-using Lattice.Cli.Archives;
+using Lattice.Cli.Backup;
 using Lattice.Cli.Output;
 using Lattice.Silo.Configuration;
 
-namespace Lattice.Cli.Backup;
+namespace Lattice.Cli.Archives;
 
 /// <summary>
 /// The argument FILE of a command: a plain backup, an encrypted one, or one in a bucket. Commands work on a plain file. For the other

@@ -1,8 +1,9 @@
 using System.Buffers.Binary;
 using Lattice.Archive.Backups;
+using Lattice.Cli.Backup;
 using Lattice.Core.Disk;
 
-namespace Lattice.Cli.Backup;
+namespace Lattice.Cli.Archives;
 
 /// <summary>An encrypted backup as one file: the head, then each part after its length.</summary>
 internal sealed class SealedFile(string path) : ISealedStore

@@ -1,6 +1,6 @@
 using Lattice.Archive.Backups;
 
-namespace Lattice.Cli.Backup;
+namespace Lattice.Cli.Archives;
 
 /// <summary>Where the head and the parts of one <see cref="SealedBackup"/> are.</summary>
 internal interface ISealedStore : IDisposable

@@ -1,0 +1,56 @@
+using Lattice.Protocol.Tls;
+using Lattice.Silo.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Orleans.Configuration;
+
+namespace Lattice.Silo.Security;
+
+/// <summary>Encrypts the connections of a silo and requires the cluster's secret, also on silos that are no nodes.</summary>
+internal static partial class ConnectionGuards
+{
+    public static void AddTo(IServiceCollection services, SecuritySettings security)
+    {
+        services.AddSingleton<AccessLog>();
+        if (security.Tls is not null)
+        {
+            // First, so that TLS is the outermost layer.
+            AddTls(services, security.Tls);
+        }
+
+        if (security.ClusterSecretFile.Length > 0)
+        {
+            services.AddSingleton(_ => ClusterSecret.Read(security.ClusterSecretFile));
+            services.AddSingleton<SiloConnectionGuard>();
+            services.AddSingleton<OutgoingSiloConnectionGuard>();
+            services.Configure<SiloConnectionOptions>(o =>
+            {
+                o.ConfigureSiloInboundConnection(connection => connection.UseMiddleware<SiloConnectionGuard>());
+                o.ConfigureSiloOutboundConnection(connection => connection.UseMiddleware<OutgoingSiloConnectionGuard>());
+            });
+        }
+    }
+
+    private static void AddTls(IServiceCollection services, TlsSettings tls)
+    {
+        services.AddSingleton(provided =>
+        {
+            ILogger logger = provided.GetRequiredService<ILoggerFactory>().CreateLogger(typeof(TlsFiles).FullName!);
+            return new TlsFiles(tls.CertificateFile, tls.KeyFile, tls.AuthorityFile, problem => LogNotRenewed(logger, problem));
+        });
+        services.AddSingleton<TlsEndpoints>();
+        services.Configure<SiloConnectionOptions>(o =>
+        {
+            o.ConfigureSiloInboundConnection(c =>
+                c.ApplicationServices.GetRequiredService<TlsEndpoints>().Guard(c, TlsPeer.Node, "a connection to the port of nodes")
+            );
+            o.ConfigureSiloOutboundConnection(c => c.ApplicationServices.GetRequiredService<TlsEndpoints>().Encrypt(c));
+            o.ConfigureGatewayInboundConnection(c =>
+                c.ApplicationServices.GetRequiredService<TlsEndpoints>().Guard(c, TlsPeer.Client, "a connection to the gateway")
+            );
+        });
+    }
+
+    [LoggerMessage(Level = LogLevel.Error, Message = "{Problem} The previous certificates stay in use")]
+    private static partial void LogNotRenewed(ILogger logger, string problem);
+}
