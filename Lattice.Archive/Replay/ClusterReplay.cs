@@ -21,8 +21,9 @@ internal sealed class ClusterReplay
 
     /// <summary>Installs the snapshot in an empty engine.</summary>
     /// <exception cref="SnapshotCorruptException">The rows of a group do not have its digest.</exception>
-    public ClusterReplay(IStateEngine engine, SnapshotFileReader snapshot)
+    public ClusterReplay(IStateEngine engine, SnapshotFileReader snapshot, ReplayCheckpoint checkpoint)
     {
+        (LayoutChangedMs, Entries) = (checkpoint.LayoutChangedMs, checkpoint.Entries);
         (_engine, _order) = (engine, new CausalOrder(_groups));
         foreach (SnapshotSection section in snapshot.Sections.OrderBy(section => section.Group))
         {
@@ -46,6 +47,9 @@ internal sealed class ClusterReplay
 
     /// <summary>Time of the earliest entry that waits; null if none does.</summary>
     public ulong? WaitingMs => _groups.Values.Select(group => group.Next?.TimeMs).Where(timeMs => timeMs > 0).Min();
+
+    /// <summary>Whether all added entries are committed, and all groups proven.</summary>
+    public bool IsSettled => _groups.Values.All(group => group is { Next: null, IsProven: true });
 
     public long Entries { get; private set; }
 

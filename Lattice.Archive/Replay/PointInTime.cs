@@ -26,15 +26,19 @@ internal sealed class PointInTime(Timeline timeline, IDisk disk, string scratch,
     /// <summary>Gets what has gone wrong without ending the replay.</summary>
     public Action<string>? Warn { get; init; }
 
+    /// <summary>Null: an interrupted replay begins again.</summary>
+    public ReplayJournal? Journal { get; init; }
+
     private string SnapshotPath => Path.Combine(scratch, "archived.snap");
 
     /// <exception cref="ArchiveException">The moment cannot be restored. The message has the last one that can.</exception>
     public async Task<RestoredState> RestoreAsync(ulong atMs)
     {
-        SnapshotName snapshot = await FetchSnapshotAsync(atMs);
+        ReplayProgress fetched = await FetchSnapshotAsync(atMs);
+        SnapshotName snapshot = fetched.Snapshot;
         for (ulong untilMs = atMs; ; )
         {
-            (RestoredState state, ulong? movedMs) = await ReplayAsync(snapshot, untilMs, changed: null);
+            (RestoredState state, ulong? movedMs) = await ReplayAsync(fetched, untilMs, changed: null);
             if (movedMs is null && state.Info.CreatedMs >= Moment.Before(atMs, Tolerance))
             {
                 return state;
@@ -82,7 +86,7 @@ internal sealed class PointInTime(Timeline timeline, IDisk disk, string scratch,
     }
 
     /// <summary>Fetches the newest snapshot up to a moment whose objects are intact.</summary>
-    private async Task<SnapshotName> FetchSnapshotAsync(ulong atMs)
+    private async Task<ReplayProgress> FetchSnapshotAsync(ulong atMs)
     {
         var failures = new List<string>();
         foreach (SnapshotName snapshot in (await timeline.ListSnapshotsAsync()).Where(snapshot => snapshot.TakenMs <= atMs).Reverse())
@@ -90,17 +94,26 @@ internal sealed class PointInTime(Timeline timeline, IDisk disk, string scratch,
             try
             {
                 SnapshotManifest manifest = await timeline.ReadAsync(snapshot);
-                using IDiskFile file = disk.Open(SnapshotPath, DiskFileMode.Create);
-                file.Truncate(0);
-                for (int part = 0; part < manifest.Parts; part++)
+                var progress = new ReplayProgress(timeline.Header.Id, atMs, snapshot);
+                progress = Journal?.Continue(progress) ?? progress;
+                using IDiskFile file = disk.Open(SnapshotPath, disk.Exists(SnapshotPath) ? DiskFileMode.ReadWrite : DiskFileMode.Create);
+                file.Truncate(progress.Bytes);
+                while (progress.Parts < manifest.Parts)
                 {
-                    ReadOnlyMemory<byte> bytes = await timeline.ReadPartAsync(snapshot, part);
-                    file.Write(file.Length, bytes.Span);
+                    ReadOnlyMemory<byte> bytes = await timeline.ReadPartAsync(snapshot, progress.Parts);
+                    file.Write(progress.Bytes, bytes.Span);
+                    progress = progress with { Parts = progress.Parts + 1, Bytes = progress.Bytes + bytes.Length };
+                    if (Journal is not null)
+                    {
+                        file.Sync();
+                        Journal.Save(progress);
+                    }
+
                     Progress?.Invoke(_bytes += bytes.Length, snapshot.TakenMs);
                 }
 
                 failures.ForEach(failure => Warn?.Invoke($"{failure} An older snapshot is used."));
-                return snapshot;
+                return progress;
             }
             catch (ArchiveException e)
             {
@@ -128,20 +141,26 @@ internal sealed class PointInTime(Timeline timeline, IDisk disk, string scratch,
 
     /// <returns>The state, and the time of the last change of slots if the groups do not have each of them exactly once.</returns>
     private async Task<(RestoredState State, ulong? MovedMs)> ReplayAsync(
-        SnapshotName snapshot,
+        ReplayProgress fetched,
         ulong untilMs,
         Action<ulong, Effect>? changed
     )
     {
-        var segments = new SegmentStream(timeline, snapshot.FirstSegment, await timeline.FindLastAsync() ?? -1);
+        SnapshotName snapshot = fetched.Snapshot;
+        ReplayJournal? journal = untilMs == fetched.AtMs ? Journal : null;
+        (ReplayCheckpoint start, string path) =
+            journal is not null && fetched.Checkpoint is { } saved
+                ? (saved, journal.PathOf(saved))
+                : (new ReplayCheckpoint(snapshot.FirstSegment, 0, 0, 0), SnapshotPath);
+        var segments = new SegmentStream(timeline, start.NextSegment, await timeline.FindLastAsync() ?? -1);
         var engine = new ScratchState(createEngine());
         List<GroupSnapshot> views = [];
         ulong provenMs = 0;
         try
         {
-            using SnapshotFileReader file = SnapshotFile.Open(disk, SnapshotPath);
-            var replay = new ClusterReplay(engine.Engine, file) { Changed = changed };
-            for (ulong completeMs = 0; completeMs < untilMs; )
+            using SnapshotFileReader file = SnapshotFile.Open(disk, path);
+            var replay = new ClusterReplay(engine.Engine, file, start) { Changed = changed };
+            for (ulong completeMs = start.CompleteMs; completeMs < untilMs; )
             {
                 provenMs = completeMs;
                 Segment segment = await segments.NextAsync();
@@ -149,6 +168,17 @@ internal sealed class PointInTime(Timeline timeline, IDisk disk, string scratch,
                 replay.Advance(untilMs);
                 engine.FlushIfFull();
                 completeMs = segment.CompleteMs;
+                if (journal is { IsCheckpointDue: true } && replay.IsSettled && completeMs < untilMs)
+                {
+                    views.AddRange(replay.Groups.Select(group => group.State!.OpenSnapshot()));
+                    journal.Save(
+                        new ReplayCheckpoint(segment.Number + 1, completeMs, replay.LayoutChangedMs, replay.Entries),
+                        SnapshotFileWriter.Parts(file.Info, views)
+                    );
+                    views.ForEach(view => view.Dispose());
+                    views.Clear();
+                }
+
                 Progress?.Invoke(_bytes += segment.Entries.Sum(entry => (long)entry.Data.Length), Math.Min(completeMs, untilMs));
             }
 

@@ -27,7 +27,7 @@ internal sealed class ArchiveArguments
     public Option<int?> Timeline { get; } = new("--timeline") { Description = "Use only this timeline of the archive", HelpName = "N" };
 
     public Option<string?> Scratch { get; } =
-        new("--scratch") { Description = "Folder with room for three times the data, for the replay", HelpName = "DIR" };
+        new("--scratch") { Description = "Folder for the replay. An interrupted restore continues from there", HelpName = "DIR" };
 
     public Option<ulong?> At { get; } = Time("--at", "The moment to restore from the archive");
 
@@ -77,6 +77,7 @@ internal sealed class ArchiveArguments
         {
             OnlyTimeline = parsed.GetValue(Timeline),
             ScratchParent = parsed.GetValue(Scratch) ?? scratch ?? Path.GetTempPath(),
+            IsResumable = parsed.GetValue(Scratch) is not null,
         };
     }
 

@@ -15,10 +15,14 @@ namespace Lattice.Cli.Archives;
 /// <summary>An archive for the duration of a command, with a scratch folder that only this user can read.</summary>
 internal sealed class OpenArchive : IDisposable
 {
+    private static readonly TimeSpan CheckpointInterval = TimeSpan.FromSeconds(30);
+
     private readonly Shell _shell;
     private readonly IArchiveTarget _target;
     private readonly TransferProgress _progress;
     private string? _scratch;
+    private DataDirectoryLock? _held;
+    private bool _isUnfinished;
 
     public OpenArchive(Shell shell, string address, string keyFile, CancellationToken cancellation)
     {
@@ -37,11 +41,16 @@ internal sealed class OpenArchive : IDisposable
 
     public string ScratchParent { get; init; } = Path.GetTempPath();
 
+    /// <summary>Whether the user has chosen <see cref="ScratchParent"/>. Elsewhere, no records are left behind or trusted.</summary>
+    public bool IsResumable { get; init; }
+
     /// <summary>Whether a damaged object was found, and the command went on without it.</summary>
     public bool HasWarned { get; private set; }
 
+    public string Exported => Path.Combine(Scratch, "moment.tar.gz");
+
     /// <summary>Created on first use.</summary>
-    public string Scratch => _scratch ??= CreateScratch();
+    private string Scratch => _scratch ??= CreateScratch(Guid.NewGuid().ToString("N"));
 
     public static BackupManifest ManifestOf(RestoredState state) =>
         new()
@@ -87,13 +96,33 @@ internal sealed class OpenArchive : IDisposable
         };
     }
 
-    public async Task<RestoredState> RestoreAsync(ulong atMs) => await RestoreAsync(TimelineRange.Choose(await ListAsync(), atMs), atMs);
+    /// <summary>With <see cref="IsResumable"/>, continues what an earlier command with the same moment has left.</summary>
+    public async Task<RestoredState> RestoreAsync(ulong atMs)
+    {
+        Timeline timeline = TimelineRange.Choose(await ListAsync(), atMs);
+        if (!IsResumable)
+        {
+            return await RestoreAsync(timeline, atMs);
+        }
 
-    public async Task<RestoredState> RestoreAsync(Timeline timeline, ulong atMs)
+        // Another command may own the folder, so it is this one's only after the lock.
+        string folder = CreateScratch(string.Create(CultureInfo.InvariantCulture, $"{timeline.Header.Id:x16}-{atMs}"));
+        _held = DataDirectoryLock.Acquire(folder);
+        (_scratch, _isUnfinished) = (folder, true);
+        RestoredState state = await RestoreAsync(
+            timeline,
+            atMs,
+            new ReplayJournal(new PhysicalDisk(), folder, TimeProvider.System, CheckpointInterval)
+        );
+        _isUnfinished = false;
+        return state;
+    }
+
+    public async Task<RestoredState> RestoreAsync(Timeline timeline, ulong atMs, ReplayJournal? journal = null)
     {
         try
         {
-            return await Replay(timeline, showsProgress: true).RestoreAsync(atMs);
+            return await Replay(timeline, showsProgress: true, journal).RestoreAsync(atMs);
         }
         finally
         {
@@ -101,18 +130,19 @@ internal sealed class OpenArchive : IDisposable
         }
     }
 
-    public PointInTime Replay(Timeline timeline, bool showsProgress) =>
+    public PointInTime Replay(Timeline timeline, bool showsProgress, ReplayJournal? journal = null) =>
         new(timeline, new PhysicalDisk(), Scratch, CreateEngine)
         {
             Progress = showsProgress ? (bytes, atMs) => _progress.Report(bytes, $"at {Moment.Text(atMs)}") : null,
             Warn = Warn,
+            Journal = journal,
         };
 
-    /// <summary>Writes the state at a moment as a backup of the cluster.</summary>
-    public async Task<ReplayReport> ExportAsync(ulong atMs, string file)
+    /// <summary>Writes the state at a moment as a backup of the cluster: to a file, or else to <see cref="Exported"/>.</summary>
+    public async Task<ReplayReport> ExportAsync(ulong atMs, string? file = null)
     {
         using RestoredState state = await RestoreAsync(atMs);
-        using var backup = new BackupArchiveWriter(file, ManifestOf(state));
+        using var backup = new BackupArchiveWriter(file ?? Exported, ManifestOf(state));
         foreach (ReadOnlyMemory<byte> part in state.Parts())
         {
             backup.Append(part.Span);
@@ -127,7 +157,12 @@ internal sealed class OpenArchive : IDisposable
     public void Dispose()
     {
         _target.Dispose();
-        if (_scratch is not null)
+        _held?.Dispose();
+        if (_isUnfinished)
+        {
+            _shell.Error.WriteLine($"lattice: The same command continues from {_scratch}. Otherwise delete that folder: it has records.");
+        }
+        else if (_scratch is not null)
         {
             Directory.Delete(_scratch, recursive: true);
         }
@@ -139,9 +174,9 @@ internal sealed class OpenArchive : IDisposable
         _shell.Error.WriteLine($"lattice: {message}");
     }
 
-    private string CreateScratch()
+    private string CreateScratch(string name)
     {
-        string path = Path.Combine(Directory.CreateDirectory(ScratchParent).FullName, $"lattice-replay-{Guid.NewGuid():N}");
+        string path = Path.Combine(Directory.CreateDirectory(ScratchParent).FullName, $"lattice-replay-{name}");
         const UnixFileMode Owner = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
         return (OperatingSystem.IsWindows() ? Directory.CreateDirectory(path) : Directory.CreateDirectory(path, Owner)).FullName;
     }

@@ -57,10 +57,9 @@ internal static class RestoreCommand
                 NodeRestore.ThrowIfRunning(settings);
                 string beside = Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(settings.Storage.DataDirectory))!;
                 using OpenArchive source = archive.Open(shell, parsed, settings, beside, cancellation);
-                string exported = Path.Combine(source.Scratch, "moment.tar.gz");
-                ReplayReport replay = await source.ExportAsync(parsed.GetValue(archive.At)!.Value, exported);
+                ReplayReport replay = await source.ExportAsync(parsed.GetValue(archive.At)!.Value);
                 cancellation.ThrowIfCancellationRequested();
-                RestoreReport restored = NodeRestore.Run(settings, exported, options, TimeProvider.System.GetUtcNow());
+                RestoreReport restored = NodeRestore.Run(settings, source.Exported, options, TimeProvider.System.GetUtcNow());
                 return Print(shell, settings, restored with { File = source.Address }, (options, parsed.GetValue(json)), replay);
             }
         );

@@ -119,6 +119,23 @@ public sealed class PointInTimeTests(ITestOutputHelper output) : IDisposable
         cluster.Succeed("backup", "verify", _folder.File("then.tar.gz"));
         cluster[1].Kill();
 
+        // A segment cannot be read at first. The second attempt does without the parts of the snapshot, which it has already.
+        string[] export = ["archive", "export", _folder.File("again.tar.gz"), "--at", at, "--scratch", _folder.File("scratch")];
+        (string segment, string parts) = (Objects("log").First(), Objects("parts").First());
+        File.Move(segment, _folder.File("aside"));
+        Assert.Contains("The same command continues", cluster.Run(export).Errors, StringComparison.Ordinal);
+        File.Move(_folder.File("aside"), segment);
+        File.Move(parts, _folder.File("aside"));
+        cluster.Succeed(export);
+        File.Move(_folder.File("aside"), parts);
+        Assert.Empty(Directory.GetFileSystemEntries(_folder.File("scratch")));
+
+        IEnumerable<string> Objects(string kind) =>
+            Directory
+                .GetFiles(Target, "*", SearchOption.AllDirectories)
+                .Where(path => path.Contains($"/{kind}/", StringComparison.Ordinal))
+                .Order(StringComparer.Ordinal);
+
         using var others = new TestCluster(nodes: 3, name: cluster.Name);
         foreach (int node in others.Nodes)
         {

@@ -2,6 +2,7 @@ using System.Text;
 using Lattice.Archive.Format;
 using Lattice.Archive.Replay;
 using Lattice.Archive.Timelines;
+using Lattice.Core.Consensus;
 using Lattice.Node.Hosting;
 using Lattice.NodeSimulation.Applications;
 using Lattice.NodeSimulation.Operators;
@@ -103,11 +104,7 @@ internal sealed class SimulatedArchive
     {
         var scratch = new Machine(0, _cluster.Clock, _random.Fork(), new Coverage());
         scratch.Disk.CreateDirectory("/scratch");
-        using RestoredState state = await new PointInTime(timeline, scratch.Disk, "/scratch", () =>
-        {
-            scratch.Store.Wipe();
-            return scratch.Store.Open();
-        }).RestoreAsync(atMs);
+        using RestoredState state = await ReplayAsync(timeline, atMs, scratch);
         DateTimeOffset reached = Moment.ToTime(state.Info.CreatedMs);
         _cluster.Trace.Line(0, $"OPERATOR restores {Moment.Text(atMs)} of timeline {timeline.Number}, and reaches {reached:mm:ss.fff}");
         _cluster.Coverage.Count($"archive: moments restored{(atMs - state.Info.CreatedMs > 1000 ? ", more than a second early" : "")}");
@@ -128,5 +125,44 @@ internal sealed class SimulatedArchive
             period,
             history
         );
+    }
+
+    /// <summary>Replays some moments in steps: each attempt is interrupted, and the next continues from what it has left.</summary>
+    private async Task<RestoredState> ReplayAsync(Timeline timeline, ulong atMs, Machine scratch)
+    {
+        if (atMs % 4 != 0)
+        {
+            return await Replay(journal: null, steps: -1).RestoreAsync(atMs);
+        }
+
+        (uint, LogPosition, UInt128)[] whole;
+        using (RestoredState straight = await Replay(journal: null, steps: -1).RestoreAsync(atMs))
+        {
+            whole = [.. straight.Groups];
+        }
+
+        for (int steps = 1; ; steps++)
+        {
+            try
+            {
+                var journal = new ReplayJournal(scratch.Disk, "/scratch", _cluster.Clock, TimeSpan.Zero);
+                bool hasCheckpoint = scratch.Disk.List("/scratch").Any(name => name.StartsWith("checkpoint", StringComparison.Ordinal));
+                RestoredState state = await Replay(journal, steps).RestoreAsync(atMs);
+                _cluster.Coverage.Count($"archive: replays continued {(hasCheckpoint ? "at a checkpoint" : "at the snapshot")}");
+                return state.Groups.SequenceEqual(whole)
+                    ? state
+                    : throw new SimulationFailure($"A continued replay to {Moment.Text(atMs)} has another state than a whole one.");
+            }
+            catch (OperationCanceledException)
+            {
+                // The next attempt may take one more step.
+            }
+        }
+
+        PointInTime Replay(ReplayJournal? journal, int steps) => new(timeline, scratch.Disk, "/scratch", () =>
+            {
+                scratch.Store.Wipe();
+                return scratch.Store.Open();
+            }) { Journal = journal, Progress = (_, _) => new CancellationToken(canceled: --steps == 0).ThrowIfCancellationRequested() };
     }
 }
