@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
+using Lattice.Archive.Targets;
 using Microsoft.Win32.SafeHandles;
 
 namespace Lattice.Cli;
@@ -43,9 +44,6 @@ internal static partial class ExecutableCopy
 
     [LibraryImport("libc", EntryPoint = "execv", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Execute(string path, string?[] arguments);
-
-    [LibraryImport("libc", EntryPoint = "link", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int Link(string existing, string name);
 
     /// <summary>
     /// Deletes the diagnostic socket of this process (for <c>dotnet-trace</c>, <c>dotnet-counters</c> and <c>dotnet-dump</c>).
@@ -111,7 +109,7 @@ internal static partial class ExecutableCopy
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // The folder is read-only, full, or belongs to another user.
+            // The folder is read-only or full, has no hard links, or belongs to another user.
             return null;
         }
     }
@@ -131,11 +129,7 @@ internal static partial class ExecutableCopy
                 RandomAccess.FlushToDisk(written);
             }
 
-            // Some file systems have no links.
-            if (Link(unfinished, copy) != 0 && !File.Exists(copy))
-            {
-                File.Move(unfinished, copy);
-            }
+            _ = ExclusiveName.TryGive(unfinished, copy);
         }
         finally
         {

@@ -30,7 +30,10 @@ internal sealed class AutomaticRebuild(NodeSettings settings, ILocalSiloDetails 
     /// <exception cref="UnclearedDivergenceException">The node has diverged, and must keep its data for now.</exception>
     public void ClearIfDiverged()
     {
-        if (!settings.Verification.RebuildsOnDivergence || !DivergenceStartGuard.IsUncleared(settings))
+        string data = settings.Storage.DataDirectory;
+        using DataDirectoryLock? held =
+            settings.Verification.RebuildsOnDivergence && Directory.Exists(data) ? DataDirectoryLock.Acquire(data) : null;
+        if (held is null || !DivergenceStartGuard.IsUncleared(settings))
         {
             return;
         }
@@ -42,8 +45,6 @@ internal sealed class AutomaticRebuild(NodeSettings settings, ILocalSiloDetails 
             );
         }
 
-        string data = settings.Storage.DataDirectory;
-        using DataDirectoryLock held = DataDirectoryLock.Acquire(data);
         if (Task.Run(FindMissingMajorityAsync).GetAwaiter().GetResult() is { } missing)
         {
             throw new UnclearedDivergenceException(

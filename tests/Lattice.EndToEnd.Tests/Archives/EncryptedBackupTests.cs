@@ -38,7 +38,7 @@ public sealed class EncryptedBackupTests
         cluster.Succeed("delete", "--prefix", "kept/", "--yes");
         Assert.Equal("restored 111 records\n", cluster.Succeed("restore", "prefix", "kept/1", backup, "--key-file", key, "--yes"));
         cluster[1].Terminate();
-        Assert.Contains(backup, cluster.Succeed("restore", "1", backup, "--key-file", key), StringComparison.Ordinal);
+        Assert.Contains(backup, cluster.Succeed("restore", "1", backup, "--key-file", key, "--json"), StringComparison.Ordinal);
         cluster.Start(1);
         cluster.WaitUntilHealthy();
         Assert.Equal(records, cluster.Succeed("scan", "kept/"));
