@@ -7,7 +7,7 @@ using Lattice.Protocol.Peers;
 namespace Lattice.Node.Operations;
 
 /// <summary>Runs long tasks of this node for operations. A repeated call with the same id returns the progress.</summary>
-internal sealed class NodeTaskRunner(NodeInfo node, ReplicaHost host)
+internal sealed class NodeTaskRunner(NodeInfo node, ReplicaHost host) : IDisposable
 {
     private const int Remembered = 16;
 
@@ -15,6 +15,8 @@ internal sealed class NodeTaskRunner(NodeInfo node, ReplicaHost host)
 
     private readonly Lock _gate = new();
     private readonly Queue<Work> _latest = new();
+    private readonly List<Task> _running = [];
+    private volatile bool _isDisposed;
 
     /// <summary>Starts a task if its id is unknown, and returns its progress.</summary>
     /// <param name="id">Id of the task.</param>
@@ -29,6 +31,11 @@ internal sealed class NodeTaskRunner(NodeInfo node, ReplicaHost host)
             Work? known = _latest.FirstOrDefault(w => w.Id == id);
             if (known is null)
             {
+                if (_isDisposed)
+                {
+                    return Failed("The node is shutting down.");
+                }
+
                 known = new Work(id);
                 _latest.Enqueue(known);
                 if (_latest.Count > Remembered)
@@ -42,6 +49,8 @@ internal sealed class NodeTaskRunner(NodeInfo node, ReplicaHost host)
                     TaskCreationOptions.LongRunning,
                     TaskScheduler.Default
                 );
+                _running.RemoveAll(task => task.IsCompleted);
+                _running.Add(known.Task);
             }
 
             return GetProgress(known);
@@ -63,6 +72,17 @@ internal sealed class NodeTaskRunner(NodeInfo node, ReplicaHost host)
         }
     }
 
+    /// <summary>Cancels the tasks and waits for them, so that none uses the node's files after its lock is released.</summary>
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            _isDisposed = true;
+        }
+
+        Task.WaitAll(_running);
+    }
+
     private static NodeTask GetProgress(Work work) =>
         work.Task.IsCompleted ? work.Task.Result : new NodeTask(IsDone: false, Failure: null, Interlocked.Read(ref work.Bytes), Nothing);
 
@@ -70,7 +90,12 @@ internal sealed class NodeTaskRunner(NodeInfo node, ReplicaHost host)
     {
         try
         {
-            return new NodeTask(IsDone: true, Failure: null, Interlocked.Read(ref known.Bytes), work(known.Report));
+            return new NodeTask(
+                IsDone: true,
+                Failure: null,
+                Interlocked.Read(ref known.Bytes),
+                work(bytes => known.Report(bytes, _isDisposed))
+            );
         }
         catch (OperationCanceledException)
         {
@@ -110,10 +135,10 @@ internal sealed class NodeTaskRunner(NodeInfo node, ReplicaHost host)
 
         public Task<NodeTask> Task { get; set; } = null!;
 
-        public void Report(long bytes)
+        public void Report(long bytes, bool isStopping)
         {
             Interlocked.Exchange(ref Bytes, bytes);
-            if (IsCancelled)
+            if (IsCancelled || isStopping)
             {
                 throw new OperationCanceledException();
             }
