@@ -106,7 +106,7 @@ public sealed class ChartTests
 
         Run(OperatorTypes);
         Run("kubectl create namespace strict; kubectl label namespace strict pod-security.kubernetes.io/enforce=restricted");
-        Run($"kubectl -n strict create serviceaccount default; helm -n strict install state deploy/helm/lattice {AllOptions}");
+        Run($"kubectl -n strict create serviceaccount archiver; helm -n strict install state deploy/helm/lattice {AllOptions}");
         JsonNode pod = JsonNode.Parse(Run("kubectl -n strict get statefulset state -o jsonpath={.spec.template}"))!;
         (pod["apiVersion"], pod["kind"], pod["metadata"]!["name"]) = ("v1", "Pod", "state-0");
         pod["spec"]!["volumes"]!.AsArray().Add(JsonNode.Parse("""{"name":"data","persistentVolumeClaim":{"claimName":"data-state-0"}}"""));
