@@ -59,7 +59,7 @@ internal sealed class BackupLocation : IDisposable
                 throw new ArchiveException("There is no complete backup at this address.");
             }
 
-            // Otherwise, whoever can write there could put records of their own in its place.
+            // Without this check, a forged plain backup could replace an encrypted one unnoticed.
             if (_givenKeyFile is not null && backup?.IsEncrypted != true && (IsInBucket || File.Exists(Address)))
             {
                 throw new ArchiveException("It is not encrypted. If that is as expected, leave out --key-file.");
