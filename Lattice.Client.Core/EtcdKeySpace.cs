@@ -71,8 +71,19 @@ public sealed class EtcdKeySpace
         Accepted(await _calls.CallAsync(AdminCalls.CompactEtcd, new EtcdCompaction(revision), cancellation).ConfigureAwait(false));
     }
 
-    private static EtcdResult Accepted(EtcdResult result) =>
-        result.Rejection is { } reason ? throw new LatticeException($"The request was rejected ({reason}). Nothing was done.") : result;
+    private static EtcdResult Accepted(EtcdResult result)
+    {
+        if (result.Rejection is not { } reason)
+        {
+            return result;
+        }
+
+        // etcd has one error for a full disk and for its quota.
+        string message = $"The request was rejected ({reason}). Nothing was done.";
+        throw reason.EndsWith("database space exceeded", StringComparison.Ordinal)
+            ? new LatticeDiskFullException(message)
+            : new LatticeException(message);
+    }
 
     private async Task<EtcdResult> ReadAsync(EtcdRead read, CancellationToken cancellation) =>
         Accepted(await _calls.CallAsync(AdminCalls.ReadEtcd, read, cancellation).ConfigureAwait(false));

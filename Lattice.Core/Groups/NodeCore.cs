@@ -181,6 +181,9 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
     /// <inheritdoc cref="ReplicaSet.Update"/>
     public bool UpdateReplicas() => _replicas.Update();
 
+    /// <inheritdoc cref="ReplicaSet.Abandon"/>
+    public void AbandonReplicas() => _replicas.Abandon();
+
     /// <summary>Hands the messages in a peer's frame to their replicas.</summary>
     /// <exception cref="MessageFormatException">The frame is damaged or of another version. It was counted; no message of a damaged
     /// frame was used.</exception>

@@ -86,6 +86,15 @@ internal sealed class ReplicaSet(
         }
     }
 
+    /// <summary>Ends and removes all replicas, and leaves their data as it is. No thread runs them any more.</summary>
+    public void Abandon()
+    {
+        Replica[] former = _all;
+        _all = [];
+        _replicas.Clear();
+        Array.ForEach(former, replica => replica.Abandon());
+    }
+
     private Replica Add(Replica replica)
     {
         int place = Array.FindLastIndex(_all, other => other.Group < replica.Group) + 1;

@@ -23,20 +23,20 @@ public sealed class NodeAdministration
     private readonly SnapshotFileStore _snapshots;
     private readonly LogCompaction _compaction;
     private readonly ScrubThread _scrub;
+    private readonly Lock _files = new();
+    private bool _isClosed;
 
     internal NodeAdministration(
         ReplicaHost host,
-        NodeCore core,
+        StorageParts storage,
         NodeCoreOptions options,
         ReplicaHostDevices devices,
         ReplicaHostLog log,
-        SnapshotFileStore snapshots,
-        LogCompaction compaction,
-        ScrubThread scrub
+        LogCompaction compaction
     )
     {
-        (_host, _core, _options, _devices, _log) = (host, core, options, devices, log);
-        (_snapshots, _compaction, _scrub) = (snapshots, compaction, scrub);
+        (_host, _core, _options, _devices, _log) = (host, storage.Core, options, devices, log);
+        (_snapshots, _compaction, _scrub) = (storage.Snapshots, compaction, storage.Scrub);
     }
 
     /// <summary>Asks the leader of a group, if it is here, to transfer leadership to a node.</summary>
@@ -96,12 +96,12 @@ public sealed class NodeAdministration
     /// <returns>What was written; null: a group did not show its state in time.</returns>
     /// <exception cref="DiskFullException">The volume is full; earlier snapshots are unchanged.</exception>
     /// <exception cref="StateDivergenceException">The state is damaged: pass it to <see cref="ReplicaHost.ReportFatal"/>.</exception>
-    public WrittenSnapshot? WriteSnapshot(Action<long> written) => _snapshots.Write(_host.LoggedBytes, written);
+    public WrittenSnapshot? WriteSnapshot(Action<long> written) => WithFiles(() => _snapshots.Write(_host.LoggedBytes, written));
 
     /// <summary>Makes the state durable and drops all of the log but the last entries of each group. Blocks.</summary>
     /// <param name="keep">Minimum number of entries to keep in each group.</param>
     /// <exception cref="DiskFullException">The state could not be made durable; nothing was dropped.</exception>
-    public CompactedLog CompactLog(ulong keep) => _compaction.Run(keep);
+    public CompactedLog CompactLog(ulong keep) => WithFiles(() => _compaction.Run(keep));
 
     /// <summary>Starts to read and check everything that the node holds, as fast as possible.</summary>
     /// <returns>The number of completed rounds (<see cref="ScrubStatus.Completed"/>) at which that is done.</returns>
@@ -118,6 +118,23 @@ public sealed class NodeAdministration
             absent: null,
             interrupted: "injected the fault, which was noticed on the spot"
         );
+    }
+
+    /// <summary>Waits for the action that uses the node's files, and rejects later ones.</summary>
+    internal void Close()
+    {
+        lock (_files)
+        {
+            _isClosed = true;
+        }
+    }
+
+    private T WithFiles<T>(Func<T> action)
+    {
+        lock (_files)
+        {
+            return _isClosed ? throw new IOException("The node rebuilds itself after a divergence. Try again when it is ready.") : action();
+        }
     }
 
     private Task<Outcome> WriteRecordAsync(string key, byte[]? value) =>

@@ -27,7 +27,6 @@ public sealed class NodePlacement : IDisposable
         _usage = new GroupUsageMeter(core, engine, _reclaimer, devices.Time);
         _updates = new DiskTaskThread("lattice-placement", fatal);
         _compactions = new DiskTaskThread("lattice-reclaim", fatal);
-        AddMetrics(devices.Meter);
     }
 
     /// <summary>
@@ -35,13 +34,16 @@ public sealed class NodePlacement : IDisposable
     /// another node.
     /// </summary>
     public bool IsLocal(uint group) =>
-        _core.Catalog.NodesOf(group) is not { IsEmpty: false } nodes
+        (_core.Catalog.NodesOf(group) is var nodes && nodes.IsEmpty && !AvoidsRecoveringReplicas)
         || _core.Find(group)?.Status.Role switch
         {
             RaftRole.Leader => true,
-            RaftRole.Follower or RaftRole.PreCandidate or RaftRole.Candidate => nodes.Contains(_core.Identity.Node),
+            RaftRole.Follower or RaftRole.PreCandidate or RaftRole.Candidate => nodes.IsEmpty || nodes.Contains(_core.Identity.Node),
             _ => false,
         };
+
+    /// <summary>Whether <see cref="IsLocal"/> also avoids the replicas of groups that are on all nodes, as during a rebuild.</summary>
+    internal bool AvoidsRecoveringReplicas { get; set; }
 
     /// <summary>Size and load of this node's replica of a group; zero without one.</summary>
     public GroupUsage UsageOf(uint group) => _usage.Of(group);
@@ -65,39 +67,49 @@ public sealed class NodePlacement : IDisposable
     /// <summary>Replicas have to be created or deleted.</summary>
     internal void Wake() => _updates.Wake();
 
-    private bool Update()
+    internal static void AddMetrics(Meter meter, Func<NodePlacement> current)
     {
-        bool isDone = _core.UpdateReplicas();
-        _reclaimer.Observe();
-        _compactions.Wake();
-        return isDone;
-    }
-
-    private void AddMetrics(Meter meter)
-    {
-        meter.CreateObservableGauge("lattice_groups", () => _core.Catalog.Groups.Length, "{group}", "Data groups of the cluster.");
-        meter.CreateObservableGauge("lattice_groups_stored", () => _core.Replicas.Count - 1, "{group}", "Data groups on this node.");
+        meter.CreateObservableGauge(
+            "lattice_groups",
+            () => current()._core.Catalog.Groups.Length,
+            "{group}",
+            "Data groups of the cluster."
+        );
+        meter.CreateObservableGauge(
+            "lattice_groups_stored",
+            () => current()._core.Replicas.Count - 1,
+            "{group}",
+            "Data groups on this node."
+        );
         meter.CreateObservableGauge(
             "lattice_groups_moving",
-            () => Led().Count(IsMoving),
+            () => current().Led().Count(current().IsMoving),
             "{group}",
             "Groups that this node leads and that move to other nodes, or move slots to another group."
         );
         meter.CreateObservableGauge(
             "lattice_balancing_paused",
-            () => _core.Catalog.IsBalancing ? 0 : 1,
+            () => current()._core.Catalog.IsBalancing ? 0 : 1,
             null,
             "1: groups are not split, merged or balanced automatically."
         );
         meter.CreateObservableGauge(
             "lattice_group_size_bytes",
             () =>
-                _core
-                    .Replicas.GroupBy(r => GroupLabel.Of(r.Group), r => UsageOf(r.Group).Bytes)
+                current()
+                    ._core.Replicas.GroupBy(r => GroupLabel.Of(r.Group), r => current().UsageOf(r.Group).Bytes)
                     .Select(g => new Measurement<long>(g.Sum(), g.Key)),
             "By",
             "Estimated size of the group's state on this node's disk."
         );
+    }
+
+    private bool Update()
+    {
+        bool isDone = _core.UpdateReplicas();
+        _reclaimer.Observe();
+        _compactions.Wake();
+        return isDone;
     }
 
     private IEnumerable<ReplicaStatus> Led() => _core.Replicas.Select(r => r.Status).Where(status => status.Role == RaftRole.Leader);

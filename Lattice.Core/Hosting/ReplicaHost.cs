@@ -10,75 +10,33 @@ using Lattice.Core.Monitoring;
 using Lattice.Core.Replication;
 using Lattice.Core.Sharding;
 using Lattice.Core.Startup;
+using Lattice.Core.Storage;
 using Lattice.Core.Telemetry;
 using Lattice.Core.Tracing;
 using Lattice.Grains.Requests;
 
 namespace Lattice.Core.Hosting;
 
-/// <summary>
-/// The replicas of a node in production: gives <c>NodeCore</c> its worker threads, its clock, and the threads that flush the log,
-/// flush the state and
-/// make checkpoints. All members may be called from any thread.
-/// </summary>
+/// <summary>The replicas of a node in production, as the rest of the node sees them. All members may be called from any thread.</summary>
 public sealed class ReplicaHost : IAsyncDisposable
 {
     private readonly ReplicaHostOptions _options;
-    private readonly TimeProvider _time;
+    private readonly ReplicaHostDevices _devices;
     private readonly ReplicaHostLog _log;
-    private readonly NodeCore _core;
-    private readonly ReplicaWorkers _workers;
     private readonly NodeMetrics _metrics;
-    private readonly DiskTaskThread _stateFlush;
-    private readonly CheckpointThread _checkpoints;
-    private readonly ScrubThread _scrub;
-    private readonly DiskSpaceLog _space;
-    private readonly NodeConditionLog _conditions;
-    private readonly HostLogObserver _logObserver;
     private readonly LeaderWriter _writer = new();
-    private readonly TaskCompletionSource<Exception> _fatal = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private LogWriter? _logWriter;
-    private TickThread? _ticks;
-    private int _stopped;
+    private volatile ReplicaRuntime _runtime;
+    private volatile ClusterRecords? _formerRecords;
 
     private ReplicaHost(ReplicaHostOptions options, ReplicaHostDevices devices)
     {
-        _options = options;
-        (_time, Disk, Random) = (devices.Time, devices.Disk, devices.Random);
+        (_options, _devices) = (options, devices);
         _log = new ReplicaHostLog(devices.Logger, devices.Time);
         _metrics = new NodeMetrics(devices.Meter, devices.Time);
-        _workers = new ReplicaWorkers(options.WorkerThreads, devices.Time, devices.Transport, Fail);
-        _stateFlush = new DiskTaskThread("lattice-state", FailDiverged);
-        var ballast = new BallastFile(devices.Disk, options.Node);
-        ballast.DeleteIfNeeded();
-        _core = NodeCore.Open(
-            options.Node,
-            new NodeDevices(
-                devices.Disk,
-                devices.Engine,
-                devices.Time,
-                devices.Random,
-                devices.Transport,
-                devices.Intercept(new Scheduler(this)),
-                devices.Lamport
-            )
-            {
-                Timings = _metrics.Timings,
-                Writer = _writer,
-            }
-        );
-        _logObserver = new HostLogObserver(_core, _metrics, _log, Fail);
-        var snapshots = new SnapshotFileStore(_core, options.Node, devices.Disk, devices.Time);
-        _checkpoints = new CheckpointThread(_core, options, snapshots, ballast, () => LoggedBytes, FailDiverged);
-        _space = new DiskSpaceLog(_core.Space, () => _core.DiskFull, devices.Logger);
-        _conditions = new NodeConditionLog(_core, options.Node.DataDirectory, devices.Logger);
-        _scrub = new ScrubThread(_core, options, devices.Disk, devices.Time, FailDiverged);
-        var compaction = new LogCompaction(_core, ballast, devices.Time);
-        Administration = new NodeAdministration(this, _core, options.Node, devices, _log, snapshots, compaction, _scrub);
-        Placement = new NodePlacement(_core, devices, FailDiverged);
-        Evidence = new NodeEvidence(_core, Fatal);
-        ReplicaMetrics.AddTo(devices.Meter, _core);
-        StorageMetrics.AddTo(devices.Meter, _core, snapshots, _scrub, devices.Engine.Value, devices.Time);
+        _runtime = new ReplicaRuntime(this, options, devices, _log, _metrics, _writer);
+        NodePlacement.AddMetrics(devices.Meter, () => Placement);
+        ReplicaMetrics.AddTo(devices.Meter, () => Core);
+        StorageMetrics.AddTo(devices.Meter, () => _runtime.Storage, devices.Time);
     }
 
     /// <summary>A group has another leader, or none (0). Raised on the group's loop: handlers must be quick.</summary>
@@ -108,70 +66,89 @@ public sealed class ReplicaHost : IAsyncDisposable
     /// <summary>Data above the records; null: there is none.</summary>
     public IReplicaLayer? Layer
     {
-        get => _core.Layer;
-        set => _core.Layer = value;
+        get => Core.Layer;
+        set => Core.Layer = value;
     }
 
     /// <inheritdoc cref="LogHold.Archived"/>
     public IReadOnlyDictionary<uint, ulong> Archived
     {
-        set => _core.Hold.Archived = value;
+        set => Core.Hold.Archived = value;
     }
 
     /// <summary>Milliseconds since 1970 by the clocks of most nodes.</summary>
-    public ulong CalendarMs => _core.CalendarMs(_core.Records.Members.Voters);
+    public ulong CalendarMs => Core.CalendarMs(Records.Members.Voters);
 
-    public IDisk Disk { get; }
+    public IDisk Disk => _devices.Disk;
 
-    public Random Random { get; }
+    public Random Random => _devices.Random;
 
-    /// <summary>Whether the replicas have stopped to answer, because the node shuts down.</summary>
-    public bool HasLeft { get; private set; }
+    /// <summary>When the data was opened: at the start, or for a rebuild.</summary>
+    public DateTimeOffset OpenedAt => _runtime.OpenedAt;
+
+    /// <summary>Whether the replicas have stopped to answer, because the node shuts down or has diverged.</summary>
+    public bool HasLeft => _runtime.HasLeft;
 
     /// <summary>Operators' actions.</summary>
-    public NodeAdministration Administration { get; }
+    public NodeAdministration Administration => _runtime.Administration;
 
     /// <summary>The groups that are on this node.</summary>
-    public NodePlacement Placement { get; }
+    public NodePlacement Placement => _runtime.Placement;
 
     /// <summary>Comparisons with other nodes.</summary>
-    public NodeEvidence Evidence { get; }
+    public NodeEvidence Evidence => _runtime.Evidence;
 
     /// <summary>Completes with the reason when the node has to stop: a failed disk, a broken invariant, a damaged file.</summary>
-    public Task<Exception> Fatal => _fatal.Task;
+    public Task<Exception> Fatal => _runtime.Fatal;
 
     public VerificationFigures Verification => _metrics.Verification;
 
     /// <summary>Recent events of this node.</summary>
-    public CausalTrace Trace => _core.Trace;
+    public CausalTrace Trace => Core.Trace;
 
     /// <summary>Groups and slots, as applied here.</summary>
-    public SystemCatalog Catalog => _core.Catalog;
+    public SystemCatalog Catalog => Records.Catalog;
 
     /// <inheritdoc cref="ClusterRecords.NextCatalog"/>
-    public Task NextCatalog => _core.Records.NextCatalog;
+    public Task NextCatalog => Records.NextCatalog;
 
     /// <summary>The feature level at which this node works.</summary>
-    public int Level => _core.Level;
+    public int Level => Core.Level;
 
     /// <summary>The node that shall lead, as applied here.</summary>
-    public LeaderPreference Preference => _core.Records.Preference;
+    public LeaderPreference Preference => Records.Preference;
 
     /// <summary>Nodes that an operator added, as applied here.</summary>
-    public NodeRegistry Registry => _core.Records.Registry;
+    public NodeRegistry Registry => Records.Registry;
 
     /// <summary>The cluster's access tokens, as applied here; the same object until they change.</summary>
-    public SystemValue Tokens => _core.Records.Tokens;
+    public SystemValue Tokens => Records.Tokens;
 
     /// <summary>Free space on the node's volume.</summary>
-    public VolumeSpace Space => _core.Space.Latest;
+    public VolumeSpace Space => Core.Space.Latest;
 
     /// <summary>Progress of the scrub.</summary>
-    public ScrubStatus Scrub => _scrub.Status;
+    public ScrubStatus Scrub => _runtime.Storage.Scrub.Status;
 
-    internal NodeCore Core => _core;
+    internal NodeCore Core => _runtime.Core;
 
-    internal long LoggedBytes => _logObserver.Bytes;
+    internal long LoggedBytes => _runtime.LogObserver.Bytes;
+
+    /// <summary>A rebuild keeps the former records until the replica votes again, so that shard map and tokens never go back.</summary>
+    private ClusterRecords Records
+    {
+        get
+        {
+            if (_formerRecords is not null && _runtime is { Fatal.IsCompleted: false } runtime && Votes(runtime.Core))
+            {
+                _formerRecords = null;
+            }
+
+            return _formerRecords ?? Core.Records;
+
+            static bool Votes(NodeCore core) => core.Catalog.IsBootstrapped && core.Find(0)?.Status.Role <= RaftRole.Leader;
+        }
+    }
 
     /// <summary>Opens the node's data, which the caller has locked. Nothing runs before <see cref="Start"/>.</summary>
     /// <exception cref="NodeStartException">The data directory belongs to another node, or its parts do not fit together.</exception>
@@ -179,35 +156,25 @@ public sealed class ReplicaHost : IAsyncDisposable
     public static ReplicaHost Open(ReplicaHostOptions options, ReplicaHostDevices devices) => new(options, devices);
 
     /// <summary>Has the replicas take part in their groups from here on.</summary>
-    public void Start()
-    {
-        _log.Recovered(_core.Log.Recovery.Segments, _core.Log.Recovery.Entries, _core.Log.Recovery.TornBytes);
-        _workers.Start();
-        _logWriter = new LogWriter(_core.Log, _time, _logObserver);
-        _stateFlush.Start(_core.Checkpoints.FlushMemTables);
-        Placement.Start();
-        _checkpoints.Start();
-        _scrub.Start();
-        _ticks = new TickThread(Tick, _options.Node.Replica.TickInterval, _time, Fail);
-    }
+    public void Start() => _runtime.Start();
 
     /// <summary>Takes a frame of a peer. Damaged frames are dropped and logged.</summary>
     public void Receive(ReadOnlyMemory<byte> frame)
     {
         try
         {
-            _core.Receive(frame);
+            Core.Receive(frame);
         }
         catch (MessageFormatException e)
         {
-            _log.BadFrame(e, _core.DroppedFrames);
+            _log.BadFrame(e, Core.DroppedFrames);
         }
     }
 
     /// <summary>The node's process seems to be gone: groups that it leads elect another leader soon.</summary>
     public void PeerDown(int node)
     {
-        _core.DoInAll(r => r.Raft.ReportPeerDown(node));
+        Core.DoInAll(r => r.Raft.ReportPeerDown(node));
         PeerFailed?.Invoke(node);
     }
 
@@ -221,7 +188,7 @@ public sealed class ReplicaHost : IAsyncDisposable
     }
 
     /// <summary>A message to the node could not be sent.</summary>
-    public void PeerUnreachable(int node) => _core.ReportUnreachable(node);
+    public void PeerUnreachable(int node) => Core.ReportUnreachable(node);
 
     /// <summary>Has a write batch replicated, made durable and executed.</summary>
     /// <param name="group">The group.</param>
@@ -229,7 +196,7 @@ public sealed class ReplicaHost : IAsyncDisposable
     /// <returns>The outcome; never faulted.</returns>
     public Task<Outcome> WriteAsync(uint group, ReadOnlyMemory<byte> batch)
     {
-        if (_core.Find(group) is not { } replica)
+        if (Core.Find(group) is not { } replica)
         {
             return Task.FromResult(Outcome.Failed(OutcomeKind.NoSuchGroup));
         }
@@ -243,7 +210,7 @@ public sealed class ReplicaHost : IAsyncDisposable
     /// <returns>The outcome; never faulted.</returns>
     public Task<Outcome> QueryAsync(uint group, ReadOnlyMemory<byte> batch, bool linearizable)
     {
-        if (_core.Find(group) is not { } replica)
+        if (Core.Find(group) is not { } replica)
         {
             return Task.FromResult(Outcome.Failed(OutcomeKind.NoSuchGroup));
         }
@@ -254,13 +221,13 @@ public sealed class ReplicaHost : IAsyncDisposable
     }
 
     /// <summary>The group's leader as this node knows it; 0: none, or no such group.</summary>
-    public int LeaderOf(uint group) => _core.Find(group)?.Status.Leader ?? 0;
+    public int LeaderOf(uint group) => Core.Find(group)?.Status.Leader ?? 0;
 
     /// <summary>The status of this node's replica of a group; null: there is none.</summary>
-    public ReplicaStatus? StatusOf(uint group) => _core.Find(group)?.Status;
+    public ReplicaStatus? StatusOf(uint group) => Core.Find(group)?.Status;
 
     /// <summary>Reports a finding of code that reads the node's state outside of its loops: the node has to stop.</summary>
-    public void ReportFatal(Exception reason) => FailDiverged(reason);
+    public void ReportFatal(Exception reason) => _runtime.FailDiverged(reason);
 
     /// <summary>
     /// Returns the slots that the catalog assigns to a group that this node leads, and that the group does not have. That only happens if
@@ -269,7 +236,7 @@ public sealed class ReplicaHost : IAsyncDisposable
     public ILookup<uint, int> FindUnservedSlots()
     {
         SystemCatalog catalog = Catalog;
-        Dictionary<uint, SlotSet?> led = _core
+        Dictionary<uint, SlotSet?> led = Core
             .Replicas.Select(replica => replica.Status)
             .Where(status => status is { Role: RaftRole.Leader, Group: not 0 } && (catalog.HasMoves || status.Slots is not null))
             .ToDictionary(status => status.Group, status => status.Slots?.Held);
@@ -286,195 +253,70 @@ public sealed class ReplicaHost : IAsyncDisposable
     public HostStatus Status()
     {
         // Groups never leave the catalog. So a replica of one that it lacks is left over from a history that the cluster has abandoned.
-        ReplicaStatus[] replicas = [.. _core.Replicas.Select(r => r.Status)];
-        SystemCatalog catalog = _core.Catalog;
+        ReplicaStatus[] replicas = [.. Core.Replicas.Select(r => r.Status)];
+        SystemCatalog catalog = Records.Catalog;
         ReplicaStatus[] known = Array.FindAll(replicas, replica => replica.Group <= catalog.Groups.Length);
         return new()
         {
-            Identity = _core.Identity,
+            Identity = Core.Identity,
             Catalog = catalog,
-            Level = _core.Level,
-            ClusterLevel = _core.Records.Level,
+            Level = Core.Level,
+            ClusterLevel = Records.Level,
             Replicas = [.. known],
             NodesWithOtherHistory =
             [
-                .. _core
+                .. Core
                     .Replicas.SelectMany(r => r.Counters.Followers)
                     .Where(f => f.HasOtherHistory && f.RecentActive)
                     .Select(f => f.Node)
-                    .Concat(known.Length < replicas.Length ? [_core.Identity.Node] : [])
+                    .Concat(known.Length < replicas.Length ? [Core.Identity.Node] : [])
                     .Distinct(),
             ],
-            Watchers = _core.Replicas.Sum(r => r.Counters.Watchers),
-            HistoryBytes = _core.Replicas.Sum(r => r.Counters.HistoryBytes),
-            LogSegments = _core.Log.SegmentCount,
-            Recovery = _core.Log.Recovery,
+            Watchers = Core.Replicas.Sum(r => r.Counters.Watchers),
+            HistoryBytes = Core.Replicas.Sum(r => r.Counters.HistoryBytes),
+            LogSegments = Core.Log.SegmentCount,
+            Recovery = Core.Log.Recovery,
             LoggedBytes = LoggedBytes,
-            Flushes = _logObserver.Flushes,
-            SyncTime = _logObserver.SyncTime,
-            DroppedFrames = _core.DroppedFrames,
-            DiskFull = _core.DiskFull,
-            LogStall = _core.Stall.Duration,
-            Strangers = [.. _core.Strangers.All.Keys.Order()],
-            Volume = _core.Space.Latest,
+            Flushes = _runtime.LogObserver.Flushes,
+            SyncTime = _runtime.LogObserver.SyncTime,
+            DroppedFrames = Core.DroppedFrames,
+            DiskFull = Core.DiskFull,
+            LogStall = Core.Stall.Duration,
+            Strangers = [.. Core.Strangers.All.Keys.Order()],
+            Volume = Core.Space.Latest,
         };
     }
 
     /// <summary>Transfers leaderships and declines further ones. The replicas follow until <see cref="StopAsync"/>.</summary>
-    public Task HandOverAsync(CancellationToken cancellation)
-    {
-        _core.IsLeaving = true;
-        return _ticks is null || Volatile.Read(ref _stopped) != 0
-            ? Task.CompletedTask
-            : new HostShutdown(_core, _options, _time, Fatal).TransferLeadershipsAsync(cancellation);
-    }
+    public Task HandOverAsync(CancellationToken cancellation) => _runtime.HandOverAsync(cancellation);
 
     /// <summary>Transfers leaderships, answers waiting requests, and makes everything durable.</summary>
-    public async Task StopAsync(CancellationToken cancellation = default)
-    {
-        if (Interlocked.Exchange(ref _stopped, 1) != 0)
-        {
-            return;
-        }
-
-        _scrub.Dispose();
-        Placement.Dispose();
-        if (_ticks is not null)
-        {
-            await LeaveGroupsAsync(_ticks, cancellation).ConfigureAwait(false);
-        }
-
-        _checkpoints.Dispose();
-        _workers.Dispose();
-        _stateFlush.Dispose();
-        if (!Fatal.IsCompleted)
-        {
-            foreach (Replica replica in _core.Replicas)
-            {
-                replica.RejectPending();
-            }
-        }
-
-        if (_logWriter is not null)
-        {
-            await _logWriter.DisposeAsync().ConfigureAwait(false);
-        }
-
-        try
-        {
-            if (!Fatal.IsCompleted)
-            {
-                _core.Checkpoints.Run();
-            }
-        }
-        catch (DiskFullException)
-        {
-            // The log holds what the state could not take. It is applied again when the node starts.
-            return;
-        }
-        finally
-        {
-            _core.Dispose();
-            _space.Dispose();
-        }
-    }
+    public Task StopAsync(CancellationToken cancellation = default) => _runtime.StopAsync(cancellation);
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync() => await StopAsync().ConfigureAwait(false);
 
-    /// <summary>The groups need the clock until they have transferred their leaderships.</summary>
-    private async Task LeaveGroupsAsync(TickThread clock, CancellationToken cancellation)
+    /// <summary>Releases the log and the state after a divergence. Until <see cref="Reopen"/>, the node has no replicas.</summary>
+    public async Task CloseAsync()
     {
-        var shutdown = new HostShutdown(_core, _options, _time, Fatal);
-        if (!Fatal.IsCompleted)
-        {
-            await shutdown.TransferLeadershipsAsync(cancellation).ConfigureAwait(false);
-        }
-
-        clock.Dispose();
-        HasLeft = true;
-        if (!Fatal.IsCompleted)
-        {
-            await shutdown.ShutDownReplicasAsync().ConfigureAwait(false);
-        }
+        uint[] groups = [.. Core.Replicas.Select(replica => replica.Group)];
+        _formerRecords = Records;
+        await _runtime.CloseAsync().ConfigureAwait(false);
+        Array.ForEach(groups, group => OnLeaderChanged(group, leader: 0));
     }
 
-    private int Tick()
+    /// <summary>Opens the data directory again and starts. Not at the same time as <see cref="StopAsync"/>.</summary>
+    public void Reopen(Lazy<IStateEngine> engine)
     {
-        int next = _core.Tick();
-        _workers.FlushAfterTick();
-        _space.LogChanges();
-        _conditions.LogChanges();
-        return next;
+        var next = new ReplicaRuntime(this, _options, _devices with { Engine = engine }, _log, _metrics, _writer);
+        (next.Core.Layer, next.Placement.AvoidsRecoveringReplicas) = (Layer, true);
+        _runtime = next;
+        next.Start();
     }
 
-    /// <summary>Fences what a finding outside of the loops belongs to: a group, or all that the node holds.</summary>
-    private void FailDiverged(Exception reason)
-    {
-        if (reason is not StateDivergenceException { Divergence: var divergence })
-        {
-            Fail(reason);
-            return;
-        }
+    internal void OnLeaderChanged(uint group, int leader) => LeaderChanged?.Invoke(group, leader);
 
-        Diverged(divergence);
-        foreach (Replica replica in _core.Replicas.Where(r => divergence.Group is null || r.Group == divergence.Group))
-        {
-            replica.Do(_ => throw new StateDivergenceException(divergence));
-        }
-    }
+    internal void OnSystemChanged() => SystemChanged?.Invoke();
 
-    private void Diverged(Divergence divergence)
-    {
-        if (_fatal.TrySetResult(new StateDivergenceException(divergence)))
-        {
-            _metrics.Diverged();
-        }
-    }
-
-    private void Fail(Exception reason)
-    {
-        if (_fatal.TrySetResult(reason))
-        {
-            _log.Fatal(reason.Message, reason);
-        }
-    }
-
-    private sealed class Scheduler(ReplicaHost host) : INodeScheduler
-    {
-        public void Schedule(Replica replica) => host._workers.Schedule(replica);
-
-        public void QuiescenceEnded() => host._ticks?.WakeEarly();
-
-        public void StateGathered() => host._stateFlush.Wake();
-
-        // Null while the node opens. The start updates the replicas then.
-        public void ReplicasOutdated() => host.Placement?.Wake();
-
-        public void LeaderChanged(uint group, int leader) => host.LeaderChanged?.Invoke(group, leader);
-
-        public void MoveFailed(Exception reason) => host._log.MoveFailed(reason);
-
-        public void CleanupFailed(Exception reason) => host._log.CleanupFailed(reason);
-
-        public void SystemChanged() => host.SystemChanged?.Invoke();
-
-        public void SnapshotWaits(uint group) => host._log.SnapshotWaits(group);
-
-        public void SnapshotInstalled(uint group, LogPosition position) => host._log.SnapshotInstalled(group, position.Index);
-
-        public void Verified(TimeSpan took)
-        {
-            host._metrics.Verified(took);
-            host._log.Verified(took);
-        }
-
-        public void Undecided(Divergence divergence)
-        {
-            host._metrics.Diverged();
-            host.Undecided?.Invoke(divergence);
-        }
-
-        public void Diverged(Divergence divergence) => host.Diverged(divergence);
-    }
+    internal void OnUndecided(Divergence divergence) => Undecided?.Invoke(divergence);
 }

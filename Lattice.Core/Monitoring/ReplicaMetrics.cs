@@ -10,7 +10,7 @@ namespace Lattice.Core.Monitoring;
 /// <summary>Observable metrics of a node's replicas.</summary>
 internal static class ReplicaMetrics
 {
-    public static void AddTo(Meter meter, NodeCore core)
+    public static void AddTo(Meter meter, Func<NodeCore> core)
     {
         Gauge("lattice_group_leader", null, "1: this node leads the group.", r => r.Status.Role == RaftRole.Leader ? 1 : 0, Enumerable.Sum);
         Gauge(
@@ -67,22 +67,22 @@ internal static class ReplicaMetrics
         Counter("lattice_cache_misses_total", "{read}", "Client reads answered from the state.", r => r.Loop.State.CacheReads.Misses);
         meter.CreateObservableGauge(
             "lattice_follower_lag_entries",
-            () => FollowerLags(core.Replicas),
+            () => FollowerLags(core().Replicas),
             "{entry}",
             "Entries that the follower has not acknowledged. Maximum over the groups that this node leads."
         );
         meter.CreateObservableGauge(
             "lattice_cache_hit_ratio",
-            () => HitRatio(core.Replicas),
+            () => HitRatio(core().Replicas),
             "1",
             "Share of client reads answered from the record cache since the start. 0 before the first read."
         );
-        meter.CreateObservableGauge("lattice_cache_records", () => core.Cache.Count, "{record}", "Records in the cache.");
+        meter.CreateObservableGauge("lattice_cache_records", () => core().Cache.Count, "{record}", "Records in the cache.");
 
         void Gauge(string name, string? unit, string meaning, Func<Replica, long> value, Func<IEnumerable<long>, long> ofSeveral) =>
-            meter.CreateObservableGauge(name, () => OfEach(core.Replicas, value, ofSeveral), unit, meaning);
+            meter.CreateObservableGauge(name, () => OfEach(core().Replicas, value, ofSeveral), unit, meaning);
         void Counter(string name, string? unit, string meaning, Func<Replica, long> value) =>
-            meter.CreateObservableCounter(name, () => OfEach(core.Replicas, value, Enumerable.Sum), unit, meaning);
+            meter.CreateObservableCounter(name, () => OfEach(core().Replicas, value, Enumerable.Sum), unit, meaning);
     }
 
     /// <summary>One measurement per label. A label may stand for several groups.</summary>

@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
 using Lattice.Core.Groups;
-using Lattice.Core.Log;
 using Lattice.Core.Maintenance;
 using Lattice.Core.Storage;
 
@@ -9,77 +8,74 @@ namespace Lattice.Core.Monitoring;
 /// <summary>Observable metrics of a node's log, state, snapshots and scrub.</summary>
 internal static class StorageMetrics
 {
-    public static void AddTo(
-        Meter meter,
-        NodeCore core,
-        SnapshotFileStore snapshots,
-        ScrubThread scrub,
-        IStateEngine engine,
-        TimeProvider time
-    )
+    public static void AddTo(Meter meter, Func<StorageParts> parts, TimeProvider time)
     {
-        WriteAheadLog log = core.Log;
-        meter.CreateObservableGauge("lattice_log_segments", () => log.SegmentCount, "{file}", "Segment files of the log.");
+        meter.CreateObservableGauge("lattice_log_segments", () => parts().Core.Log.SegmentCount, "{file}", "Segment files of the log.");
         meter.CreateObservableGauge(
             "lattice_log_bytes",
-            () => core.Replicas.Sum(r => r.Status.LogBytes),
+            () => parts().Core.Replicas.Sum(r => r.Status.LogBytes),
             "By",
             "Size of all entries in the log."
         );
         meter.CreateObservableCounter(
             "lattice_frames_dropped_total",
-            () => core.DroppedFrames,
+            () => parts().Core.DroppedFrames,
             "{frame}",
             "Frames from peers dropped because of a wrong checksum or an unknown version."
         );
 
         meter.CreateObservableGauge(
             "lattice_snapshot_age_seconds",
-            () => snapshots.Latest is { } s ? [new((time.GetUtcNow() - s.At).TotalSeconds)] : Array.Empty<Measurement<double>>(),
+            () => parts().Snapshots.Latest is { } s ? [new((time.GetUtcNow() - s.At).TotalSeconds)] : Array.Empty<Measurement<double>>(),
             "s",
             "Age of the newest snapshot file. Absent if there is none."
         );
         meter.CreateObservableGauge(
             "lattice_snapshot_bytes",
-            () => snapshots.Latest?.Bytes ?? 0,
+            () => parts().Snapshots.Latest?.Bytes ?? 0,
             "By",
             "Size of the newest snapshot file."
         );
         meter.CreateObservableGauge(
             "lattice_snapshot_duration_seconds",
-            () => snapshots.Latest?.Took.TotalSeconds ?? 0,
+            () => parts().Snapshots.Latest?.Took.TotalSeconds ?? 0,
             "s",
             "Time to write the newest snapshot file. 0 if it was written before the node started."
         );
-        meter.CreateObservableCounter("lattice_snapshots_total", () => snapshots.Written, "{file}", "Snapshot files written.");
+        meter.CreateObservableCounter("lattice_snapshots_total", () => parts().Snapshots.Written, "{file}", "Snapshot files written.");
 
         meter.CreateObservableGauge(
             "lattice_scrub_running",
-            () => scrub.Status.IsRunning ? 1 : 0,
+            () => parts().Scrub.Status.IsRunning ? 1 : 0,
             null,
             "1: a scrub round is in progress."
         );
         meter.CreateObservableGauge(
             "lattice_scrub_progress_ratio",
-            () => scrub.Status is { Parts: > 0 } s ? (double)s.PartsDone / s.Parts : 0,
+            () => parts().Scrub.Status is { Parts: > 0 } s ? (double)s.PartsDone / s.Parts : 0,
             "1",
             "Completed share of the current scrub round, or of the last one."
         );
         meter.CreateObservableGauge(
             "lattice_scrub_read_bytes",
-            () => scrub.Status.Bytes,
+            () => parts().Scrub.Status.Bytes,
             "By",
             "Bytes read in the current scrub round, or in the last one."
         );
-        meter.CreateObservableCounter("lattice_scrub_rounds_total", () => scrub.Status.Completed, "{round}", "Completed scrub rounds.");
+        meter.CreateObservableCounter(
+            "lattice_scrub_rounds_total",
+            () => parts().Scrub.Status.Completed,
+            "{round}",
+            "Completed scrub rounds."
+        );
 
-        if (engine is IEngineStatistics measured)
+        if (parts().Engine is IEngineStatistics)
         {
-            Engine(meter, measured);
+            Engine(meter, () => (IEngineStatistics)parts().Engine);
         }
     }
 
-    private static void Engine(Meter meter, IEngineStatistics engine)
+    private static void Engine(Meter meter, Func<IEngineStatistics> engine)
     {
         Gauge("lattice_rocksdb_keys", "{key}", "Estimated number of rows.", "rocksdb.estimate-num-keys");
         Gauge(
@@ -119,6 +115,9 @@ internal static class StorageMetrics
         );
 
         void Gauge(string name, string? unit, string meaning, params string[] properties) =>
-            meter.CreateObservableGauge(name, () => properties.Sum(engine.GetStatistic), unit, meaning);
+            meter.CreateObservableGauge(name, () => properties.Sum(engine().GetStatistic), unit, meaning);
     }
 }
+
+/// <summary>The components that hold and check the files of a node.</summary>
+internal sealed record StorageParts(NodeCore Core, SnapshotFileStore Snapshots, ScrubThread Scrub, IStateEngine Engine);

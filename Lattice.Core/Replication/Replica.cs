@@ -19,6 +19,7 @@ internal sealed class Replica : IDisposable
     private volatile HibernationWatch? _watch;
     private volatile bool _isRunning;
     private volatile bool _wasPending;
+    private volatile bool _isAbandoned;
 
     public Replica(
         ReplicaComponents components,
@@ -110,7 +111,15 @@ internal sealed class Replica : IDisposable
     /// <summary>Requests a turn. Unless the replica hibernates, one is due every <see cref="ReplicaSettings.TickInterval"/>.</summary>
     public void Schedule()
     {
-        if (Interlocked.Exchange(ref _scheduled, 1) == 0)
+        bool wasScheduled = Interlocked.Exchange(ref _scheduled, 1) != 0;
+        if (_isAbandoned)
+        {
+            lock (_inbox)
+            {
+                Loop.Run();
+            }
+        }
+        else if (!wasScheduled)
         {
             _context.Schedule(this);
         }
@@ -176,6 +185,14 @@ internal sealed class Replica : IDisposable
 
     /// <summary>Answers requests that came while the replica was shut down, after the last run.</summary>
     public void RejectPending() => Loop.RejectPending();
+
+    /// <summary>Ends the replica after its thread has ended. Callers that still hold it are rejected on their own threads.</summary>
+    public void Abandon()
+    {
+        Loop.Abandon();
+        _isAbandoned = true;
+        Schedule();
+    }
 
     public void Dispose() => Loop.Dispose();
 

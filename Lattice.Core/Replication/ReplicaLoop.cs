@@ -198,7 +198,15 @@ internal sealed class ReplicaLoop : IDisposable
     /// <summary>Ends the replica, so that its data can be deleted. Called between two turns.</summary>
     public void Retire()
     {
-        Shutdown();
+        _appender.Close();
+        Abandon();
+    }
+
+    /// <summary>Ends the replica without writing anything.</summary>
+    public void Abandon()
+    {
+        _closed = true;
+        _requests.Stop();
         Dispose();
         IsRetired = true;
     }

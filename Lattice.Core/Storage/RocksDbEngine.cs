@@ -28,6 +28,9 @@ public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
         RocksDbLibrary.DisableWal(_writeOptions, disable: 1);
     }
 
+    /// <summary>Completes when RocksDB has released its directory; see <see cref="Dispose"/>.</summary>
+    public Task Closed => _handle.Closed;
+
     /// <summary>Opens the engine; creates it if missing.</summary>
     /// <param name="path">Its directory.</param>
     /// <param name="options">Resource limits.</param>

@@ -8,10 +8,14 @@ namespace Lattice.Core.Storage;
 /// </summary>
 internal sealed class RocksDbHandle : SafeHandle
 {
+    private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     public RocksDbHandle(nint db)
         : base(0, ownsHandle: true) => SetHandle(db);
 
     public override bool IsInvalid => handle == 0;
+
+    public Task Closed => _closed.Task;
 
     /// <summary>Returns the database, which stays open until <see cref="EndUse"/>.</summary>
     /// <exception cref="ObjectDisposedException">The database is closed.</exception>
@@ -27,6 +31,7 @@ internal sealed class RocksDbHandle : SafeHandle
     protected override bool ReleaseHandle()
     {
         RocksDbLibrary.Close(handle);
+        _closed.SetResult();
         return true;
     }
 }

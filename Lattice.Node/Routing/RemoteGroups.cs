@@ -57,13 +57,13 @@ internal sealed class RemoteGroups : IDisposable
 
     private int Next(uint group, int after)
     {
-        if (group == SystemCatalog.Group)
+        ImmutableArray<int> nodes = _host.Catalog.NodesOf(group);
+        if (nodes.IsEmpty)
         {
-            // Pings need the membership, which needs this group.
+            // The group is on all nodes. Pings are no guide: they need the membership, which needs the system group.
             return _members.Others().OrderBy(node => node <= after).FirstOrDefault();
         }
 
-        ImmutableArray<int> nodes = _host.Catalog.NodesOf(group);
         int first = nodes.IndexOf(after) + 1;
         for (int i = 0; i < nodes.Length; i++)
         {

@@ -15,7 +15,8 @@ internal sealed class Readiness(ReplicaHost host, TimeProvider time)
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromMilliseconds(800);
 
     // Groups that come later begin without a vote on all their nodes at once. That must not take these out of service.
-    private volatile bool _hasCaughtUp;
+    // A rebuild begins another incarnation, which has to catch up again.
+    private ulong _caughtUpIncarnation;
 
     /// <summary>Returns why the node is not ready; null if it is.</summary>
     public async Task<string?> FindObstacleAsync()
@@ -31,7 +32,7 @@ internal sealed class Readiness(ReplicaHost host, TimeProvider time)
             return "The disk of this node completes no writes.";
         }
 
-        if (_hasCaughtUp)
+        if (Volatile.Read(ref _caughtUpIncarnation) == status.Identity.Incarnation)
         {
             // A removed node, or one that is being added again.
             return CheckVote(SystemCatalog.Group, status.Identity);
@@ -42,7 +43,11 @@ internal sealed class Readiness(ReplicaHost host, TimeProvider time)
         string? obstacle = obstacles
             .Append(host.Layer?.IsLoading == false ? null : "This node is loading its data.")
             .FirstOrDefault(o => o is not null);
-        _hasCaughtUp |= obstacle is null;
+        if (obstacle is null)
+        {
+            Volatile.Write(ref _caughtUpIncarnation, status.Identity.Incarnation);
+        }
+
         return obstacle;
     }
 

@@ -15,7 +15,7 @@ internal sealed class RebuildNotice
     public RebuildNotice(NodeInfo node, ReplicaHost host, LatticeMeter meter)
     {
         (_node, _host) = (node, host);
-        _pending = RebuildRecord.Read(host.Disk, node.DataDirectory) is { IsAcknowledged: false } record ? record : null;
+        Load();
         meter.CreateObservableGauge(
             "lattice_rebuild_unacknowledged",
             () => _pending is null ? 0 : 1,
@@ -25,6 +25,15 @@ internal sealed class RebuildNotice
 
     /// <summary>The rebuild that waits for an operator; null: none.</summary>
     public RebuildRecord? Pending => _pending;
+
+    /// <summary>Reads the record of the last rebuild.</summary>
+    public void Load()
+    {
+        lock (_gate)
+        {
+            _pending = RebuildRecord.Read(_host.Disk, _node.DataDirectory) is { IsAcknowledged: false } record ? record : null;
+        }
+    }
 
     /// <summary>Returns the id of the acknowledged incident; empty if there is none.</summary>
     public string Acknowledge(DateTimeOffset now)

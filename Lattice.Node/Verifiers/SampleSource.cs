@@ -1,15 +1,14 @@
 using Lattice.Core.Hosting;
-using Lattice.Node.Hosting;
 using Lattice.Protocol.Peers;
 
 namespace Lattice.Node.Verifiers;
 
-internal sealed class SampleSource(NodeInfo node, ReplicaHost host, HaltNotices halts, RebuildNotice rebuild)
+internal sealed class SampleSource(ReplicaHost host, HaltNotices halts, RebuildNotice rebuild)
 {
     /// <summary>Returns the status of the local replica; null if this node has no such group.</summary>
     public async Task<ReplicaSample?> GetAsync(uint group, ulong index) =>
         await host.Evidence.SampleAsync(group, index).ConfigureAwait(false) is { } sample
-            ? ReplicaSamples.Of(sample, node.StartedAt, halts.Of(group)) with
+            ? ReplicaSamples.Of(sample, host.OpenedAt, halts.Of(group)) with
             {
                 AwaitsAcknowledgement = rebuild.Pending is not null,
             }

@@ -15,16 +15,18 @@ using Microsoft.Extensions.Logging;
 namespace Lattice.Silo.Divergences;
 
 /// <summary>
-/// With <c>[verification] on_divergence = "rebuild"</c>, does at the start of a diverged node what an operator would do with
+/// With <c>[verification] on_divergence = "rebuild"</c>, does to a diverged node what an operator would do with
 /// <c>clear-divergence</c>. The node then recovers like any node that has lost its data.
 /// </summary>
 internal sealed class AutomaticRebuild(NodeSettings settings, ILocalSiloDetails silo, ILoggerFactory loggers)
 {
     private const string Who = "the node itself (on_divergence)";
 
-    /// <summary>Whether the node has stored a divergence that its next start tries to clear.</summary>
-    public static bool IsDue(NodeSettings settings) =>
-        settings.Verification.RebuildsOnDivergence && DivergenceStartGuard.IsUncleared(settings) && Obstacle(settings) is null;
+    /// <summary>Whether the node would clear a divergence itself.</summary>
+    public static bool IsAllowed(NodeSettings settings) => settings.Verification.RebuildsOnDivergence && Obstacle(settings) is null;
+
+    /// <summary>Whether the node has stored a divergence that it tries to clear.</summary>
+    public static bool IsDue(NodeSettings settings) => IsAllowed(settings) && DivergenceStartGuard.IsUncleared(settings);
 
     /// <summary>Archives the data of a diverged node, before anything opens it.</summary>
     /// <exception cref="UnclearedDivergenceException">The node has diverged, and must keep its data for now.</exception>
@@ -45,14 +47,23 @@ internal sealed class AutomaticRebuild(NodeSettings settings, ILocalSiloDetails 
             );
         }
 
-        if (Task.Run(FindMissingMajorityAsync).GetAwaiter().GetResult() is { } missing)
+        if (Task.Run(TryClearAsync).GetAwaiter().GetResult() is { } missing)
         {
-            throw new UnclearedDivergenceException(
-                $"Node {settings.Node} has diverged, and rebuilds itself once a majority agrees without it: {missing}. "
-                    + "See 'lattice status'. Nothing was changed."
-            );
+            throw new UnclearedDivergenceException($"{missing} Nothing was changed.");
+        }
+    }
+
+    /// <summary>Archives the data if a majority agrees. The caller has locked the data directory, and nothing in it is open.</summary>
+    /// <returns>Why the data stays; null: it is archived.</returns>
+    public async Task<string?> TryClearAsync()
+    {
+        if (await FindMissingMajorityAsync() is { } missing)
+        {
+            return $"Node {settings.Node} has diverged, and rebuilds itself once a majority agrees without it: {missing}. "
+                + "See 'lattice status'.";
         }
 
+        string data = settings.Storage.DataDirectory;
         var disk = new PhysicalDisk();
         DateTimeOffset now = TimeProvider.System.GetUtcNow();
         DivergenceReportFile.TryRead(disk, DivergenceStartGuard.PathOf(settings), out DivergenceReport? report, out _);
@@ -61,6 +72,7 @@ internal sealed class AutomaticRebuild(NodeSettings settings, ILocalSiloDetails 
         new RebuildRecord(now, report?.Id ?? "unknown").Write(disk, data);
         ClearedDivergence.Save(settings, Who, now, report);
         DivergedDataArchive.MoveToArchive(data, now);
+        return null;
     }
 
     private static string? Obstacle(NodeSettings settings) =>

@@ -27,7 +27,6 @@ internal sealed partial class DivergenceHalt(
     PeerDirectory peers,
     TraceCollector traces,
     DivergenceInvestigation investigation,
-    NodeInfo node,
     TimeProvider time,
     ILogger<DivergenceHalt> logger
 )
@@ -116,7 +115,7 @@ internal sealed partial class DivergenceHalt(
             RootCause = cause?.RootCause ?? "",
             Confidence = cause?.Confidence ?? 0,
             Report = DivergenceStartGuard.PathOf(settings),
-            ProcessStartedAt = node.StartedAt,
+            ProcessStartedAt = host.OpenedAt,
         };
         try
         {

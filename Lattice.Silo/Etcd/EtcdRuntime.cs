@@ -22,6 +22,9 @@ internal sealed class EtcdRuntime : IAsyncDisposable
     private readonly IServiceProvider _services;
     private readonly ILogger _logger;
     private readonly EtcdLayer _layer;
+
+    // Its own, so that the metrics end with the layer: a rebuild loads another one.
+    private readonly LatticeMeter _meter = new();
     private EtcdServer? _server;
 
     [MethodImpl(MethodImplOptions.NoInlining)]
@@ -30,7 +33,7 @@ internal sealed class EtcdRuntime : IAsyncDisposable
         (_settings, _services, _logger) = (settings, services, services.GetRequiredService<ILogger<EtcdHost>>());
         var options = new LayerOptions(settings.Etcd.QuotaBytes, settings.Etcd.KeepRevisions, settings.Etcd.RequestTimeout);
         _layer = new EtcdLayer(ActivatorUtilities.CreateInstance<EtcdGroup>(services), options, _logger);
-        _layer.AddMetrics(services.GetRequiredService<LatticeMeter>());
+        _layer.AddMetrics(_meter);
         Calls = new EtcdCalls(_layer);
     }
 
@@ -75,6 +78,7 @@ internal sealed class EtcdRuntime : IAsyncDisposable
             await _server.DisposeAsync().ConfigureAwait(false);
         }
 
+        _meter.Dispose();
         await _layer.DisposeAsync().ConfigureAwait(false);
     }
 

@@ -44,7 +44,8 @@ internal static class ReplicaHostFactory
         DivergenceStartGuard.ThrowIfUncleared(settings);
         DataDirectoryLock held = DataDirectoryLock.Acquire(data);
         DivergenceStartGuard.Archive(settings, TimeProvider.System.GetUtcNow());
-        var engine = new Lazy<IStateEngine>(() => RocksDbEngine.Open(options.Node.StateDirectory, memory.State(OpenFileLimit.Value)));
+        RocksDbEngine OpenEngine() => RocksDbEngine.Open(options.Node.StateDirectory, memory.State(OpenFileLimit.Value));
+        var engine = new Lazy<IStateEngine>(OpenEngine);
         try
         {
             var devices = new ReplicaHostDevices(
@@ -60,7 +61,8 @@ internal static class ReplicaHostFactory
             ReplicaHost host = ReplicaHost.Open(options, devices);
             return new NodeStorage(
                 held,
-                engine.Value,
+                (RocksDbEngine)engine.Value,
+                OpenEngine,
                 host,
                 SiloGeneration.Next(disk, data, SiloAddress.AllocateNewGeneration(), () =>
                     MembershipDatabase.LatestGeneration(settings, clusterId)
@@ -130,19 +132,4 @@ internal static class ReplicaHostFactory
                 },
             },
         };
-}
-
-/// <summary>Open files of a node.</summary>
-/// <param name="Lock">Exclusive lock on the data directory.</param>
-/// <param name="Engine">Storage engine with the state.</param>
-/// <param name="Host">Replicas of the node.</param>
-/// <param name="Generation">Generation of the node's silo (<see cref="SiloGeneration"/>).</param>
-internal sealed record NodeStorage(DataDirectoryLock Lock, IStateEngine Engine, ReplicaHost Host, int Generation) : IAsyncDisposable
-{
-    public async ValueTask DisposeAsync()
-    {
-        await Host.DisposeAsync().ConfigureAwait(false);
-        Engine.Dispose();
-        Lock.Dispose();
-    }
 }

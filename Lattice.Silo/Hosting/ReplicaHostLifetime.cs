@@ -8,6 +8,7 @@ using Lattice.Silo.Membership;
 using Lattice.Silo.Peers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace Lattice.Silo.Hosting;
 
@@ -18,12 +19,13 @@ namespace Lattice.Silo.Hosting;
 /// starts when the silo's grain services are reachable. Restarting nodes then elect leaders while Orleans still probes their
 /// previous silos.
 /// </summary>
-internal sealed class ReplicaHostLifetime(
+internal sealed partial class ReplicaHostLifetime(
     ReplicaHost host,
     IServiceProvider services,
     IHostApplicationLifetime lifetime,
     FatalReason fatal,
-    DivergenceHalt divergences
+    DivergenceHalt divergences,
+    ILogger<ReplicaHostLifetime> logger
 ) : ILifecycleParticipant<ISiloLifecycle>, IHostedService
 {
     // Below the default of a host's ShutdownTimeout, 30 s.
@@ -31,6 +33,8 @@ internal sealed class ReplicaHostLifetime(
 
     // Null: no membership database is configured.
     private readonly MovableMembershipTable? _table = services.GetService<MovableMembershipTable>();
+    private readonly Lock _gate = new();
+    private Task<bool> _rebuild = Task.FromResult(false);
     private bool _hasStarted;
 
     private bool StopsLast => fatal is { IsInApplication: true, Reason: null };
@@ -51,11 +55,15 @@ internal sealed class ReplicaHostLifetime(
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <inheritdoc/>
-    public Task StopAsync(CancellationToken cancellationToken) =>
-        StopsLast ? host.HandOverAsync(cancellationToken) : host.StopAsync(cancellationToken);
+    public async Task StopAsync(CancellationToken cancellationToken)
+    {
+        await Rebuild(begin: false).ConfigureAwait(false);
+        await (StopsLast ? host.HandOverAsync(cancellationToken) : host.StopAsync(cancellationToken)).ConfigureAwait(false);
+    }
 
     private async Task StopLastAsync(CancellationToken cancellation)
     {
+        await Rebuild(begin: false).ConfigureAwait(false);
         if (StopsLast && _hasStarted)
         {
             using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -132,21 +140,65 @@ internal sealed class ReplicaHostLifetime(
 
     private async Task StopWhenFatalAsync()
     {
+        NodeSettings settings = services.GetRequiredService<NodeSettings>();
         Exception reason = await host.Fatal.ConfigureAwait(false);
+        bool mayGoOn = reason is StateDivergenceException && fatal.IsInApplication && AutomaticRebuild.IsAllowed(settings);
+        if (!mayGoOn)
+        {
+            // Set first, so that the exit code is correct even if something else ends the process.
+            fatal.TrySet(reason);
+        }
 
-        // Set first, so that the exit code is correct even if something else ends the process.
-        fatal.TrySet(reason);
         if (reason is StateDivergenceException diverged)
         {
             await divergences.ExplainAsync(diverged.Divergence).ConfigureAwait(false);
-            if (
-                !lifetime.ApplicationStopping.IsCancellationRequested && AutomaticRebuild.IsDue(services.GetRequiredService<NodeSettings>())
-            )
+            if (!lifetime.ApplicationStopping.IsCancellationRequested && AutomaticRebuild.IsDue(settings))
             {
                 services.GetService<SiloRestartPolicy>()?.PlanRebuild();
+                if (mayGoOn && await Rebuild(begin: true).ConfigureAwait(false))
+                {
+                    _ = StopWhenFatalAsync();
+                    return;
+                }
             }
         }
 
+        fatal.TrySet(reason);
         lifetime.StopApplication();
     }
+
+    /// <summary>Returns the last rebuild. A stop waits for it, and none begins afterwards.</summary>
+    private Task<bool> Rebuild(bool begin)
+    {
+        lock (_gate)
+        {
+            return begin ? _rebuild = TryRebuildAsync() : _rebuild;
+        }
+    }
+
+    private async Task<bool> TryRebuildAsync()
+    {
+        EmbeddedRebuild rebuild = ActivatorUtilities.CreateInstance<EmbeddedRebuild>(services);
+        CancellationToken stopping = lifetime.ApplicationStopping;
+        try
+        {
+            stopping.ThrowIfCancellationRequested();
+            await rebuild.RunAsync(stopping).ConfigureAwait(false);
+            _ = rebuild.FollowUpAsync(stopping);
+            return true;
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            // The next start goes on with it.
+            return false;
+        }
+        catch (Exception e)
+        {
+            LogNotRebuilt(e);
+            return false;
+        }
+    }
+
+    [LoggerMessage(Level = LogLevel.Critical, Message = "The node could not rebuild itself, and stops. Its next start tries again")]
+    private partial void LogNotRebuilt(Exception reason);
 }

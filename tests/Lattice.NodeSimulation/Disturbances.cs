@@ -3,16 +3,17 @@ using Lattice.Simulation.Faults;
 namespace Lattice.NodeSimulation;
 
 /// <summary>Injects faults at random moments, at most two at once.</summary>
-internal sealed class Disturbances(SimulatedCluster cluster, IEnumerable<Fault> restores, SeededRandom random)
+internal sealed class Disturbances(SimulatedCluster cluster, IEnumerable<Fault> restores, SeededRandom random, bool hasAllDiskFaults)
 {
     private static readonly string[] DiskFaultNames = ["a disk is slow", "a disk is replaced by an empty one"];
+    private static readonly string[] KeepData = ["a disk is slow", "a disk is full", "a sync fails", "reads fail"];
 
     private readonly Fault[] _faults =
     [
         .. CrashFaults
             .All.Concat(NetworkFaults.All)
             .Concat(LeadershipFaults.All)
-            .Concat(DiskFaults.All.Where(f => DiskFaultNames.Contains(f.Name)))
+            .Concat(DiskFaults.All.Where(f => hasAllDiskFaults || DiskFaultNames.Contains(f.Name)))
             .Where(_ => random.Chance(0.3)),
     ];
 
@@ -43,6 +44,11 @@ internal sealed class Disturbances(SimulatedCluster cluster, IEnumerable<Fault> 
     public void HealAll()
     {
         _open.ToList().ForEach(Heal);
+        foreach (Machine machine in cluster.Machines)
+        {
+            machine.Disk.FailSyncs = false;
+        }
+
         cluster.StartAll();
         cluster.Trace.Line(0, $"all faults are healed");
     }
@@ -51,7 +57,7 @@ internal sealed class Disturbances(SimulatedCluster cluster, IEnumerable<Fault> 
     {
         // The good nodes must keep their majority beside a bad one.
         if (
-            (fault.Name == DiskFaultNames[1] && cluster.Machines.Any(m => m.IsStranger))
+            (DiskFaults.All.Any(f => f.Name == fault.Name && !KeepData.Contains(f.Name)) && cluster.Machines.Any(m => m.IsStranger))
             || fault.Begin(cluster, random.Fork()) is not { } healing
         )
         {

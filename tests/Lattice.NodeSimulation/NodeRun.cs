@@ -25,7 +25,7 @@ internal sealed class NodeRun
     private readonly Repairs _repairs;
     private readonly Disturbances _faults;
 
-    private NodeRun(RunOptions options)
+    private NodeRun(RunOptions options, bool triesArchive)
     {
         // Its cluster runs without the thread pool, so not during a run.
         _ = ForeignBackup.Instance;
@@ -38,19 +38,19 @@ internal sealed class NodeRun
         var ofArchive = new SeededRandom(~options.Seed);
         _silos = new Silos(_cluster, _random.Fork())
         {
-            Archive = options.Seed % 2 == 1 ? new SimulatedArchive(_cluster, profile.ClockSkew, ofArchive) : null,
+            Archive = triesArchive || options.Seed % 2 == 1 ? new SimulatedArchive(_cluster, profile.ClockSkew, ofArchive) : null,
         };
         _bank = new Bank(_silos, _random.Fork());
         _console = new OperatorConsole(_silos, _random.Fork());
         _shelf = new BackupShelf(_cluster, _console.Client, _bank, _random.Fork());
         _repairs = new Repairs(_cluster, _console);
-        _faults = new Disturbances(_cluster, new NodeRestores(_shelf).Faults, _random.Fork());
+        _faults = new Disturbances(_cluster, new NodeRestores(_shelf).Faults, _random.Fork(), triesArchive);
     }
 
     /// <summary>Executes the run; never throws because of a failure of the system under test.</summary>
-    public static RunReport Execute(RunOptions options)
+    public static RunReport Execute(RunOptions options, bool triesArchive = false)
     {
-        var run = new NodeRun(options);
+        var run = new NodeRun(options, triesArchive);
         (SimulatedCluster cluster, string? failure) = (run._cluster, null);
         try
         {

@@ -9,6 +9,7 @@ Option<string?> breakRule = new("--break") { Description = "Puts a former fault 
 breakRule.AcceptOnlyFromAmong(FormerFault.Names);
 Option<bool> trace = new("--trace") { Description = "Prints a readable trace. For a single seed." };
 Option<bool> all = new("--all") { Description = "Continues after a failed seed." };
+Option<bool> archive = new("--archive") { Description = "Gives every seed an archive, and all faults of disks." };
 
 RootCommand root = new("Runs one cluster of whole nodes per seed, with an operator who changes, backs up and restores it.")
 {
@@ -17,13 +18,14 @@ RootCommand root = new("Runs one cluster of whole nodes per seed, with an operat
     breakRule,
     trace,
     all,
+    archive,
 };
 root.SetAction(result =>
     new SeedRunner(
         new SeedRunnerOptions
         {
             Project = "Lattice.NodeSimulation",
-            Execute = NodeRun.Execute,
+            Execute = options => NodeRun.Execute(options, result.GetValue(archive)),
             Seeds = result.GetValue(seeds),
             First = new RunOptions
             {

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Runtime.ExceptionServices;
 using Lattice.Core.Hosting;
 using Lattice.Core.Startup;
 using Lattice.Core.Telemetry;
@@ -126,7 +127,9 @@ internal sealed class SimulatedNode : IHostApplicationLifetime, INodeCredentials
             await service.StartAsync(CancellationToken.None);
         }
 
-        throw new SimulationFailure($"Node {Id} stops.", await Host.Fatal);
+        // The process knows the failures that a fault explains.
+        Exception reason = await Host.Fatal;
+        Process.After(0, () => ExceptionDispatchInfo.Throw(reason));
     }
 
     private sealed class PooledWork : BackgroundWork

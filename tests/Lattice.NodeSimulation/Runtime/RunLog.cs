@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Lattice.NodeSimulation.Runtime;
 
-/// <summary>Writes a node's log to the trace. An error fails the run, unless it is an incident with a bad node.</summary>
+/// <summary>Writes a node's log to the trace. An error fails the run, except an incident with a bad node, and a stop.</summary>
 internal sealed class RunLog(SimulatedCluster cluster, int node) : ILoggerFactory, ILogger
 {
     public ILogger CreateLogger(string categoryName) => this;
@@ -17,7 +17,8 @@ internal sealed class RunLog(SimulatedCluster cluster, int node) : ILoggerFactor
         Func<TState, Exception?, string> formatter
     )
     {
-        if (logLevel >= LogLevel.Error && !IsAboutBadNode(formatter(state, exception)))
+        // SimulatedNode judges the reason of a stop.
+        if (logLevel >= LogLevel.Error && eventId.Name != "Fatal" && !IsAboutBadNode(formatter(state, exception)))
         {
             cluster.Fail($"Node {node} logs an error: {formatter(state, exception)}", exception);
         }
