@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Lattice.Core.Consensus;
 using Lattice.Core.Disk;
 using Lattice.Core.Divergences;
@@ -15,6 +16,7 @@ namespace Lattice.Core.Hosting;
 /// One opening of a node's data: <see cref="NodeCore"/> with its worker threads, its clock, and the threads that flush the log, flush the
 /// state and make checkpoints. A <see cref="ReplicaHost"/> has another one after a rebuild.
 /// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "StopAsync disposes of the threads, in the order that they need.")]
 internal sealed class ReplicaRuntime
 {
     private readonly ReplicaHostOptions _options;

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using Lattice.Core.Catalog;
 using Lattice.Core.Hosting;
 using Lattice.Node.Hosting;
 using Lattice.Node.Peers;
