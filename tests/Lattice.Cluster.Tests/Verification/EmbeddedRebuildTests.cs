@@ -150,6 +150,6 @@ public sealed class EmbeddedRebuildTests
     private static CancellationToken Stopping(InProcessNode node) =>
         node.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
 
-    private static Task WaitForIncidentAsync(LatticeClient client, Func<Incident, bool> wanted, string what) =>
+    private static Task<IncidentHistory> WaitForIncidentAsync(LatticeClient client, Func<Incident, bool> wanted, string what) =>
         Eventually.HoldsAsync(() => client.Administration.IncidentsAsync(), all => all.Incidents.Any(wanted), Timeout, what);
 }
