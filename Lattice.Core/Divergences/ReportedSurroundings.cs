@@ -8,7 +8,7 @@ public sealed record ReportedNode
     /// <summary>Version of Lattice.</summary>
     public required string Version { get; init; }
 
-    /// <summary>Hash of the binary.</summary>
+    /// <summary>Hash that identifies the node's code and runtime.</summary>
     public required string Build { get; init; }
 
     /// <summary>Hash of the limits that the state machines apply; null: unknown.</summary>

@@ -23,7 +23,7 @@ public sealed record DivergenceReport
     /// <summary>Version of Lattice on the node.</summary>
     public required string Version { get; init; }
 
-    /// <summary>Hash of the node's binary.</summary>
+    /// <summary>Hash that identifies the node's code and runtime.</summary>
     public required string Build { get; init; }
 
     public required string Cluster { get; init; }

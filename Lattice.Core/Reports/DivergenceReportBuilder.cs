@@ -7,7 +7,7 @@ using Lattice.Core.Verification;
 namespace Lattice.Core.Reports;
 
 /// <summary>Node, version and time of a report.</summary>
-/// <param name="Build">Hash of the binary.</param>
+/// <param name="Build">Hash that identifies the node's code and runtime.</param>
 /// <param name="When">Time of detection.</param>
 /// <param name="RedactValues">Whether to omit values.</param>
 public sealed record ReportOrigin(

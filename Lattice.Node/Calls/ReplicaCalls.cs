@@ -80,12 +80,8 @@ internal sealed class ReplicaCalls(
             ? EvidenceCodec.Encode(writes)
             : default(ReadOnlyMemory<byte>);
 
-    public async ValueTask<ReadOnlyMemory<byte>> CollectEvidence(ReadOnlyMemory<byte> request)
-    {
-        // The first call reads the binary, which must not block the silo's scheduler.
-        ReportedNode self = await Task.Run(description.Get);
-        return EvidenceCodec.Encode(await host.Evidence.CollectAsync(EvidenceCodec.DecodePeerEvidenceRequest(request), self));
-    }
+    public async ValueTask<ReadOnlyMemory<byte>> CollectEvidence(ReadOnlyMemory<byte> request) =>
+        EvidenceCodec.Encode(await host.Evidence.CollectAsync(EvidenceCodec.DecodePeerEvidenceRequest(request), description.Get()));
 
     public ValueTask PeerDiverged(int node, uint group, string what)
     {

@@ -4,17 +4,25 @@ using Lattice.Core.Divergences;
 using Lattice.Core.Hosting;
 using Lattice.Core.Startup;
 using Lattice.Node.Hosting;
+using Lattice.Protocol;
 
 namespace Lattice.Node.Status;
 
 /// <summary>Describes this node in divergence reports.</summary>
 internal sealed class NodeDescription(NodeInfo node, ReplicaHost host, TimeProvider time)
 {
-    // Computed on demand because the binary is large.
-    private static readonly Lazy<string> Binary = new(HashBinary);
-
-    /// <summary>SHA-256 of the binary in hexadecimal; empty if unknown. The first access reads the whole binary.</summary>
-    public static string Build => Binary.Value;
+    /// <summary>
+    /// Hash of the ids that the compiler derives from the content of the node's assemblies and of the runtime. The binary's file does not
+    /// serve: it takes seconds to read on a busy machine, an upgrade may have replaced it, and for an embedded node it is only the launcher.
+    /// </summary>
+    public static string Build { get; } =
+        Convert.ToHexStringLower(
+            SHA256.HashData([
+                .. new[] { typeof(NodeDescription), typeof(ReplicaHost), typeof(WireReader), typeof(object) }.SelectMany(type =>
+                    type.Module.ModuleVersionId.ToByteArray()
+                ),
+            ])
+        );
 
     public ReportedNode Get() => Of(node, host.Catalog.Limits, time.GetUtcNow());
 
@@ -32,24 +40,5 @@ internal sealed class NodeDescription(NodeInfo node, ReplicaHost host, TimeProvi
             Formats = FormatVersions.All,
             UptimeSeconds = Math.Max(0, (long)(now - node.StartedAt).TotalSeconds),
         };
-    }
-
-    private static string HashBinary()
-    {
-        if (Environment.ProcessPath is not { } binary)
-        {
-            return "";
-        }
-
-        try
-        {
-            using FileStream file = File.OpenRead(binary);
-            return Convert.ToHexStringLower(SHA256.HashData(file));
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            // The report must be written regardless: it keeps a diverged node from starting.
-            return "";
-        }
     }
 }

@@ -194,9 +194,7 @@ internal sealed partial class DivergenceInvestigation(
         ulong applied = StatusOf(divergence.Group)?.Applied.Index ?? 0;
         PeerEvidenceRequest request = PeerEvidenceComparison.Ask(divergence, applied);
         byte[] encoded = EvidenceCodec.Encode(request);
-        PeerEvidence own = await host
-            .Evidence.CollectAsync(request, await Task.Run(description.Get).ConfigureAwait(false))
-            .ConfigureAwait(false);
+        PeerEvidence own = await host.Evidence.CollectAsync(request, description.Get()).ConfigureAwait(false);
         var answers = new Dictionary<int, PeerEvidence>();
         long began = time.GetTimestamp();
 
