@@ -45,6 +45,30 @@ internal sealed class LeaderRouter(int node, IGroupRoutes routes)
         }
     }
 
+    /// <summary>
+    /// Writes a batch that may be executed several times, and sends it again while another node does not answer: Orleans takes many seconds
+    /// to notice a lost message. The first answer counts, so a slow commit is no obstacle.
+    /// </summary>
+    /// <param name="patience">The wait for a leader, and before the first repetition. It doubles with each.</param>
+    public async Task<ShardReply> WriteRepeatedlyAsync(
+        uint group,
+        ReadOnlyMemory<byte> batch,
+        TimeProvider time,
+        TimeSpan patience,
+        TimeSpan commitTimeout
+    )
+    {
+        Task<ShardReply> first = SendAsync();
+        for (TimeSpan wait = patience; !await first.WaitAtMostAsync(wait, time).ConfigureAwait(false) && !first.IsCompleted; wait *= 2)
+        {
+            first = routes.LeaderOf(group) == node ? first : Task.WhenAny(first, SendAsync()).Unwrap();
+        }
+
+        return await first.ConfigureAwait(false);
+
+        Task<ShardReply> SendAsync() => WriteAsync(group, batch, new RetryTimer(time, patience), commitTimeout);
+    }
+
     /// <summary>Returns null if no replica could answer in time.</summary>
     public async Task<ShardReply?> QueryAsync(uint group, ReadOnlyMemory<byte> batch, bool isLinearizable, RetryTimer retry)
     {

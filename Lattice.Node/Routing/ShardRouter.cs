@@ -39,7 +39,7 @@ internal sealed class ShardRouter(ReplicaHost host, LeaderRouter leaders, Reques
     private async Task<Outcome> WriteInternallyAsync(uint group, ReadOnlyMemory<byte> batch)
     {
         ShardReply reply = await leaders
-            .WriteAsync(group, batch, new RetryTimer(time, InternalTimeout), commitTimeout: LongestTimeout)
+            .WriteRepeatedlyAsync(group, batch, time, InternalTimeout, commitTimeout: LongestTimeout)
             .ConfigureAwait(false);
         return reply.Status == ShardStatus.Ok
             ? new Outcome(OutcomeKind.Done, reply.Payload, reply.Leader)

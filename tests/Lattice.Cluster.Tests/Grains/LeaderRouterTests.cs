@@ -41,6 +41,27 @@ public sealed class LeaderRouterTests
         Assert.Equal([2], _shards.Forwarded);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task A_write_of_the_node_is_repeated_until_any_attempt_is_answered(int answered)
+    {
+        var answer = new TaskCompletionSource<ShardReply>();
+        int asked = 0;
+        _shards.SetLeader(2);
+        _shards.OnForward = _ =>
+        {
+            if (++asked == 3)
+            {
+                answer.SetResult(Ok("answered"));
+            }
+
+            return asked == answered ? answer.Task : Unanswered();
+        };
+
+        Assert.Equal("answered", Text(await Forwarder().WriteRepeatedlyAsync(Group, Plain, TimeProvider.System, Short, Long)));
+    }
+
     [Fact]
     public async Task A_write_waits_for_a_leader()
     {
