@@ -15,7 +15,7 @@ namespace Lattice.Archive.Replay;
 /// <param name="createEngine">Returns an empty engine. The one before it is disposed by then.</param>
 internal sealed class PointInTime(Timeline timeline, IDisk disk, string scratch, Func<IStateEngine> createEngine)
 {
-    // A consistent state may be earlier than the moment: by the difference of the leaders' clocks, or by an election during a move.
+    // A consistent state may be earlier than the moment, by the difference of the leaders' clocks.
     private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(5);
 
     private long _bytes;
@@ -46,7 +46,7 @@ internal sealed class PointInTime(Timeline timeline, IDisk disk, string scratch,
 
             state.Dispose();
 
-            // Slots were between two groups. That lasts for milliseconds, so it is rare.
+            // The catalog was ahead of a move or behind it. That lasts as long as the leaders' clocks differ, so it is rare.
             untilMs =
                 movedMs - 1
                 ?? throw Unreachable("The groups have no consistent state at that time.", Math.Max(state.Info.CreatedMs, snapshot.TakenMs));

@@ -1,6 +1,7 @@
 using Lattice.Core.Commands;
 using Lattice.Core.Consensus;
 using Lattice.Core.Divergences;
+using Lattice.Core.Sharding;
 using Lattice.Core.Snapshots;
 using Lattice.Core.State;
 using Lattice.Core.Storage;
@@ -88,9 +89,10 @@ internal sealed class RestoredState(SnapshotFileInfo info, IReadOnlyList<GroupSn
 
     private IEnumerable<SnapshotRecord> Stored(byte[] prefix, SystemKind kind)
     {
+        SlotCoverage coverage = SlotCoverage.Of(groups);
         foreach (GroupSnapshot group in groups.Where(group => group.Group != 0))
         {
-            SlotSet? held = SlotTable.TryDecode(group.ReadRecord([]))?.Held;
+            SlotSet? held = coverage.HeldBy(group.Group);
             using IStateCursor cursor = group.RecordsFrom(prefix);
             while (cursor.Next() && cursor.Key[StateKeys.PrefixSize..].StartsWith(prefix))
             {

@@ -1,4 +1,4 @@
-using Lattice.Core.Catalog;
+using Lattice.Core.Sharding;
 using Lattice.Core.Snapshots;
 using Lattice.Core.State;
 using Lattice.Core.Storage;
@@ -46,10 +46,7 @@ internal sealed class BackupRecords : IDisposable
     public IEnumerable<ScannedRecord> Read(byte[] prefix, DateTimeOffset now)
     {
         ulong clock = (ulong)now.ToUnixTimeMilliseconds();
-        using IEnumerator<SnapshotRecord> records = _snapshot
-            .Sections.Where(s => s.Group != SystemCatalog.Group)
-            .SelectMany(s => _snapshot.ReadRecords(s, prefix))
-            .GetEnumerator();
+        using IEnumerator<SnapshotRecord> records = SlotCoverage.ReadRecords(_snapshot, prefix).GetEnumerator();
         while (MoveNext(records))
         {
             (ReadOnlyMemory<byte> key, StateRecord record) = records.Current;

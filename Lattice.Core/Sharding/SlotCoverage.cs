@@ -14,6 +14,7 @@ namespace Lattice.Core.Sharding;
 public sealed class SlotCoverage
 {
     private readonly SystemCatalog _catalog;
+    private readonly Dictionary<uint, SlotTable?> _tables;
 
     /// <param name="layouts">See <see cref="Layouts"/>.</param>
     public SlotCoverage(IReadOnlyDictionary<uint, byte[]> layouts)
@@ -21,6 +22,7 @@ public sealed class SlotCoverage
         Layouts = layouts;
         _catalog = layouts.GetValueOrDefault(SystemCatalog.Group) is [_, ..] record ? SystemCatalog.Decode(record) : SystemCatalog.Empty;
         Missing = [.. _catalog.Groups.Select(group => group.Id).Prepend(SystemCatalog.Group).Except(layouts.Keys)];
+        _tables = layouts.Where(entry => entry.Key != SystemCatalog.Group).ToDictionary(e => e.Key, e => SlotTable.TryDecode(e.Value));
         IsConsistent = Check();
     }
 
@@ -52,8 +54,46 @@ public sealed class SlotCoverage
         return new SlotCoverage(layouts);
     }
 
+    /// <summary>
+    /// Reads the records with a prefix that clients can see, group by group, each in the order of the keys. Skips system records, and the
+    /// copies and leftovers of a move.
+    /// </summary>
+    /// <exception cref="SnapshotCorruptException">A block is damaged.</exception>
+    public static IEnumerable<SnapshotRecord> ReadRecords(SnapshotFileReader file, ReadOnlyMemory<byte> prefix)
+    {
+        var coverage = new SlotCoverage(file.Sections.ToDictionary(section => section.Group, LayoutOf));
+        foreach (SnapshotSection section in file.Sections.Where(section => section.Group != SystemCatalog.Group))
+        {
+            SlotSet? held = coverage.HeldBy(section.Group);
+            foreach (SnapshotRecord found in file.ReadRecords(section, prefix))
+            {
+                if (!found.Key.IsEmpty && !SystemKeys.IsSystem(found.Key.Span) && held?.Contains(SlotHash.SlotOf(found.Key.Span)) != false)
+                {
+                    yield return found;
+                }
+            }
+        }
+
+        byte[] LayoutOf(SnapshotSection section) =>
+            KeyOf(section.Group) is var key
+            && file.ReadRecords(section, key).FirstOrDefault() is { Record.Exists: true } first
+            && first.Key.Length == key.Length
+                ? first.Record.Value.ToArray()
+                : [];
+    }
+
     internal static SlotCoverage Of(IEnumerable<GroupSnapshot> groups) =>
         new(groups.ToDictionary(group => group.Group, group => group.ReadRecord(KeyOf(group.Group)) ?? []));
+
+    /// <summary>
+    /// Returns the slots whose current records a data group has; null if it has no table, and so no other records. A source need not know
+    /// yet that the target owns its slots: a restored cluster completes that move.
+    /// </summary>
+    internal SlotSet? HeldBy(uint group) =>
+        _tables[group]?.Move is { Role: SlotMoveRole.Source } given
+        && _tables.GetValueOrDefault(given.Other)?.Owned.Contains(given.Slots) == true
+            ? _tables[group]!.Owned
+            : _tables[group]?.Held;
 
     private static byte[] KeyOf(uint group) => group == SystemCatalog.Group ? Encoding.UTF8.GetBytes(SystemCatalog.Key) : [];
 
@@ -62,10 +102,9 @@ public sealed class SlotCoverage
         SlotMoveOrder? move = _catalog.NextMove;
         SlotSet moving = move is null ? SlotSet.None : SlotSet.Of(move.Contains);
         SlotSet covered = SlotSet.None;
-        foreach ((uint group, byte[] layout) in Layouts.Where(entry => entry.Key != SystemCatalog.Group))
+        foreach ((uint group, SlotTable? table) in _tables)
         {
-            SlotTable? table = SlotTable.TryDecode(layout);
-            SlotSet held = table?.Held ?? SlotSet.Of(slot => _catalog.FirstGroupOf(slot) == group);
+            SlotSet held = HeldBy(group) ?? SlotSet.Of(slot => _catalog.FirstGroupOf(slot) == group);
             SlotSet assigned = SlotSet.Of(slot => _catalog.GroupOf(slot) == group);
 
             // Only the move in the catalog returns slots that a source has given up.

@@ -63,7 +63,7 @@ public sealed class SnapshotFileReader : IDisposable
     /// <param name="section">The group.</param>
     /// <param name="prefix">The prefix; empty for all records.</param>
     /// <exception cref="SnapshotCorruptException">A block is damaged.</exception>
-    public IEnumerable<SnapshotRecord> ReadRecords(SnapshotSection section, ReadOnlyMemory<byte> prefix)
+    internal IEnumerable<SnapshotRecord> ReadRecords(SnapshotSection section, ReadOnlyMemory<byte> prefix)
     {
         var filter = new SnapshotRecordFilter(prefix);
         using var parser = new SnapshotParser(section.Group, section.Position, filter);

@@ -25,6 +25,7 @@ root.SetAction(result =>
         new SeedRunnerOptions
         {
             Project = "Lattice.NodeSimulation",
+            Arguments = result.GetValue(archive) ? " --archive" : "",
             Execute = options => NodeRun.Execute(options, result.GetValue(archive)),
             Seeds = result.GetValue(seeds),
             First = new RunOptions

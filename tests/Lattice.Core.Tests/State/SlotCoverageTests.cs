@@ -3,7 +3,9 @@ using System.Text;
 using Lattice.Core.Catalog;
 using Lattice.Core.Commands;
 using Lattice.Core.Consensus;
+using Lattice.Core.Disk;
 using Lattice.Core.Sharding;
+using Lattice.Core.Snapshots;
 using Lattice.Core.State;
 using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
@@ -75,6 +77,25 @@ public sealed class SlotCoverageTests : IDisposable
         Assert.False(IsWhole());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_move_that_stalls_after_the_switch_can_be_restored_with_the_records_of_the_target(bool isReassigned)
+    {
+        string moved = Enumerable
+            .Range(0, 10_000)
+            .Select(n => $"key{n}")
+            .First(key => Moving.Contains(SlotHash.SlotOf(StateFixture.B(key))));
+        _source.Put(moved, "before the move");
+        Use(_source, new SlotTable { Owned = All.Except(Moving), Move = new SlotMove(SlotMoveRole.Source, 2, Moving) });
+        Use(_target, new SlotTable { Owned = Moving });
+        _target.Put(moved, "after the move");
+        Use(isReassigned ? _moving.Reassign(nowMs: 0) : _moving);
+
+        Assert.True(IsWhole());
+        Assert.Equal(["after the move"], ValuesInBackup());
+    }
+
     [Fact]
     public void After_the_move_the_catalog_has_to_lead_to_the_target()
     {
@@ -121,6 +142,17 @@ public sealed class SlotCoverageTests : IDisposable
         group.WriteRaw(WriteBatch.EncodeInternal(new Command([], [Operation.Put(default, table.Encode())])));
 
     private bool IsWhole() => CoverageOf(_system, _source, _target).IsWhole;
+
+    private List<string> ValuesInBackup()
+    {
+        using var folder = new TestFolder();
+        var disk = new FolderDisk();
+        List<GroupSnapshot> views = [.. new[] { _system, _source, _target }.Select(group => group.Machine.OpenSnapshot())];
+        string path = SnapshotFile.Write(disk, folder.Path, new SnapshotFileInfo(1, 0, 1, 5, "test"), views);
+        views.ForEach(view => view.Dispose());
+        using SnapshotFileReader file = SnapshotFile.Open(disk, path);
+        return [.. SlotCoverage.ReadRecords(file, default).Select(found => StateFixture.S(found.Record.Value))];
+    }
 
     private static SlotCoverage CoverageOf(params StateFixture[] groups)
     {

@@ -108,7 +108,7 @@ internal sealed class SimulatedArchive
         DateTimeOffset reached = Moment.ToTime(state.Info.CreatedMs);
         _cluster.Trace.Line(0, $"OPERATOR restores {Moment.Text(atMs)} of timeline {timeline.Number}, and reaches {reached:mm:ss.fff}");
         _cluster.Coverage.Count($"archive: moments restored{(atMs - state.Info.CreatedMs > 1000 ? ", more than a second early" : "")}");
-        Period period = bank.PeriodOf(reached - _margin, Moment.ToTime(atMs) + _margin);
+        Period period = bank.PeriodOf(Moment.ToTime(atMs) - _margin, Moment.ToTime(atMs) + _margin);
         int[] transfers = bank.TransfersIn(
             state.Records([]).ToDictionary(r => Encoding.UTF8.GetString(r.Key.Span), r => Encoding.UTF8.GetString(r.Record.Value.Span))
         );

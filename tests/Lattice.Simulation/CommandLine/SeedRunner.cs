@@ -18,6 +18,9 @@ internal sealed record SeedRunnerOptions
     /// <summary>The project whose program runs the seeds.</summary>
     public string Project { get; init; } = "Lattice.Simulation";
 
+    /// <summary>Further arguments of that program that a replay needs, each after a space.</summary>
+    public string Arguments { get; init; } = "";
+
     public Func<RunOptions, RunReport> Execute { get; init; } = SimulationRun.Execute;
 
     public bool GoOn { get; init; }
@@ -152,7 +155,7 @@ internal sealed class SeedRunner(SeedRunnerOptions options)
     {
         string command = string.Create(
             CultureInfo.InvariantCulture,
-            $"dotnet run -c Release --project tests/{options.Project} -- --seeds 1 --start {run.Seed} --trace"
+            $"dotnet run -c Release --project tests/{options.Project} -- --seeds 1 --start {run.Seed} --trace{options.Arguments}"
         );
         command += run.Operations > 0 ? string.Create(CultureInfo.InvariantCulture, $" --operations {run.Operations}") : "";
         command += run.Nodes is { } nodes ? string.Create(CultureInfo.InvariantCulture, $" --nodes {nodes}") : "";
