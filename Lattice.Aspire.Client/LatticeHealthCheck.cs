@@ -6,15 +6,15 @@ namespace Lattice.Aspire.Client;
 /// <summary>Reads a record. The cluster answers only if a majority of its nodes is available.</summary>
 internal sealed class LatticeHealthCheck(ILatticeClient client) : IHealthCheck
 {
-    // No record needs to exist.
-    private const string Key = "health";
+    // This lease never exists, and every token may ask for it.
+    private const ulong NoLease = 0;
 
     /// <inheritdoc/>
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         try
         {
-            await client.GetAsync(Key, cancellation: cancellationToken).ConfigureAwait(false);
+            await client.GetLeaseAsync(NoLease, cancellationToken).ConfigureAwait(false);
             return HealthCheckResult.Healthy();
         }
         catch (LatticeException e)

@@ -40,6 +40,8 @@ namespace Lattice.Cli;
 [JsonSerializable(typeof(ReplayReport))]
 [JsonSerializable(typeof(HistoryReport))]
 [JsonSerializable(typeof(TokensOutput))]
+[JsonSerializable(typeof(Grains.TokenUsageReport))]
+[JsonSerializable(typeof(Commands.EtcdImportOutput))]
 [JsonSerializable(typeof(ImportReport))]
 [JsonSerializable(typeof(PrefixReport))]
 [JsonSerializable(typeof(TransactionInput))]

@@ -84,7 +84,21 @@ public sealed class LatticeAdminClient
 
     /// <summary>Creates an access token. The caller generates it, and sends only its hash.</summary>
     public Task<TokenReply> CreateTokenAsync(TokenRecord token, string who, CancellationToken cancellation = default) =>
-        CallTokensAsync(AdminCalls.CreateToken, new CreateTokenArguments(token, who), cancellation);
+        CallTokensAsync(
+            token is { IsExtended: true } ? AdminCalls.CreateExtendedToken : AdminCalls.CreateToken,
+            new CreateTokenArguments(token, who),
+            cancellation
+        );
+
+    internal Task<TokenReply> UpdateTokenAsync(TokenChange change, string who, CancellationToken cancellation = default) =>
+        CallTokensAsync(AdminCalls.UpdateToken, new UpdateTokenArguments(change, who), cancellation);
+
+    /// <summary>Returns the usage of all tokens; for a token without a role, only its own.</summary>
+    internal Task<TokenUsageReport> UsageAsync(CancellationToken cancellation = default) =>
+        _calls.CallAsync(AdminCalls.Usage, NoArguments.Instance, cancellation);
+
+    internal Task<EtcdResult> ImportEtcdAsync(EtcdImport import, CancellationToken cancellation) =>
+        _calls.CallAsync(AdminCalls.ImportEtcd, import, cancellation);
 
     /// <summary>Revokes all access tokens of a name.</summary>
     public Task<TokenReply> RevokeTokenAsync(string name, string who, CancellationToken cancellation = default) =>

@@ -5,7 +5,15 @@ namespace Lattice.Client;
 
 /// <summary>A request failed. The message says what happened, what it means and what to do.</summary>
 [GenerateSerializer(IncludePrimaryConstructorParameters = false), Alias("lattice.exception")]
-public class LatticeException(string message, Exception? inner = null) : Exception(message, inner);
+public class LatticeException(string message, Exception? inner = null) : Exception(message, inner)
+{
+    /// <summary>Numbers of the requests in a batch that the node has rejected; null: all.</summary>
+    [field: NonSerialized]
+    internal HashSet<int>? Rejected { get; init; }
+
+    /// <summary>For each caller of a batch. A shared exception collects the stack traces of all, and is slow to print.</summary>
+    internal LatticeException Copy() => (LatticeException)MemberwiseClone();
+}
 
 /// <summary>No node is reachable, or the group has no majority. A write was not applied.</summary>
 [GenerateSerializer(IncludePrimaryConstructorParameters = false), Alias("lattice.unavailable-exception")]
@@ -26,7 +34,7 @@ public sealed class LatticeOverloadedException(string message) : LatticeExceptio
 public sealed class LatticeDiskFullException(string message) : LatticeException(message);
 
 /// <summary>
-/// The cluster rejected the client. Its token is missing, unknown, revoked, expired or has too low a role, or its certificate is
+/// The cluster rejected the client. Its token is missing, unknown, revoked, expired or lacks the permission, or its certificate is
 /// invalid. Nothing was done.
 /// </summary>
 [GenerateSerializer(IncludePrimaryConstructorParameters = false), Alias("lattice.access-exception")]
@@ -36,6 +44,15 @@ public sealed class LatticeAccessException(AccessRefusal? refusal, string messag
     /// <summary>Why the token was rejected; null if the connection was rejected (certificate, TLS).</summary>
     [Id(0)]
     public AccessRefusal? Refusal { get; internal set; } = refusal;
+}
+
+/// <summary>The client's token has reached a quota. Nothing was done. Deletes are never rejected this way.</summary>
+[GenerateSerializer(IncludePrimaryConstructorParameters = false), Alias("lattice.quota-exception")]
+public sealed class LatticeQuotaException(AccessRefusal quota, string message) : LatticeException(message)
+{
+    /// <summary><see cref="AccessRefusal.BytesQuota"/> or <see cref="AccessRefusal.RequestQuota"/>.</summary>
+    [Id(0)]
+    public AccessRefusal Quota { get; internal set; } = quota;
 }
 
 /// <summary>A put names a lease that has expired or was revoked. Nothing was done.</summary>

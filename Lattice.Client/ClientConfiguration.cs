@@ -29,6 +29,15 @@ internal static class ClientConfiguration
             throw new ArgumentException($"The configuration of the Lattice client is invalid. {e.Message}", nameof(configuration), e);
         }
 
+        if (options.Tls is { } tls && (tls.AuthorityFile.Length == 0 || (tls.CertificateFile.Length == 0) != (tls.KeyFile.Length == 0)))
+        {
+            throw new ArgumentException(
+                "The configuration of the Lattice client is invalid. "
+                    + "Tls needs AuthorityFile, and both CertificateFile and KeyFile or neither.",
+                nameof(configuration)
+            );
+        }
+
         string? connection = (configuration as IConfigurationSection)?.Value ?? configuration[ConnectionString];
         if (!string.IsNullOrEmpty(connection) && configuration[nameof(options.ClusterName)] is null)
         {

@@ -33,6 +33,16 @@ internal static class Errors
     public static RpcException PermissionDenied => Server(StatusCode.PermissionDenied, "permission denied");
     public static RpcException UserNotFound => Server(StatusCode.FailedPrecondition, "user name not found");
     public static RpcException RoleNotFound => Server(StatusCode.FailedPrecondition, "role name not found");
+    public static RpcException UserExists => Server(StatusCode.FailedPrecondition, "user name already exists");
+    public static RpcException RoleExists => Server(StatusCode.FailedPrecondition, "role name already exists");
+    public static RpcException RoleEmpty => Server(StatusCode.InvalidArgument, "role name is empty");
+    public static RpcException RoleNotGranted => Server(StatusCode.FailedPrecondition, "role is not granted to the user");
+    public static RpcException PermissionNotGiven => Server(StatusCode.InvalidArgument, "permission not given");
+    public static RpcException PermissionNotGranted => Server(StatusCode.FailedPrecondition, "permission is not granted to the role");
+    public static RpcException RootMissing => Server(StatusCode.FailedPrecondition, "root user does not exist");
+    public static RpcException RootRoleMissing => Server(StatusCode.FailedPrecondition, "root user does not have root role");
+    public static RpcException InvalidAuthChange => Server(StatusCode.InvalidArgument, "invalid auth management");
+    public static RpcException OldAuthRevision => Server(StatusCode.InvalidArgument, "revision of auth store is old");
     public static RpcException NotElected => Of(StatusCode.Unknown, "election: not leader");
     public static RpcException NoneElected => Of(StatusCode.Unknown, "election: no leader");
     public static RpcException LeaderKeyMissing => Of(StatusCode.Unknown, "\"leader\" field must be provided");
@@ -43,6 +53,17 @@ internal static class Errors
 
     public static RpcException Reloaded =>
         Of(StatusCode.Unavailable, "lattice: the node has loaded the key space again. Resume the watch from its last revision");
+
+    public static RpcException LevelTooLow =>
+        Rejected("users, roles and imports need feature level 4. Upgrade all nodes, then run 'lattice admin finalize-upgrade'");
+
+    public static RpcException ImportInterrupted =>
+        Of(StatusCode.Aborted, "lattice: a change of the leader or another import has interrupted this one");
+
+    public static RpcException Rejected(string reason) => Of(StatusCode.FailedPrecondition, $"lattice: {reason}");
+
+    public static bool Is(this RpcException error, RpcException other) =>
+        error.StatusCode == other.StatusCode && error.Status.Detail == other.Status.Detail;
 
     public static RpcException Unsupported(string remedy) => Of(StatusCode.Unimplemented, $"lattice: not supported. {remedy}");
 

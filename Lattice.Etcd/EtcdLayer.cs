@@ -71,6 +71,15 @@ internal sealed class EtcdLayer : IAsyncDisposable
     public async ValueTask<bool> HasLeaderAsync(CancellationToken cancellation) =>
         HasLeader || await Barrier.TryPassAsync(LeaderWait, cancellation) || HasLeader;
 
+    /// <summary>Applies all committed entries. Without a majority, it applies those that this node has.</summary>
+    public async Task CatchUpAsync(CancellationToken cancellation)
+    {
+        if (!await Barrier.TryPassAsync(Group.Leader == 0 ? LeaderWait / 3 : LeaderWait, cancellation))
+        {
+            await Space.CatchUpLocallyAsync(cancellation);
+        }
+    }
+
     public ResponseHeader Header() => Header(Space.State.Revision);
 
     public ResponseHeader Header(long revision) =>
@@ -131,17 +140,17 @@ internal sealed class EtcdLayer : IAsyncDisposable
     /// <summary>Executes a proposal on the sequencer. A write is repeated only if it is known to have had no effect.</summary>
     public async Task<Reply> ProposeAsync(Proposal proposal, CancellationToken cancellation)
     {
-        if (proposal.CalculateSize() > RequestRules.MaxRequestBytes)
+        if (proposal.Operation?.CalculateSize() > Options.MaxRequestBytes)
         {
             throw Errors.RequestTooLarge;
         }
 
-        bool isIdempotent =
-            proposal.KindCase is Proposal.KindOneofCase.Renew or Proposal.KindOneofCase.TimeToLive or Proposal.KindOneofCase.Leases;
+        bool isIdempotent = proposal is { HasRenew: true } or { TimeToLive: not null } or { Leases: not null } or { Import: not null };
         for (var retry = new RetryTimer(Group.Time, Options.RequestTimeout, cancellation); !retry.IsOver; )
         {
-            int leader = Group.Leader;
-            if (leader != 0)
+            bool? isSupported = proposal is { Auth: null, Import: null } ? true : Group.SupportsUsers;
+            int leader = isSupported == false ? throw Errors.LevelTooLow : Group.Leader;
+            if (leader != 0 && isSupported is not null)
             {
                 PendingProposal pending = (leader == Group.Node ? _sequencer.Queue : _forwarder.Queue).Add(proposal);
                 await pending.Task.WaitAtMostAsync(retry.Left, Group.Time, cancellation);

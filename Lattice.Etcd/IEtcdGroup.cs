@@ -16,12 +16,18 @@ internal interface IEtcdGroup
     /// <summary>Clock of the timeouts.</summary>
     TimeProvider Time => TimeProvider.System;
 
+    /// <summary>Milliseconds since 1970 by the clocks of most nodes.</summary>
+    long CalendarMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
+
     Random Random => Random.Shared;
 
     /// <summary>Position of the local replica; zero if there is none.</summary>
     (ulong Term, ulong Commit, ulong Applied) Raft { get; }
 
     (int ValueBytes, int Operations) Limits { get; }
+
+    /// <summary>Whether all nodes understand users and imports; null while the cluster is starting.</summary>
+    bool? SupportsUsers => true;
 
     /// <summary>Identify the data directories of the group's voters. After a restore of the cluster, all are new.</summary>
     IEnumerable<ulong> Incarnations { get; }

@@ -5,6 +5,13 @@ namespace Lattice.Etcd;
 /// <param name="RequestTimeout">Time for a request with all attempts.</param>
 internal sealed record LayerOptions(long QuotaBytes, long KeepRevisions, TimeSpan RequestTimeout)
 {
+    /// <summary>Age of the history that automatic compaction keeps; zero: it does not compact by age.</summary>
+    public TimeSpan KeepTime { get; init; }
+
+    public int MaxOperations { get; init; } = 128;
+
+    public int MaxRequestBytes { get; init; } = 3 << 19;
+
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <summary>A checkpoint is written when the journal exceeds twice the size of the key space by this much.</summary>

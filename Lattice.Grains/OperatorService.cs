@@ -34,6 +34,8 @@ internal sealed class OperatorService(GrainId self, Silo host, ILoggerFactory lo
 
     public ValueTask<IReadOnlyList<TokenRecord>?> Tokens() => calls.Tokens();
 
+    public ValueTask<TokenUsageReport> Usage(uint[] groups) => calls.Usage(groups);
+
     public ValueTask TransferLeadership(uint group, int to) => calls.TransferLeadership(group, to);
 
     public ValueTask ChangeMembers(uint group, MembershipStep change, int node, ulong incarnation) =>

@@ -10,6 +10,7 @@ using Lattice.Node.Routing;
 using Lattice.Node.Status;
 using Lattice.Node.Telemetry;
 using Lattice.Node.Tokens;
+using Lattice.Node.Usage;
 using Lattice.Node.Verifiers;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -34,5 +35,6 @@ internal static class NodeServices
             .AddBackup()
             .AddArchiving()
             .AddTokens()
+            .AddUsage()
             .AddCalls();
 }

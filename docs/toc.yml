@@ -17,6 +17,7 @@
     - { name: Deployment, href: deployment.md }
     - { name: Kubernetes, href: kubernetes.md }
     - { name: Access, href: operations/security.md }
+    - { name: Several applications, href: operations/applications.md }
     - { name: Configuration, href: configuration.md }
     - { name: Command line, href: cli.md }
     - { name: Monitoring, href: monitoring.md }

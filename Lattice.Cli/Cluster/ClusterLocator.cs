@@ -19,6 +19,7 @@ internal sealed class ClusterLocator(LatticePaths paths, string? configVariable,
         {
             Endpoints = shell.Endpoints,
             EndpointsVariable = Environment.GetEnvironmentVariable(EndpointList.Variable),
+            AuthorityVariable = Environment.GetEnvironmentVariable("LATTICE_TLS_CA"),
         };
 
     /// <summary>Value of <c>--endpoints</c>; null if it is absent.</summary>
@@ -26,6 +27,9 @@ internal sealed class ClusterLocator(LatticePaths paths, string? configVariable,
 
     /// <summary>Value of <c>LATTICE_ENDPOINTS</c>; null or empty if it is not set.</summary>
     public string? EndpointsVariable { get; init; }
+
+    /// <summary>Value of <c>LATTICE_TLS_CA</c>, for TLS without a client certificate; null or empty if it is not set.</summary>
+    public string? AuthorityVariable { get; init; }
 
     /// <summary>Finds the cluster.</summary>
     /// <param name="config">Value of <c>--config</c>, or null.</param>
@@ -104,7 +108,7 @@ internal sealed class ClusterLocator(LatticePaths paths, string? configVariable,
         )
         {
             Token = OperatorToken.Find(tokenFile, settings?.Security ?? NoSecurity),
-            Tls = settings?.Security.Tls,
+            Tls = settings?.Security.Tls ?? (AuthorityVariable is { Length: > 0 } file ? new TlsSettings("", "", file) : null),
         };
     }
 

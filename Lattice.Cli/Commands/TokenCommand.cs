@@ -8,19 +8,23 @@ using Lattice.Silo.Security;
 namespace Lattice.Cli.Commands;
 
 /// <summary>
-/// <c>lattice token create | list | revoke</c>: manages the access tokens of the cluster or of a local tokens file
+/// <c>lattice token create | update | list | revoke</c>: manages the access tokens of the cluster or of a local tokens file
 /// (<see cref="TokenTarget"/>).
 /// </summary>
 internal static class TokenCommand
 {
     public static Command Create(Shell shell) =>
-        new("token", "Creates, lists and revokes access tokens.") { CreateCreate(shell), CreateList(shell), CreateRevoke(shell) };
+        new("token", "Creates, changes, lists and revokes access tokens.")
+        {
+            CreateCreate(shell),
+            CreateUpdate(shell),
+            CreateList(shell),
+            CreateRevoke(shell),
+        };
 
     private static Command CreateCreate(Shell shell)
     {
         Argument<string> name = Name();
-        var role = new Option<string>("--role") { Description = "read, write (includes read) or admin (includes both)", Required = true };
-        role.AcceptOnlyFromAmong("read", "write", "admin");
         var expires = new Option<string?>("--expires")
         {
             Description = "When it expires: a duration (90d, 12h) or a time (2027-01-31, 2027-01-31T12:00Z). Default: never",
@@ -37,27 +41,18 @@ internal static class TokenCommand
         });
         Option<string?> config = CommonOptions.Config();
         Option<string?> tokensFile = TokensFile();
-        var command = new Command("create", "Creates a token and prints it once. All nodes accept it at once, without a restart.")
-        {
-            name,
-            role,
-            expires,
-            config,
-            tokensFile,
-        };
+        var command = new Command("create", "Creates a token and prints it once. All nodes accept it at once, without a restart.") { name };
+        var permissions = new TokenOptions(command, isUpdate: false);
+        Array.ForEach<Option>([expires, config, tokensFile], command.Options.Add);
         command.SetAction(
             async (parsed, cancellation) =>
             {
                 DateTimeOffset now = DateTimeOffset.UtcNow;
                 DateTimeOffset? end = parsed.GetValue(expires) is { } given ? TokenExpiry.Parse(given, now) : null;
                 string token = AccessToken.Create();
-                var record = new TokenRecord(
-                    parsed.GetRequiredValue(name),
-                    Enum.Parse<LatticeRole>(parsed.GetRequiredValue(role), ignoreCase: true),
-                    AccessToken.HashOf(token),
-                    now,
-                    end,
-                    RevokedAt: null
+                TokenChange wanted = permissions.Read(parsed, parsed.GetRequiredValue(name));
+                TokenRecord record = wanted.ApplyTo(
+                    new TokenRecord(wanted.Name, LatticeRole.None, AccessToken.HashOf(token), now, end, null)
                 );
                 TokenTarget target = TokenTarget.Find(shell, parsed.GetValue(config), parsed.GetValue(tokensFile));
                 string where = "the cluster stores only its hash. All nodes accept it.";
@@ -78,12 +73,42 @@ internal static class TokenCommand
         return command;
     }
 
+    private static Command CreateUpdate(Shell shell)
+    {
+        Argument<string> name = Name();
+        Option<string?> config = CommonOptions.Config();
+        Option<string?> tokensFile = TokensFile();
+        var command = new Command("update", "Changes the permissions and quotas of a token, also for open connections and watches.")
+        {
+            name,
+        };
+        var permissions = new TokenOptions(command, isUpdate: true);
+        Array.ForEach<Option>([config, tokensFile], command.Options.Add);
+        command.SetAction(
+            async (parsed, cancellation) =>
+            {
+                TokenChange change = permissions.Read(parsed, parsed.GetRequiredValue(name));
+                TokenTarget target = TokenTarget.Find(shell, parsed.GetValue(config), parsed.GetValue(tokensFile));
+                string where = "on all nodes.";
+                if (await target.AskAsync(client => client.UpdateTokenAsync(change, Shell.Operator, cancellation), cancellation) is null)
+                {
+                    target.File.Update(change, DateTimeOffset.UtcNow);
+                    where = $"in {target.File.Path}. {CopyAdvice(target)}";
+                }
+
+                await shell.Out.WriteLineAsync($"The token '{change.Name}' is changed {where}");
+                return ExitCodes.Success;
+            }
+        );
+        return command;
+    }
+
     private static Command CreateList(Shell shell)
     {
         Option<string?> config = CommonOptions.Config();
         Option<string?> tokensFile = TokensFile();
         Option<bool> json = CommonOptions.Json();
-        var command = new Command("list", "Lists the names, roles and times of tokens. The tokens themselves are not stored.")
+        var command = new Command("list", "Lists the names, permissions and times of tokens. The tokens themselves are not stored.")
         {
             config,
             json,
@@ -116,7 +141,13 @@ internal static class TokenCommand
                         : token.ExpiresAt is { } expires ? $"{(expires <= now ? "expired" : "expires")} {Day(expires)}"
                         : "";
                     string only = nodes.Count > 0 ? $"only in the tokens file of node {string.Join(", ", nodes)}" : "";
-                    string[] parts = [$"{token.Name, -24} {TokensOutput.Word(token.Role), -6} created {Day(token.CreatedAt)}", end, only];
+                    string[] parts =
+                    [
+                        $"{token.Name, -24} {TokensOutput.Word(token.Role), -6} created {Day(token.CreatedAt)}",
+                        end,
+                        (token with { Role = LatticeRole.None }).DescribeOptions(),
+                        only,
+                    ];
                     await shell.Out.WriteLineAsync(string.Join("  ", parts.Where(p => p.Length > 0)));
                 }
 

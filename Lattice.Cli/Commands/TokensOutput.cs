@@ -13,6 +13,10 @@ internal sealed record TokensOutput(IReadOnlyList<TokenOutput> Tokens)
                 return new TokenOutput(t.Name, Word(t.Role), State(t, now), t.CreatedAt, t.ExpiresAt, t.RevokedAt)
                 {
                     OnlyOnNodes = listed.OnlyOn.Count > 0 ? listed.OnlyOn : null,
+                    Grants = t.Grants?.Select(grant => grant.ToString()).ToArray(),
+                    QuotaBytes = t.QuotaBytes,
+                    QuotaRequests = t.QuotaRequests,
+                    Certificate = t.Certificate,
                 };
             }),
         ]);
@@ -48,4 +52,12 @@ internal sealed record TokenOutput(
 {
     /// <summary>The nodes whose tokens files have the token if others do not; null if all nodes have it.</summary>
     public IReadOnlyList<int>? OnlyOnNodes { get; init; }
+
+    public IReadOnlyList<string>? Grants { get; init; }
+
+    public long? QuotaBytes { get; init; }
+
+    public long? QuotaRequests { get; init; }
+
+    public string? Certificate { get; init; }
 }

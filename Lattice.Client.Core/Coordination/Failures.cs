@@ -12,6 +12,7 @@ internal static class Failures
                 or LatticeTimeoutException
                 or LatticeOverloadedException
                 or LatticeDiskFullException
+                or LatticeQuotaException
                 or LatticeWatchExpiredException;
 
     /// <summary>Waits for a request whose failure needs no report, because a time to live has the same effect later.</summary>

@@ -52,8 +52,7 @@ internal sealed class GatewayCalls(IGatewayPool pool, LatticeClientOptions optio
                 .ConfigureAwait(false);
             return await sent!.ConfigureAwait(false);
         }
-        catch (Exception e)
-            when (sent is not null && e is not (OperationCanceledException or LatticeAccessException or LatticeRequestException))
+        catch (Exception e) when (sent is not null && e is not OperationCanceledException && !IsFinal(e))
         {
             throw new LatticeTimeoutException($"The node did not answer ({e.Message.TrimEnd('.')}). It may have executed the call.", e);
         }
@@ -144,7 +143,8 @@ internal sealed class GatewayCalls(IGatewayPool pool, LatticeClientOptions optio
     }
 
     /// <summary>Whether other nodes would reject the call, too.</summary>
-    private static bool IsFinal(Exception? failure) => failure is LatticeAccessException or LatticeRequestException;
+    private static bool IsFinal(Exception? failure) =>
+        failure is LatticeAccessException or LatticeQuotaException or LatticeRequestException;
 
     private static async Task<T> AskOneAsync<T>(Func<IGateway, Task<T>> ask, IGateway gateway)
     {

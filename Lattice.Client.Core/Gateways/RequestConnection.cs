@@ -5,6 +5,7 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
 using Lattice.Grains;
+using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Calls;
 using Lattice.Protocol.Streams;
@@ -236,7 +237,12 @@ internal sealed class RequestConnection(Socket socket, ConnectionActivity activi
 
         if (frame.Refusal is { } refusal)
         {
-            done.TrySetException(new LatticeAccessException(refusal, frame.Reply.Message));
+            HashSet<int>? rejected = RejectedRequests.Decode(frame.Reply.Payload);
+            done.TrySetException(
+                refusal is AccessRefusal.BytesQuota or AccessRefusal.RequestQuota
+                    ? new LatticeQuotaException(refusal, frame.Reply.Message) { Rejected = rejected }
+                    : new LatticeAccessException(refusal, frame.Reply.Message) { Rejected = rejected }
+            );
         }
         else
         {

@@ -17,9 +17,11 @@ internal sealed class ClusterLeases(ILatticeClient client, ShardMap map, Func<ui
 
     public async Task<ulong> GrantAsync(TimeSpan timeToLive, CancellationToken cancellation)
     {
+        CheckTimeToLive(timeToLive);
+        OwnerTag owner = (await map.GetAsync(cancellation).ConfigureAwait(false)).Owner;
         while (true)
         {
-            ulong lease = runtime.NextId();
+            ulong lease = owner.Mark(runtime.NextId());
             if (await PutAsync(Condition.IsAbsent(SystemKeys.Lease(lease)), timeToLive, cancellation).ConfigureAwait(false))
             {
                 return lease;

@@ -116,7 +116,7 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
 
         public Func<int, uint> Map => _known.GroupOf;
 
-        public ulong NextRandom() => options.Runtime.NextId();
+        public ulong NextRandom() => _known.Owner.Mark(options.Runtime.NextId());
 
         /// <summary>Executes a transaction that may have waited for others.</summary>
         public async Task<CommandResult> ExecuteInTurnAsync(Command command)

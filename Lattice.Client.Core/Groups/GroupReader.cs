@@ -75,6 +75,10 @@ internal sealed class GroupReader
         {
             await CallAsync(batch).ConfigureAwait(false);
         }
+        catch (LatticeException e) when (e.Rejected is not null)
+        {
+            await SendAsync(Pending.FailRejected(batch, e)).ConfigureAwait(false);
+        }
         catch (Exception e) when (e is QueryRefusedException or WireFormatException && batch.Count > 1)
         {
             // One key that is too long, one unreadable answer or too many bytes in total fail the whole batch. Halving isolates

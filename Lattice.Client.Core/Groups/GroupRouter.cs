@@ -165,7 +165,7 @@ internal sealed class GroupRouter(Func<int, IGateway?, IGateway?> choose, Lattic
             TaskWaits.Observe(call);
             throw;
         }
-        catch (LatticeAccessException e)
+        catch (LatticeException e) when (e is LatticeAccessException or LatticeQuotaException)
         {
             gateway.Answered();
             if (earlier)

@@ -58,6 +58,10 @@ internal sealed class GroupWriter
         {
             await CallAsync(batch).ConfigureAwait(false);
         }
+        catch (LatticeException e) when (e.Rejected is not null)
+        {
+            await SendAsync(Pending.FailRejected(batch, e)).ConfigureAwait(false);
+        }
         catch (WireFormatException e)
         {
             var unreadable = new LatticeException(

@@ -58,7 +58,21 @@ internal abstract class PendingRequest<TResult>(LatticeClientOptions options, lo
     /// <inheritdoc cref="Answer"/>
     public void Fail(Exception reason) => Complete(default, reason);
 
-    void IThreadPoolWorkItem.Execute() => _ = _failure is null ? _done.TrySetResult(_result!) : _done.TrySetException(_failure);
+    void IThreadPoolWorkItem.Execute() =>
+        _ = _failure is null ? _done.TrySetResult(_result!) : _done.TrySetException((_failure as LatticeException)?.Copy() ?? _failure);
+
+    /// <summary>Fails the requests of a batch that a node has rejected, and returns the others.</summary>
+    public static List<T> FailRejected<T>(List<T> batch, LatticeException rejection)
+        where T : PendingRequest<TResult>
+    {
+        ILookup<bool, T> rejected = batch.Index().ToLookup(entry => rejection.Rejected!.Contains(entry.Index), entry => entry.Item);
+        foreach (T request in rejected[true].Any() ? rejected[true] : batch)
+        {
+            request.Fail(rejection);
+        }
+
+        return rejected[true].Any() ? [.. rejected[false]] : [];
+    }
 
     /// <summary>Fails the request if it timed out in the queue.</summary>
     public bool FailIfTimedOut()

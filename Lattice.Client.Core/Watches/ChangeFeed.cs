@@ -1,6 +1,7 @@
 using Lattice.Client.Gateways;
 using Lattice.Client.Groups;
 using Lattice.Grains;
+using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Changes;
 
@@ -11,7 +12,7 @@ namespace Lattice.Client.Watches;
 /// others catch up with separate queries, so they delay none of the former. Each subscription skips the changes before its position, so
 /// pages may overlap and arrive in any order. Guarded by <see cref="WatchHub.Gate"/>.
 /// </summary>
-internal sealed class ChangeFeed(WatchHub hub, ulong cluster, uint group, byte[] topic, ClientRuntime runtime)
+internal sealed class ChangeFeed(WatchHub hub, ulong cluster, uint group, byte[] topic, int partition, ClientRuntime runtime)
 {
     private readonly ulong _id = runtime.NextId();
     private readonly List<Subscription> _behind = [];
@@ -33,8 +34,14 @@ internal sealed class ChangeFeed(WatchHub hub, ulong cluster, uint group, byte[]
     }
 
     /// <summary>Whether a subscription leaves the feed. If its reader is slow, it returns later.</summary>
-    private static bool Leaves(Subscription subscription)
+    private bool Leaves(Subscription subscription)
     {
+        if (!subscription.HasEnded && subscription.Partition != partition)
+        {
+            hub.Join(subscription);
+            return true;
+        }
+
         if (subscription is { HasEnded: false, Watch.IsFull: true })
         {
             subscription.Watch.Pause(subscription);
@@ -170,6 +177,15 @@ internal sealed class ChangeFeed(WatchHub hub, ulong cluster, uint group, byte[]
         {
             return null;
         }
+        catch (LatticeAccessException e) when (e.Refusal == AccessRefusal.OutsideGrant && index.All.Length > 1)
+        {
+            using (hub.Enter())
+            {
+                hub.Separate(index.All);
+            }
+
+            return null;
+        }
         catch (Exception e)
         {
             Exception failure = e is QueryRefusedException or WireFormatException ? new LatticeException(e.Message, e) : e;
@@ -186,7 +202,7 @@ internal sealed class ChangeFeed(WatchHub hub, ulong cluster, uint group, byte[]
     {
         if (!_isCatchingUp && _polled is null)
         {
-            hub.Close(cluster, group, topic);
+            hub.Close(cluster, group, topic, partition);
         }
     }
 }

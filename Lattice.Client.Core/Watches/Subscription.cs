@@ -25,5 +25,8 @@ internal sealed class Subscription(Watch watch, int number, WatchCursor start)
     /// <summary>Whether it has ever reached the end of its group's history.</summary>
     public bool HasCaughtUp { get; set; }
 
+    /// <summary>Only subscriptions of the same partition share a feed (<see cref="WatchHub.Separate"/>).</summary>
+    public int Partition { get; set; }
+
     public WatchCursor Cursor => start with { Slots = Slots, Position = Position };
 }

@@ -8,9 +8,10 @@ namespace Lattice.Client.Watches;
 /// <summary>The watches of a client, and the feeds that they share (<c>docs/internals/watches.md</c>).</summary>
 internal sealed class WatchHub(ShardMap map, Lazy<GroupRouter> router, LatticeClientOptions options)
 {
-    private readonly Dictionary<(ulong Cluster, uint Group, string Topic), ChangeFeed> _feeds = [];
+    private readonly Dictionary<(ulong Cluster, uint Group, string Topic, int Partition), ChangeFeed> _feeds = [];
     private readonly HashSet<Watch> _watches = [];
     private List<Watch> _toWake = [];
+    private int _lastPartition;
     private bool _isClosed;
 
     /// <summary>Guards all watches and feeds. Code that may wake a reader takes it with <see cref="Enter"/>.</summary>
@@ -21,9 +22,8 @@ internal sealed class WatchHub(ShardMap map, Lazy<GroupRouter> router, LatticeCl
         map.ReadAsync(
             async known =>
             {
-                byte[] topic = TopicOf(range);
                 IEnumerable<uint> groups = range.Slot is { } slot ? [known.GroupOf(slot)] : known.Groups;
-                WatchCursor[] cursors = await Task.WhenAll(groups.Select(group => BeginAsync(known, group, topic, cancellation)))
+                WatchCursor[] cursors = await Task.WhenAll(groups.Select(group => BeginAsync(known, group, range, cancellation)))
                     .ConfigureAwait(false);
 
                 // The caller's code must not run on the thread that reads answers.
@@ -96,16 +96,30 @@ internal sealed class WatchHub(ShardMap map, Lazy<GroupRouter> router, LatticeCl
     {
         WatchCursor cursor = subscription.Cursor;
         ulong cluster = subscription.Watch.Cluster;
-        (ulong, uint, string) key = (cluster, cursor.Group, Convert.ToHexString(cursor.Topic));
+        (ulong, uint, string, int) key = (cluster, cursor.Group, Convert.ToHexString(cursor.Topic), subscription.Partition);
         if (!_feeds.TryGetValue(key, out ChangeFeed? feed))
         {
-            _feeds.Add(key, feed = new ChangeFeed(this, cluster, cursor.Group, cursor.Topic, options.Runtime));
+            _feeds.Add(key, feed = new ChangeFeed(this, cluster, cursor.Group, cursor.Topic, subscription.Partition, options.Runtime));
         }
 
         feed.Add(subscription);
     }
 
-    public void Close(ulong cluster, uint group, byte[] topic) => _feeds.Remove((cluster, group, Convert.ToHexString(topic)));
+    public void Close(ulong cluster, uint group, byte[] topic, int partition) =>
+        _feeds.Remove((cluster, group, Convert.ToHexString(topic), partition));
+
+    /// <summary>
+    /// Divides subscriptions whose common query exceeds the token's grants between two new feeds. Either one of them does, or the query
+    /// includes keys between their ranges. In the end only the former are rejected.
+    /// </summary>
+    public void Separate(Subscription[] subscriptions)
+    {
+        foreach (Subscription[] half in subscriptions.Chunk((subscriptions.Length + 1) / 2))
+        {
+            _lastPartition++;
+            Array.ForEach(half, subscription => subscription.Partition = _lastPartition);
+        }
+    }
 
     /// <summary>Checks the arguments of a watch.</summary>
     public static void Check(KeyRange range, WatchToken? after)
@@ -131,9 +145,14 @@ internal sealed class WatchHub(ShardMap map, Lazy<GroupRouter> router, LatticeCl
         return prefix.IsEmpty ? [] : prefix[..(prefix[1..].IndexOfAny("/:"u8) + 2)].ToArray();
     }
 
-    private async Task<WatchCursor> BeginAsync(Topology known, uint group, byte[] topic, CancellationToken cancellation)
+    private async Task<WatchCursor> BeginAsync(Topology known, uint group, KeyRange range, CancellationToken cancellation)
     {
-        var query = new ChangeQuery(topic, 0) { Cluster = known.ClusterId, Slots = known.SetOf(group).Hash };
+        var query = new ChangeQuery(TopicOf(range), 0)
+        {
+            Cluster = known.ClusterId,
+            Slots = known.SetOf(group).Hash,
+            Ranges = [(range.From, range.To)],
+        };
         ChangePage page = await QueryAsync(group, query, ReadConsistency.Linearizable, cancellation).ConfigureAwait(false);
         return new WatchCursor(group, page.Topic.ToArray(), known.SetOf(group), new ChangePosition(page.Next));
     }

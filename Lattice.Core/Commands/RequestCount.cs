@@ -5,7 +5,7 @@ using Lattice.Protocol.Changes;
 namespace Lattice.Core.Commands;
 
 /// <summary>
-/// Number of requests in a batch, read from its header (<c>docs/internals/wire-format.md</c>) without verification. For metrics only.
+/// Number of requests in a batch, read from its header (<c>docs/internals/wire-format.md</c>) without verification.
 /// </summary>
 public static class RequestCount
 {
@@ -17,6 +17,8 @@ public static class RequestCount
 
     /// <summary>Whether the query batch may wait seconds for changes.</summary>
     public static bool IsLongPoll(ReadOnlySpan<byte> batch) => ChangeQuery.Waits(batch);
+
+    public static bool IsEmptyQuery(ReadOnlySpan<byte> batch) => batch.Length == QueriesAt + sizeof(uint);
 
     /// <summary>Number of commands in a write batch, limited to 1 up to the number of its bytes.</summary>
     public static int OfWrites(ReadOnlySpan<byte> batch) => Read(batch, WritesAt);

@@ -4,6 +4,7 @@ using Lattice.Core.Consensus;
 using Lattice.Core.Groups;
 using Lattice.Core.Maintenance;
 using Lattice.Core.Replication;
+using Lattice.Core.State;
 using Lattice.Core.Storage;
 using Lattice.Core.Telemetry;
 
@@ -47,6 +48,33 @@ public sealed class NodePlacement : IDisposable
 
     /// <summary>Size and load of this node's replica of a group; zero without one.</summary>
     public GroupUsage UsageOf(uint group) => _usage.Of(group);
+
+    /// <summary>The records under a prefix in a group's local replica, as far as <see cref="CountAsync"/> has counted them.</summary>
+    public RecordCount CountOf(uint group, byte[] prefix) => _core.Find(group)?.Loop.State.Usage.Of(prefix) ?? default;
+
+    /// <summary>Makes each replica follow the records under the prefixes, and scan a page of those that it has not counted.</summary>
+    /// <param name="prefixes">Distinct prefixes in byte order; the same list as long as they do not change.</param>
+    /// <param name="cancellation">Ends the wait for a replica, which may have stopped.</param>
+    /// <returns>Whether there was nothing left to count.</returns>
+    public async Task<bool> CountAsync(IReadOnlyList<byte[]> prefixes, CancellationToken cancellation)
+    {
+        Replica[] behind = [.. _core.Replicas.Where(r => r.Group != 0 && !r.Loop.IsClosed && !r.Loop.State.Usage.HasCounted(prefixes))];
+        foreach (Replica replica in behind)
+        {
+            var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            replica.Do(
+                loop =>
+                {
+                    loop.State.Usage.Count(prefixes, loop.State.Records);
+                    done.SetResult();
+                },
+                done.SetResult
+            );
+            await done.Task.WaitAsync(cancellation).ConfigureAwait(false);
+        }
+
+        return behind.Length == 0;
+    }
 
     /// <inheritdoc/>
     public void Dispose()

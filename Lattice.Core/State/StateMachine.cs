@@ -45,6 +45,7 @@ public sealed class StateMachine
         _cache = cache;
         _slots = new SlotOwnership(ownsInitially);
         _queries = new QueryExecutor(limits, _slots);
+        Usage = new PrefixUsage(_slots);
         byte[]? root = engine.Get(StateKeys.Root(group));
         _isNew = root is null;
         _lastEpoch = root is null ? 1 : GroupMeta.DecodeRoot(group, root);
@@ -105,6 +106,8 @@ public sealed class StateMachine
 
     /// <summary>Size of the records that were deleted or have expired since the start. Any thread.</summary>
     internal long RemovedBytes => Volatile.Read(ref _removedBytes);
+
+    internal PrefixUsage Usage { get; }
 
     /// <summary>Records the changes of moving slots; null if this replica moves none.</summary>
     internal MoveJournal? Journal { get; set; }
@@ -180,6 +183,7 @@ public sealed class StateMachine
         }
 
         Journal?.Add(executed.Effects);
+        Usage.Add(executed.Effects);
         SystemRecords.Add(executed.Effects, executed.ClockMs);
         Volatile.Write(ref _removedBytes, _removedBytes + SizeOfRemoved(executed.Effects));
         _parts.Records.Committed();
@@ -188,6 +192,11 @@ public sealed class StateMachine
         _parts.Digests.Committed();
         _meta = next;
         Configuration = executed.Configuration ?? Configuration;
+        if (_parts.Executor.Slots.Table is { } table && !ReferenceEquals(table, _slots.Table) && !table.Owned.Equals(_slots.Owned))
+        {
+            Usage.Restart();
+        }
+
         _slots.Table = _parts.Executor.Slots.Table;
         _isNew = false;
         _pending = null;
@@ -305,6 +314,7 @@ public sealed class StateMachine
         _pending = null;
         _broken = null;
         Journal = null;
+        Usage.Restart();
         _parts = Load(installed.Keys.Epoch, _cache);
     }
 

@@ -31,6 +31,9 @@ public static class FeatureLevels
     /// <summary>Counters, changes of expiry, transactions over slots, leases and watches.</summary>
     public const int SystemRecords = 3;
 
+    /// <summary>Tokens with grants, quotas or a certificate; users, roles and imports of the etcd endpoint.</summary>
+    public const int Permissions = 4;
+
 #if LATTICE_NEXT
     // The next version, as built by the tests of upgrades (-p:LatticeNext=true). Every entry contains the level at which it was
     // written, so the current version rejects entries of the next one.
@@ -39,13 +42,13 @@ public static class FeatureLevels
     public const int Oldest = 2;
 
     /// <summary>Highest level that this binary supports.</summary>
-    public const int Newest = 4;
+    public const int Newest = 5;
 #else
     /// <summary>Lowest level that this binary supports.</summary>
     public const int Oldest = 1;
 
     /// <summary>Highest level that this binary supports.</summary>
-    public const int Newest = 3;
+    public const int Newest = 4;
 #endif
 
     public static LevelRange OfThisBinary => new(Oldest, Newest);

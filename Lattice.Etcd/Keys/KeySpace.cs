@@ -7,6 +7,7 @@ namespace Lattice.Etcd.Keys;
 internal sealed class KeySpace(Journal journal) : IDisposable
 {
     private volatile Extent? _position;
+    private volatile Users? _users;
 
     /// <summary>Guards the store and the watchers.</summary>
     public Lock Lock { get; } = new();
@@ -22,6 +23,9 @@ internal sealed class KeySpace(Journal journal) : IDisposable
 
     /// <summary>End of the applied log; null if the key space is not loaded.</summary>
     public Extent? Position => _position;
+
+    /// <summary>Null until the key space is loaded for the first time.</summary>
+    public Users? Users => _users;
 
     /// <summary>Why the last attempt to load the journal found it damaged; null if it did not.</summary>
     public string? Damage { get; private set; }
@@ -44,7 +48,7 @@ internal sealed class KeySpace(Journal journal) : IDisposable
             // First, so that a compaction in the same entry takes no change from watchers that are up to date.
             Watchers.Publish(Store);
             Store.Commit();
-            _position = position;
+            (_users, _position) = (Store.Committed.Users, position);
         }
 
         Advanced.Pulse();
@@ -233,7 +237,7 @@ internal sealed class KeySpace(Journal journal) : IDisposable
 
         lock (Lock)
         {
-            (Store, _position) = (store, head.Log);
+            (Store, _users, _position) = (store, store.Committed.Users, head.Log);
         }
 
         Advanced.Pulse();

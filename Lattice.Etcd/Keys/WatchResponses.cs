@@ -5,6 +5,7 @@ namespace Lattice.Etcd.Keys;
 /// <summary>Groups events into responses. A revision is split only for watchers that accept fragments.</summary>
 internal static class WatchResponses
 {
+    private const int FragmentBytes = 3 << 19;
     private const int ResponseBytes = 64 << 10;
 
     public static IEnumerable<WatchResponse> Of(Watcher watcher, List<List<Change>> changes, Func<long, ResponseHeader> header)
@@ -20,10 +21,7 @@ internal static class WatchResponses
 
             int size = VersionIndex.SizeOf(next.Kv) + VersionIndex.SizeOf(next.PrevKv);
             bool continues = next.Kv.ModRevision == revision;
-            if (
-                bytes > 0
-                && (continues ? watcher.Request.Fragment && bytes + size > RequestRules.MaxRequestBytes : bytes + size > ResponseBytes)
-            )
+            if (bytes > 0 && (continues ? watcher.Request.Fragment && bytes + size > FragmentBytes : bytes + size > ResponseBytes))
             {
                 (response.Header, response.Fragment) = (header(revision), continues);
                 yield return response;

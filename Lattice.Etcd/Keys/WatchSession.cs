@@ -27,9 +27,15 @@ internal sealed class WatchSession(KeySpace space, Func<long, ResponseHeader> he
     /// <summary>Pulsed when <see cref="Take"/> has work.</summary>
     public Signal Changed { get; } = new();
 
-    public WatchResponse Create(WatchCreateRequest request)
+    public IEnumerable<Watcher> Watchers => _watchers.Values;
+
+    public static EtcdRange RangeOf(WatchCreateRequest request) =>
+        new(request.Key.IsEmpty ? EtcdRange.Zero : request.Key, request.RangeEnd);
+
+    /// <param name="rejection">Why the client may not have the watcher; null if it may.</param>
+    public WatchResponse Create(WatchCreateRequest request, string? rejection = null)
     {
-        var range = new EtcdRange(request.Key.IsEmpty ? EtcdRange.Zero : request.Key, request.RangeEnd);
+        EtcdRange range = RangeOf(request);
         lock (space.Lock)
         {
             long revision = space.Position is null ? throw Errors.Reloaded : space.Store.Committed.Revision;
@@ -40,7 +46,8 @@ internal sealed class WatchSession(KeySpace space, Func<long, ResponseHeader> he
                 WatchId = NoWatcher,
             };
             response.CancelReason =
-                range.IsEmpty ? "mvcc: watcher range is empty"
+                rejection is not null ? rejection
+                : range.IsEmpty ? "mvcc: watcher range is empty"
                 : request.WatchId != 0 && _watchers.ContainsKey(request.WatchId) ? "mvcc: duplicate watch ID provided on the WatchStream"
                 : space.Watchers.Count >= MaxWatchersPerNode ? Errors.TooManyRequests.Status.Detail
                 : request.CalculateSize() > MaxRangeBytes ? Errors.RequestTooLarge.Status.Detail

@@ -1,3 +1,5 @@
+using Lattice.Grains.Requests;
+
 namespace Lattice.Etcd.Mvcc;
 
 /// <param name="Key">First key.</param>
@@ -11,6 +13,13 @@ internal readonly record struct EtcdRange(ByteString Key, ByteString End)
     public bool IsUnbounded => End.Span is [0];
 
     public bool IsEmpty => !IsSingle && !Contains(Key);
+
+    /// <summary>The first key and the end as in <see cref="KeyRanges"/>. No key is before a zero byte.</summary>
+    public (byte[] From, byte[] To) Bounds =>
+        IsSingle ? (Key.ToByteArray(), [.. Key.Span, 0]) : (Key.Span is [0] ? [] : Key.ToByteArray(), IsUnbounded ? [] : End.ToByteArray());
+
+    public bool IsIn(KeyRanges keys) =>
+        keys.IsAll || (IsSingle ? keys.Contains(Key.Span) : keys.Covers(Key.Span, IsUnbounded ? [] : End.Span));
 
     public bool Contains(ByteString key) =>
         IsSingle ? key == Key : key.Span.SequenceCompareTo(Key.Span) >= 0 && (IsUnbounded || key.Span.SequenceCompareTo(End.Span) < 0);

@@ -2,19 +2,15 @@ using Grpc.Core;
 
 namespace Lattice.Etcd.Mvcc;
 
-/// <summary>Checks that do not depend on the state. The limits are etcd's defaults.</summary>
+/// <summary>Checks that do not depend on the state.</summary>
 internal static class RequestRules
 {
-    public const int MaxRequestBytes = 3 << 19;
-
-    private const int MaxOperations = 128;
-
     // A forwarded request and its reply have to stay below the 100 levels of messages that protobuf parses.
     private const int MaxDepth = 32;
 
-    public static void Check(RequestOp request)
+    public static void Check(RequestOp request, int maxOperations)
     {
-        Check(request, MaxOperations, 0);
+        Check(request, maxOperations, 0);
         if (request.RequestTxn is { } txn)
         {
             _ = WritesOf(txn.Success);

@@ -2,28 +2,9 @@ namespace Lattice.Etcd.Mvcc;
 
 /// <param name="Compacted">Oldest revision that can be read; -1 before the first compaction.</param>
 /// <param name="Alarm">Member that raised NOSPACE; 0: none.</param>
-internal readonly record struct StoreState(long Revision, long Compacted, ulong Alarm);
+internal readonly record struct StoreState(long Revision, long Compacted, ulong Alarm, Users Users);
 
 internal readonly record struct Savepoint(StoreState State, int Mutations, int LeaseChanges, int MutationBytes);
-
-/// <summary>An immutable copy of a store.</summary>
-internal sealed record StoreImage(StoreState State, Lease[] Leases, KeyValue[] Versions, ulong Digest)
-{
-    /// <summary>Checks the hash of each version, and that the newest ones add up to the digest that the nodes have compared.</summary>
-    /// <exception cref="DamagedMemoryException">They do not.</exception>
-    public StoreImage Checked()
-    {
-        var newest = new Dictionary<ByteString, ulong>(KeyComparer.Instance);
-        foreach (KeyValue version in Versions)
-        {
-            newest[version.Key] = version.Checked().Version > 0 ? version.Hash : 0;
-        }
-
-        return newest.Values.Aggregate(0UL, static (sum, hash) => sum + hash) == Digest
-            ? this
-            : throw new DamagedMemoryException($"The etcd keys in memory do not have the digest of revision {State.Revision}.");
-    }
-}
 
 /// <summary>
 /// Keys and leases in memory. The same mutations give the same store on every node. They are tentative until <see cref="Commit"/>:
@@ -39,10 +20,10 @@ internal sealed class Store
 
     public VersionIndex Index { get; } = new();
 
-    public StoreState Committed { get; private set; } = new(1, -1, 0);
+    public StoreState Committed { get; private set; } = new(1, -1, 0, Users.None);
 
     /// <summary>The state after the tentative mutations.</summary>
-    public StoreState Latest { get; private set; } = new(1, -1, 0);
+    public StoreState Latest { get; private set; } = new(1, -1, 0, Users.None);
 
     /// <summary>The leases after the tentative mutations.</summary>
     public IReadOnlyDictionary<long, Lease> Leases => _leases;
@@ -84,6 +65,9 @@ internal sealed class Store
                 break;
             case Mutation.KindOneofCase.Alarm:
                 Latest = Latest with { Alarm = mutation.Alarm };
+                break;
+            case Mutation.KindOneofCase.Auth:
+                Latest = Latest with { Users = new Users(mutation.Auth) };
                 break;
             default:
                 throw new InvalidDataException("The log has a mutation of an unknown kind.");
@@ -136,7 +120,12 @@ internal sealed class Store
 
     public void Load(ImagePart part)
     {
-        Committed = Latest = new StoreState(part.Revision, part.Compacted, part.Alarm);
+        Committed = Latest = new StoreState(
+            part.Revision,
+            part.Compacted,
+            part.Alarm,
+            part.Auth is null ? Latest.Users : new Users(part.Auth)
+        );
         foreach (Lease lease in part.Leases)
         {
             _leases.Add(lease.ID, lease);

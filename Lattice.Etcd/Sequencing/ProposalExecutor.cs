@@ -36,16 +36,15 @@ internal sealed class ProposalExecutor
     private bool IsFull => _store.MutationBytes + SmallMutationBytes > _maxMutationBytes;
 
     /// <summary>Compacts the history and revokes leases when that is due. Called at the beginning of an entry.</summary>
-    public void Expire(List<PendingProposal> batch)
+    public void Expire(List<PendingProposal> batch, HistoryAge history)
     {
         // A renewal that has waited for a slow commit still counts: no client has seen the lease end.
-        foreach (PendingProposal pending in batch.Where(static pending => pending.Proposal.HasRenew))
+        foreach (PendingProposal pending in batch.Where(pending => pending.Proposal.HasRenew && MayUseLeases(pending.Proposal)))
         {
             Renew(pending.Proposal.Renew);
         }
 
-        long oldest = _store.Latest.Revision - _options.KeepRevisions;
-        if (_options.KeepRevisions > 0 && oldest - Math.Max(_store.Latest.Compacted, 0) > _options.KeepRevisions / 10)
+        if (history.FindCompaction(_store) is { } oldest)
         {
             Compact(oldest);
         }
@@ -61,10 +60,7 @@ internal sealed class ProposalExecutor
     /// </summary>
     public void SkipAbandonedRevisions()
     {
-        long revision = Math.Max(
-            (_options.Time.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond,
-            _store.Latest.Revision + (1 << 20)
-        );
+        long revision = Math.Max(_group.CalendarMs * TimeSpan.MicrosecondsPerMillisecond, _store.Latest.Revision + (1 << 20));
 
         // Only a changed key sets the revision in the format of the journal. Clients cannot use the empty key.
         _store.Apply(new Mutation { Revision = revision, Put = new PutRequest() });
@@ -83,17 +79,18 @@ internal sealed class ProposalExecutor
         {
             Reply reply = proposal.KindCase switch
             {
+                _ when proposal.AuthRevision != 0 && proposal.AuthRevision != _store.Latest.Users.State.Revision =>
+                    throw Errors.OldAuthRevision,
+                _ when !MayUseLeases(proposal) => throw Errors.PermissionDenied,
                 Proposal.KindOneofCase.Operation => Write(proposal.Operation, before),
                 Proposal.KindOneofCase.Compact => Compact(proposal.Compact),
-                Proposal.KindOneofCase.Grant => Grant(proposal.Grant),
+                Proposal.KindOneofCase.Grant => Grant(proposal.Grant, proposal.Caller?.Name ?? ""),
                 Proposal.KindOneofCase.Revoke => Revoke(proposal.Revoke),
                 Proposal.KindOneofCase.Renew => Renew(proposal.Renew),
                 Proposal.KindOneofCase.TimeToLive => TimeToLive(proposal.TimeToLive),
-                Proposal.KindOneofCase.Leases => new Reply
-                {
-                    Leases = new() { Leases = { _timers.Ids.Select(id => new Lease { ID = id }) } },
-                },
+                Proposal.KindOneofCase.Leases => List(new LeaseAccess(_store, proposal.Caller, writes: false)),
                 Proposal.KindOneofCase.Alarm => Alarm(proposal.Alarm),
+                Proposal.KindOneofCase.Auth => ReplaceUsers(proposal.Auth, before),
                 _ => throw Errors.Unsupported("Upgrade the leader"),
             };
             reply.Revision = _store.Latest.Revision;
@@ -106,6 +103,46 @@ internal sealed class ProposalExecutor
         }
     }
 
+    private bool MayUseLeases(Proposal proposal)
+    {
+        if (proposal.Caller is null)
+        {
+            return true;
+        }
+
+        var access = new LeaseAccess(_store, proposal.Caller, writes: proposal.KindCase != Proposal.KindOneofCase.TimeToLive);
+        return proposal.KindCase switch
+        {
+            Proposal.KindOneofCase.Operation => !proposal.Operation.Contains(op => op.RequestPut is { } put && !access.Permits(put.Lease)),
+            Proposal.KindOneofCase.Revoke => access.Permits(proposal.Revoke, touchesKeys: true),
+            Proposal.KindOneofCase.Renew => access.Permits(proposal.Renew),
+            Proposal.KindOneofCase.TimeToLive => access.Permits(proposal.TimeToLive.ID, proposal.TimeToLive.Keys),
+            _ => true,
+        };
+    }
+
+    private Reply List(LeaseAccess access) =>
+        new() { Leases = new() { Leases = { _timers.Ids.Where(id => access.Permits(id)).Select(id => new Lease { ID = id }) } } };
+
+    private Reply ReplaceUsers(AuthState state, Savepoint before)
+    {
+        _store.Apply(new Mutation { Auth = state });
+        return UndoIfTooLarge(before) ?? new Reply();
+    }
+
+    /// <summary>Returns null if the entry has room for the mutations since the savepoint.</summary>
+    private Reply? UndoIfTooLarge(Savepoint before)
+    {
+        if (_store.MutationBytes <= _maxMutationBytes)
+        {
+            return null;
+        }
+
+        bool fitsAlone = _store.MutationBytes - before.MutationBytes <= _maxMutationBytes;
+        _store.Rollback(before);
+        return fitsAlone ? new Reply { Retry = true } : Errors.RequestTooLarge.ToReply();
+    }
+
     private Reply Write(RequestOp request, Savepoint before)
     {
         bool puts = request.Contains(static op => op.RequestPut is not null);
@@ -115,11 +152,9 @@ internal sealed class ProposalExecutor
         }
 
         ResponseOp response = new Transaction(_store, _store.Latest, MaxReplyBytes).Execute(request);
-        if (_store.MutationBytes > _maxMutationBytes)
+        if (UndoIfTooLarge(before) is { } tooLarge)
         {
-            bool fitsAlone = _store.MutationBytes - before.MutationBytes <= _maxMutationBytes;
-            _store.Rollback(before);
-            return fitsAlone ? new Reply { Retry = true } : Errors.RequestTooLarge.ToReply();
+            return tooLarge;
         }
 
         if (puts && _store.Bytes > _options.QuotaBytes)
@@ -153,7 +188,7 @@ internal sealed class ProposalExecutor
         return new Reply();
     }
 
-    private Reply Grant(LeaseGrantRequest request)
+    private Reply Grant(LeaseGrantRequest request, string owner)
     {
         if (_store.Latest.Alarm != 0 || _store.Bytes > _options.QuotaBytes)
         {
@@ -165,7 +200,12 @@ internal sealed class ProposalExecutor
             throw request.TTL > MaxLeaseSeconds ? Errors.LeaseTooLong : Errors.LeaseExists;
         }
 
-        var lease = new Lease { ID = request.ID, TTL = Math.Max(request.TTL, MinLeaseSeconds) };
+        var lease = new Lease
+        {
+            ID = request.ID,
+            TTL = Math.Max(request.TTL, MinLeaseSeconds),
+            Owner = owner,
+        };
         while (lease.ID == 0 || _store.Leases.ContainsKey(lease.ID))
         {
             lease.ID = _group.Random.NextInt64();

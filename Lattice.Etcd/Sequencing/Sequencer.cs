@@ -1,3 +1,4 @@
+using Grpc.Core;
 using Lattice.Etcd.Keys;
 using Lattice.Etcd.Mvcc;
 using Lattice.Etcd.Storage;
@@ -16,6 +17,7 @@ internal sealed class Sequencer(IEtcdGroup group, Journal journal, KeySpace spac
 
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(250);
 
+    private readonly HistoryAge _history = new(options);
     private Epoch? _epoch;
     private ulong[] _incarnations = [];
 
@@ -38,6 +40,10 @@ internal sealed class Sequencer(IEtcdGroup group, Journal journal, KeySpace spac
             else
             {
                 Resign(batch, PendingProposal.Retry);
+                lock (space.Lock)
+                {
+                    _history.Note(space.Store);
+                }
             }
 
             if (batch.Count == 0 && !hasMore)
@@ -77,6 +83,16 @@ internal sealed class Sequencer(IEtcdGroup group, Journal journal, KeySpace spac
                 }
             }
 
+            foreach (PendingProposal pending in batch.Where(static pending => pending.Proposal.Import is not null))
+            {
+                pending.TrySetResult(await ImportAsync(_epoch!, pending.Proposal.Import));
+                if (_epoch is null)
+                {
+                    Resign(batch, PendingProposal.Retry);
+                    return false;
+                }
+            }
+
             return await CommitAsync(_epoch!, batch) && await CheckpointAsync(_epoch!);
         }
         catch (Exception e)
@@ -110,7 +126,7 @@ internal sealed class Sequencer(IEtcdGroup group, Journal journal, KeySpace spac
         }
 
         var executor = new ProposalExecutor(space.Store, group, journal.MaxMutationBytes, options, log);
-        _epoch = new Epoch(space.Store, executor, new Checkpointer(journal, options), leaderChange) { Head = after };
+        _epoch = new Epoch(space.Store, executor, leaderChange) { Head = after, Checkpointer = new Checkpointer(journal, options) };
         if (after.Incarnations.Count == 0 || after.Incarnations.Intersect(_incarnations).Any())
         {
             return status;
@@ -129,7 +145,7 @@ internal sealed class Sequencer(IEtcdGroup group, Journal journal, KeySpace spac
         List<Reply> replies;
         lock (space.Lock)
         {
-            epoch.Executor.Expire(batch);
+            epoch.Executor.Expire(batch, _history);
             replies = batch.ConvertAll(pending =>
                 pending.Task.IsCompleted ? PendingProposal.Retry : epoch.Executor.Execute(pending.Proposal)
             );
@@ -168,9 +184,7 @@ internal sealed class Sequencer(IEtcdGroup group, Journal journal, KeySpace spac
         Operation[] records = [.. RecordChain.Log.Append(after.Log, entry.ToByteArray(), journal.PieceBytes)];
         store.CheckTentative();
         after.LogCost += RecordChain.CostOf(records);
-        _incarnations = group.Incarnations.ToArray() is { Length: > 0 } current ? current : _incarnations;
-        after.Incarnations.Clear();
-        after.Incarnations.AddRange(_incarnations);
+        NoteIncarnations(after);
         WriteStatus status = await journal.WriteAsync(epoch.Head, after, records);
         if (status == WriteStatus.Executed)
         {
@@ -181,9 +195,60 @@ internal sealed class Sequencer(IEtcdGroup group, Journal journal, KeySpace spac
         return status;
     }
 
+    private void NoteIncarnations(Head head)
+    {
+        _incarnations = group.Incarnations.ToArray() is { Length: > 0 } current ? current : _incarnations;
+        head.Incarnations.Clear();
+        head.Incarnations.AddRange(_incarnations);
+    }
+
+    /// <summary>A piece may arrive twice. After the last one the epoch ends, and the next one loads the new key space.</summary>
+    private async Task<Reply> ImportAsync(Epoch epoch, ImportPiece piece)
+    {
+        if (epoch.Head.Import == piece.Id || (epoch.Import?.Id == piece.Id && piece.Number < epoch.Import.Next))
+        {
+            return new Reply();
+        }
+
+        if (piece.Number == 0)
+        {
+            // A checkpoint that was begun would write among the import's records.
+            (epoch.Import, epoch.Checkpointer) = (new(piece.Id, epoch.Head.Images.End, journal, options), new(journal, options));
+        }
+
+        if (epoch.Import is not { } import || import.Id != piece.Id || import.Next != piece.Number)
+        {
+            return Errors.ImportInterrupted.ToReply();
+        }
+
+        try
+        {
+            foreach ((Head after, Operation[] records) in import.Add(piece, epoch.Head, epoch.Store))
+            {
+                NoteIncarnations(after);
+                if (await journal.WriteAsync(epoch.Head, after, records) is not WriteStatus.Executed and var status)
+                {
+                    _epoch = null;
+                    return ReplyTo(status);
+                }
+
+                epoch.Head = after;
+            }
+        }
+        catch (RpcException e)
+        {
+            epoch.Import = null;
+            return e.ToReply();
+        }
+
+        _epoch = piece.EndsImage ? null : epoch;
+        return new Reply();
+    }
+
     private async Task<bool> CheckpointAsync(Epoch epoch)
     {
-        if (epoch.Checkpointer.Plan(epoch.Head, epoch.Store) is not { } step)
+        epoch.Import = epoch.Import is { IsAbandoned: false } ? epoch.Import : null;
+        if (epoch.Import is not null || epoch.Checkpointer.Plan(epoch.Head, epoch.Store) is not { } step)
         {
             return false;
         }
@@ -204,8 +269,12 @@ internal sealed class Sequencer(IEtcdGroup group, Journal journal, KeySpace spac
         batch.ForEach(pending => pending.TrySetResult(reply));
     }
 
-    private sealed record Epoch(Store Store, ProposalExecutor Executor, Checkpointer Checkpointer, Task LeaderChange)
+    private sealed record Epoch(Store Store, ProposalExecutor Executor, Task LeaderChange)
     {
         public required Head Head { get; set; }
+
+        public required Checkpointer Checkpointer { get; set; }
+
+        public ImageImport? Import { get; set; }
     }
 }

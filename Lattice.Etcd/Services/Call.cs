@@ -1,28 +1,39 @@
+using Grpc.Core;
+using Lattice.Etcd.Sequencing;
+
 namespace Lattice.Etcd.Services;
 
 /// <summary>A client's call, over gRPC or the JSON gateway.</summary>
+/// <param name="Gate">Null: the call is authorized already.</param>
 /// <param name="RequiresLeader">Whether the client prefers an error to waiting on a node without a leader.</param>
-internal sealed record Call(
-    IEtcdAdministration Administration,
-    string Method,
-    string? Token,
-    string Address,
-    bool RequiresLeader,
-    CancellationToken Cancellation
-)
+internal sealed record Call(Gatekeeper? Gate, string Method, Credentials Client, bool RequiresLeader, CancellationToken Cancellation)
 {
-    public void Demand(Role role)
+    /// <summary>A call that the node's gateway has authorized.</summary>
+    public static Call Authorized { get; } = new(null, "", default, false, CancellationToken.None);
+
+    /// <inheritdoc cref="Gatekeeper.AuthorizeAsync"/>
+    public ValueTask<Principal> DemandAsync(Role role, KeyCheck? keys = null) =>
+        Gate?.AuthorizeAsync(this, role, keys) ?? new(Principal.Anyone);
+
+    /// <summary>Authorizes and executes a proposal. The sequencer checks its leases, and that the users have not changed since.</summary>
+    public async Task<Reply> ProposeAsync(EtcdLayer layer, Proposal proposal, Role role, KeyCheck? keys = null)
     {
-        switch (role == Role.None ? Access.Granted : Administration.Authorize(Token, role, Method, Address))
+        while (true)
         {
-            case Access.Granted:
-                return;
-            case Access.TokenMissing:
-                throw Errors.UserEmpty;
-            case Access.TokenInvalid:
-                throw Errors.InvalidToken;
-            default:
-                throw Errors.PermissionDenied;
+            Principal caller = await DemandAsync(role, keys);
+            (proposal.AuthRevision, proposal.Caller) = (caller.AuthRevision, LeaseAccess.CallerOf(proposal, caller));
+            try
+            {
+                return await layer.ProposeAsync(proposal, Cancellation);
+            }
+            catch (RpcException e) when (e.Is(Errors.OldAuthRevision))
+            {
+                await layer.Barrier.PassAsync(Cancellation);
+            }
+            catch (RpcException e) when (e.Is(Errors.PermissionDenied))
+            {
+                throw Gate!.Reject(this, caller, "use a lease that is not its own, or has keys of others");
+            }
         }
     }
 }

@@ -1,5 +1,6 @@
 using System.Text;
 using Lattice.Etcd.Keys;
+using Lattice.Etcd.Mvcc;
 using static Lattice.Etcd.Protos.RangeRequest.Types;
 
 namespace Lattice.Etcd.Services;
@@ -22,7 +23,7 @@ internal sealed class ConcurrencyService(EtcdLayer layer, KvService kv)
         table.Unary<LeaderRequest, LeaderResponse>(new($"{Election}Leader", Role.Read, "election/leader"), LeaderAsync);
         table.Streaming<LeaderRequest, LeaderResponse>(new($"{Election}Observe", Role.Read, "election/observe"), ObserveAsync);
         table.Unary<ResignRequest, EmptyResponse>(new($"{Election}Resign", Role.Write, "election/resign"), (r, call) =>
-            ResignAsync(r.Leader, call.Cancellation)
+            ResignAsync(r.Leader, call)
         );
     }
 
@@ -55,15 +56,23 @@ internal sealed class ConcurrencyService(EtcdLayer layer, KvService kv)
             Success = { then },
         };
 
+    private static ValueTask<Principal> DemandAsync(ByteString name, Role role, Call call)
+    {
+        var contenders = new EtcdRange(Join(name, "/"), Join(name, "0"));
+        return call.DemandAsync(role, (readable, writable) =>
+            KeyChecks.Check("read", contenders, readable) ?? (role == Role.Write ? KeyChecks.Check("write", contenders, writable) : null)
+        );
+    }
+
     /// <summary>Waits for responses that have events or end a watch.</summary>
-    private static async Task<WatchResponse[]> NextAsync(WatchSession session, Call call)
+    private static async Task<WatchResponse[]> NextAsync(WatchSession session, ByteString name, Call call)
     {
         while (true)
         {
             Task changed = session.Changed.Next;
             if (session.Take(notifiesIdle: false).ToArray() is { Length: > 0 } responses)
             {
-                call.Demand(Role.Read);
+                await DemandAsync(name, Role.Read, call);
                 return responses;
             }
 
@@ -96,12 +105,13 @@ internal sealed class ConcurrencyService(EtcdLayer layer, KvService kv)
     }
 
     private async Task<EmptyResponse> UnlockAsync(UnlockRequest request, Call call) =>
-        new() { Header = (await kv.DeleteAsync(new DeleteRangeRequest { Key = request.Key }, call.Cancellation)).Header };
+        new() { Header = (await kv.DeleteAsync(new DeleteRangeRequest { Key = request.Key }, call)).Header };
 
     private async Task<CampaignResponse> CampaignAsync(CampaignRequest request, Call call)
     {
+        await DemandAsync(request.Name, Role.Write, call);
         var grant = new Proposal { Grant = new LeaseGrantRequest { TTL = DefaultLeaseSeconds } };
-        long lease = request.Lease != 0 ? request.Lease : (await layer.ProposeAsync(grant, call.Cancellation)).Lease.ID;
+        long lease = request.Lease != 0 ? request.Lease : (await call.ProposeAsync(layer, grant, Role.Write)).Lease.ID;
         ByteString key = Join(request.Name, $"/{lease:x}");
         TxnRequest enter = IfCreatedAt(
             key,
@@ -119,7 +129,8 @@ internal sealed class ConcurrencyService(EtcdLayer layer, KvService kv)
         enter.Failure.Add(new RequestOp { RequestRange = new RangeRequest { Key = key } });
 
         // Not cancelled, so that the key is known and can be removed.
-        TxnResponse entered = await kv.TxnAsync(enter, CancellationToken.None);
+        Call uncancelled = call with { Cancellation = CancellationToken.None };
+        TxnResponse entered = await kv.TxnAsync(enter, uncancelled);
         KeyValue? existing = entered.Succeeded ? null : entered.Responses[0].ResponseRange.Kvs[0];
         var own = new LeaderKey
         {
@@ -139,7 +150,7 @@ internal sealed class ConcurrencyService(EtcdLayer layer, KvService kv)
         }
         catch (OperationCanceledException) when (existing is null)
         {
-            await ResignAsync(own, CancellationToken.None);
+            await ResignAsync(own, uncancelled);
             throw;
         }
     }
@@ -149,7 +160,7 @@ internal sealed class ConcurrencyService(EtcdLayer layer, KvService kv)
         var older = new RangeRequest(Contenders(own.Name, SortOrder.Descend, 2)) { MaxCreateRevision = own.Rev };
         while (true)
         {
-            RangeResponse queue = await kv.RangeAsync(older, call.Cancellation);
+            RangeResponse queue = await kv.RangeAsync(older, call);
             if (!queue.Kvs.Any(contender => contender.Key == own.Key))
             {
                 throw Errors.SessionExpired;
@@ -163,7 +174,7 @@ internal sealed class ConcurrencyService(EtcdLayer layer, KvService kv)
             using var session = new WatchSession(layer.Space, layer.Header);
             Watch(session, queue.Kvs[0].Key, ByteString.Empty, queue.Header.Revision);
             Watch(session, queue.Kvs[1].Key, ByteString.Empty, queue.Header.Revision);
-            await NextAsync(session, call);
+            await NextAsync(session, own.Name, call);
         }
     }
 
@@ -179,19 +190,19 @@ internal sealed class ConcurrencyService(EtcdLayer layer, KvService kv)
                 Lease = leader.Lease,
             },
         };
-        TxnResponse response = await kv.TxnAsync(IfCreatedAt(leader.Key, leader.Rev, put), call.Cancellation);
+        TxnResponse response = await kv.TxnAsync(IfCreatedAt(leader.Key, leader.Rev, put), call);
         return response.Succeeded ? new EmptyResponse { Header = response.Header } : throw Errors.NotElected;
     }
 
-    private async Task<EmptyResponse> ResignAsync(LeaderKey? leader, CancellationToken cancellation)
+    private async Task<EmptyResponse> ResignAsync(LeaderKey? leader, Call call)
     {
         var delete = new RequestOp { RequestDeleteRange = new DeleteRangeRequest { Key = leader?.Key ?? throw Errors.LeaderKeyMissing } };
-        return new EmptyResponse { Header = (await kv.TxnAsync(IfCreatedAt(leader.Key, leader.Rev, delete), cancellation)).Header };
+        return new EmptyResponse { Header = (await kv.TxnAsync(IfCreatedAt(leader.Key, leader.Rev, delete), call)).Header };
     }
 
     private async Task<LeaderResponse> LeaderAsync(LeaderRequest request, Call call)
     {
-        RangeResponse oldest = await kv.RangeAsync(Contenders(request.Name, SortOrder.Ascend, 1), call.Cancellation);
+        RangeResponse oldest = await kv.RangeAsync(Contenders(request.Name, SortOrder.Ascend, 1), call);
         return new LeaderResponse { Header = oldest.Header, Kv = oldest.Kvs.FirstOrDefault() ?? throw Errors.NoneElected };
     }
 
@@ -201,12 +212,12 @@ internal sealed class ConcurrencyService(EtcdLayer layer, KvService kv)
         RangeRequest contenders = Contenders(request.Name, SortOrder.Ascend, 1);
         while (true)
         {
-            RangeResponse oldest = await kv.RangeAsync(contenders, call.Cancellation);
+            RangeResponse oldest = await kv.RangeAsync(contenders, call);
             using var session = new WatchSession(layer.Space, layer.Header);
             if (oldest.Kvs is not [var leader])
             {
                 Watch(session, contenders.Key, contenders.RangeEnd, oldest.Header.Revision);
-                await NextAsync(session, call);
+                await NextAsync(session, request.Name, call);
                 continue;
             }
 
@@ -214,7 +225,7 @@ internal sealed class ConcurrencyService(EtcdLayer layer, KvService kv)
             await send([new LeaderResponse { Header = oldest.Header, Kv = leader }]);
             for (bool leads = true; leads; )
             {
-                WatchResponse[] responses = await NextAsync(session, call);
+                WatchResponse[] responses = await NextAsync(session, request.Name, call);
                 Event[] events = [.. responses.SelectMany(response => response.Events)];
                 Event[] puts = [.. events.TakeWhile(e => e.Type == EventType.Put)];
                 await send(puts.Select(put => new LeaderResponse { Header = layer.Header(put.Kv.ModRevision), Kv = put.Kv }));

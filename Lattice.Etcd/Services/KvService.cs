@@ -8,64 +8,70 @@ internal sealed class KvService(EtcdLayer layer)
 
     public void AddTo(IMethodTable table)
     {
-        table.Unary<RangeRequest, RangeResponse>(new("etcdserverpb.KV/Range", Role.Read, "kv/range"), (r, call) =>
-            RangeAsync(r, call.Cancellation)
-        );
-        table.Unary<PutRequest, PutResponse>(new("etcdserverpb.KV/Put", Role.Write, "kv/put"), (r, call) => PutAsync(r, call.Cancellation));
-        table.Unary<DeleteRangeRequest, DeleteRangeResponse>(new("etcdserverpb.KV/DeleteRange", Role.Write, "kv/deleterange"), (r, call) =>
-            DeleteAsync(r, call.Cancellation)
-        );
-        table.Unary<TxnRequest, TxnResponse>(new("etcdserverpb.KV/Txn", Role.Read, "kv/txn"), (request, call) =>
-        {
-            call.Demand(new RequestOp { RequestTxn = request }.Writes() ? Role.Write : Role.None);
-            return TxnAsync(request, call.Cancellation);
-        });
-        table.Unary<CompactionRequest, EmptyResponse>(new("etcdserverpb.KV/Compact", Role.Write, "kv/compaction"), (r, call) =>
-            CompactAsync(r, call.Cancellation)
-        );
+        table.Unary<RangeRequest, RangeResponse>(new("etcdserverpb.KV/Range", Role.Read, "kv/range"), RangeAsync);
+        table.Unary<PutRequest, PutResponse>(new("etcdserverpb.KV/Put", Role.Write, "kv/put"), PutAsync);
+        table.Unary<DeleteRangeRequest, DeleteRangeResponse>(new("etcdserverpb.KV/DeleteRange", Role.Write, "kv/deleterange"), DeleteAsync);
+        table.Unary<TxnRequest, TxnResponse>(new("etcdserverpb.KV/Txn", Role.Read, "kv/txn"), TxnAsync);
+        table.Unary<CompactionRequest, EmptyResponse>(new("etcdserverpb.KV/Compact", Role.Write, "kv/compaction"), CompactAsync);
     }
 
-    public async Task<RangeResponse> RangeAsync(RangeRequest request, CancellationToken cancellation)
+    public async Task<RangeResponse> RangeAsync(RangeRequest request, Call call)
     {
-        Reply reply = await ExecuteAsync(new RequestOp { RequestRange = request }, cancellation);
+        Reply reply = await ExecuteAsync(new RequestOp { RequestRange = request }, call);
         reply.Operation.ResponseRange.Header = layer.Header(reply.Revision);
         return reply.Operation.ResponseRange;
     }
 
-    public async Task<PutResponse> PutAsync(PutRequest request, CancellationToken cancellation)
+    public async Task<PutResponse> PutAsync(PutRequest request, Call call)
     {
-        Reply reply = await ExecuteAsync(new RequestOp { RequestPut = request }, cancellation);
+        Reply reply = await ExecuteAsync(new RequestOp { RequestPut = request }, call);
         reply.Operation.ResponsePut.Header = layer.Header(reply.Revision);
         return reply.Operation.ResponsePut;
     }
 
-    public async Task<DeleteRangeResponse> DeleteAsync(DeleteRangeRequest request, CancellationToken cancellation)
+    public async Task<DeleteRangeResponse> DeleteAsync(DeleteRangeRequest request, Call call)
     {
-        Reply reply = await ExecuteAsync(new RequestOp { RequestDeleteRange = request }, cancellation);
+        Reply reply = await ExecuteAsync(new RequestOp { RequestDeleteRange = request }, call);
         reply.Operation.ResponseDeleteRange.Header = layer.Header(reply.Revision);
         return reply.Operation.ResponseDeleteRange;
     }
 
-    public async Task<TxnResponse> TxnAsync(TxnRequest request, CancellationToken cancellation)
+    public async Task<TxnResponse> TxnAsync(TxnRequest request, Call call)
     {
-        Reply reply = await ExecuteAsync(new RequestOp { RequestTxn = request }, cancellation);
+        Reply reply = await ExecuteAsync(new RequestOp { RequestTxn = request }, call);
         reply.Operation.ResponseTxn.Header = layer.Header(reply.Revision);
         return reply.Operation.ResponseTxn;
     }
 
-    public async Task<EmptyResponse> CompactAsync(CompactionRequest request, CancellationToken cancellation)
+    public async Task<EmptyResponse> CompactAsync(CompactionRequest request, Call call)
     {
-        Reply reply = await layer.ProposeAsync(new Proposal { Compact = request.Revision }, cancellation);
+        Reply reply = await call.ProposeAsync(layer, new Proposal { Compact = request.Revision }, Role.Write, (_, writable) =>
+            writable.IsAll ? null : "compact the history of all keys"
+        );
 
         // Serializable reads on this node see the compaction, too.
-        await layer.Barrier.PassAsync(cancellation);
+        await layer.Barrier.PassAsync(call.Cancellation);
         return new EmptyResponse { Header = layer.Header(reply.Revision) };
     }
 
-    private Task<Reply> ExecuteAsync(RequestOp request, CancellationToken cancellation)
+    private async Task<Reply> ExecuteAsync(RequestOp request, Call call)
     {
-        RequestRules.Check(request);
-        return request.Writes() ? layer.ProposeAsync(new Proposal { Operation = request }, cancellation) : ReadAsync(request, cancellation);
+        RequestRules.Check(request, layer.Options.MaxOperations);
+        KeyCheck keys = (readable, writable) => KeyChecks.Check(request, readable, writable);
+        if (request.Writes())
+        {
+            return await call.ProposeAsync(layer, new Proposal { Operation = request }, Role.Write, keys);
+        }
+
+        while (true)
+        {
+            ulong authorizedAt = (await call.DemandAsync(Role.Read, keys)).AuthRevision;
+            Reply reply = await ReadAsync(request, call.Cancellation);
+            if (authorizedAt == 0 || authorizedAt == layer.Space.Users?.State.Revision)
+            {
+                return reply;
+            }
+        }
     }
 
     private async Task<Reply> ReadAsync(RequestOp request, CancellationToken cancellation)

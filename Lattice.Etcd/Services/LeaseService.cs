@@ -22,7 +22,7 @@ internal sealed class LeaseService(EtcdLayer layer)
 
     private async Task<LeaseResponse> ExecuteAsync(Proposal proposal, Call call)
     {
-        Reply reply = await layer.ProposeAsync(proposal, call.Cancellation);
+        Reply reply = await call.ProposeAsync(layer, proposal, proposal.TimeToLive is null ? Role.Write : Role.Read);
         LeaseResponse response = reply.Lease ?? new LeaseResponse();
         response.Header = layer.Header(reply.Revision);
         return response;
@@ -30,7 +30,7 @@ internal sealed class LeaseService(EtcdLayer layer)
 
     private async Task<LeaseLeasesResponse> ListAsync(EmptyRequest request, Call call)
     {
-        Reply reply = await layer.ProposeAsync(new Proposal { Leases = request }, call.Cancellation);
+        Reply reply = await call.ProposeAsync(layer, new Proposal { Leases = request }, Role.Read);
         reply.Leases.Header = layer.Header(reply.Revision);
         return reply.Leases;
     }
@@ -43,7 +43,6 @@ internal sealed class LeaseService(EtcdLayer layer)
         {
             await reader.Arrived;
             List<LeaseRequest> batch = await reader.TakeAsync();
-            call.Demand(Role.Write);
             await send(await Task.WhenAll(batch.Select(request => ExecuteAsync(new Proposal { Renew = request.ID }, call))));
         }
     }

@@ -6,7 +6,7 @@ using Lattice.Etcd.Snapshots;
 namespace Lattice.Etcd.Services;
 
 /// <summary>The services Maintenance and Cluster.</summary>
-internal sealed class MaintenanceService(EtcdLayer layer)
+internal sealed class MaintenanceService(EtcdLayer layer, IEtcdAdministration administration)
 {
     /// <summary>The version of etcd whose behavior the endpoint has. Clients choose features and paths by it.</summary>
     public const string Version = "3.5.24";
@@ -16,11 +16,12 @@ internal sealed class MaintenanceService(EtcdLayer layer)
 
     // A node without a majority reports its status, too.
     private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan CaptureTimeout = TimeSpan.FromSeconds(3);
 
     public void AddTo(IMethodTable table)
     {
-        table.Unary<EmptyRequest, StatusResponse>(new($"{Name}Status", Role.Read, "maintenance/status"), (_, call) => StatusAsync(call));
+        // As in etcd 3.5, users do not protect the status. So a node reports it while it loads them.
+        Role ofStatus = administration.RequiresTokens ? Role.Read : Role.None;
+        table.Unary<EmptyRequest, StatusResponse>(new($"{Name}Status", ofStatus, "maintenance/status"), (_, call) => StatusAsync(call));
         table.Unary<AlarmRequest, AlarmResponse>(new($"{Name}Alarm", Role.Read, "maintenance/alarm"), AlarmAsync);
         table.Unary<EmptyRequest, EmptyResponse>(new($"{Name}Defragment", Role.Admin, "maintenance/defragment"), (_, _) =>
             Task.FromResult(new EmptyResponse())
@@ -38,8 +39,7 @@ internal sealed class MaintenanceService(EtcdLayer layer)
         // Clients discover the members before they authenticate.
         table.Unary<EmptyRequest, MemberListResponse>(
             new("etcdserverpb.Cluster/MemberList", Role.None, "cluster/member/list"),
-            async (_, call) =>
-                new MemberListResponse { Header = layer.Header(0), Members = { await call.Administration.GetMembersAsync() } }
+            async (_, _) => new MemberListResponse { Header = layer.Header(0), Members = { await administration.GetMembersAsync() } }
         );
         foreach (string change in (string[])["Add", "Remove", "Update", "Promote"])
         {
@@ -70,9 +70,8 @@ internal sealed class MaintenanceService(EtcdLayer layer)
 
     private async Task<AlarmResponse> AlarmAsync(AlarmRequest request, Call call)
     {
-        call.Demand(request.Action == AlarmAction.Get ? Role.None : Role.Admin);
-        Reply reply = await layer.ProposeAsync(new Proposal { Alarm = request }, call.Cancellation);
-        return reply.Alarms;
+        Role role = request.Action == AlarmAction.Get ? Role.Read : Role.Admin;
+        return (await call.ProposeAsync(layer, new Proposal { Alarm = request }, role)).Alarms;
     }
 
     private async Task<HashResponse> HashAsync(HashRequest request, Call call)
@@ -118,24 +117,22 @@ internal sealed class MaintenanceService(EtcdLayer layer)
     /// <summary>Without a majority, the image is as old as this node's copy. A snapshot is then the way to save the keys.</summary>
     private async Task<StoreImage> CaptureAsync(Call call)
     {
-        bool isCurrent = await layer.Barrier.TryPassAsync(layer.Group.Leader == 0 ? StatusTimeout : CaptureTimeout, call.Cancellation);
-        if (!isCurrent)
-        {
-            await layer.Space.CatchUpLocallyAsync(call.Cancellation);
-        }
-
-        return await layer.Space.CaptureAsync(call.Cancellation);
+        await layer.CatchUpAsync(call.Cancellation);
+        StoreImage image = await layer.Space.CaptureAsync(call.Cancellation);
+        await call.DemandAsync(Role.Admin);
+        return image;
     }
 
     private async Task<EmptyResponse> MoveLeaderAsync(MoveLeaderRequest request, Call call)
     {
-        if (!Array.Exists(await call.Administration.GetMembersAsync(), member => member.ID == request.TargetID))
+        if (!Array.Exists(await administration.GetMembersAsync(), member => member.ID == request.TargetID))
         {
             throw Errors.BadTransferee;
         }
 
-        return await call.Administration.MoveLeaderAsync((int)request.TargetID, call.Token, call.Cancellation) is { } failure
-            ? throw Errors.Of(Grpc.Core.StatusCode.FailedPrecondition, $"lattice: {failure}")
+        Principal caller = await call.DemandAsync(Role.Admin);
+        return await administration.MoveLeaderAsync((int)request.TargetID, caller.Description, call.Cancellation) is { } failure
+            ? throw Errors.Rejected(failure)
             : new EmptyResponse { Header = layer.Header() };
     }
 }

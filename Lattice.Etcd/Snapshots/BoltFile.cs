@@ -10,13 +10,13 @@ internal readonly record struct BoltRow(byte[] Key, int ValueBytes, Func<byte[]>
 internal sealed class BoltFile
 {
     private const int PageBytes = 4096;
-    private const int HeaderBytes = 16;
-    private const int ElementBytes = 16;
+    public const int HeaderBytes = 16;
+    public const int ElementBytes = 16;
     private const int NodeBytes = 8 * PageBytes;
     private const int Fanout = 100;
     private const long FreeListPage = 2;
-    private const uint Magic = 0xED0CDAED;
-    private const uint Version = 2;
+    public const uint Magic = 0xED0CDAED;
+    public const uint Version = 2;
     private const ulong FnvOffset = 14695981039346656037;
     private const ulong FnvPrime = 1099511628211;
 
@@ -38,7 +38,7 @@ internal sealed class BoltFile
         Add(roots);
     }
 
-    private enum PageKind : ushort
+    public enum PageKind : ushort
     {
         Branch = 1,
         Leaf = 2,
@@ -54,6 +54,8 @@ internal sealed class BoltFile
                 Page(node.Page, node.Children is null ? PageKind.Leaf : PageKind.Branch, node.Rows.Count, node.Pages, w => Write(w, node))
             )
         );
+
+    public static ulong ChecksumOf(byte[] meta) => meta.Aggregate(FnvOffset, static (hash, next) => (hash ^ next) * FnvPrime);
 
     private static int SizeOf(BoltRow row) => ElementBytes + row.Key.Length + row.ValueBytes;
 
@@ -117,8 +119,7 @@ internal sealed class BoltFile
             writer.Write(transaction);
             end = (int)writer.BaseStream.Position;
         });
-        ulong checksum = page[HeaderBytes..end].Aggregate(FnvOffset, static (hash, next) => (hash ^ next) * FnvPrime);
-        BinaryPrimitives.WriteUInt64LittleEndian(page.AsSpan(end), checksum);
+        BinaryPrimitives.WriteUInt64LittleEndian(page.AsSpan(end), ChecksumOf(page[HeaderBytes..end]));
         return page;
     }
 

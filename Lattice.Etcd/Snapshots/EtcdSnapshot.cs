@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Text;
 using Lattice.Etcd.Mvcc;
 
 namespace Lattice.Etcd.Snapshots;
@@ -9,13 +10,17 @@ internal static class EtcdSnapshot
     public static BoltFile Of(StoreImage image)
     {
         byte[] compacted = KeyOf(image.State.Compacted, 0);
+        AuthState auth = image.State.Users.State;
         return new BoltFile([
+            ("auth", [RowOf("authEnabled", [auth.Enabled ? (byte)1 : (byte)0]), RowOf("authRevision", BigEndian((long)auth.Revision))]),
+            ("authRoles", ByName(auth.Roles, role => role.Name)),
+            ("authUsers", ByName(auth.Users, user => user.Name)),
             ("cluster", []),
             ("key", Versions(image)),
             ("lease", image.Leases.OrderBy(lease => (ulong)lease.ID).Select(lease => RowOf(BigEndian(lease.ID), lease))),
             ("members", []),
             ("members_removed", []),
-            ("meta", image.State.Compacted > 0 ? [new BoltRow([.. "finishedCompactRev"u8], compacted.Length, () => compacted)] : []),
+            ("meta", image.State.Compacted > 0 ? [RowOf("finishedCompactRev", compacted)] : []),
         ]);
     }
 
@@ -39,6 +44,14 @@ internal static class EtcdSnapshot
             }
         }
     }
+
+    private static IEnumerable<BoltRow> ByName<T>(IEnumerable<T> items, Func<T, string> nameOf)
+        where T : IMessage =>
+        items
+            .OrderBy(item => ByteString.CopyFromUtf8(nameOf(item)), KeyComparer.Instance)
+            .Select(item => RowOf(nameOf(item), item.ToByteArray()));
+
+    private static BoltRow RowOf(string key, byte[] value) => new(Encoding.UTF8.GetBytes(key), value.Length, () => value);
 
     private static BoltRow RowOf(byte[] key, IMessage value) => new(key, value.CalculateSize(), value.ToByteArray);
 

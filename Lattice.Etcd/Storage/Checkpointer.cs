@@ -9,9 +9,7 @@ namespace Lattice.Etcd.Storage;
 /// </summary>
 internal sealed class Checkpointer(Journal journal, LayerOptions options)
 {
-    private const int RecordsPerStep = 8;
-    private const int PartBytes = 256 << 10;
-    private const int LeasesPerPart = 4096;
+    public const int RecordsPerStep = 8;
 
     private (Checkpoint Checkpoint, IEnumerator<Operation> Records)? _writing;
 
@@ -31,7 +29,9 @@ internal sealed class Checkpointer(Journal journal, LayerOptions options)
         if (_writing is null && (wasInterrupted || stored > (2 * store.Bytes) + options.CheckpointSlack))
         {
             var image = new Extent { First = head.Images.End, End = head.Images.End };
-            IEnumerable<Operation> records = PartsOf(store.Capture())
+            IEnumerable<Operation> records = store
+                .Capture()
+                .Parts()
                 .SelectMany(part => RecordChain.Images.Append(image, part.ToByteArray(), journal.PieceBytes));
             _writing = (
                 new Checkpoint
@@ -45,38 +45,6 @@ internal sealed class Checkpointer(Journal journal, LayerOptions options)
         }
 
         return _writing is { } writing ? Write(head, writing.Checkpoint, writing.Records) : null;
-    }
-
-    private static IEnumerable<ImagePart> PartsOf(StoreImage image)
-    {
-        var empty = new ImagePart
-        {
-            Revision = image.State.Revision,
-            Compacted = image.State.Compacted,
-            Alarm = image.State.Alarm,
-            Digest = image.Digest,
-        };
-        foreach (Lease[] leases in image.Leases.Chunk(LeasesPerPart))
-        {
-            yield return new ImagePart(empty) { Leases = { leases } };
-        }
-
-        (ImagePart part, int bytes) = (empty.Clone(), 0);
-        foreach (KeyValue version in image.Versions)
-        {
-            part.Versions.Add(version);
-            bytes += VersionIndex.SizeOf(version);
-            if (bytes >= PartBytes)
-            {
-                yield return part;
-                (part, bytes) = (empty.Clone(), 0);
-            }
-        }
-
-        yield return part;
-
-        // After the parts are encoded, and before the image replaces the records from which all nodes can load the right keys.
-        image.Checked();
     }
 
     private (Head, List<Operation>) Write(Head head, Checkpoint checkpoint, IEnumerator<Operation> records)

@@ -15,7 +15,7 @@ internal sealed class Journal(IEtcdGroup group, TimeSpan timeout, CancellationTo
 
     private const uint Format = 1;
     private const int MaxRecordBytes = 64 << 10;
-    private const int MaxRecordsPerEntry = 32;
+    private const int MaxRecordsPerEntry = 56;
 
     // The fields of an entry beside its mutations.
     private const int EntryOverhead = 64;

@@ -1,11 +1,13 @@
+using System.Net;
 using Grpc.Core;
+using Lattice.Etcd.Mvcc;
 using Lattice.Etcd.Services;
 using Microsoft.AspNetCore.Http;
 
 namespace Lattice.Etcd.Transport;
 
 /// <summary>Authorizes the calls of both transports, and turns all their failures into gRPC errors.</summary>
-internal sealed class CallRunner(EtcdLayer layer, IEtcdAdministration administration, CancellationToken stopping)
+internal sealed class CallRunner(EtcdLayer layer, Gatekeeper gate, CancellationToken stopping)
 {
     private const string Bearer = "Bearer ";
 
@@ -19,7 +21,10 @@ internal sealed class CallRunner(EtcdLayer layer, IEtcdAdministration administra
     {
         try
         {
-            return await handle(request, await BeginAsync(route, http, cancellation));
+            Call call = await BeginAsync(route, http, cancellation);
+            return route.Role != Role.None && gate.Administration.Admit(call.Client, IsLimited(request)) is { } exceeded
+                ? throw Errors.Of(StatusCode.ResourceExhausted, $"lattice: {exceeded}")
+                : await handle(request, call);
         }
         catch (Exception e) when (e is not RpcException)
         {
@@ -41,21 +46,32 @@ internal sealed class CallRunner(EtcdLayer layer, IEtcdAdministration administra
         }
     }
 
+    /// <summary>A quota never rejects what deletes keys or ends a lease.</summary>
+    private static bool IsLimited<TRequest>(TRequest request) =>
+        request is TxnRequest txn && new RequestOp { RequestTxn = txn } is var all
+            ? all.Contains(static op => op.RequestPut is not null) || !all.Writes()
+            : request is not (DeleteRangeRequest or UnlockRequest or ResignRequest or LeaseRequest);
+
     private async ValueTask<Call> BeginAsync(Route route, HttpContext http, CancellationToken cancellation)
     {
         IHeaderDictionary headers = http.Request.Headers;
-        (string? token, string address) = (null, "");
-        if (administration.RequiresTokens)
+        string? token = headers["token"].FirstOrDefault() ?? headers.Authorization.FirstOrDefault();
+        token = token?.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase) == true ? token[Bearer.Length..] : token;
+        var address = new IPEndPoint(http.Connection.RemoteIpAddress ?? IPAddress.None, http.Connection.RemotePort);
+        var client = new Credentials(token, gate.Administration.CertificateOf(http.Features), address.ToString());
+        bool requiresLeader = headers["hasleader"] == "true" || headers["grpc-metadata-hasleader"] == "true";
+        var call = new Call(gate, route.Name, client, requiresLeader, cancellation);
+        if (requiresLeader && !await layer.HasLeaderAsync(cancellation))
         {
-            token = headers["token"].FirstOrDefault() ?? headers.Authorization.FirstOrDefault();
-            token = token?.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase) == true ? token[Bearer.Length..] : token;
-            address = $"{http.Connection.RemoteIpAddress}:{http.Connection.RemotePort}";
+            throw Errors.NoLeader;
         }
 
-        bool requiresLeader = headers["hasleader"] == "true" || headers["grpc-metadata-hasleader"] == "true";
-        var call = new Call(administration, route.Name, token, address, requiresLeader, cancellation);
-        call.Demand(route.Role);
-        return requiresLeader && !await layer.HasLeaderAsync(cancellation) ? throw Errors.NoLeader : call;
+        if (route.Role != Role.None)
+        {
+            await call.DemandAsync(route.Role);
+        }
+
+        return call;
     }
 
     private RpcException Translate(Exception failure) =>

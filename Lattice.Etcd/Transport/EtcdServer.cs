@@ -14,7 +14,8 @@ namespace Lattice.Etcd.Transport;
 /// <summary>The listener. It is a web server of its own, so that it shares neither routes nor limits with the node's host.</summary>
 internal sealed class EtcdServer : IAsyncDisposable
 {
-    private const int MaxMessageBytes = 2 << 20;
+    // As in etcd, so that a request that is slightly too large gets the error that clients know.
+    private const int MessageOverhead = 512 << 10;
     private const int MaxStreamsPerConnection = 10_000;
 
     private static readonly TimeSpan StopTimeout = TimeSpan.FromMilliseconds(500);
@@ -25,34 +26,36 @@ internal sealed class EtcdServer : IAsyncDisposable
     /// <param name="guard">Adds limits and TLS to connections.</param>
     public EtcdServer(EtcdLayer layer, IEtcdAdministration administration, IPEndPoint address, Action<IConnectionBuilder> guard)
     {
-        var runner = new CallRunner(layer, administration, _stopping.Token);
-        var grpc = new GrpcMethods(runner, AddMethods);
+        int maxMessageBytes = layer.Options.MaxRequestBytes + MessageOverhead;
+        var gate = new Gatekeeper(layer, administration);
+        var runner = new CallRunner(layer, gate, _stopping.Token);
+        var grpc = new GrpcMethods(runner, table => AddMethods(table, layer, gate));
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new() { ContentRootPath = AppContext.BaseDirectory });
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => Configure(kestrel, address, guard));
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => Configure(kestrel, address, maxMessageBytes, guard));
         builder.Services.AddSingleton<IHostLifetime, DetachedLifetime>();
         builder.Services.AddSingleton(grpc).AddSingleton<IServiceMethodProvider<GrpcMethods>>(grpc);
-        builder.Services.AddRoutingCore().AddGrpc(options => options.MaxReceiveMessageSize = MaxMessageBytes);
+        builder.Services.AddRoutingCore().AddGrpc(options => options.MaxReceiveMessageSize = maxMessageBytes);
         _app = builder.Build();
         _app.MapGrpcService<GrpcMethods>();
-        AddMethods(new JsonGateway(_app, runner));
+        AddMethods(new JsonGateway(_app, runner), layer, gate);
         HealthRoutes.Map(_app, layer);
 
         // 'etcdctl check datascale' reads this metric.
         _app.MapGet("/metrics", http =>
             http.Response.WriteAsync($"process_resident_memory_bytes {Environment.WorkingSet}\n", http.RequestAborted)
         );
+    }
 
-        void AddMethods(IMethodTable table)
-        {
-            var kv = new KvService(layer);
-            kv.AddTo(table);
-            new WatchService(layer).AddTo(table);
-            new LeaseService(layer).AddTo(table);
-            new ConcurrencyService(layer, kv).AddTo(table);
-            new MaintenanceService(layer).AddTo(table);
-            new HealthService(layer).AddTo(table);
-            new AuthService(layer, administration).AddTo(table);
-        }
+    public static void AddMethods(IMethodTable table, EtcdLayer layer, Gatekeeper gate)
+    {
+        var kv = new KvService(layer);
+        kv.AddTo(table);
+        new WatchService(layer).AddTo(table);
+        new LeaseService(layer).AddTo(table);
+        new ConcurrencyService(layer, kv).AddTo(table);
+        new MaintenanceService(layer, gate.Administration).AddTo(table);
+        new HealthService(layer).AddTo(table);
+        new AuthService(layer, gate).AddTo(table);
     }
 
     public Task StartAsync(CancellationToken cancellation) => _app.StartAsync(cancellation);
@@ -66,14 +69,14 @@ internal sealed class EtcdServer : IAsyncDisposable
         _stopping.Dispose();
     }
 
-    private static void Configure(KestrelServerOptions kestrel, IPEndPoint address, Action<IConnectionBuilder> guard)
+    private static void Configure(KestrelServerOptions kestrel, IPEndPoint address, int maxMessageBytes, Action<IConnectionBuilder> guard)
     {
         kestrel.AddServerHeader = false;
         kestrel.RequestHeaderEncodingSelector = AuthorityEncoding.Select;
 
         // Kestrel does not know whether a connection is encrypted.
         kestrel.AllowAlternateSchemes = true;
-        kestrel.Limits.MaxRequestBodySize = 2 * MaxMessageBytes;
+        kestrel.Limits.MaxRequestBodySize = 2 * maxMessageBytes;
         kestrel.Limits.Http2.MaxStreamsPerConnection = MaxStreamsPerConnection;
 
         // One paused watch must not end the connection with its other streams. Pings find lost clients.

@@ -34,9 +34,9 @@ internal sealed class CallDispatcher
 
     /// <summary>Makes an authorized call.</summary>
     /// <param name="request">The call.</param>
-    /// <param name="bearer">Name of the caller's token for the audit trail; null if the call needs no administrator.</param>
+    /// <param name="bearer">The caller's token; null if authentication is off.</param>
     /// <param name="trace">Trace context of the caller; the default value if it has none.</param>
-    public async Task<ShardReply> InvokeAsync(CallRequest request, string? bearer, ActivityContext trace)
+    public async Task<ShardReply> InvokeAsync(CallRequest request, TokenRecord? bearer, ActivityContext trace)
     {
         if (!_handlers.TryGetValue(request.Name, out var known))
         {
@@ -50,7 +50,8 @@ internal sealed class CallDispatcher
         try
         {
             // Not on the thread that reads the connection: a handler may count files.
-            byte[] result = await Task.Run(() => known.Handle(request.Arguments, new Caller(bearer))).ConfigureAwait(false);
+            var caller = new Caller(bearer?.Name, bearer?.Role == LatticeRole.None);
+            byte[] result = await Task.Run(() => known.Handle(request.Arguments, caller)).ConfigureAwait(false);
             return new ShardReply { Status = ShardStatus.Ok, Payload = result };
         }
         catch (JsonException e)

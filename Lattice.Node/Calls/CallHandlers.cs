@@ -3,6 +3,7 @@ using Lattice.Node.Operations;
 using Lattice.Node.Status;
 using Lattice.Node.Telemetry;
 using Lattice.Node.Tokens;
+using Lattice.Node.Usage;
 using Lattice.Node.Verifiers;
 using Lattice.Protocol.Calls;
 
@@ -17,7 +18,10 @@ internal sealed class CallHandlers(
     IOperations operations,
     MajorityRecovery recovery,
     TokenService tokens,
-    IEtcdCalls etcd
+    ClusterUsage usage,
+    IEtcdCalls etcd,
+    AuditTrail audit,
+    TimeProvider time
 )
 {
     public CallDispatcher CreateDispatcher()
@@ -40,11 +44,32 @@ internal sealed class CallHandlers(
         calls.Map(AdminCalls.Operations, (_, _) => operations.ListAsync());
         calls.Map(AdminCalls.Tokens, (_, _) => tokens.ListAsync());
         calls.Map(AdminCalls.CreateToken, (a, caller) => tokens.CreateAsync(a.Token, caller.Describe(a.Who)));
+        calls.Map(AdminCalls.CreateExtendedToken, (a, caller) => tokens.CreateAsync(a.Token, caller.Describe(a.Who)));
+        calls.Map(AdminCalls.UpdateToken, (a, caller) => tokens.UpdateAsync(a.Change, caller.Describe(a.Who)));
+        calls.Map(AdminCalls.Usage, (_, caller) => GetUsageAsync(caller));
         calls.Map(AdminCalls.RevokeToken, (a, caller) => tokens.RevokeAsync(a.Name, caller.Describe(a.Who)));
         calls.Map(AdminCalls.ReadEtcd, (a, _) => etcd.ReadAsync(a));
         calls.Map(AdminCalls.WriteEtcd, (a, _) => etcd.WriteAsync(a));
         calls.Map(AdminCalls.CompactEtcd, (a, _) => etcd.CompactAsync(a.Revision));
+        calls.Map(AdminCalls.ImportEtcd, ImportEtcdAsync);
         return calls;
+    }
+
+    private async Task<EtcdResult> ImportEtcdAsync(EtcdImport import, Caller caller)
+    {
+        EtcdResult result = await etcd.ImportAsync(import);
+        if (result.HasChanged && import.Who is { } who)
+        {
+            _ = audit.NoteAsync(new AuditEvent(time.GetUtcNow(), caller.Describe(who), "etcd import", "done", "", Guid.Empty));
+        }
+
+        return result;
+    }
+
+    private async Task<TokenUsageReport> GetUsageAsync(Caller caller)
+    {
+        TokenUsageReport all = await usage.GetAsync();
+        return caller.HasOnlyGrants ? all with { Applications = [.. all.Applications.Where(own => own.Name == caller.Token)] } : all;
     }
 
     private async Task<OperationPlan> PlanAsync(OperationRequest request) =>

@@ -11,6 +11,7 @@ using Lattice.Node.Backup;
 using Lattice.Node.Hosting;
 using Lattice.Node.Operations;
 using Lattice.Node.Peers;
+using Lattice.Node.Usage;
 using Lattice.Protocol.Peers;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -24,6 +25,7 @@ internal sealed partial class OperatorCalls(
     NodeTaskRunner tasks,
     BackupService backups,
     INodeCredentials credentials,
+    LocalUsage usage,
     NodeInfo node,
     PeerDirectory peers,
     IHostApplicationLifetime lifetime
@@ -133,6 +135,8 @@ internal sealed partial class OperatorCalls(
 
     public ValueTask<IReadOnlyList<TokenRecord>?> Tokens() =>
         ValueTask.FromResult<IReadOnlyList<TokenRecord>?>(credentials.Tokens?.ToArray());
+
+    public ValueTask<TokenUsageReport> Usage(uint[] groups) => ValueTask.FromResult(usage.Measure(groups));
 
     public ValueTask TransferLeadership(uint group, int to)
     {

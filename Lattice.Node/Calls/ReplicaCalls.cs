@@ -1,4 +1,3 @@
-using Lattice.Core.Divergences;
 using Lattice.Core.Hosting;
 using Lattice.Core.Maintenance;
 using Lattice.Core.Reports;

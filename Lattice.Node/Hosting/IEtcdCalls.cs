@@ -10,4 +10,7 @@ internal interface IEtcdCalls
     Task<EtcdResult> WriteAsync(EtcdWrite write);
 
     Task<EtcdResult> CompactAsync(long revision);
+
+    /// <summary>Without <see cref="EtcdResult.HasChanged"/> and a rejection, the import was interrupted and has to begin again.</summary>
+    Task<EtcdResult> ImportAsync(EtcdImport import);
 }

@@ -1,6 +1,7 @@
 using Lattice.Core.Catalog;
 using Lattice.Core.Hosting;
 using Lattice.Core.Upgrade;
+using Lattice.Grains.Requests;
 using Lattice.Node.Hosting;
 using Lattice.Protocol.Streams;
 
@@ -35,7 +36,8 @@ internal sealed class TopologySource(NodeInfo info, ReplicaHost host, GatewayDir
 
     /// <summary>Returns the encoded greeting.</summary>
     /// <inheritdoc cref="Get"/>
-    internal byte[] Greeting(bool isCurrent) => new NodeGreeting(info.Node, Get(isCurrent), Features).Encode();
+    internal byte[] Greeting(bool isCurrent, OwnerTag owner = default) =>
+        new NodeGreeting(info.Node, Get(isCurrent) with { Owner = owner.Value }, Features).Encode();
 
     /// <summary>Waits until the shard map of <see cref="Get"/> has another <see cref="ShardMapHash"/>, at most one second.</summary>
     internal async Task WaitForOtherMapAsync(ulong hash, bool isCurrent, TimeSpan timeout)

@@ -13,7 +13,7 @@ internal sealed class NodeDescription(NodeInfo node, ReplicaHost host, TimeProvi
 {
     /// <summary>
     /// Hash of the ids that the compiler derives from the content of the node's assemblies and of the runtime. The binary's file does not
-    /// serve: it takes seconds to read on a busy machine, an upgrade may have replaced it, and for an embedded node it is only the launcher.
+    /// serve: it takes seconds to read on a busy machine, an upgrade may have replaced it, and an application has only a launcher.
     /// </summary>
     public static string Build { get; } =
         Convert.ToHexStringLower(

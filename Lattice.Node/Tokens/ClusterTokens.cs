@@ -11,7 +11,12 @@ internal sealed record ClusterTokens
     /// <summary>Maximum number of entries. Even with the largest tokens, the record stays below the 1 MiB limit of a value.</summary>
     public const int MaxEntries = 3000;
 
-    private const int Format = 1;
+    /// <summary>Size up to which a record with grants may grow. The rest is left for revocations.</summary>
+    public const int MaxBytesWithGrants = 700 << 10;
+
+    // Version 0.3.0 reads only the first format, and would ignore grants and quotas.
+    private const int FirstFormat = 1;
+    private const int ExtendedFormat = 2;
 
     private static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web)
     {
@@ -22,7 +27,7 @@ internal sealed record ClusterTokens
     public static ClusterTokens None { get; } = new();
 
     /// <summary>Format version of the record.</summary>
-    public int Version { get; init; } = Format;
+    public int Version { get; init; } = FirstFormat;
 
     /// <summary>Tokens created in the cluster.</summary>
     public IReadOnlyList<TokenRecord> Created { get; init; } = [];
@@ -46,7 +51,7 @@ internal sealed record ClusterTokens
 
         try
         {
-            if (JsonSerializer.Deserialize<ClusterTokens>(value.Span, Options) is { Version: Format } read)
+            if (JsonSerializer.Deserialize<ClusterTokens>(value.Span, Options) is { Version: FirstFormat or ExtendedFormat } read)
             {
                 return read;
             }
@@ -59,7 +64,13 @@ internal sealed record ClusterTokens
         throw Unreadable(inner: null);
     }
 
-    public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, Options);
+    public byte[] Encode() =>
+        JsonSerializer.SerializeToUtf8Bytes(this with { Version = All.Any(t => t.IsExtended) ? ExtendedFormat : FirstFormat }, Options);
+
+    /// <summary>Replaces the token with the same hash.</summary>
+    /// <returns>The new tokens; null if the record is full.</returns>
+    public ClusterTokens? WithChanged(TokenRecord token) =>
+        (this with { Created = [.. Created.Select(t => t.Hash == token.Hash ? token : t)] }).UnlessTooLarge(this);
 
     /// <summary>
     /// Adds a token. Revoked and expired tokens of the same name are removed. If the record is full, so are the oldest ones of
@@ -81,11 +92,7 @@ internal sealed record ClusterTokens
             created.RemoveAt(ended);
         }
 
-        return this with
-        {
-            Created = [.. created, token],
-            RevokedOfFiles = revoked,
-        };
+        return (this with { Created = [.. created, token], RevokedOfFiles = revoked }).UnlessTooLarge(this);
     }
 
     /// <summary>Revokes tokens that were created in the cluster or are listed in a file.</summary>
@@ -103,11 +110,11 @@ internal sealed record ClusterTokens
             return this;
         }
 
-        List<TokenRecord> created = [.. Created.Select(t => left.Remove(t.Hash) ? t with { RevokedAt = now } : t)];
+        List<TokenRecord> created = [.. Created.Select(t => left.Remove(t.Hash) ? Revoked(t, now) : t)];
         List<TokenRecord> revoked =
         [
             .. RevokedOfFiles.Where(t => !(t.ExpiresAt <= now)),
-            .. left.Values.Select(t => t with { RevokedAt = t.RevokedAt ?? now }),
+            .. left.Values.Select(t => Revoked(t, t.RevokedAt ?? now)),
         ];
         int surplus = created.Count + revoked.Count - MaxEntries;
         if (surplus > 0)
@@ -119,6 +126,13 @@ internal sealed record ClusterTokens
 
         return created.Count + revoked.Count > MaxEntries ? null : this with { Created = created, RevokedOfFiles = revoked };
     }
+
+    /// <summary>Without grants and quotas, a revocation fits into the record, and can be written at every feature level.</summary>
+    private static TokenRecord Revoked(TokenRecord token, DateTimeOffset at) =>
+        new(token.Name, token.Role, token.Hash, token.CreatedAt, token.ExpiresAt, at);
+
+    private ClusterTokens? UnlessTooLarge(ClusterTokens former) =>
+        All.Any(t => t.IsExtended) && Encode().Length > Math.Max(MaxBytesWithGrants, former.Encode().Length) ? null : this;
 
     private static CatalogFormatException Unreadable(JsonException? inner) =>
         new(

@@ -1,6 +1,8 @@
 using Lattice.Core.Catalog;
 using Lattice.Core.Hosting;
+using Lattice.Core.Upgrade;
 using Lattice.Grains.Access;
+using Lattice.Grains.Requests;
 using Lattice.Node.Hosting;
 using Lattice.Node.Operations;
 using Lattice.Node.Peers;
@@ -30,49 +32,63 @@ internal sealed class TokenService(
 
     public async Task<TokenReply> CreateAsync(TokenRecord token, string who)
     {
-        if (GetUnsupportedReply() is { } obstacle)
+        if (GetUnsupportedReply(token.IsExtended) is { } obstacle)
         {
             return obstacle;
         }
 
-        if (
-            !TokenRecord.IsName(token.Name)
-            || !TokenRecord.IsHash(token.Hash)
-            || !Enum.IsDefined(token.Role)
-            || token.Role == LatticeRole.None
-        )
-        {
-            return Refused(
-                $"'{token.Name}' is not a valid token: its name has 1 to 64 letters, digits, '-', '_' and '.', "
-                    + "its role is read, write or admin, and its hash has 64 hexadecimal digits. Nothing was changed."
-            );
-        }
-
         token = token with { RevokedAt = null };
         DateTimeOffset now = time.GetUtcNow();
-        string taken =
-            $"There is a token '{token.Name}' already. Choose another name, "
-            + $"or revoke it first with 'lattice token revoke {token.Name}'. Nothing was changed.";
-        if ((await collector.AskAsync()).Any(t => IsOther(t.Token)))
+        if (TokenRules.Check(token, await ListAllAsync(), now) is { } problem)
         {
-            return Refused(taken);
+            return Refused(problem);
         }
 
         string? refusal = null;
-        TokenReply reply = await ChangeAsync($"token create {token.Name} --role {token.Role.ToString().ToLowerInvariant()}", who, known =>
+        TokenReply reply = await ChangeAsync($"token create {token.Name} {token.DescribeOptions()}", who, known =>
         {
-            refusal = null;
-            if (known.Created.Any(t => t.Hash == token.Hash))
+            refusal = TokenRules.Check(token, known.Created, now);
+            return refusal is not null || known.Created.Any(t => t.Hash == token.Hash) ? known : known.With(token, now);
+        });
+        return refusal is null ? reply : Refused(refusal);
+    }
+
+    public async Task<TokenReply> UpdateAsync(TokenChange change, string who)
+    {
+        if (GetUnsupportedReply(isExtended: true) is { } obstacle)
+        {
+            return obstacle;
+        }
+
+        DateTimeOffset now = time.GetUtcNow();
+        TokenRecord[] all = await ListAllAsync();
+        if (all.FirstOrDefault(t => t.Name == change.Name && t.RefusalAt(now) is null) is not { } listed)
+        {
+            return NotFound($"valid token '{change.Name}'");
+        }
+
+        (TokenRecord changed, string? refusal) = TokenRules.Apply(change, listed, all, now);
+        if (refusal is not null)
+        {
+            return Refused(refusal);
+        }
+
+        TokenReply reply = await ChangeAsync($"token update {change.Name}: {changed.DescribeOptions()}", who, known =>
+        {
+            if (known.Created.FirstOrDefault(t => t.Hash == listed.Hash && t.RevokedAt is null) is not { } stored)
             {
+                refusal =
+                    $"The cluster does not store the token '{change.Name}': it is in a tokens file. Change it with --tokens-file FILE, "
+                    + "and copy the file to all hosts. Nothing was changed.";
                 return known;
             }
 
-            refusal = known.Created.Any(IsOther) ? taken : null;
-            return refusal is null ? known.With(token, now) : known;
+            // An earlier attempt may have removed a grant already.
+            changed = change.ApplyTo(stored);
+            refusal = TokenRules.Check(changed, known.Created, now);
+            return refusal is not null || changed.DescribeOptions() == stored.DescribeOptions() ? known : known.WithChanged(changed);
         });
         return refusal is null ? reply : Refused(refusal);
-
-        bool IsOther(TokenRecord present) => present.Name == token.Name && present.Hash != token.Hash && present.RefusalAt(now) is null;
     }
 
     public async Task<TokenReply> RevokeAsync(string name, string who)
@@ -82,25 +98,29 @@ internal sealed class TokenService(
             return obstacle;
         }
 
-        TokenRecord[] named = [.. (await collector.AskAsync()).Select(t => t.Token).Where(t => t.Name == name)];
-        return named.Length == 0
-                ? new TokenReply
-                {
-                    Outcome = TokenOutcome.NotFound,
-                    Message = $"No node knows a token '{name}'; 'lattice token list' shows all tokens. Nothing was changed.",
-                }
+        TokenRecord[] named = [.. (await ListAllAsync()).Where(t => t.Name == name)];
+        return named.Length == 0 ? NotFound($"token '{name}'")
             : named.All(t => t.RevokedAt is not null) ? new TokenReply { Outcome = TokenOutcome.WasRevoked }
             : await ChangeAsync($"token revoke {name}", who, known => known.WithRevoked(named, time.GetUtcNow()));
     }
 
-    /// <summary>Returns why the cluster does not replicate tokens; null if it does.</summary>
-    private TokenReply? GetUnsupportedReply() =>
+    private async Task<TokenRecord[]> ListAllAsync() => [.. (await collector.AskAsync()).Select(listed => listed.Token)];
+
+    /// <summary>Returns why the cluster does not replicate such tokens; null if it does.</summary>
+    private TokenReply? GetUnsupportedReply(bool isExtended = false) =>
         credentials.Tokens is null
             ? new TokenReply
             {
                 Outcome = TokenOutcome.NotSupported,
                 Message = "authentication is off on the node that responded ([security] tokens_file is not set)",
             }
+        : isExtended && host.Status().ClusterLevel.Level is var level && level < FeatureLevels.Permissions
+            ? Refused(
+                level == 0
+                    ? "The cluster is starting. Repeat the command in a moment. Nothing was changed."
+                    : $"Grants, quotas, certificates and changes of tokens need feature level {FeatureLevels.Permissions}, and the cluster "
+                        + $"has {level}. Upgrade all nodes, then run 'lattice admin finalize-upgrade'. Nothing was changed."
+            )
         : host.Status().ClusterLevel.Level is > 0 and < FirstLevel
             ? new TokenReply
             {
@@ -140,8 +160,9 @@ internal sealed class TokenService(
         if (isFull)
         {
             return Refused(
-                $"The cluster has reached the limit of {ClusterTokens.MaxEntries} valid and revoked tokens. "
-                    + "Revoke unused tokens, and create tokens with --expires. Nothing was changed."
+                $"The cluster has reached the limit of {ClusterTokens.MaxEntries} valid and revoked tokens, or of "
+                    + $"{ClusterTokens.MaxBytesWithGrants >> 10} KiB with their grants. Revoke unused tokens, and create tokens with "
+                    + "--expires. Nothing was changed."
             );
         }
 
@@ -175,6 +196,13 @@ internal sealed class TokenService(
             CancellationToken.None
         );
     }
+
+    private static TokenReply NotFound(string what) =>
+        new()
+        {
+            Outcome = TokenOutcome.NotFound,
+            Message = $"No node knows a {what}; 'lattice token list' shows all tokens. Nothing was changed.",
+        };
 
     private static TokenReply Refused(string message) => new() { Outcome = TokenOutcome.Refused, Message = message };
 }

@@ -17,6 +17,15 @@ public enum AccessRefusal
 
     /// <summary>The role of the token does not permit the call.</summary>
     RoleTooLow = 4,
+
+    /// <summary>No grant of the token covers a key or a range, or a lease or transaction belongs to another token.</summary>
+    OutsideGrant = 5,
+
+    /// <summary>The records of the token have reached its quota of bytes.</summary>
+    BytesQuota = 6,
+
+    /// <summary>The token has reached its quota of requests in a second.</summary>
+    RequestQuota = 7,
 }
 
 /// <summary>A node rejected a call, which had no effect. The message gives the reason and the remedy.</summary>
@@ -26,4 +35,8 @@ public sealed class AccessRefusedException(AccessRefusal refusal, string message
     /// <summary>The reason.</summary>
     [Id(0)]
     public AccessRefusal Refusal { get; } = refusal;
+
+    /// <summary>Numbers of the requests in a batch that are rejected; null: all. The others can be sent again.</summary>
+    [field: NonSerialized]
+    internal int[]? Requests { get; init; }
 }

@@ -23,6 +23,10 @@ public sealed record ClusterTopology
     /// <summary>Whether the nodes check the slots of scans. Only known from a greeting.</summary>
     [field: NonSerialized]
     internal bool HasSlotChecks { get; init; }
+
+    /// <summary>Owner tag of the client's token; 0 without one. Only known from a greeting.</summary>
+    [field: NonSerialized]
+    internal uint Owner { get; init; }
 }
 
 /// <summary>Client address of a node.</summary>

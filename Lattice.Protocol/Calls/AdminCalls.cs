@@ -6,7 +6,7 @@ namespace Lattice.Protocol.Calls;
 
 /// <summary>A call that clients make over their connection to any node (<c>docs/internals/wire-format.md</c>).</summary>
 /// <param name="Name">Name on the wire. Like the names of the arguments, it never changes.</param>
-/// <param name="Role">Role that the caller needs.</param>
+/// <param name="Role">Role that the caller needs; <see cref="LatticeRole.None"/>: a grant is enough.</param>
 internal sealed record AdminCall<TArguments, TResult>(string Name, LatticeRole Role = LatticeRole.Admin);
 
 /// <summary>The calls for status and administration. Nodes of an earlier version reject those that they do not know.</summary>
@@ -29,10 +29,16 @@ internal static class AdminCalls
     public static readonly AdminCall<NoArguments, OperationHistory> Operations = new("IAdminGrain.List");
     public static readonly AdminCall<NoArguments, TokenReply> Tokens = new("ITokenGrain.List");
     public static readonly AdminCall<CreateTokenArguments, TokenReply> CreateToken = new("ITokenGrain.Create");
+
+    // Nodes of earlier versions would ignore the additional properties of the token, but they reject this name.
+    public static readonly AdminCall<CreateTokenArguments, TokenReply> CreateExtendedToken = new("ITokenGrain.CreateExtended");
+    public static readonly AdminCall<UpdateTokenArguments, TokenReply> UpdateToken = new("ITokenGrain.Update");
+    public static readonly AdminCall<NoArguments, TokenUsageReport> Usage = new("ITokenGrain.Usage", LatticeRole.None);
     public static readonly AdminCall<RevokeTokenArguments, TokenReply> RevokeToken = new("ITokenGrain.Revoke");
     public static readonly AdminCall<EtcdRead, EtcdResult> ReadEtcd = new("IEtcdGrain.Read", LatticeRole.Read);
     public static readonly AdminCall<EtcdWrite, EtcdResult> WriteEtcd = new("IEtcdGrain.Write", LatticeRole.Write);
     public static readonly AdminCall<EtcdCompaction, EtcdResult> CompactEtcd = new("IEtcdGrain.Compact", LatticeRole.Write);
+    public static readonly AdminCall<EtcdImport, EtcdResult> ImportEtcd = new("IEtcdGrain.Import");
 }
 
 internal sealed record NoArguments
@@ -64,6 +70,8 @@ internal sealed record CancelArguments(Guid Id, string Who);
 
 internal sealed record CreateTokenArguments(TokenRecord Token, string Who);
 
+internal sealed record UpdateTokenArguments(TokenChange Change, string Who);
+
 internal sealed record RevokeTokenArguments(string Name, string Who);
 
 /// <summary>JSON of the arguments and results of calls, without reflection.</summary>
@@ -85,6 +93,7 @@ internal sealed record RevokeTokenArguments(string Name, string Who);
 [JsonSerializable(typeof(OperationArguments))]
 [JsonSerializable(typeof(CancelArguments))]
 [JsonSerializable(typeof(CreateTokenArguments))]
+[JsonSerializable(typeof(UpdateTokenArguments))]
 [JsonSerializable(typeof(RevokeTokenArguments))]
 [JsonSerializable(typeof(OperationRequest))]
 [JsonSerializable(typeof(bool))]
@@ -99,8 +108,10 @@ internal sealed record RevokeTokenArguments(string Name, string Who);
 [JsonSerializable(typeof(OperationReport))]
 [JsonSerializable(typeof(OperationHistory))]
 [JsonSerializable(typeof(TokenReply))]
+[JsonSerializable(typeof(TokenUsageReport))]
 [JsonSerializable(typeof(EtcdRead))]
 [JsonSerializable(typeof(EtcdWrite))]
 [JsonSerializable(typeof(EtcdCompaction))]
+[JsonSerializable(typeof(EtcdImport))]
 [JsonSerializable(typeof(EtcdResult))]
 internal sealed partial class CallJson : JsonSerializerContext;

@@ -12,6 +12,10 @@ internal sealed record EtcdRead(byte[] Key, byte[] End, long Revision);
 /// <param name="Expected">Required revision of the key's last change; 0: the key must not exist; null: any.</param>
 internal sealed record EtcdWrite(byte[] Key, byte[]? Value, long? Expected);
 
+/// <param name="Piece">An <c>ImportPiece</c> of the etcd layer.</param>
+/// <param name="Who">The caller for the audit trail; null unless it is the last piece.</param>
+internal sealed record EtcdImport(byte[] Piece, string? Who);
+
 internal sealed record EtcdRow(byte[] Key, byte[] Value, long CreateRevision, long ModRevision, long Version, long Lease);
 
 internal sealed record EtcdResult(long Revision, EtcdRow[] Rows)

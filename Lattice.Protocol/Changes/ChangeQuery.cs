@@ -39,6 +39,15 @@ internal sealed record ChangeQuery(ReadOnlyMemory<byte> Topic, ulong From)
     public static bool Waits(ReadOnlySpan<byte> batch) =>
         Is(batch) && BinaryPrimitives.TryReadUInt16LittleEndian(batch[Header.Length..], out ushort waitMs) && waitMs > 0;
 
+    /// <summary>Whether a query batch asks for the changes of a watch that has begun.</summary>
+    public static bool Continues(ReadOnlySpan<byte> batch)
+    {
+        var reader = new WireReader(batch);
+        reader.Raw(Header.Length + sizeof(ushort));
+        reader.Bytes16();
+        return Is(batch) && reader.U64() > 0;
+    }
+
     /// <summary>Decodes a query; returns null if it is malformed.</summary>
     public static ChangeQuery? TryDecode(ReadOnlyMemory<byte> batch)
     {

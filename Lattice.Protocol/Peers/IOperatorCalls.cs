@@ -1,3 +1,4 @@
+using Lattice.Grains;
 using Lattice.Grains.Access;
 
 namespace Lattice.Protocol.Peers;
@@ -65,6 +66,11 @@ internal interface IOperatorCalls
     [Alias("tokens")]
     [ResponseTimeout("00:00:02")]
     ValueTask<IReadOnlyList<TokenRecord>?> Tokens();
+
+    /// <summary>Returns the requests that this node has served for each token, and the tokens' records in some of its groups.</summary>
+    [Alias("usage")]
+    [ResponseTimeout("00:00:02")]
+    ValueTask<TokenUsageReport> Usage(uint[] groups);
 
     /// <summary>Transfers the leadership of a group that this node leads.</summary>
     [Alias("transfer-leadership")]

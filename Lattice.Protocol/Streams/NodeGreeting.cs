@@ -36,7 +36,7 @@ internal sealed record NodeGreeting(int Node, ClusterTopology Topology, NodeFeat
         byte[] name = Encoding.UTF8.GetBytes(Topology.Name);
         byte[][] addresses = [.. Topology.Gateways.Select(gateway => Encoding.UTF8.GetBytes(gateway.Address))];
         byte[] bytes = new byte[
-            1 + 4 + 8 + 2 + name.Length + 4 + (8 * Topology.Slots.Count) + 4 + addresses.Sum(address => 4 + 2 + address.Length) + 4
+            1 + 4 + 8 + 2 + name.Length + 4 + (8 * Topology.Slots.Count) + 4 + addresses.Sum(address => 4 + 2 + address.Length) + 8
         ];
         var writer = new FieldWriter(bytes);
         writer.U8(Version);
@@ -58,6 +58,7 @@ internal sealed record NodeGreeting(int Node, ClusterTopology Topology, NodeFeat
         }
 
         writer.U32((uint)Features);
+        writer.U32(Topology.Owner);
         return bytes;
     }
 
@@ -97,6 +98,7 @@ internal sealed record NodeGreeting(int Node, ClusterTopology Topology, NodeFeat
                 Slots = slots,
                 Gateways = gateways,
                 HasSlotChecks = features.HasFlag(NodeFeatures.SlotChecks),
+                Owner = reader.Rest.IsEmpty ? 0 : reader.U32(),
             },
             features
         );

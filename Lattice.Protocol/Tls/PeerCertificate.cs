@@ -13,6 +13,18 @@ internal static class PeerCertificate
     /// <summary>OID of clientAuth, which every certificate needs to open a connection.</summary>
     public const string ClientPurpose = "1.3.6.1.5.5.7.3.2";
 
+    private const string CommonName = "2.5.4.3";
+
+    /// <summary>Returns the common name of the subject; null unless it has exactly one.</summary>
+    public static string? CommonNameOf(X509Certificate? certificate) =>
+        (certificate as X509Certificate2)
+            ?.SubjectName.EnumerateRelativeDistinguishedNames()
+            .Where(part => !part.HasMultipleElements && part.GetSingleElementType().Value == CommonName)
+            .ToArray()
+            is [var only]
+            ? only.GetSingleElementValue()
+            : null;
+
     /// <summary>Returns why a certificate is rejected; null if it is accepted.</summary>
     public static string? GetRejection(
         X509Certificate? certificate,

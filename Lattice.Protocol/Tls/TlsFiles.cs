@@ -8,7 +8,7 @@ namespace Lattice.Protocol.Tls;
 /// <summary>
 /// Loads the own certificate and the trusted authorities from PEM files. New connections use renewed files within seconds.
 /// </summary>
-/// <param name="certificate">File with the certificate, followed by the intermediate certificates.</param>
+/// <param name="certificate">File with the certificate, followed by the intermediate certificates; empty: none.</param>
 /// <param name="key">File with the private key.</param>
 /// <param name="authority">File with the certificates of one or more authorities.</param>
 /// <param name="notRenewed">Called if changed files are invalid; the previous ones stay in use.</param>
@@ -18,7 +18,11 @@ internal sealed class TlsFiles(string certificate, string key, string authority,
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
     private readonly Lock _gate = new();
-    private readonly WatchedFiles _files = new(time ?? TimeProvider.System, Interval, certificate, key, authority);
+    private readonly WatchedFiles _files = new(
+        time ?? TimeProvider.System,
+        Interval,
+        [.. new[] { certificate, key, authority }.Where(file => file.Length > 0)]
+    );
     private TlsMaterial? _material;
 
     /// <summary>The current certificates.</summary>
@@ -74,21 +78,26 @@ internal sealed class TlsFiles(string certificate, string key, string authority,
 
     private TlsMaterial Read()
     {
-        var own = X509Certificate2.CreateFromPemFile(certificate, key);
-        var chain = new X509Certificate2Collection();
-        chain.ImportFromPemFile(certificate);
+        SslStreamCertificateContext? own = null;
+        if (certificate.Length > 0 || key.Length > 0)
+        {
+            var chain = new X509Certificate2Collection();
+            chain.ImportFromPemFile(certificate);
+            own = SslStreamCertificateContext.Create(X509Certificate2.CreateFromPemFile(certificate, key), chain, offline: true);
+        }
+
         var authorities = new X509Certificate2Collection();
         authorities.ImportFromPemFile(authority);
         return authorities.Count == 0
             ? throw new CryptographicException($"{authority} holds no certificate")
-            : new TlsMaterial(SslStreamCertificateContext.Create(own, chain, offline: true), authorities);
+            : new TlsMaterial(own, authorities);
     }
 }
 
 /// <summary>Certificates of a connection.</summary>
-/// <param name="Own">The own certificate.</param>
+/// <param name="Own">The own certificate; null for a client without one.</param>
 /// <param name="Authorities">Authorities that sign the certificates of peers.</param>
-internal sealed record TlsMaterial(SslStreamCertificateContext Own, X509Certificate2Collection Authorities)
+internal sealed record TlsMaterial(SslStreamCertificateContext? Own, X509Certificate2Collection Authorities)
 {
     /// <summary>Trusts only the given authorities and none of the machine's trust store.</summary>
     public X509ChainPolicy Policy()
@@ -104,6 +113,11 @@ internal sealed record TlsMaterial(SslStreamCertificateContext Own, X509Certific
     /// <param name="asNode">Whether the certificate has to be that of a node.</param>
     public string? OwnProblem(bool asNode = true)
     {
+        if (Own is null)
+        {
+            return "this client has no certificate, which nodes require unless [security] client_certificates is \"optional\"";
+        }
+
         using var chain = new X509Chain { ChainPolicy = Policy() };
         chain.ChainPolicy.ExtraStore.AddRange(Own.IntermediateCertificates.ToArray());
         chain.ChainPolicy.ApplicationPolicy.Add(new Oid(PeerCertificate.ClientPurpose));

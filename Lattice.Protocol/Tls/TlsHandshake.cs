@@ -5,7 +5,7 @@ using Lattice.Protocol.Streams;
 
 namespace Lattice.Protocol.Tls;
 
-/// <summary>Encrypts a connection with mutual TLS, transparently to the protocol above it.</summary>
+/// <summary>Encrypts a connection with TLS, transparently to the protocol above it.</summary>
 /// <param name="files">The own certificate and the trusted authorities.</param>
 internal sealed class TlsHandshake(TlsFiles files)
 {
@@ -24,12 +24,14 @@ internal sealed class TlsHandshake(TlsFiles files)
     /// <param name="peer">Peers that are accepted.</param>
     /// <param name="refuse">Called with the reason if the peer is rejected.</param>
     /// <param name="protocols">Application protocols to negotiate; null: none.</param>
+    /// <param name="identified">Called with the common name of the peer's certificate, if it has one.</param>
     public async Task AcceptAsync(
         IDuplexPipe transport,
         Func<IDuplexPipe, Task> next,
         TlsPeer peer,
         Action<string> refuse,
-        List<SslApplicationProtocol>? protocols = null
+        List<SslApplicationProtocol>? protocols = null,
+        Action<string>? identified = null
     )
     {
         var inner = new TransportStream(transport);
@@ -47,6 +49,7 @@ internal sealed class TlsHandshake(TlsFiles files)
                 EnabledSslProtocols = SslProtocols.None,
                 RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
                     peer == TlsPeer.Any
+                    || (peer == TlsPeer.OptionalClient && certificate is null)
                     || (problem = PeerCertificate.GetRejection(certificate, chain, errors, peer == TlsPeer.Node)) is null,
             };
             try
@@ -69,6 +72,11 @@ internal sealed class TlsHandshake(TlsFiles files)
                 }
 
                 return;
+            }
+
+            if (peer != TlsPeer.Any && PeerCertificate.CommonNameOf(stream.RemoteCertificate) is { } name)
+            {
+                identified?.Invoke(name);
             }
 
             try
@@ -205,6 +213,9 @@ internal enum TlsPeer
 
     /// <summary>Peers with a certificate signed by the authority.</summary>
     Client,
+
+    /// <summary>The same, and peers without a certificate.</summary>
+    OptionalClient,
 
     /// <summary>Only nodes of the cluster.</summary>
     Node,

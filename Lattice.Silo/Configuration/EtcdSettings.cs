@@ -13,6 +13,13 @@ internal sealed record EtcdSettings(string Address, long QuotaBytes, long KeepRe
 
     public static EtcdSettings Off { get; } = new("", 1L << 30, 0, TimeSpan.FromSeconds(7));
 
+    /// <summary>Age of the history that automatic compaction keeps; zero: it does not compact by age.</summary>
+    public TimeSpan KeepTime { get; init; }
+
+    public int MaxOperations { get; init; } = 128;
+
+    public int MaxRequestKb { get; init; } = 1536;
+
     public static IEnumerable<SettingDefinition> Schema =>
         [
             new(
@@ -40,6 +47,24 @@ internal sealed record EtcdSettings(string Address, long QuotaBytes, long KeepRe
                 0,
                 1_000_000_000,
                 "Revisions of the etcd key space that automatic compaction keeps. 0: the history grows until a client compacts it."
+            ),
+            Integer(
+                    "etcd",
+                    "keep_minutes",
+                    0,
+                    0,
+                    1_000_000,
+                    "Minutes of history that automatic compaction keeps. 0: no limit by age. Of both limits, the wider one applies."
+                )
+                .In("Etcd.KeepTime"),
+            Integer("etcd", "max_operations", Off.MaxOperations, 1, 10_000, "Operations in a transaction, like etcd's --max-txn-ops."),
+            Integer(
+                "etcd",
+                "max_request_kb",
+                Off.MaxRequestKb,
+                16,
+                3072,
+                "Size of a write request in KiB, like etcd's --max-request-bytes."
             ),
             Integer(
                 "etcd",

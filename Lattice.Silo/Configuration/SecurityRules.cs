@@ -29,6 +29,14 @@ internal static class SecurityRules
             );
         }
 
+        if (security is { AcceptsClientsWithoutCertificate: true, TokensFile.Length: 0 })
+        {
+            error(
+                "security.client_certificates",
+                "\"optional\" needs tokens_file. Otherwise any client could read, change and administrate everything."
+            );
+        }
+
         if (security.Http != HttpSecurity.Plain && security.Tls is null)
         {
             error("security.http", "TLS needs tls_certificate, tls_key and tls_ca.");

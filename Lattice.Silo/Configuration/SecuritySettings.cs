@@ -12,7 +12,11 @@ public sealed record SecuritySettings(
     string ClusterSecretFile,
     TlsSettings? Tls,
     HttpSecurity Http
-);
+)
+{
+    /// <summary>Whether clients may use TLS without a certificate of their own.</summary>
+    public bool AcceptsClientsWithoutCertificate { get; init; }
+}
 
 /// <summary>PEM files for TLS.</summary>
 /// <param name="CertificateFile">Certificate of this node, with any intermediate certificates.</param>

@@ -323,6 +323,14 @@ internal static class SettingsSchema
         Optional("security", "tls_ca", "PEM file with the certificate authority of nodes and clients. It must sign no other certificates.")
             .In("Security.Tls.AuthorityFile"),
         Choice(
+                "security",
+                "client_certificates",
+                [("required", false), ("optional", true)],
+                "Whether clients of the gateway and the etcd endpoint need a certificate with TLS. \"optional\" leaves their "
+                    + "authentication to tokens. Nodes always need one."
+            )
+            .In("Security.AcceptsClientsWithoutCertificate"),
+        Choice(
             "security",
             "http",
             [("plain", HttpSecurity.Plain), ("tls", HttpSecurity.Tls), ("mutual-tls", HttpSecurity.MutualTls)],

@@ -14,6 +14,15 @@ public sealed class EtcdOptions : OptionsSection
     /// <summary><c>keep_revisions</c>: Revisions that automatic compaction keeps. 0: all.</summary>
     public int? KeepRevisions { get; set; }
 
+    /// <summary><c>keep_minutes</c>: Minutes of history that automatic compaction keeps. 0: no limit by age.</summary>
+    public int? KeepMinutes { get; set; }
+
+    /// <summary><c>max_operations</c>: Maximum number of operations in a transaction.</summary>
+    public int? MaxOperations { get; set; }
+
+    /// <summary><c>max_request_kb</c>: Maximum size of a write request, in KiB.</summary>
+    public int? MaxRequestKb { get; set; }
+
     /// <summary><c>request_timeout_seconds</c>: Time for which a request waits for a leader and a majority.</summary>
     public int? RequestTimeoutSeconds { get; set; }
 }

@@ -21,4 +21,7 @@ public sealed class SecurityOptions : OptionsSection
 
     /// <summary><c>tls_ca</c>: PEM file with the certificate authority of nodes and clients.</summary>
     public string? TlsCa { get; set; }
+
+    /// <summary><c>client_certificates</c>: Whether clients need a certificate with TLS: "required" or "optional".</summary>
+    public string? ClientCertificates { get; set; }
 }

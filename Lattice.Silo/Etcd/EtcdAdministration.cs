@@ -1,14 +1,17 @@
 using System.Collections.Concurrent;
+using Lattice.Core.Commands;
 using Lattice.Etcd;
 using Lattice.Etcd.Protos;
 using Lattice.Grains;
 using Lattice.Grains.Access;
+using Lattice.Grains.Requests;
 using Lattice.Node.Hosting;
 using Lattice.Node.Operations;
 using Lattice.Node.Peers;
 using Lattice.Protocol.Peers;
 using Lattice.Protocol.Threading;
 using Lattice.Silo.Security;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace Lattice.Silo.Etcd;
 
@@ -19,9 +22,12 @@ internal sealed class EtcdAdministration(
     MemberDirectory members,
     PeerDirectory peers,
     IOperations operations,
+    AuditTrail audit,
+    AccessLog log,
     TimeProvider time,
     TokenStore? tokens = null,
-    TokenAuthorizer? authorizer = null
+    TokenAuthorizer? authorizer = null,
+    Quotas? quotas = null
 ) : IEtcdAdministration
 {
     private static readonly TimeSpan PeerTimeout = TimeSpan.FromMilliseconds(500);
@@ -31,43 +37,64 @@ internal sealed class EtcdAdministration(
 
     public bool RequiresTokens => authorizer is not null;
 
-    public IEnumerable<(string Name, Role Role)> Users =>
+    public IEnumerable<(string Name, Role Role)> Tokens =>
         (tokens?.Current ?? [])
             .Where(t => t.RefusalAt(time.GetUtcNow()) is null)
             .Select(t => (t.Name, Enum.Parse<Role>(t.Role.ToString())));
 
-    public Access Authorize(string? token, Role required, string method, string address)
-    {
-        LatticeRole role = required switch
-        {
-            Role.Read => LatticeRole.Read,
-            Role.Write => LatticeRole.Write,
-            _ => LatticeRole.Admin,
-        };
-        if (authorizer is null || authorizer.Authorize(token, role, out TokenRecord? bearer) is not { } refusal)
-        {
-            return Access.Granted;
-        }
+    public string? CertificateOf(IFeatureCollection connection) => connection.Get<CertificateName>()?.Name;
 
-        _ = authorizer.Reject(refusal, method, address, bearer, role);
-        return refusal switch
+    public bool IsToken(Credentials client) => authorizer?.Find(IdentityOf(client)) is not null;
+
+    public Principal Authorize(Credentials client, string method, Role required, KeyCheck? keys)
+    {
+        Demand demand =
+            required == Role.Admin
+                ? new Demand(method, LatticeRole.Admin)
+                : new Demand(method, required == Role.Write ? LatticeRole.Write : LatticeRole.Read, Check);
+        return authorizer!.Authorize(IdentityOf(client), demand, out TokenRecord? bearer)?.Refusal switch
         {
-            AccessRefusal.TokenMissing => Access.TokenMissing,
-            AccessRefusal.RoleTooLow => Access.RoleTooLow,
-            _ => Access.TokenInvalid,
+            null when Permissions.Of(bearer!) is var granted => new Principal(
+                $"token '{bearer!.Name}'",
+                granted.IsAdministrator ? Role.Admin : required,
+                granted.Readable,
+                granted.Writable
+            ),
+            AccessRefusal.TokenMissing => throw Errors.UserEmpty,
+            AccessRefusal.RoleTooLow or AccessRefusal.OutsideGrant => throw Errors.PermissionDenied,
+            _ => throw Errors.InvalidToken,
         };
+
+        Violation? Check(Permissions granted) =>
+            required == Role.Write && granted.Writable.Ranges.Count == 0 ? new Violation("write")
+            : keys?.Invoke(granted.Readable, granted.Writable) is { } action ? new Violation(action)
+            : null;
     }
+
+    public string? Admit(Credentials client, bool isLimited) =>
+        authorizer?.Find(IdentityOf(client)) is { } token ? quotas!.Admit(token, isLimited)?.Message : null;
+
+    public void Deny(Credentials client, string method, string? who, string why)
+    {
+        AccessReason reason =
+            who is not null ? AccessReason.OutsideGrant
+            : client.Token is null ? AccessReason.TokenMissing
+            : AccessReason.TokenUnknown;
+        log.Call(reason, method, who ?? "an unknown client", client.Address, why);
+    }
+
+    public void Audit(string who, string what) => _ = audit.NoteAsync(new AuditEvent(time.GetUtcNow(), who, what, "done", "", Guid.Empty));
 
     public Task<Member[]> GetMembersAsync() => Task.WhenAll(members.Members().Select(DescribeAsync));
 
-    public async Task<string?> MoveLeaderAsync(int node, string? token, CancellationToken cancellation)
+    public async Task<string?> MoveLeaderAsync(int node, string who, CancellationToken cancellation)
     {
         var request = new OperationRequest
         {
             Id = Guid.NewGuid(),
-            Kind = OperationKind.TransferLeadership,
+            Kind = Grains.OperationKind.TransferLeadership,
             Node = node,
-            Who = tokens?.Find(token ?? "") is { } bearer ? $"token '{bearer.Name}'" : "an etcd client",
+            Who = who,
             Title = $"transfer-leadership {node}",
         };
         OperationReport? report = await operations.StartAsync(request).ConfigureAwait(false);
@@ -79,6 +106,8 @@ internal sealed class EtcdAdministration(
 
         return report is null ? "The operation was lost. Check 'lattice status'." : report.Refusal ?? report.Failure;
     }
+
+    private static ClientIdentity IdentityOf(Credentials client) => new(client.Token, client.Certificate, client.Address);
 
     private async Task<Member> DescribeAsync(int node)
     {

@@ -26,7 +26,7 @@ internal sealed class EtcdCalls(EtcdLayer layer) : IEtcdCalls
                 Revision = read.Revision,
                 Limit = PageKeys,
             };
-            RangeResponse range = await _kv.RangeAsync(request, CancellationToken.None).ConfigureAwait(false);
+            RangeResponse range = await _kv.RangeAsync(request, Call.Authorized).ConfigureAwait(false);
             int bytes = 0;
             EtcdRow[] rows = [.. range.Kvs.TakeWhile((key, i) => (bytes += key.CalculateSize()) <= PageBytes || i == 0).Select(RowOf)];
             return new EtcdResult(range.Header.Revision, rows) { HasMore = rows.Length < range.Count };
@@ -57,7 +57,7 @@ internal sealed class EtcdCalls(EtcdLayer layer) : IEtcdCalls
                 );
             }
 
-            TxnResponse txn = await _kv.TxnAsync(request, CancellationToken.None).ConfigureAwait(false);
+            TxnResponse txn = await _kv.TxnAsync(request, Call.Authorized).ConfigureAwait(false);
             return new EtcdResult(txn.Header.Revision, [])
             {
                 HasChanged = txn.Succeeded && txn.Responses[0].ResponseDeleteRange?.Deleted != 0,
@@ -71,12 +71,27 @@ internal sealed class EtcdCalls(EtcdLayer layer) : IEtcdCalls
             long oldest = revision == 0 ? layer.Space.State.Revision : revision;
             if (oldest > layer.Space.State.Compacted)
             {
-                await _kv.CompactAsync(new CompactionRequest { Revision = oldest }, CancellationToken.None).ConfigureAwait(false);
+                await _kv.CompactAsync(new CompactionRequest { Revision = oldest }, Call.Authorized).ConfigureAwait(false);
             }
 
             var disarm = new AlarmRequest { Action = AlarmAction.Deactivate, Alarm = AlarmType.Nospace };
             await layer.ProposeAsync(new Proposal { Alarm = disarm }, CancellationToken.None).ConfigureAwait(false);
             return new EtcdResult(oldest, []);
+        });
+
+    public Task<EtcdResult> ImportAsync(EtcdImport import) =>
+        TranslateErrorsAsync(async () =>
+        {
+            try
+            {
+                var proposal = new Proposal { Import = ImportPiece.Parser.ParseFrom(import.Piece) };
+                await layer.ProposeAsync(proposal, CancellationToken.None).ConfigureAwait(false);
+                return new EtcdResult(0, []) { HasChanged = true };
+            }
+            catch (RpcException e) when (e.Is(Errors.ImportInterrupted) || e.StatusCode == StatusCode.FailedPrecondition)
+            {
+                return new EtcdResult(0, []) { Rejection = e.Is(Errors.ImportInterrupted) ? null : e.Status.Detail };
+            }
         });
 
     private static ByteString Bytes(byte[] bytes) => ByteString.CopyFrom(bytes.AsSpan());

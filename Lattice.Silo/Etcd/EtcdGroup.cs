@@ -1,5 +1,6 @@
 using Lattice.Core.Divergences;
 using Lattice.Core.Hosting;
+using Lattice.Core.Upgrade;
 using Lattice.Etcd;
 using Lattice.Etcd.Storage;
 using Lattice.Grains;
@@ -27,6 +28,8 @@ internal sealed class EtcdGroup(
 
     public TimeProvider Time => time;
 
+    public long CalendarMs => (long)host.CalendarMs;
+
     public Random Random => host.Random;
 
     public ulong ClusterId => host.Catalog.ClusterId;
@@ -35,6 +38,8 @@ internal sealed class EtcdGroup(
         host.StatusOf(Group) is { } status ? (status.Term, status.Commit, status.Applied.Index) : default;
 
     public (int ValueBytes, int Operations) Limits => (host.Catalog.Limits.MaxValueBytes, host.Catalog.Limits.MaxTransactionOperations);
+
+    public bool? SupportsUsers => host.Status().ClusterLevel.Level is > 0 and var level ? level >= FeatureLevels.Permissions : null;
 
     public IEnumerable<ulong> Incarnations => IncarnationsOf(host.StatusOf(Group)?.Configuration ?? Members.Empty);
 

@@ -52,6 +52,8 @@ internal sealed class EtcdHost(NodeSettings settings, ReplicaHost replicas, ISer
 
     public Task<EtcdResult> CompactAsync(long revision) => Task.Run(() => Calls.CompactAsync(revision));
 
+    public Task<EtcdResult> ImportAsync(EtcdImport import) => Task.Run(() => Calls.ImportAsync(import));
+
     public bool FlipBit() => _runtime?.FlipBit() == true;
 
     // Leaves the scheduler of the calling grain service, which is single-threaded.

@@ -5,7 +5,6 @@ using Lattice.Core.Telemetry;
 using Lattice.Etcd;
 using Lattice.Etcd.Transport;
 using Lattice.Node.Hosting;
-using Lattice.Protocol.Tls;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Connections;
 using Lattice.Silo.Security;
@@ -31,7 +30,12 @@ internal sealed class EtcdRuntime : IAsyncDisposable
     public EtcdRuntime(NodeSettings settings, IServiceProvider services)
     {
         (_settings, _services, _logger) = (settings, services, services.GetRequiredService<ILogger<EtcdHost>>());
-        var options = new LayerOptions(settings.Etcd.QuotaBytes, settings.Etcd.KeepRevisions, settings.Etcd.RequestTimeout);
+        var options = new LayerOptions(settings.Etcd.QuotaBytes, settings.Etcd.KeepRevisions, settings.Etcd.RequestTimeout)
+        {
+            KeepTime = settings.Etcd.KeepTime,
+            MaxOperations = settings.Etcd.MaxOperations,
+            MaxRequestBytes = settings.Etcd.MaxRequestKb << 10,
+        };
         _layer = new EtcdLayer(ActivatorUtilities.CreateInstance<EtcdGroup>(services), options, _logger);
         _layer.AddMetrics(_meter);
         Calls = new EtcdCalls(_layer);
@@ -87,6 +91,8 @@ internal sealed class EtcdRuntime : IAsyncDisposable
         PortGuard guard = _services.GetRequiredService<PortGuards>().Create(NodePort.Clients);
         connections.Use(next => context => guard.OnConnectionAsync(context, next));
         List<SslApplicationProtocol> protocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11];
-        _services.GetService<TlsEndpoints>()?.Guard(connections, TlsPeer.Client, "a connection to the etcd endpoint", protocols);
+        _services
+            .GetService<TlsEndpoints>()
+            ?.Guard(connections, ConnectionGuards.ClientsOf(_settings.Security), "a connection to the etcd endpoint", protocols);
     }
 }

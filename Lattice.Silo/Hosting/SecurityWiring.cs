@@ -44,7 +44,7 @@ internal static class SecurityWiring
             });
             silo.Services.AddHostedService<TokenFileWatch>();
             silo.Services.AddSingleton<RefusalAudit>();
-            silo.Services.AddSingleton<TokenAuthorizer>();
+            silo.Services.AddSingleton<TokenAuthorizer>().AddSingleton<Quotas>().AddSingleton<FairQueue>().AddSingleton<RequestGate>();
             silo.Services.AddHostedService(services => services.GetRequiredService<RefusalAudit>());
             silo.AddIncomingGrainCallFilter<AccessFilter>();
         }

@@ -5,6 +5,7 @@ using Lattice.Node.Operations;
 using Lattice.Node.Peers;
 using Lattice.Node.Status;
 using Lattice.Node.Telemetry;
+using Lattice.Node.Usage;
 using Lattice.Node.Verifiers;
 using Lattice.Protocol.Peers;
 
@@ -40,6 +41,7 @@ internal sealed class ClusterPoller
     private readonly CachedQuery<SeenCluster> _cluster;
     private readonly CachedQuery<OperationsReport> _operations;
     private readonly CachedQuery<IncidentsReport> _incidents;
+    private readonly CachedQuery<TokenUsageReport> _usage;
 
     public ClusterPoller(
         NodeInfo node,
@@ -47,6 +49,8 @@ internal sealed class ClusterPoller
         IOperations operations,
         IncidentCollector incidents,
         LoadCollector loads,
+        ClusterUsage usage,
+        INodeCredentials credentials,
         EventHistory events,
         PeerLinks links,
         TimeProvider time
@@ -58,6 +62,11 @@ internal sealed class ClusterPoller
         _cluster = new CachedQuery<SeenCluster>(PollClusterAsync, Fresh, time);
         _operations = new CachedQuery<OperationsReport>(GetOperationsAsync, OperationsFresh, time);
         _incidents = new CachedQuery<IncidentsReport>(GetIncidentsAsync, IncidentsFresh, time);
+        _usage = new CachedQuery<TokenUsageReport>(
+            async () => credentials.Tokens is null ? null : await usage.GetAsync().ConfigureAwait(false),
+            OperationsFresh,
+            time
+        );
     }
 
     /// <summary>Returns the report; null: this node is starting or stopping.</summary>
@@ -66,6 +75,7 @@ internal sealed class ClusterPoller
     {
         Task<OperationsReport?> operating = _operations.GetAsync(GrainsTimeout);
         Task<IncidentsReport?> incidentsKnown = _incidents.GetAsync(GrainsTimeout);
+        Task<TokenUsageReport?> usage = _usage.GetAsync(GrainsTimeout);
         if (await _cluster.GetAsync(Timeout).ConfigureAwait(false) is not { } seen)
         {
             return null;
@@ -96,6 +106,7 @@ internal sealed class ClusterPoller
             ],
             Incidents = await incidentsKnown.ConfigureAwait(false),
             Operations = await operating.ConfigureAwait(false),
+            Usage = await usage.ConfigureAwait(false),
         };
     }
 

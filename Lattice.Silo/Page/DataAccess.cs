@@ -1,5 +1,4 @@
 using System.Net;
-using Lattice.Grains.Access;
 using Lattice.Silo.Configuration;
 using Microsoft.AspNetCore.Http;
 
@@ -8,8 +7,8 @@ namespace Lattice.Silo.Page;
 /// <summary>Decides whether a request may see records. It needs at least what a client of the gateway needs.</summary>
 internal static class DataAccess
 {
-    /// <summary>Returns the reason to refuse a request; null if it may read. The role is null in a cluster without tokens.</summary>
-    public static string? Refusal(HttpContext context, NodeSettings settings, LatticeRole? role)
+    /// <summary>Returns the reason to refuse a request; null if only its keys remain to be checked.</summary>
+    public static string? Refusal(HttpContext context, NodeSettings settings, bool hasToken)
     {
         // Firewalls and proxies often open this port to more users than the gateway. Only the operator knows.
         if (!settings.ShowsData)
@@ -17,19 +16,19 @@ internal static class DataAccess
             return "This node shows no records. Set [metrics] show_data = true, and restart it.";
         }
 
-        if (role < LatticeRole.Read)
+        if (settings.Security is { Tls: not null, AcceptsClientsWithoutCertificate: true, Http: HttpSecurity.Plain })
         {
-            return "Records need a token with the role 'read'.";
+            return "Clients need TLS to read records, so this page does too. Set [security] http = \"tls\".";
         }
 
-        if (settings.Security.Tls is not null)
+        if (settings.Security is { Tls: not null, AcceptsClientsWithoutCertificate: false })
         {
             return settings.Security.Http == HttpSecurity.MutualTls
                 ? null
                 : "Clients need a certificate to read records, so this page does too. Set [security] http = \"mutual-tls\".";
         }
 
-        return role is not null || IsLocal(context)
+        return hasToken || settings.Security.Http == HttpSecurity.MutualTls || IsLocal(context)
             ? null
             : "Without tokens, records are shown only at 127.0.0.1 or localhost on the node's machine. Use tokens, or an SSH tunnel.";
     }

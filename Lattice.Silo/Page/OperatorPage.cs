@@ -4,6 +4,7 @@ using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
 using Lattice.Node.Status;
 using Lattice.Silo.Configuration;
+using Lattice.Silo.Security;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
@@ -87,7 +88,8 @@ internal static class OperatorPage
     {
         Protect(context.Response.Headers);
         context.Response.Headers.CacheControl = "no-store";
-        if (DataAccess.Refusal(context, settings, context.Features.Get<TokenRecord>()?.Role) is { } refusal)
+        ClientIdentity? client = context.Features.Get<ClientIdentity>();
+        if (DataAccess.Refusal(context, settings, hasToken: client is not null) is { } refusal)
         {
             await TellAsync(context, StatusCodes.Status403Forbidden, refusal).ConfigureAwait(false);
             return;
@@ -95,10 +97,22 @@ internal static class OperatorPage
 
         try
         {
-            IDataBrowser browser =
-                context.Request.Query["space"] == "etcd"
-                    ? context.RequestServices.GetRequiredService<EtcdBrowser>()
-                    : context.RequestServices.GetRequiredService<DataBrowser>();
+            bool isEtcd = context.Request.Query["space"] == "etcd";
+            if (
+                client is not null
+                && context
+                    .RequestServices.GetRequiredService<TokenAuthorizer>()
+                    .Authorize(client, DemandOf(Bytes("key"), Bytes("prefix"), isEtcd), out _)
+                    is { } rejection
+            )
+            {
+                await TellAsync(context, StatusCodes.Status403Forbidden, rejection.Message).ConfigureAwait(false);
+                return;
+            }
+
+            IDataBrowser browser = isEtcd
+                ? context.RequestServices.GetRequiredService<EtcdBrowser>()
+                : context.RequestServices.GetRequiredService<DataBrowser>();
             DataReport report = Bytes("key") is { Length: > 0 } key
                 ? await browser.GetAsync(key).ConfigureAwait(false)
                 : await browser.ListAsync(Bytes("prefix"), Bytes("from"), context.RequestAborted).ConfigureAwait(false);
@@ -117,6 +131,15 @@ internal static class OperatorPage
         }
 
         byte[] Bytes(string name) => Convert.FromHexString(context.Request.Query[name].ToString());
+    }
+
+    private static Demand DemandOf(byte[] key, byte[] prefix, bool isEtcd)
+    {
+        const string Call = "GET /api/data";
+        (byte[] from, byte[] to) = key.Length > 0 ? (key, [.. key, 0]) : KeyRanges.OfPrefix(prefix);
+        return SystemKeys.IsOfEtcd(key) && !isEtcd
+            ? new Demand(Call, LatticeRole.Admin)
+            : CallDemands.OfRange(Call, LatticeRole.Read, from, to);
     }
 
     private static async Task TellAsync(HttpContext context, int status, string message)

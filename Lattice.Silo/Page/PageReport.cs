@@ -1,3 +1,4 @@
+using Lattice.Grains;
 using Lattice.Node.Status;
 using Lattice.Protocol.Peers;
 
@@ -42,6 +43,9 @@ internal sealed record PageReport
 
     /// <summary>Operations; null: currently unavailable.</summary>
     public required OperationsReport? Operations { get; init; }
+
+    /// <summary>Same content as <c>lattice usage --json</c>; null without tokens.</summary>
+    public TokenUsageReport? Usage { get; init; }
 }
 
 /// <summary>Last known load of a node.</summary>

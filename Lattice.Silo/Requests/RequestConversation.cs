@@ -5,6 +5,7 @@ using System.Text;
 using Lattice.Core.Commands;
 using Lattice.Grains;
 using Lattice.Grains.Access;
+using Lattice.Grains.Requests;
 using Lattice.Node.Calls;
 using Lattice.Node.HomeGroups;
 using Lattice.Node.Routing;
@@ -25,6 +26,7 @@ namespace Lattice.Silo.Requests;
 /// <param name="calls">Handles the calls for status and administration.</param>
 /// <param name="topology">Topology for the reply to the greeting.</param>
 /// <param name="authorizer">Authorizes the requests; null: clients need no token.</param>
+/// <param name="gate">Admits reads and writes; null: clients need no token.</param>
 /// <param name="memory">Counts the requests and replies of the connection.</param>
 /// <param name="failed">Called on an unexpected exception.</param>
 /// <param name="unread">Called if the client does not read its replies. The connection is closed afterwards.</param>
@@ -35,6 +37,7 @@ internal sealed class RequestConversation(
     CallDispatcher calls,
     TopologySource topology,
     TokenAuthorizer? authorizer,
+    RequestGate? gate,
     ConnectionMemory.Account memory,
     Action<Exception> failed,
     Action unread
@@ -64,7 +67,7 @@ internal sealed class RequestConversation(
     private Task _lastRepetition = Task.CompletedTask;
     private int _inFlight;
     private int _longPolls;
-    private string? _token;
+    private ClientIdentity _client = new(null, null, "");
     private bool _followsSlots;
     private Func<bool>? _isAdministrator;
 
@@ -116,13 +119,10 @@ internal sealed class RequestConversation(
         }
 
         _followsSlots = ((ClientFeatures)greeting.Group).HasFlag(ClientFeatures.FollowsSlots);
-        _token = greeting.Payload.IsEmpty ? null : Encoding.UTF8.GetString(greeting.Payload.Span);
-        AccessRefusedException? refused = RefusalOf(LatticeRole.Read, "Greeting", out _);
-        _outbox.Send(
-            refused is null
-                ? new ReplyFrame(greeting.Id, new ShardReply { Status = ShardStatus.Ok, Payload = topology.Greeting(_followsSlots) })
-                : Refused(greeting, refused)
-        );
+        string? token = greeting.Payload.IsEmpty ? null : Encoding.UTF8.GetString(greeting.Payload.Span);
+        _client = ClientIdentity.Of(token, context.Features, context.RemoteEndPoint);
+        AccessRefusedException? refused = RefusalOf(new Demand("Greeting", LatticeRole.None), out TokenRecord? bearer);
+        _outbox.Send(refused is null ? TopologyFor(greeting, bearer) : Refused(greeting, refused));
         return refused is null;
     }
 
@@ -269,36 +269,36 @@ internal sealed class RequestConversation(
             return await ServeTopologyAsync(request).ConfigureAwait(false);
         }
 
-        bool isWrite = request.Kind == RequestKind.Write;
-        LatticeRole required = isWrite ? LatticeRole.Write : LatticeRole.Read;
-        if (RefusalOf(required, isWrite ? "IShardGrain.Write" : "IShardGrain.Query", out _) is { } refused)
-        {
-            return Refused(request, refused);
-        }
-
         var asked = new ShardRequest
         {
             Payload = request.Payload,
             Consistency = request.Kind == RequestKind.LocalQuery ? ReadConsistency.Local : ReadConsistency.Linearizable,
             TimeoutMs = request.TimeoutMs,
         };
-        return new ReplyFrame(
-            request.Id,
-            (isWrite, _followsSlots) switch
-            {
-                (true, true) => await router
-                    .WriteAsync(request.Group, asked, request.Caller, _isAdministrator ??= IsAdministrator)
-                    .ConfigureAwait(false),
-                (false, true) => await router.QueryAsync(request.Group, asked, request.Caller).ConfigureAwait(false),
-                (true, false) => await homes.WriteAsync(request.Group, asked, request.Caller).ConfigureAwait(false),
-                (false, false) => await homes.QueryAsync(request.Group, asked, request.Caller).ConfigureAwait(false),
-            }
-        );
+        if (gate is null)
+        {
+            return new ReplyFrame(request.Id, await RouteAsync(request, asked).ConfigureAwait(false));
+        }
+
+        (ShardReply? reply, AccessRefusedException? refused) = await AdmitAsync(gate, request, asked).ConfigureAwait(false);
+        return reply is null ? Refused(request, refused!) : new ReplyFrame(request.Id, reply);
     }
+
+    private ValueTask<(ShardReply?, AccessRefusedException?)> AdmitAsync(RequestGate through, RequestFrame request, ShardRequest asked) =>
+        through.ServeAsync(_client, request.Group, request.Kind == RequestKind.Write, asked, admitted => RouteAsync(request, admitted));
+
+    private ValueTask<ShardReply> RouteAsync(RequestFrame request, ShardRequest asked) =>
+        (request.Kind == RequestKind.Write, _followsSlots) switch
+        {
+            (true, true) => router.WriteAsync(request.Group, asked, request.Caller, _isAdministrator ??= IsAdministrator),
+            (false, true) => new(router.QueryAsync(request.Group, asked, request.Caller)),
+            (true, false) => homes.WriteAsync(request.Group, asked, request.Caller),
+            (false, false) => new(homes.QueryAsync(request.Group, asked, request.Caller)),
+        };
 
     private async ValueTask<ReplyFrame> ServeTopologyAsync(RequestFrame request)
     {
-        if (RefusalOf(LatticeRole.Read, "INodeGrain.Topology", out _) is { } refused)
+        if (RefusalOf(new Demand("INodeGrain.Topology", LatticeRole.None), out TokenRecord? bearer) is { } refused)
         {
             return Refused(request, refused);
         }
@@ -311,7 +311,13 @@ internal sealed class RequestConversation(
 
         ulong known = BinaryPrimitives.ReadUInt64LittleEndian(request.Payload.Span);
         await topology.WaitForOtherMapAsync(known, _followsSlots, TimeSpan.FromMilliseconds(request.TimeoutMs)).ConfigureAwait(false);
-        return new ReplyFrame(request.Id, new ShardReply { Status = ShardStatus.Ok, Payload = topology.Greeting(_followsSlots) });
+        return TopologyFor(request, bearer);
+    }
+
+    private ReplyFrame TopologyFor(RequestFrame request, TokenRecord? bearer)
+    {
+        OwnerTag owner = bearer is null ? default : Permissions.Of(bearer).Owner;
+        return new ReplyFrame(request.Id, new ShardReply { Status = ShardStatus.Ok, Payload = topology.Greeting(_followsSlots, owner) });
     }
 
     private async ValueTask<ReplyFrame> ServeCallAsync(RequestFrame request)
@@ -326,26 +332,29 @@ internal sealed class RequestConversation(
             return new ReplyFrame(request.Id, new ShardReply { Status = ShardStatus.Malformed, Message = e.Message });
         }
 
-        LatticeRole required = calls.RoleOf(call.Name);
-        if (RefusalOf(required, call.Name, out TokenRecord? bearer) is { } refused)
-        {
-            return Refused(request, refused);
-        }
-
-        string? administrator = required == LatticeRole.Admin ? bearer?.Name : null;
-        return new ReplyFrame(request.Id, await calls.InvokeAsync(call, administrator, request.Caller).ConfigureAwait(false));
+        Demand demand = CallDemands.Of(call, calls.RoleOf(call.Name));
+        return (RefusalOf(demand, out TokenRecord? bearer) ?? gate?.Count(bearer!, demand)) is { } refused
+            ? Refused(request, refused)
+            : new ReplyFrame(request.Id, await calls.InvokeAsync(call, bearer, request.Caller).ConfigureAwait(false));
     }
 
-    private bool IsAdministrator() => RefusalOf(LatticeRole.Admin, "the barrier of a backup", out _) is null;
+    private bool IsAdministrator() => RefusalOf(new Demand("the barrier of a backup", LatticeRole.Admin), out _) is null;
 
-    private AccessRefusedException? RefusalOf(LatticeRole required, string what, out TokenRecord? bearer)
+    private AccessRefusedException? RefusalOf(Demand demand, out TokenRecord? bearer)
     {
         bearer = null;
-        return authorizer?.Authorize(_token, required, out bearer) is { } why
-            ? authorizer.Reject(why, what, context.RemoteEndPoint?.ToString() ?? "an unknown address", bearer, required)
-            : null;
+        return authorizer?.Authorize(_client, demand, out bearer);
     }
 
     private static ReplyFrame Refused(RequestFrame request, AccessRefusedException refusal) =>
-        new(request.Id, new ShardReply { Status = ShardStatus.Unavailable, Message = refusal.Message }, refusal.Refusal);
+        new(
+            request.Id,
+            new ShardReply
+            {
+                Status = ShardStatus.Unavailable,
+                Message = refusal.Message,
+                Payload = RejectedRequests.Encode(refusal.Requests),
+            },
+            refusal.Refusal
+        );
 }

@@ -25,7 +25,7 @@ internal sealed partial class RequestReceiver : IConnectionMiddleware
     private readonly AccessLog _log;
     private readonly ConnectionLog _connections;
     private readonly ILogger _logger;
-    private readonly TokenAuthorizer? _authorizer;
+    private readonly (TokenAuthorizer? Authorizer, RequestGate? Gate) _access;
     private int _open;
 
     public RequestReceiver(
@@ -37,11 +37,12 @@ internal sealed partial class RequestReceiver : IConnectionMiddleware
         AccessLog log,
         ConnectionLog connections,
         ILogger<RequestReceiver> logger,
-        TokenAuthorizer? authorizer = null
+        TokenAuthorizer? authorizer = null,
+        RequestGate? gate = null
     )
     {
         (_router, _homes, _calls, _topology) = (router, homes, calls, topology);
-        (_log, _connections, _logger, _authorizer) = (log, connections, logger, authorizer);
+        (_log, _connections, _logger, _access) = (log, connections, logger, (authorizer, gate));
         meter.CreateObservableGauge(
             "lattice_request_connections",
             () => Open,
@@ -69,7 +70,18 @@ internal sealed partial class RequestReceiver : IConnectionMiddleware
             _connections.Refused(NodePort.Clients, RefusalReason.Memory, context.RemoteEndPoint);
             context.Abort();
         });
-        var conversation = new RequestConversation(context, _router, _homes, _calls, _topology, _authorizer, memory, LogFailed, Unread);
+        var conversation = new RequestConversation(
+            context,
+            _router,
+            _homes,
+            _calls,
+            _topology,
+            _access.Authorizer,
+            _access.Gate,
+            memory,
+            LogFailed,
+            Unread
+        );
         Interlocked.Increment(ref _open);
         try
         {

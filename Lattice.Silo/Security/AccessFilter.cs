@@ -1,9 +1,10 @@
+using Lattice.Grains;
 using Lattice.Grains.Access;
 
 namespace Lattice.Silo.Security;
 
-/// <summary>Authorizes every grain call from outside the cluster: the caller's token needs the role that the method requires.</summary>
-internal sealed class AccessFilter(TokenAuthorizer authorizer, GatewayCallers callers) : IIncomingGrainCallFilter
+/// <summary>Authorizes every grain call from outside the cluster.</summary>
+internal sealed class AccessFilter(TokenAuthorizer authorizer, RequestGate gate, GatewayCallers callers) : IIncomingGrainCallFilter
 {
     /// <inheritdoc/>
     public Task Invoke(IIncomingGrainCallContext context) =>
@@ -12,20 +13,22 @@ internal sealed class AccessFilter(TokenAuthorizer authorizer, GatewayCallers ca
     private async Task CheckAsync(IIncomingGrainCallContext context, GrainId source)
     {
         // The grain's own calls must not carry the token, and only this filter may set the caller's name.
-        string? token = RequestContext.Get(CallerContext.Token) as string;
+        var client = new ClientIdentity(RequestContext.Get(CallerContext.Token) as string, Certificate: null, callers.Describe(source));
         RequestContext.Remove(CallerContext.Token);
         RequestContext.Remove(CallerContext.Name);
-
-        LatticeRole required = RequiredRoles.Of(context.Request, context.Grain?.GetType());
-        if (authorizer.Authorize(token, required, out TokenRecord? bearer) is { } why)
+        if (context is { Grain: ShardGrain shard, InterfaceMethod.DeclaringType: var type } && type == typeof(IShardGrain))
         {
-            throw authorizer.Reject(
-                why,
-                $"{context.InterfaceMethod.DeclaringType?.Name}.{context.MethodName}",
-                callers.Describe(source),
-                bearer,
-                required
-            );
+            context.Result = await ServeAsync(client, shard, context).ConfigureAwait(true);
+            return;
+        }
+
+        LatticeRole required = RequiredRoles.IsForEveryToken(context.InterfaceMethod)
+            ? LatticeRole.None
+            : RequiredRoles.Of(context.Request, context.Grain?.GetType());
+        var demand = new Demand($"{context.InterfaceMethod.DeclaringType?.Name}.{context.MethodName}", required);
+        if (authorizer.Authorize(client, demand, out TokenRecord? bearer) is { } rejection)
+        {
+            throw rejection;
         }
 
         if (required == LatticeRole.Admin)
@@ -34,5 +37,21 @@ internal sealed class AccessFilter(TokenAuthorizer authorizer, GatewayCallers ca
         }
 
         await context.Invoke().ConfigureAwait(true);
+    }
+
+    /// <summary>The grain has no state, so it may be called from any thread.</summary>
+    private async Task<ShardReply> ServeAsync(ClientIdentity client, ShardGrain shard, IIncomingGrainCallContext context)
+    {
+        bool isWrite = context.MethodName == nameof(IShardGrain.Write);
+        ShardRequest request = context.Request.GetArgument(0) as ShardRequest ?? throw new ArgumentException("The request is null.");
+        (ShardReply? reply, AccessRefusedException? rejection) = await gate.ServeAsync(
+                client,
+                (uint)context.TargetId.GetIntegerKey(),
+                isWrite,
+                request,
+                isWrite ? shard.Write : shard.Query
+            )
+            .ConfigureAwait(true);
+        return reply ?? throw rejection!;
     }
 }

@@ -15,7 +15,7 @@ internal static partial class ConnectionGuards
         if (security.Tls is not null)
         {
             // First, so that TLS is the outermost layer.
-            AddTls(services, security.Tls);
+            AddTls(services, security.Tls, ClientsOf(security));
         }
 
         if (security.ClusterSecretFile.Length > 0)
@@ -31,7 +31,11 @@ internal static partial class ConnectionGuards
         }
     }
 
-    private static void AddTls(IServiceCollection services, TlsSettings tls)
+    /// <summary>The peers that the ports for clients accept.</summary>
+    public static TlsPeer ClientsOf(SecuritySettings security) =>
+        security.AcceptsClientsWithoutCertificate ? TlsPeer.OptionalClient : TlsPeer.Client;
+
+    private static void AddTls(IServiceCollection services, TlsSettings tls, TlsPeer clients)
     {
         services.AddSingleton(provided =>
         {
@@ -46,7 +50,7 @@ internal static partial class ConnectionGuards
             );
             o.ConfigureSiloOutboundConnection(c => c.ApplicationServices.GetRequiredService<TlsEndpoints>().Encrypt(c));
             o.ConfigureGatewayInboundConnection(c =>
-                c.ApplicationServices.GetRequiredService<TlsEndpoints>().Guard(c, TlsPeer.Client, "a connection to the gateway")
+                c.ApplicationServices.GetRequiredService<TlsEndpoints>().Guard(c, clients, "a connection to the gateway")
             );
         });
     }

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using Lattice.Grains;
-using Lattice.Grains.Access;
 using Lattice.Protocol.Streams;
 using Lattice.Silo.Connections;
 using Microsoft.AspNetCore.Connections;
@@ -66,7 +65,7 @@ internal sealed class GatewayGuard(
     public async Task OnConnectionAsync(ConnectionContext context, ConnectionDelegate next)
     {
         IDuplexPipe transport = context.Transport;
-        Func<string, bool>? isValid = authorizer is null ? null : token => authorizer.Authorize(token, LatticeRole.Read, out _) is null;
+        Func<string, bool>? isValid = authorizer is null ? null : authorizer.IsValid;
         var inspector = new ClientFrameInspector(
             client => callers.Add(client, context.RemoteEndPoint),
             _ownGrains.Value,

@@ -11,7 +11,7 @@ namespace Lattice.Silo.Security;
 /// Requires a token for HTTP requests: as <c>Authorization: Bearer TOKEN</c>, or as the password of a browser's login dialog.
 /// Health checks and metrics need no token, because they contain no stored data.
 /// </summary>
-internal sealed class HttpGuard(TokenStore tokens, AccessLog log, TimeProvider time)
+internal sealed class HttpGuard(TokenAuthorizer authorizer)
 {
     private const string Bearer = "Bearer ";
     private const string Basic = "Basic ";
@@ -23,13 +23,10 @@ internal sealed class HttpGuard(TokenStore tokens, AccessLog log, TimeProvider t
     /// <summary>Adds the check before all endpoints if clients need tokens.</summary>
     public static void Use(WebApplication app)
     {
-        if (app.Services.GetService<TokenStore>() is not { } tokens)
+        if (app.Services.GetService<TokenStore>() is not null)
         {
-            return;
+            app.Use(new HttpGuard(app.Services.GetRequiredService<TokenAuthorizer>()).AskAsync);
         }
-
-        var guard = new HttpGuard(tokens, app.Services.GetRequiredService<AccessLog>(), app.Services.GetRequiredService<TimeProvider>());
-        app.Use(guard.AskAsync);
     }
 
     private async Task AskAsync(HttpContext context, RequestDelegate next)
@@ -40,36 +37,32 @@ internal sealed class HttpGuard(TokenStore tokens, AccessLog log, TimeProvider t
             return;
         }
 
-        string? token = TokenOf(context.Request);
-        TokenRecord? bearer = token is null ? null : tokens.Find(token);
-        AccessRefusal? refusal = bearer is null
-            ? token is null
-                ? AccessRefusal.TokenMissing
-                : AccessRefusal.TokenUnknown
-            : bearer.RefusalAt(time.GetUtcNow());
-        if (refusal is null)
-        {
-            context.Features.Set(bearer);
-            await next(context).ConfigureAwait(false);
-            return;
-        }
+        ConnectionInfo from = context.Connection;
+        var client = ClientIdentity.Of(TokenOf(context.Request), context.Features, $"{from.RemoteIpAddress}:{from.RemotePort}");
+        string path = context.Request.Path.Value ?? "";
+        var demand = new Demand(
+            $"{context.Request.Method} {Shortened(context.Request.Path)}",
+            IsForEveryToken(path) ? LatticeRole.None : LatticeRole.Read
+        );
 
         // The first request of a browser has no credentials. That is no sign of an attack, so it is not logged.
-        if (refusal != AccessRefusal.TokenMissing)
+        if (client.Token is not null || authorizer.Find(client) is not null)
         {
-            AccessReason reason = refusal switch
+            AccessRefusedException? rejection = authorizer.Authorize(client, demand, out _);
+            if (rejection is null)
             {
-                AccessRefusal.TokenUnknown => AccessReason.TokenUnknown,
-                AccessRefusal.TokenRevoked => AccessReason.TokenRevoked,
-                _ => AccessReason.TokenExpired,
-            };
-            log.Call(
-                reason,
-                $"{context.Request.Method} {Shortened(context.Request.Path)}",
-                bearer is null ? "an unknown client" : $"token '{bearer.Name}'",
-                $"{context.Connection.RemoteIpAddress}:{context.Connection.RemotePort}",
-                "its token is not valid"
-            );
+                context.Features.Set(client);
+                await next(context).ConfigureAwait(false);
+                return;
+            }
+
+            if (rejection.Refusal == AccessRefusal.RoleTooLow)
+            {
+                context.Response.StatusCode = StatusCodes.Status403Forbidden;
+                context.Response.ContentType = "text/plain; charset=utf-8";
+                await context.Response.WriteAsync(rejection.Message).ConfigureAwait(false);
+                return;
+            }
         }
 
         context.Response.StatusCode = StatusCodes.Status401Unauthorized;
@@ -84,6 +77,9 @@ internal sealed class HttpGuard(TokenStore tokens, AccessLog log, TimeProvider t
             )
             .ConfigureAwait(false);
     }
+
+    // The files of the page contain no data, and the records are checked by their keys.
+    private static bool IsForEveryToken(string path) => path is "/" or "/api/data" || path.StartsWith("/page/", StringComparison.Ordinal);
 
     private static string Shortened(string path) => path.Length <= LongestPath ? path : string.Concat(path.AsSpan(0, LongestPath), "…");
 

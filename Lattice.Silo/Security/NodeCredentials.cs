@@ -78,7 +78,9 @@ internal sealed class NodeCredentials : INodeCredentials, IDisposable
     /// </summary>
     private static string FingerprintOf(IEnumerable<TokenRecord> tokens, string cluster)
     {
-        IEnumerable<string> valid = tokens.Where(t => t.RevokedAt is null).Select(t => $"{t.Hash} {t.Role} {t.ExpiresAt?.UtcTicks}");
+        IEnumerable<string> valid = tokens
+            .Where(t => t.RevokedAt is null)
+            .Select(t => $"{t.Hash} {t.Role} {t.ExpiresAt?.UtcTicks}{(t.IsExtended ? t.DescribeOptions() : "")}");
         byte[] content = Encoding.UTF8.GetBytes(string.Join('\n', valid.Order(StringComparer.Ordinal)));
         return Convert.ToHexStringLower(HMACSHA256.HashData(Encoding.UTF8.GetBytes(cluster), content).AsSpan(0, 8));
     }

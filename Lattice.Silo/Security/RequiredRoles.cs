@@ -40,6 +40,11 @@ internal static class RequiredRoles
         return role;
     }
 
+    /// <summary>Whether a client needs the method to reach the shard grains, so that a token with only grants may call it too.</summary>
+    public static bool IsForEveryToken(MethodInfo method) =>
+        method.DeclaringType?.FullName == OfEveryClient[0]
+        || (method.DeclaringType == typeof(INodeGrain) && method.Name == nameof(INodeGrain.Topology));
+
     private static LatticeRole Find(MethodInfo method, Type? grain)
     {
         Type type = method.DeclaringType!;

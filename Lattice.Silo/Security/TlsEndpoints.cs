@@ -23,7 +23,8 @@ internal sealed class TlsEndpoints(TlsFiles files, AccessLog log)
                     encrypted => context.ContinueOverAsync(encrypted, next),
                     peer,
                     problem => log.Connection(AccessReason.Certificate, what, context.RemoteEndPoint, problem),
-                    protocols
+                    protocols,
+                    name => context.Features.Set(new CertificateName(name))
                 )
         );
 

@@ -1,38 +1,74 @@
 using System.Globalization;
+using Lattice.Core.Commands;
 using Lattice.Grains.Access;
+using Lattice.Grains.Requests;
 using Lattice.Node.Hosting;
 
 namespace Lattice.Silo.Security;
 
+/// <summary>What a call needs.</summary>
+/// <param name="Call">Name of the call, for messages.</param>
+/// <param name="Role">The role that permits it; <see cref="LatticeRole.None"/>: every token may make it.</param>
+/// <param name="Keys">Checks its keys, so that grants can permit it too; null: it is not about keys.</param>
+internal readonly record struct Demand(string Call, LatticeRole Role, Func<Permissions, Violation?>? Keys = null)
+{
+    /// <summary>Whether the call only deletes, so that no quota rejects it.</summary>
+    public bool Deletes { get; init; }
+}
+
 /// <summary>
-/// Authorizes callers from outside the cluster by their token. Reports rejections to the caller, the log and the audit log.
+/// Authorizes every call from outside the cluster, whichever port and protocol it uses. Reports rejections to the caller, the log and the
+/// audit log.
 /// </summary>
 internal sealed class TokenAuthorizer(TokenStore tokens, AccessLog log, RefusalAudit audit, NodeInfo node, TimeProvider time)
 {
-    /// <summary>Checks a token.</summary>
-    /// <param name="token">The token; null: the caller sent none.</param>
-    /// <param name="required">Role that the call needs.</param>
-    /// <param name="bearer">Record of the token; null: the token is unknown.</param>
-    /// <returns>The reason for a rejection; null: the call is authorized.</returns>
-    public AccessRefusal? Authorize(string? token, LatticeRole required, out TokenRecord? bearer)
+    /// <summary>Whether a token is valid. Logs nothing.</summary>
+    public bool IsValid(string token) => tokens.Find(token) is { } bearer && RefusalOf(bearer, new Demand("", LatticeRole.None)) is null;
+
+    /// <summary>Returns the client's token, even if it is revoked or has expired; null if it is missing or unknown.</summary>
+    public TokenRecord? Find(ClientIdentity client) =>
+        client.Token is { } token ? tokens.Find(token)
+        : client.Certificate is { } name ? tokens.FindByCertificate(name)
+        : null;
+
+    /// <summary>Authorizes a call, and logs a rejection.</summary>
+    /// <param name="client">The client.</param>
+    /// <param name="demand">The call.</param>
+    /// <param name="bearer">Record of the token; null: the token is missing or unknown.</param>
+    /// <returns>The exception for the caller; null: the call is authorized.</returns>
+    public AccessRefusedException? Authorize(ClientIdentity client, Demand demand, out TokenRecord? bearer)
     {
-        bearer = token is null ? null : tokens.Find(token);
-        return bearer is null
-            ? token is null
-                ? AccessRefusal.TokenMissing
-                : AccessRefusal.TokenUnknown
-            : bearer.RefusalAt(time.GetUtcNow()) ?? (bearer.Role < required ? AccessRefusal.RoleTooLow : null);
+        bearer = Find(client);
+        AccessRefusal? refusal =
+            bearer is not null ? RefusalOf(bearer, demand)
+            : client.Token is null ? AccessRefusal.TokenMissing
+            : AccessRefusal.TokenUnknown;
+        return refusal is { } why ? Reject(why, client, demand, bearer, violation: null)
+            : demand.Keys?.Invoke(Permissions.Of(bearer!)) is { } found ? Reject(AccessRefusal.OutsideGrant, client, demand, bearer, found)
+            : null;
     }
 
-    /// <summary>Logs a rejection and returns the exception for the caller.</summary>
-    /// <param name="why">Reason for the rejection.</param>
-    /// <param name="what">The rejected call.</param>
-    /// <param name="where">Address of the caller.</param>
-    /// <param name="bearer">Record of the token; null: the token is unknown.</param>
-    /// <param name="required">Role that the call needs.</param>
-    public AccessRefusedException Reject(AccessRefusal why, string what, string where, TokenRecord? bearer, LatticeRole required)
+    private static string Word(LatticeRole role) => role.ToString().ToLowerInvariant();
+
+    private static string Day(DateTimeOffset? moment) =>
+        moment?.UtcDateTime.ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture) ?? "";
+
+    private AccessRefusal? RefusalOf(TokenRecord bearer, Demand demand)
     {
-        string role = required.ToString().ToLowerInvariant();
+        bool mayUseGrants = bearer.Grants is { Count: > 0 } && (demand.Role == LatticeRole.None || demand.Keys is not null);
+        bool hasRole = bearer.Role >= demand.Role && bearer.Role != LatticeRole.None;
+        return bearer.RefusalAt(time.GetUtcNow()) ?? (hasRole || mayUseGrants ? null : AccessRefusal.RoleTooLow);
+    }
+
+    private AccessRefusedException Reject(
+        AccessRefusal why,
+        ClientIdentity client,
+        Demand demand,
+        TokenRecord? bearer,
+        Violation? violation
+    )
+    {
+        string role = Word(demand.Role == LatticeRole.None ? LatticeRole.Read : demand.Role);
         (AccessReason reason, string happened, string remedy) = why switch
         {
             AccessRefusal.TokenMissing => (
@@ -55,27 +91,34 @@ internal sealed class TokenAuthorizer(TokenStore tokens, AccessLog log, RefusalA
             AccessRefusal.TokenExpired => (
                 AccessReason.TokenExpired,
                 $"the token '{bearer!.Name}' expired on {Day(bearer.ExpiresAt)}",
-                $"Create a new one: 'lattice token create {bearer.Name} --role {role}'."
+                $"Create a new one: 'lattice token create {bearer.Name} {bearer.DescribeOptions()}'."
+            ),
+            AccessRefusal.OutsideGrant => (
+                AccessReason.OutsideGrant,
+                $"the token '{bearer!.Name}' may not {violation!.Action}",
+                $"It has {bearer.DescribeOptions()}. An operator adds a grant with "
+                    + $"'lattice token update {bearer.Name} --allow {role}:PREFIX'."
             ),
             _ => (
                 AccessReason.RoleTooLow,
-                $"the token '{bearer!.Name}' has the role {bearer.Role.ToString().ToLowerInvariant()}, but the call needs {role}",
+                $"the token '{bearer!.Name}' has {(bearer.Role == LatticeRole.None ? "no role" : $"the role {Word(bearer.Role)}")}, "
+                    + $"but the call needs {role}",
                 $"Use a token with that role: 'lattice token create NAME --role {role}' on a node creates one."
             ),
         };
         string who = bearer is null ? "an unknown client" : $"token '{bearer.Name}'";
-        log.Call(reason, what, who, where, happened);
-        if (required == LatticeRole.Admin)
+        log.Call(reason, demand.Call, who, client.Address, happened);
+        if (demand.Role == LatticeRole.Admin)
         {
-            audit.Note(who, what, happened);
+            audit.Note(who, demand.Call, happened);
         }
 
         return new AccessRefusedException(
             why,
-            $"Node {node.Node} of cluster '{node.ClusterName}' rejected the call {what}: {happened}. Nothing was done. {remedy}"
-        );
+            $"Node {node.Node} of cluster '{node.ClusterName}' rejected the call {demand.Call}: {happened}. Nothing was done. {remedy}"
+        )
+        {
+            Requests = violation?.Requests?.ToArray(),
+        };
     }
-
-    private static string Day(DateTimeOffset? moment) =>
-        moment?.UtcDateTime.ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture) ?? "";
 }

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Lattice.Grains.Access;
+using Lattice.Grains.Requests;
 using Lattice.Silo.Configuration;
 
 namespace Lattice.Silo.Security;
@@ -11,7 +12,9 @@ namespace Lattice.Silo.Security;
 /// </summary>
 public sealed class TokenFile(string path)
 {
-    private const int Version = 1;
+    // Version 0.3.0 reads only the first format, and would ignore grants and quotas.
+    private const int FirstFormat = 1;
+    private const int ExtendedFormat = 2;
     private const int MaxTokens = 10_000;
     private const int MaxBytes = MaxTokens << 10;
 
@@ -39,9 +42,9 @@ public sealed class TokenFile(string path)
         {
             Content? content = JsonSerializer.Deserialize<Content>(BoundedInput.ReadText(Path, MaxBytes), Options);
             return
-                content is { Version: Version, Tokens: { } tokens }
+                content is { Version: FirstFormat or ExtendedFormat, Tokens: { } tokens }
                 && tokens.All(t => t is { Name.Length: > 0, Hash.Length: > 0 } && Enum.IsDefined(t.Role))
-                ? tokens
+                ? Checked(tokens)
                 : throw new TokenFileException(
                     $"The tokens file {Path} has a format that this version of Lattice does not support. Restore a backup of "
                         + "the file, or delete it and create new tokens with 'lattice token create'."
@@ -87,21 +90,11 @@ public sealed class TokenFile(string path)
     public void Add(TokenRecord token, DateTimeOffset now)
     {
         string name = token.Name;
-        if (!TokenRecord.IsName(name))
-        {
-            throw new TokenFileException(
-                $"'{name}' is not a valid name for a token; allowed are 1 to 64 letters, digits, '-', '_' and '.'. Nothing was changed."
-            );
-        }
-
         Change(tokens =>
         {
-            if (tokens.Any(t => t.Name == name && t.RefusalAt(now) is null))
+            if (TokenRules.Check(token, tokens, now) is { } problem)
             {
-                throw new TokenFileException(
-                    $"The token '{name}' already exists. Choose another name, or revoke it first with 'lattice token revoke "
-                        + $"{name}'. Nothing was changed."
-                );
+                throw new TokenFileException(problem);
             }
 
             if (tokens.Count >= MaxTokens)
@@ -140,6 +133,27 @@ public sealed class TokenFile(string path)
         return was;
     }
 
+    /// <summary>Changes the valid token of a name.</summary>
+    /// <exception cref="TokenFileException">There is none, the change is invalid, or the file cannot be changed.</exception>
+    internal void Update(TokenChange change, DateTimeOffset now) =>
+        Change(tokens =>
+        {
+            TokenRecord token = tokens.FirstOrDefault(t => t.Name == change.Name && t.RefusalAt(now) is null)
+                ?? throw new TokenFileException(
+                    $"The tokens file {Path} has no valid token '{change.Name}'; 'lattice token list' lists the existing ones. "
+                        + "Nothing was changed."
+                );
+            (TokenRecord changed, string? rejection) = TokenRules.Apply(change, token, tokens, now);
+            return rejection is null
+                ? [.. tokens.Select(t => t.Hash == token.Hash ? changed : t)]
+                : throw new TokenFileException(rejection);
+        });
+
+    private IReadOnlyList<TokenRecord> Checked(IReadOnlyList<TokenRecord> tokens) =>
+        tokens.FirstOrDefault(t => t.FindProblem() is not null) is { } invalid
+            ? throw new TokenFileException($"The token '{invalid.Name}' in the file {Path} is not valid: {invalid.FindProblem()}.")
+            : tokens;
+
     private void Change(Func<IReadOnlyList<TokenRecord>, IReadOnlyList<TokenRecord>> change)
     {
         // A symbolic link is kept, and its target replaced.
@@ -153,7 +167,17 @@ public sealed class TokenFile(string path)
             using (var stream = new FileStream(next, FileMode.OpenOrCreate, FileAccess.Write, FileShare.None))
             {
                 stream.SetLength(0);
-                JsonSerializer.Serialize(stream, new Content(Version, change(Read())), Options);
+                IReadOnlyList<TokenRecord> tokens = change(Read());
+                JsonSerializer.Serialize(
+                    stream,
+                    new Content(tokens.Any(t => t.IsExtended) ? ExtendedFormat : FirstFormat, tokens),
+                    Options
+                );
+                if (stream.Length > MaxBytes)
+                {
+                    throw new TokenFileException($"The tokens file {Path} would exceed {MaxBytes >> 20} MiB. Nothing was changed.");
+                }
+
                 stream.Flush(flushToDisk: true);
                 if (!OperatingSystem.IsWindows())
                 {

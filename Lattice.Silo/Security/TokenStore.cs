@@ -33,7 +33,15 @@ internal sealed partial class TokenStore
         SystemValue Cluster,
         Dictionary<string, TokenRecord> ByHash,
         ConcurrentDictionary<string, TokenRecord> Seen
-    );
+    )
+    {
+        /// <summary>Tokens by the name of their certificate. The newest one that is not revoked has it.</summary>
+        public Dictionary<string, TokenRecord> ByCertificate { get; } =
+            ByHash
+                .Values.Where(token => token is { Certificate: not null, RevokedAt: null })
+                .GroupBy(token => token.Certificate!, StringComparer.Ordinal)
+                .ToDictionary(same => same.Key, same => same.MaxBy(token => token.CreatedAt)!, StringComparer.Ordinal);
+    }
 
     /// <summary>Reads the tokens file.</summary>
     /// <param name="file">Tokens file of the node.</param>
@@ -84,6 +92,9 @@ internal sealed partial class TokenStore
 
         return found;
     }
+
+    /// <summary>Returns the token for which a certificate stands; null: there is none. Any thread.</summary>
+    public TokenRecord? FindByCertificate(string name) => Latest().ByCertificate.GetValueOrDefault(name);
 
     private Reading Latest()
     {
@@ -172,7 +183,7 @@ internal sealed partial class TokenStore
     [LoggerMessage(
         Level = LogLevel.Warning,
         Message = "The tokens file {Path} lists one token twice, as '{First}' and as '{Second}'. "
-            + "Revocation, earliest expiry and lowest role of both apply. Remove one of the two entries"
+            + "Revocation, earliest expiry and lowest permissions of both apply. Remove one of the two entries"
     )]
     private partial void LogListedTwice(string path, string first, string second);
 

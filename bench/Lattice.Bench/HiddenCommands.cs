@@ -38,7 +38,8 @@ internal static class HiddenCommands
         var connection = new Argument<string>("connection");
         var silo = new Argument<int>("silo-port");
         var gateway = new Argument<int>("gateway-port");
-        var command = new Command("silo") { database, connection, silo, gateway };
+        var service = new Argument<string>("service");
+        var command = new Command("silo") { database, connection, silo, gateway, service };
         command.Hidden = true;
         command.SetAction(
             (parsed, cancellation) =>
@@ -47,6 +48,7 @@ internal static class HiddenCommands
                     parsed.GetValue(connection)!,
                     parsed.GetValue(silo),
                     parsed.GetValue(gateway),
+                    parsed.GetValue(service)!,
                     cancellation
                 )
         );

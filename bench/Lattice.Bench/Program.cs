@@ -10,6 +10,8 @@ return await new RootCommand("Measures Lattice, alone and in comparison with its
     EtcdWatchCommand.Create(),
     BackupCommand.Create(),
     ArchiveCommand.Create(),
+    GrantsCommand.Create(),
+    NeighboursCommand.Create(),
     WatchCommand.Create(),
     BalanceCommand.Create(),
     ScaleCommand.Create(),

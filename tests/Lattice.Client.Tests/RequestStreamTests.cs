@@ -93,8 +93,9 @@ public sealed class RequestStreamTests
         Assert.Equal(topology.Gateways, read.Topology.Gateways);
         Assert.Equal(NodeFeatures.Calls, read.Features);
 
-        // Version 0.2.0 has no features; 0.1.0 has no greeting.
-        Assert.Equal(NodeFeatures.None, NodeGreeting.Decode(bytes.AsMemory(0, bytes.Length - 4))!.Features);
+        // Version 0.2.0 has no features, and 0.3.0 no owner; 0.1.0 has no greeting.
+        Assert.Equal(NodeFeatures.None, NodeGreeting.Decode(bytes.AsMemory(0, bytes.Length - 8))!.Features);
+        Assert.Equal(NodeFeatures.Calls, NodeGreeting.Decode(bytes.AsMemory(0, bytes.Length - 4))!.Features);
         Assert.Null(NodeGreeting.Decode(default));
     }
 

@@ -160,7 +160,7 @@ public sealed partial class ComparisonTests
         }
     }
 
-    private static void AssertSame(string what, object etcd, object lattice)
+    internal static void AssertSame(string what, object etcd, object lattice)
     {
         (string expected, string actual) = (Identity().Replace($"{etcd}", "${name}"), Identity().Replace($"{lattice}", "${name}"));
         Assert.True(expected == actual, $"{what}\netcd:    {expected}\nLattice: {actual}");

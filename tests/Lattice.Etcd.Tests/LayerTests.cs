@@ -162,7 +162,7 @@ public sealed class LayerTests : IAsyncLifetime
             // The changes of the sequencer interrupt some images.
             EtcdLayer layer = i / 7 % 2 == 0 ? a : b;
             await PutAsync(layer, $"k{i % 17}", new string('x', 50_000 + i));
-            await new KvService(layer).DeleteAsync(new DeleteRangeRequest { Key = Bytes($"k{i % 50}") }, default);
+            await new KvService(layer).DeleteAsync(new DeleteRangeRequest { Key = Bytes($"k{i % 50}") }, Call.Authorized);
         }
 
         GroupOf(b).Leads = false;
@@ -261,7 +261,7 @@ public sealed class LayerTests : IAsyncLifetime
                 Task used = use switch
                 {
                     "range" => new EtcdCalls(layer).ReadAsync(new EtcdRead("account"u8.ToArray(), [], 0)),
-                    "put" => new KvService(layer).PutAsync(new PutRequest { Key = Bytes("account"), IgnoreValue = true }, default),
+                    "put" => new KvService(layer).PutAsync(new PutRequest { Key = Bytes("account"), IgnoreValue = true }, Call.Authorized),
                     "checkpoint" => PutAsync(layer, "other", new string('x', 20_000)),
                     _ => layer.VerifyAsync(),
                 };
@@ -397,6 +397,72 @@ public sealed class LayerTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task History_is_compacted_when_it_has_the_age_of_the_setting()
+    {
+        var time = new ManualTime();
+        await using EtcdLayer layer = Start(Usual with { KeepTime = TimeSpan.FromMinutes(10), Time = time });
+        await PutAsync(layer, "k", "");
+        long old = await PutAsync(layer, "k", "");
+
+        time.Pass(TimeSpan.FromMinutes(1));
+        await PutAsync(layer, "k", "");
+        time.Pass(TimeSpan.FromMinutes(9));
+        await PutAsync(layer, "k", "");
+        Assert.Equal(-1, layer.Space.State.Compacted);
+        time.Pass(TimeSpan.FromMinutes(1));
+        await PutAsync(layer, "k", "");
+
+        Assert.Equal(old, layer.Space.State.Compacted);
+    }
+
+    [Fact]
+    public async Task The_limits_of_a_request_are_settings()
+    {
+        await using EtcdLayer layer = Start(Usual with { MaxOperations = 1000, MaxRequestBytes = 3 << 20 });
+        var puts = new TxnRequest();
+        puts.Success.AddRange(Enumerable.Range(0, 1000).Select(n => new RequestOp { RequestPut = new PutRequest { Key = Bytes($"{n}") } }));
+
+        await new KvService(layer).TxnAsync(puts, Call.Authorized);
+        await PutAsync(layer, "k", new string('x', (3 << 20) - 100));
+
+        puts.Success.Add(new RequestOp { RequestPut = new PutRequest { Key = Bytes("k") } });
+        Assert.Equal(
+            Errors.TooManyOperations.Status.Detail,
+            await ErrorOfAsync(() => new KvService(layer).TxnAsync(puts, Call.Authorized))
+        );
+        Assert.Equal(Errors.RequestTooLarge.Status.Detail, await ErrorOfAsync(() => PutAsync(layer, "k", new string('x', 3 << 20))));
+    }
+
+    [Fact]
+    public async Task Users_survive_a_checkpoint_and_a_write_that_older_ones_have_authorized_is_rejected()
+    {
+        await using EtcdLayer layer = Start(Usual with { KeepRevisions = 2, CheckpointSlack = 1000, DeletionDelay = TimeSpan.Zero });
+        var state = new AuthState
+        {
+            Enabled = true,
+            Revision = 2,
+            Users = { new StoredUser { Name = "root" } },
+        };
+        await layer.ProposeAsync(new Proposal { Auth = state, AuthRevision = 1 }, default);
+        var stale = new Proposal
+        {
+            Operation = new RequestOp { RequestPut = new PutRequest { Key = Bytes("k") } },
+            AuthRevision = 1,
+        };
+
+        Assert.Equal(Errors.OldAuthRevision.Status.Detail, await ErrorOfAsync(() => layer.ProposeAsync(stale, default)));
+        await Eventually.HoldsAsync(
+            async () => await PutAsync(layer, "k", "") > 0 ? await _client.GetAsync("{etcd}/log/0000000000000000") : null,
+            first => first is null,
+            Deadline,
+            "a checkpoint replaces the first entry"
+        );
+        await using var loaded = new EtcdLayer(new FaultyGroup(layer.Group) { Leads = false }, Usual, NullLogger.Instance);
+        await loaded.Barrier.PassAsync(default);
+        Assert.Equal(state, loaded.Space.Users!.State);
+    }
+
+    [Fact]
     public async Task A_compaction_takes_no_event_from_a_current_watcher()
     {
         await using EtcdLayer layer = Start();
@@ -434,12 +500,12 @@ public sealed class LayerTests : IAsyncLifetime
                     Value = Bytes(value),
                     Lease = lease,
                 },
-                default
+                Call.Authorized
             )
         ).Header.Revision;
 
     private static async Task<KeyValue?> GetAsync(EtcdLayer layer, string key) =>
-        (await new KvService(layer).RangeAsync(new RangeRequest { Key = Bytes(key) }, default)).Kvs.SingleOrDefault();
+        (await new KvService(layer).RangeAsync(new RangeRequest { Key = Bytes(key) }, Call.Authorized)).Kvs.SingleOrDefault();
 
     private static async Task<StoreImage> ImageAsync(EtcdLayer layer)
     {

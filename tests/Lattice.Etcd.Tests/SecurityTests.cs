@@ -35,6 +35,8 @@ public sealed class SecurityTests
             ($"--user writer:{writer} snapshot save {folder.File("db")}", false, "permission denied"),
             ($"--user root:{root} user list", true, "reader\nroot\nwriter"),
             ($"--user root:{root} user get writer", true, "Roles: write"),
+            ($"--user reader:{reader} role get read", true, "KV Read"),
+            ($"--user root:{root} auth disable", false, "tokens_file"),
         ];
         foreach ((string command, bool succeeds, string output) in steps)
         {

@@ -19,7 +19,7 @@ public sealed class ToolTests(OneNode node) : IClassFixture<OneNode>
     [InlineData("endpoint health --cluster", "is healthy")]
     [InlineData("put s 1; endpoint hashkv; endpoint status", "true, false")]
     [InlineData("alarm list; alarm disarm; defrag", "Finished defragmenting")]
-    [InlineData("user list; role list; role get read", "KV Read")]
+    [InlineData("user add name:password; user list; role add read; role grant-permission read read k; role get read", "KV Read")]
     [InlineData("auth disable", "Authentication Disabled")]
     [Full(Part.Etcd)]
     [Promise]
@@ -36,9 +36,6 @@ public sealed class ToolTests(OneNode node) : IClassFixture<OneNode>
 
     [Theory]
     [InlineData("member remove 1", "lattice admin remove-node")]
-    [InlineData("user add name:password", "lattice token")]
-    [InlineData("role add name", "lattice token")]
-    [InlineData("auth enable", "tokens_file")]
     [Full(Part.Etcd)]
     [Promise]
     public async Task Etcdctl_names_the_replacement_of(string command, string expected) =>

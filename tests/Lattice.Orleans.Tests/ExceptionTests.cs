@@ -20,6 +20,7 @@ public sealed class ExceptionTests
             new LatticeOverloadedException("d"),
             new LatticeDiskFullException("e"),
             new LatticeAccessException(AccessRefusal.TokenRevoked, "f"),
+            new LatticeQuotaException(AccessRefusal.BytesQuota, "h"),
             new LatticeLeaseExpiredException(7),
             new LatticeWatchExpiredException(),
             new LatticeRequestException(RefusalReason.Busy, "g"),
@@ -37,6 +38,7 @@ public sealed class ExceptionTests
 
         static string Describe(Exception e) =>
             $"{e.GetType()} {e.Message} {e.InnerException?.Message} {(e as LatticeAccessException)?.Refusal} "
-            + $"{(e as LatticeLeaseExpiredException)?.Lease} {(e as LatticeRequestException)?.Reason}";
+            + $"{(e as LatticeLeaseExpiredException)?.Lease} {(e as LatticeRequestException)?.Reason} "
+            + $"{(e as LatticeQuotaException)?.Quota}";
     }
 }

@@ -58,7 +58,9 @@ public sealed class MoveStorageTests(LatticeFixture lattice) : IDisposable
         silo.AddAdoNetGrainStorage(name, options => (options.Invariant, options.ConnectionString) = ("Npgsql", database));
 
     private Task<TestCluster> StartAsync(Action<ISiloBuilder> addStorage) =>
-        TestSilos.StartAsync(lattice, _service, silo => addStorage(silo.UseLatticeReminderService().AddLatticeGrainDirectory("durable")));
+        TestSilos.StartAsync(lattice.Client, _service, silo =>
+            addStorage(silo.UseLatticeReminderService().AddLatticeGrainDirectory("durable"))
+        );
 
     /// <summary>Creates a database with Orleans' tables.</summary>
     private async Task<string> CreateDatabaseAsync()

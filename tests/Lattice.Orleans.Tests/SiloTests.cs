@@ -115,7 +115,7 @@ public sealed class SiloTests(LatticeFixture lattice)
 
     private Task<TestCluster> StartAsync(short silos = 1) =>
         TestSilos.StartAsync(
-            lattice,
+            lattice.Client,
             _service,
             silo =>
                 silo.AddLatticeGrainStorage("carts")

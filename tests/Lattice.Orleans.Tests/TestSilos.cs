@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Lattice.Client;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.TestingHost;
@@ -14,7 +15,7 @@ internal sealed class TestSilos : ISiloConfigurator, IClientBuilderConfigurator
     private static readonly ConcurrentDictionary<string, Setup> Setups = new();
 
     public static async Task<TestCluster> StartAsync(
-        LatticeFixture lattice,
+        LatticeClient lattice,
         string service,
         Action<ISiloBuilder> silo,
         Action<IClientBuilder>? client = null,
@@ -36,7 +37,7 @@ internal sealed class TestSilos : ISiloConfigurator, IClientBuilderConfigurator
     public void Configure(ISiloBuilder siloBuilder)
     {
         Setup setup = Setups[siloBuilder.Configuration[Key]!];
-        siloBuilder.Services.AddSingleton(setup.Lattice.Client);
+        siloBuilder.Services.AddSingleton(setup.Lattice);
         siloBuilder.Configure<ReminderOptions>(o => o.MinimumReminderPeriod = TimeSpan.FromSeconds(1));
         setup.Silo(siloBuilder.UseLatticeClustering());
     }
@@ -44,10 +45,10 @@ internal sealed class TestSilos : ISiloConfigurator, IClientBuilderConfigurator
     public void Configure(IConfiguration configuration, IClientBuilder clientBuilder)
     {
         Setup setup = Setups[configuration[Key]!];
-        clientBuilder.Services.AddSingleton(setup.Lattice.Client);
+        clientBuilder.Services.AddSingleton(setup.Lattice);
         clientBuilder.UseLatticeClustering();
         setup.Client?.Invoke(clientBuilder);
     }
 
-    private sealed record Setup(LatticeFixture Lattice, Action<ISiloBuilder> Silo, Action<IClientBuilder>? Client);
+    private sealed record Setup(LatticeClient Lattice, Action<ISiloBuilder> Silo, Action<IClientBuilder>? Client);
 }

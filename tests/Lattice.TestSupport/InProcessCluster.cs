@@ -115,9 +115,17 @@ public sealed class InProcessCluster : IAsyncDisposable
     }
 
     /// <summary>Connects a client to the gateways of these nodes, or of all if none is given.</summary>
-    public Task<LatticeClient> ConnectAsync(params int[] nodes)
+    public Task<LatticeClient> ConnectAsync(params int[] nodes) => ConnectWithAsync(token: null, nodes);
+
+    /// <inheritdoc cref="ConnectAsync"/>
+    public Task<LatticeClient> ConnectWithAsync(string? token, params int[] nodes)
     {
-        var options = new LatticeClientOptions { ClusterName = "test", RequestTimeout = Timeout };
+        var options = new LatticeClientOptions
+        {
+            ClusterName = "test",
+            Token = token,
+            RequestTimeout = Timeout,
+        };
         foreach (PeerSettings peer in _peers.Where(p => nodes.Length == 0 || nodes.Contains(p.Id)))
         {
             options.Gateways.Add(peer.Gateway);
@@ -149,9 +157,9 @@ public sealed class InProcessCluster : IAsyncDisposable
         Eventually.HoldsAsync(() => client.Administration.StatusAsync(), wanted, Timeout, what);
 
     /// <summary>Returns the snapshot file that a backup of node 1 contains.</summary>
-    public async Task<byte[]> BackUpAsync()
+    public async Task<byte[]> BackUpAsync(string? token = null)
     {
-        await using LatticeClient client = await ConnectAsync();
+        await using LatticeClient client = await ConnectWithAsync(token);
         var id = Guid.NewGuid();
         Assert.Null((await client.Administration.OpenBackupAsync(1, id, "test")).Refusal);
         List<BackupPart> parts = [];

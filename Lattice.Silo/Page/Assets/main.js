@@ -8,6 +8,7 @@ import { showLoad } from "./load.js";
 import { showNodes } from "./nodes.js";
 import { showNotice } from "./notice.js";
 import { showOperations } from "./operations.js";
+import { showUsage } from "./usage.js";
 import { showVerdict } from "./verdict.js";
 import { showVerification } from "./verification.js";
 
@@ -61,6 +62,7 @@ function render() {
   showNodes(document.getElementById("nodes"), last, history);
   showLoad(document.getElementById("load"), last, history);
   showGroups(document.getElementById("groups"), last);
+  showUsage(document.getElementById("usage"), last);
   showVerification(document.getElementById("verification"), last);
   showOperations(document.getElementById("operations"), last);
   showEvents(document.getElementById("events"), last);

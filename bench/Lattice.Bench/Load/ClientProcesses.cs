@@ -14,7 +14,17 @@ internal static class ClientProcesses
     private const string Ready = "ready";
 
     /// <summary>Runs a round with <see cref="Work.Processes"/> processes.</summary>
-    public static async Task<RoundResult> RunAsync(IPeer peer, Work work, RoundTime time, Action started, CancellationToken cancellation)
+    public static async Task<RoundResult> RunAsync(IPeer peer, Work work, RoundTime time, Action started, CancellationToken cancellation) =>
+        Latencies.Join(work.Name, peer.Name, await MeasureAsync(peer, work, time, started, cancellation), time.Measured);
+
+    /// <summary>Like <see cref="RunAsync"/>, with the result of each process.</summary>
+    public static async Task<List<Latencies>> MeasureAsync(
+        IPeer peer,
+        Work work,
+        RoundTime time,
+        Action started,
+        CancellationToken cancellation
+    )
     {
         var processes = new List<Process>();
         try
@@ -47,7 +57,7 @@ internal static class ClientProcesses
                 parts.Add(JsonSerializer.Deserialize<Latencies>(line)!);
             }
 
-            return Latencies.Join(work.Name, peer.Name, parts, time.Measured);
+            return parts;
         }
         finally
         {

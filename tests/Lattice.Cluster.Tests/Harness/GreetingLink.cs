@@ -12,7 +12,7 @@ namespace Lattice.Cluster.Tests.Harness;
 /// <summary>A proxy between clients and a node that changes the greetings, so that one side looks like an earlier version.</summary>
 internal sealed class GreetingLink : IDisposable
 {
-    private const int FeaturesBytes = 4;
+    private const int FeaturesAndOwnerBytes = 2 * sizeof(uint);
 
     private readonly TcpListener _listener;
     private readonly IPEndPoint _node;
@@ -40,7 +40,7 @@ internal sealed class GreetingLink : IDisposable
     /// 0.1.0 is empty.
     /// </summary>
     public static GreetingLink ToEarlierNode(string node, string version) =>
-        new(node, static greeting => greeting, greeting => version == "0.1.0" ? default : greeting[..^FeaturesBytes]);
+        new(node, static greeting => greeting, greeting => version == "0.1.0" ? default : greeting[..^FeaturesAndOwnerBytes]);
 
     /// <summary>Clients look like those of version 0.2.0, which name no features. They learn of no other gateways.</summary>
     public static GreetingLink FromEarlierClient(string node) =>

@@ -1,5 +1,4 @@
 using System.Net;
-using Lattice.Grains.Access;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Page;
 using Microsoft.AspNetCore.Http;
@@ -42,8 +41,7 @@ public sealed class DataAccessTests
             Request = { Host = new HostString(host) },
         };
 
-        Assert.NotNull(DataAccess.Refusal(context, settings, LatticeRole.Admin));
-        Assert.NotNull(DataAccess.Refusal(context, settings with { ShowsData = true }, LatticeRole.None));
-        Assert.Equal(mayRead, DataAccess.Refusal(context, settings with { ShowsData = true }, hasTokens ? LatticeRole.Read : null) is null);
+        Assert.NotNull(DataAccess.Refusal(context, settings, hasToken: true));
+        Assert.Equal(mayRead, DataAccess.Refusal(context, settings with { ShowsData = true }, hasTokens) is null);
     }
 }

@@ -33,6 +33,22 @@ public sealed class ServiceTests(RecipeCluster cluster)
         );
     }
 
+    [Fact]
+    [Full(Part.Security)]
+    public async Task Cache_data_protection_and_health_check_work_with_the_grants_of_their_prefixes()
+    {
+        await using TokenCluster nodes = await TokenCluster.StartAsync();
+        await using LatticeClient client = await nodes.ConnectAsync(await nodes.CreateAsync("web", "write:cache/ write:data-protection/"));
+        await using ServiceProvider web = Application(client);
+        IDistributedCache cache = web.GetRequiredService<IDistributedCache>();
+
+        await cache.SetStringAsync("price", "42", new DistributedCacheEntryOptions { SlidingExpiration = TimeSpan.FromHours(1) });
+
+        Assert.Equal("42", await cache.GetStringAsync("price"));
+        Assert.Equal("ada", web.GetDataProtector("cookies").Unprotect(web.GetDataProtector("cookies").Protect("ada")));
+        Assert.Equal(HealthStatus.Healthy, (await web.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Status);
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(10)]

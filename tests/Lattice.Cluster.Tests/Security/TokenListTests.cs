@@ -37,7 +37,7 @@ public sealed class TokenListTests : IDisposable
         Replicate(ClusterTokens.None.With(Token("shop", "known"), _time.Now)!);
         Assert.NotNull(tokens.Find("known"));
 
-        _replicated = new SystemValue(9, """{"version":2}"""u8.ToArray());
+        _replicated = new SystemValue(9, """{"version":3}"""u8.ToArray());
 
         Assert.NotNull(tokens.Find("known"));
     }

@@ -44,7 +44,7 @@ public sealed class WatchedFilesTests : IDisposable
         Mount(("tls.crt", first.certificate), ("tls.key", first.key), ("ca.crt", first.certificate));
         string Mounted(string name) => _folder.File("mount", name);
         var files = new TlsFiles(Mounted("tls.crt"), Mounted("tls.key"), Mounted("ca.crt"), problem => Assert.Fail(problem), _time);
-        Assert.Equal("CN=first", files.Current.Own.TargetCertificate.Subject);
+        Assert.Equal("CN=first", files.Current.Own!.TargetCertificate.Subject);
 
         (byte[] certificate, byte[] key) second = Certificate("CN=second");
         Mount(("tls.crt", second.certificate), ("tls.key", second.key), ("ca.crt", second.certificate));

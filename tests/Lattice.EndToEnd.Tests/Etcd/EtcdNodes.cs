@@ -11,7 +11,7 @@ internal sealed class EtcdNodes : IDisposable
 
     private readonly HttpClient _http = new() { Timeout = Deadline };
 
-    public EtcdNodes(int nodes = 3, int replicas = 0, string extra = "")
+    public EtcdNodes(int nodes = 3, int replicas = 0, string extra = "", Action<TestCluster>? prepare = null)
     {
         Cluster = new TestCluster(nodes, extra);
         Addresses = Cluster.Nodes.ToDictionary(node => node, _ => $"127.0.0.1:{Ports.Free()}");
@@ -21,6 +21,7 @@ internal sealed class EtcdNodes : IDisposable
             File.AppendAllText(Cluster.ConfigurationOf(node), $"[etcd]\naddress = \"{address}\"\n");
         }
 
+        prepare?.Invoke(Cluster);
         Cluster.StartAll();
     }
 

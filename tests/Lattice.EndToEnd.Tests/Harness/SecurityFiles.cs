@@ -54,6 +54,14 @@ internal sealed class SecurityFiles : IDisposable
 
     public string PathOf(string name) => Path.Combine(_folder.Path, name);
 
+    /// <summary>Creates the operator's token before the cluster starts.</summary>
+    public void CreateOperatorToken(TestCluster cluster)
+    {
+        ProcessResult made = cluster.Run("token", "create", "operator", "--role", "admin", "--config", cluster.ConfigurationOf(1));
+        made.AssertSucceeded();
+        File.WriteAllText(OperatorTokenFile, made.Output.Trim());
+    }
+
     public X509Certificate2 Load(string name) => X509Certificate2.CreateFromPemFile(PathOf($"{name}.pem"), PathOf($"{name}.key"));
 
     /// <summary>Issues a new certificate, as for a renewal.</summary>
@@ -80,6 +88,9 @@ internal sealed class SecurityFiles : IDisposable
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([.. purposes.Select(p => new Oid(p))], false));
+        var names = new SubjectAlternativeNameBuilder();
+        names.AddIpAddress(System.Net.IPAddress.Loopback);
+        request.CertificateExtensions.Add(names.Build());
         using X509Certificate2 certificate = request.Create(
             by,
             DateTimeOffset.UtcNow.AddDays(-5),

@@ -8,12 +8,16 @@ namespace Lattice.EndToEnd.Tests.Kubernetes;
 /// <summary>A real <c>kube-apiserver</c> that stores its objects in Lattice.</summary>
 internal sealed class ApiServer : IDisposable
 {
-    public const string Token = "of-the-test";
+    private const string Token = "of-the-test";
 
     private readonly TestFolder _folder = new();
 
     /// <summary>Starts the server, and does not wait for it.</summary>
     public ApiServer(EtcdNodes nodes)
+        : this($"--etcd-servers={string.Join(',', nodes.Addresses.Values.Select(address => $"http://{address}"))}") { }
+
+    /// <summary>Starts the server with these options for etcd, and does not wait for it.</summary>
+    public ApiServer(params string[] etcd)
     {
         int port = Ports.Free();
         Address = new Uri($"https://127.0.0.1:{port}/");
@@ -37,18 +41,20 @@ internal sealed class ApiServer : IDisposable
         );
         Process = NodeProcess.OfProgram(
             Path.Combine(Chart.Programs, "kube-apiserver"),
-            $"--etcd-servers={string.Join(',', nodes.Addresses.Values.Select(address => $"http://{address}"))}",
-            "--bind-address=127.0.0.1",
-            "--advertise-address=127.0.0.1",
-            "--endpoint-reconciler-type=none",
-            $"--secure-port={port}",
-            $"--tls-cert-file={_folder.File("certificate.pem")}",
-            $"--tls-private-key-file={_folder.File("key.pem")}",
-            $"--token-auth-file={_folder.File("tokens.csv")}",
-            "--service-account-issuer=https://127.0.0.1",
-            $"--service-account-key-file={_folder.File("key.pem")}",
-            $"--service-account-signing-key-file={_folder.File("key.pem")}",
-            "--service-cluster-ip-range=10.96.0.0/24"
+            [
+                .. etcd,
+                "--bind-address=127.0.0.1",
+                "--advertise-address=127.0.0.1",
+                "--endpoint-reconciler-type=none",
+                $"--secure-port={port}",
+                $"--tls-cert-file={_folder.File("certificate.pem")}",
+                $"--tls-private-key-file={_folder.File("key.pem")}",
+                $"--token-auth-file={_folder.File("tokens.csv")}",
+                "--service-account-issuer=https://127.0.0.1",
+                $"--service-account-key-file={_folder.File("key.pem")}",
+                $"--service-account-signing-key-file={_folder.File("key.pem")}",
+                "--service-cluster-ip-range=10.96.0.0/24",
+            ]
         );
     }
 
@@ -57,6 +63,18 @@ internal sealed class ApiServer : IDisposable
     public X509Certificate2 Certificate { get; }
 
     public NodeProcess Process { get; }
+
+    public HttpClient Connect()
+    {
+        var handler = new HttpClientHandler { UseProxy = false, CheckCertificateRevocationList = true };
+        handler.ServerCertificateCustomValidationCallback = (_, presented, _, _) => Certificate.Equals(presented);
+        return new HttpClient(handler)
+        {
+            BaseAddress = Address,
+            Timeout = EtcdNodes.Deadline,
+            DefaultRequestHeaders = { Authorization = new("Bearer", Token) },
+        };
+    }
 
     /// <summary>Runs a script in the root of the repository, with <c>kubectl</c> and <c>helm</c> for this server.</summary>
     public ProcessResult Run(string script) =>

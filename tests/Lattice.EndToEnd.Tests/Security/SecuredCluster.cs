@@ -12,8 +12,8 @@ public sealed class SecuredCluster : IDisposable
     public SecuredCluster()
     {
         Cluster = new TestCluster(extra: Files.TokensAndTls);
-        OperatorToken = CreateToken("operator", "admin");
-        File.WriteAllText(Files.OperatorTokenFile, OperatorToken);
+        Files.CreateOperatorToken(Cluster);
+        OperatorToken = File.ReadAllText(Files.OperatorTokenFile);
         Cluster.StartAll();
         Cluster.WaitUntilHealthy(TimeSpan.FromSeconds(120));
     }

@@ -16,6 +16,8 @@ internal sealed class Connection(string url) : IDisposable
 
     public Lease.LeaseClient Leases => new(Channel);
 
+    public Auth.AuthClient Auth => new(Channel);
+
     public Maintenance.MaintenanceClient Maintenance => new(Channel);
 
     public async Task<long> PutAsync(string key, string value, long lease = 0) => (

@@ -19,7 +19,7 @@ internal sealed class RealEtcd : IDisposable
 
         // A slow disk must not let its requests time out.
         string urls = $"--listen-peer-urls={peer} --listen-client-urls={Connection.Url} --advertise-client-urls={Connection.Url}";
-        _server = new Tool("etcd", $"{member} {urls} --unsafe-no-fsync".Split(' '));
+        _server = new Tool("etcd", $"{member} {urls} --unsafe-no-fsync --bcrypt-cost=4".Split(' '));
         await _server.PrintsAsync("serving insecure client requests");
         await _server.PrintsAsync("enabled capabilities for version 3.4");
     }

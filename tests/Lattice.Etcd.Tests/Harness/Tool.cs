@@ -3,7 +3,7 @@ using System.Diagnostics;
 
 namespace Lattice.Etcd.Tests.Harness;
 
-/// <summary>A running program of a Debian package.</summary>
+/// <summary>A running program of a Debian package, or one with a path.</summary>
 internal sealed class Tool : IDisposable
 {
     private readonly ConcurrentQueue<string> _lines = new();
@@ -11,9 +11,9 @@ internal sealed class Tool : IDisposable
 
     public Tool(string program, IEnumerable<string> arguments)
     {
-        Require($"/usr/bin/{program}");
+        Require(Path.Combine("/usr/bin", program));
         _process = Process.Start(
-            new ProcessStartInfo($"/usr/bin/{program}", arguments)
+            new ProcessStartInfo(Path.Combine("/usr/bin", program), arguments)
             {
                 RedirectStandardInput = true,
                 RedirectStandardOutput = true,

@@ -25,6 +25,9 @@ internal sealed class GrainStoragePeer(string name, string folder, LatticeSetup 
 
     public string Name => name;
 
+    /// <summary>The address of a running Lattice cluster, and the service id of this application in it; null: it starts its own.</summary>
+    public (string Address, string Service)? Shared { get; init; }
+
     public string Description =>
         name switch
         {
@@ -41,14 +44,14 @@ internal sealed class GrainStoragePeer(string name, string folder, LatticeSetup 
         Directory.CreateDirectory(folder);
         string connection = name switch
         {
-            Lattice => await StartLatticeAsync(cancellation).ConfigureAwait(false),
+            Lattice => Shared?.Address ?? await StartLatticeAsync(cancellation).ConfigureAwait(false),
             Redis => StartRedis(),
             None => None,
             _ => StartPostgreSql(),
         };
 
         // Starts this program again as the silo.
-        _processes.Start(SiloNumber, OwnProcess.Start("silo", name, connection, Port(0), Port(1)), "");
+        _processes.Start(SiloNumber, OwnProcess.Start("silo", name, connection, Port(0), Port(1), Shared?.Service ?? "default"), "");
         await Patience
             .UntilAsync(
                 $"The first write of {name}",

@@ -2,6 +2,7 @@ using Lattice.Bench.Peers.Lattices;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Orleans.Configuration;
 using Orleans.Storage;
 using StackExchange.Redis;
 
@@ -17,14 +18,22 @@ internal static class GrainStorageSilo
     /// <param name="connection">Connection string of the database.</param>
     /// <param name="siloPort">Port for silos.</param>
     /// <param name="gatewayPort">Port for clients.</param>
+    /// <param name="service">Service id of the application.</param>
     /// <param name="cancellation">Stops the silo.</param>
-    public static Task RunAsync(string database, string connection, int siloPort, int gatewayPort, CancellationToken cancellation)
+    public static Task RunAsync(
+        string database,
+        string connection,
+        int siloPort,
+        int gatewayPort,
+        string service,
+        CancellationToken cancellation
+    )
     {
         HostApplicationBuilder builder = Host.CreateApplicationBuilder();
         builder.Logging.ClearProviders();
         builder.UseOrleans(silo =>
         {
-            silo.UseLocalhostClustering(siloPort, gatewayPort);
+            silo.UseLocalhostClustering(siloPort, gatewayPort).Configure<ClusterOptions>(options => options.ServiceId = service);
             switch (database)
             {
                 case GrainStoragePeer.Lattice:

@@ -58,6 +58,16 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
         for (int node = 1; node <= setup.Nodes; node++)
         {
             await File.WriteAllTextAsync(ConfigurationFile(node), Configuration(node), cancellation).ConfigureAwait(false);
+            if (setup.HasTokens && node == 1)
+            {
+                await File.WriteAllTextAsync(Secrets + ".secret", RandomNumberGenerator.GetHexString(64), cancellation);
+                string token = await RunAsync(
+                    ["token", "create", "operator", "--role", "admin", "--tokens-file", Secrets + ".json"],
+                    cancellation
+                );
+                await File.WriteAllTextAsync(Secrets + ".token", token, cancellation);
+            }
+
             StartNode(node);
         }
 
@@ -67,6 +77,14 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
     public LocalProcesses Processes => _processes;
 
     private string Archive => Path.Combine(folder, "archive");
+
+    private string Secrets => Path.Combine(folder, "security");
+
+    /// <summary>Creates a token, and returns the <see cref="Address"/> for a client that has it.</summary>
+    /// <param name="arguments">Its name and options, separated by spaces.</param>
+    /// <param name="cancellation">Cancels the command.</param>
+    public async Task<string> CreateTokenAsync(string arguments, CancellationToken cancellation) =>
+        $"{Address}#{(await RunAsync(["token", "create", .. arguments.Split(' ')], cancellation)).Trim()}";
 
     public async Task<int> LeaderAsync(int silent, CancellationToken cancellation)
     {
@@ -146,6 +164,12 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
         text.AppendLine(ServesEtcd ? $"[etcd]\naddress = \"{EtcdAddress(node)}\"\nquota_mb = 8192" : "");
         text.AppendLine(setup.MemoryMb > 0 ? $"[performance]\nmemory_mb = {setup.MemoryMb}" : "");
         text.AppendLine(setup.IsArchived ? $"[archive]\ntarget = '{Archive}'\nkey_file = '{Archive}.key'" : "");
+        text.AppendLine(
+            setup.HasTokens
+                ? $"[security]\ntokens_file = '{Secrets}.json'\noperator_token_file = '{Secrets}.token'\n"
+                    + $"cluster_secret_file = '{Secrets}.secret'"
+                : ""
+        );
         text.AppendLine("[storage]").AppendLine("sync_on_write = true");
         text.AppendLine("[verification]").AppendLine(CultureInfo.InvariantCulture, $"enabled = {(setup.Verify ? "true" : "false")}");
         return text.AppendLine("[metrics]")

@@ -12,4 +12,7 @@ internal sealed record LatticeSetup(string Binary, int Shards, bool Verify, int 
 
     /// <summary>Whether the cluster writes an encrypted archive to a directory on the same disk.</summary>
     public bool IsArchived { get; init; }
+
+    /// <summary>Whether clients need tokens.</summary>
+    public bool HasTokens { get; init; }
 }

@@ -12,11 +12,16 @@ internal sealed class LatticeStoreClient(LatticeClient client) : IOrderedClient,
         new(await LatticeClient.ConnectAsync(Options(address), cancellation).ConfigureAwait(false));
 
     /// <summary>Options of a client.</summary>
-    /// <param name="address">The cluster's name and its gateways, separated by commas.</param>
+    /// <param name="address">The cluster's name and its gateways, separated by commas. A token may follow after '#'.</param>
     public static LatticeClientOptions Options(string address)
     {
-        string[] parts = address.Split(',');
-        var options = new LatticeClientOptions { ClusterName = parts[0], RequestTimeout = TimeSpan.FromSeconds(30) };
+        string[] parts = address.Split('#')[0].Split(',');
+        var options = new LatticeClientOptions
+        {
+            ClusterName = parts[0],
+            Token = address.Split('#').ElementAtOrDefault(1),
+            RequestTimeout = TimeSpan.FromSeconds(30),
+        };
         foreach (string gateway in parts[1..])
         {
             options.Gateways.Add(gateway);

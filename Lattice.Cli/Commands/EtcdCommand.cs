@@ -1,0 +1,150 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text.Json;
+using Google.Protobuf;
+using Lattice.Cli.Cluster;
+using Lattice.Cli.Operations;
+using Lattice.Cli.Output;
+using Lattice.Client;
+using Lattice.Etcd.Mvcc;
+using Lattice.Etcd.Protos;
+using Lattice.Etcd.Snapshots;
+using Lattice.Protocol.Calls;
+
+namespace Lattice.Cli.Commands;
+
+/// <summary>Output of <c>lattice etcd import --json</c>.</summary>
+internal sealed record EtcdImportOutput(long Revision, long CompactRevision, long Keys, int Leases, int Users, int Roles, bool AuthEnabled);
+
+/// <summary><c>lattice etcd import SNAPSHOT</c>: makes a snapshot of etcd the key space of the etcd endpoint.</summary>
+internal static class EtcdCommand
+{
+    // As Base64, a piece stays below the size of a call.
+    private const int PieceBytes = 45 << 10;
+    private const int MaxAttempts = 5;
+
+    public static Command Create(Shell shell)
+    {
+        var file = new Argument<string>("SNAPSHOT") { Description = "File of 'etcdctl snapshot save', of etcd 3.4 to 3.6" };
+        var options = new OperationOptions();
+        Command import = options.On(
+            new Command("import", "Imports a snapshot of etcd with revisions, history, leases, users and roles: all of it or nothing.")
+            {
+                file,
+            }
+        );
+        import.SetAction(
+            async (parsed, cancellation) =>
+            {
+                ClusterLocation location = ClusterLocator.Of(shell).Locate(parsed.GetValue(options.Config));
+                var timeout = TimeSpan.FromSeconds(parsed.GetValue(options.Timeout));
+                await using ClusterConnection connection = await ClusterConnection.OpenAsync(location, timeout, cancellation, timeout / 2);
+                EtcdImportOutput done = await ImportAsync(shell, connection.Administration, parsed.GetRequiredValue(file), cancellation);
+                await shell.Out.WriteLineAsync(
+                    parsed.GetValue(options.Json) ? JsonSerializer.Serialize(done, CliJson.Indented.EtcdImportOutput) : Describe(done)
+                );
+                return ExitCodes.Success;
+            }
+        );
+        return new Command("etcd", "Moves the data of an etcd cluster to the etcd endpoint.") { import };
+    }
+
+    private static string Describe(EtcdImportOutput done) =>
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"Imported revision {done.Revision}, with the history from {Math.Max(1, done.CompactRevision)} on. Keys: {done.Keys:N0}, "
+                + $"leases: {done.Leases:N0}, users: {done.Users:N0}, roles: {done.Roles:N0}."
+        );
+
+    private static async Task<EtcdImportOutput> ImportAsync(
+        Shell shell,
+        LatticeAdminClient cluster,
+        string path,
+        CancellationToken cancellation
+    )
+    {
+        SnapshotImport snapshot = Read(path);
+        if (!snapshot.HasChecksum)
+        {
+            await shell.Error.WriteLineAsync($"lattice: {path} has no checksum. A copy of etcd's database may lack the writes in its log.");
+        }
+
+        ulong id = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) | 1;
+        for (int attempt = 1; !await SendAsync(shell, cluster, snapshot.Pieces(id, PieceBytes), cancellation); attempt++)
+        {
+            const string Interrupted = "A change of the leader or another import has interrupted this one.";
+            await shell.Error.WriteLineAsync(
+                attempt < MaxAttempts
+                    ? $"lattice: {Interrupted} It begins again."
+                    : throw new CommandFailedException(
+                        ExitCodes.Unavailable,
+                        $"{Interrupted} Nothing was imported. Check 'lattice status'."
+                    )
+            );
+        }
+
+        StoreState state = snapshot.Image.State;
+        AuthState auth = state.Users.State;
+        (long compacted, int leases) = (Math.Max(0, state.Compacted), snapshot.Image.Leases.Length);
+        return new EtcdImportOutput(state.Revision, compacted, snapshot.Keys, leases, auth.Users.Count, auth.Roles.Count, auth.Enabled);
+    }
+
+    private static SnapshotImport Read(string path)
+    {
+        try
+        {
+            using FileStream file = File.OpenRead(path);
+            return file.CanSeek ? new SnapshotImport(file) : throw new InvalidDataException("it is not a regular file");
+        }
+        catch (InvalidDataException e)
+        {
+            throw new CommandFailedException(
+                ExitCodes.Negative,
+                $"{path} cannot be imported, because {e.Message}. Nothing was changed. Save a new one with 'etcdctl snapshot save FILE'.",
+                e
+            );
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new CommandFailedException(ExitCodes.Negative, $"The snapshot {path} cannot be read: {e.Message}", e);
+        }
+    }
+
+    /// <summary>Returns false if the import was interrupted.</summary>
+    private static async Task<bool> SendAsync(
+        Shell shell,
+        LatticeAdminClient cluster,
+        IEnumerable<ImportPiece> pieces,
+        CancellationToken cancellation
+    )
+    {
+        var progress = new TransferProgress(shell, "importing");
+        try
+        {
+            long bytes = 0;
+            foreach (ImportPiece piece in pieces)
+            {
+                var import = new EtcdImport(piece.ToByteArray(), piece.EndsImage ? Shell.Operator : null);
+                EtcdResult result = await cluster.ImportEtcdAsync(import, cancellation);
+                if (result.Rejection is { } reason)
+                {
+                    throw new CommandFailedException(ExitCodes.Negative, $"Nothing was imported: {reason.Split(": ", 2)[^1]}");
+                }
+
+                if (!result.HasChanged)
+                {
+                    return false;
+                }
+
+                progress.Report(bytes += piece.Data.Length);
+            }
+
+            return true;
+        }
+        finally
+        {
+            progress.Done();
+        }
+    }
+}

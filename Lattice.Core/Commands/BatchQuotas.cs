@@ -1,0 +1,65 @@
+using Lattice.Grains.Requests;
+
+namespace Lattice.Core.Commands;
+
+/// <summary>
+/// Finds the commands that a quota rejects. Deletes always pass, and so do the commands that keep a lease or finish a transaction.
+/// </summary>
+internal static class BatchQuotas
+{
+    /// <summary>Returns the numbers of the commands that may add bytes, or of all that count as a request.</summary>
+    public static List<int> FindLimited(ReadOnlySpan<byte> batch, bool onlyGrowing)
+    {
+        var found = new List<int>();
+        var command = new ParsedCommand();
+        if (WriteBatchReader.TryReadHeader(batch, out WriteBatchReader reader))
+        {
+            for (int i = 0; i < reader.Count && reader.TryRead(command); i++)
+            {
+                if (Grows(command, batch) || (!onlyGrowing && IsOtherRequest(command, batch)))
+                {
+                    found.Add(i);
+                }
+            }
+        }
+
+        return found;
+    }
+
+    private static bool Grows(ParsedCommand command, ReadOnlySpan<byte> batch)
+    {
+        foreach (ref readonly ParsedOperation operation in command.Operations)
+        {
+            ReadOnlySpan<byte> key = batch[operation.Key];
+            bool isUpkeep = SystemKeys.KindOf(key) switch
+            {
+                SystemKind.Transaction or SystemKind.Barrier => true,
+                SystemKind.Lease => command.Conditions is [{ Kind: ConditionKind.Exists } exists] && batch[exists.Key].SequenceEqual(key),
+                _ => false,
+            };
+            if (operation.Kind is OperationKind.Put or OperationKind.Increment && !isUpkeep)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    /// <summary>Whether a command only reads or changes expiries. In a transaction over groups, another part may delete.</summary>
+    private static bool IsOtherRequest(ParsedCommand command, ReadOnlySpan<byte> batch)
+    {
+        bool isRequest = command is { OperationCount: 0, ConditionCount: > 0 };
+        foreach (ref readonly ParsedOperation operation in command.Operations)
+        {
+            if (operation.Kind == OperationKind.Delete)
+            {
+                return false;
+            }
+
+            isRequest |= !SystemKeys.IsSystem(batch[operation.Key]);
+        }
+
+        return isRequest && command.Transaction == 0;
+    }
+}

@@ -1,0 +1,77 @@
+using System.Buffers.Text;
+using System.Collections.Concurrent;
+using System.Security.Cryptography;
+using System.Text;
+using Lattice.Grains.Requests;
+
+namespace Lattice.Etcd.Mvcc;
+
+/// <summary>etcd's users and roles at one of their revisions. Immutable.</summary>
+internal sealed class Users(AuthState state)
+{
+    /// <summary>Name of the role that may do everything, and of the user that has to have it.</summary>
+    public const string Root = "root";
+
+    /// <summary>Each change is an entry with all users and roles.</summary>
+    public const int MaxBytes = 1 << 20;
+
+    private const string SessionPrefix = "user.";
+
+    private readonly Lazy<Dictionary<string, StoredUser>> _byName = new(() => state.Users.ToDictionary(user => user.Name));
+    private readonly ConcurrentDictionary<string, Principal> _principals = new(StringComparer.Ordinal);
+
+    public static Users None { get; } = new(new AuthState { Revision = 1 });
+
+    public AuthState State => state;
+
+    /// <summary>A client as long as authentication is off.</summary>
+    public Principal Anyone { get; } = Principal.Anyone with { AuthRevision = state.Revision };
+
+    public static ByteString NewSecret() => ByteString.CopyFrom(RandomNumberGenerator.GetBytes(32));
+
+    public static bool IsSession(string? token) => token?.StartsWith(SessionPrefix, StringComparison.Ordinal) == true;
+
+    public static string Describe(string user) => $"user '{user}'";
+
+    public StoredUser? Find(string name) => _byName.Value.GetValueOrDefault(name);
+
+    /// <summary>Returns a token that all nodes accept until the user is deleted or gets another password. No node stores it.</summary>
+    public string BeginSession(StoredUser user)
+    {
+        byte[] signature = HMACSHA256.HashData(state.Secret.Span, Encoding.UTF8.GetBytes($"{user.Password} {user.Name}"));
+        return $"{SessionPrefix}{Base64Url.EncodeToString(Encoding.UTF8.GetBytes(user.Name))}.{Base64Url.EncodeToString(signature)}";
+    }
+
+    /// <summary>Returns the user of a session's token, or else of a certificate; null if there is none.</summary>
+    public Principal? Identify(Credentials client) =>
+        (client.Token is { } token ? UserOf(token) : Find(client.Certificate ?? "")) is { } user
+            ? _principals.GetOrAdd(user.Name, static (_, of) => of.Users.PrincipalOf(of.User), (Users: this, User: user))
+            : null;
+
+    private StoredUser? UserOf(string session) =>
+        session.Split('.') is [_, var name, _]
+        && Base64Url.IsValid(name)
+        && Find(Encoding.UTF8.GetString(Base64Url.DecodeFromChars(name))) is { Password.Length: > 0 } user
+        && CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(session), Encoding.UTF8.GetBytes(BeginSession(user)))
+            ? user
+            : null;
+
+    // As in etcd, the permission to write does not include the one to read.
+    private Principal PrincipalOf(StoredUser user)
+    {
+        Permission[] permissions = [.. state.Roles.Where(role => user.Roles.Contains(role.Name)).SelectMany(role => role.KeyPermission)];
+        return user.Roles.Contains(Root)
+            ? Anyone with
+            {
+                Name = Describe(user.Name),
+            }
+            : new Principal(Describe(user.Name), Role.Write, KeysFor(PermissionType.Read), KeysFor(PermissionType.Write), state.Revision);
+
+        KeyRanges KeysFor(PermissionType type) =>
+            new(
+                permissions
+                    .Where(permission => permission.PermType == type || permission.PermType == PermissionType.Readwrite)
+                    .Select(permission => new EtcdRange(permission.Key, permission.RangeEnd).Bounds)
+            );
+    }
+}

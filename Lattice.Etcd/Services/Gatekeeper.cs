@@ -1,0 +1,73 @@
+using Grpc.Core;
+using Lattice.Etcd.Mvcc;
+
+namespace Lattice.Etcd.Services;
+
+/// <summary>Authorizes the calls of the endpoint, by a token of the cluster or as one of etcd's users.</summary>
+internal sealed class Gatekeeper(EtcdLayer layer, IEtcdAdministration administration)
+{
+    private static readonly TimeSpan RecheckTimeout = TimeSpan.FromSeconds(1);
+
+    public IEtcdAdministration Administration => administration;
+
+    /// <summary>Whether clients have to identify themselves. In a cluster with tokens, users need not be enabled.</summary>
+    public bool IsOn(Users users) => administration.RequiresTokens || users.State.Enabled;
+
+    /// <summary>Returns the caller, or logs why it is rejected.</summary>
+    /// <exception cref="RpcException">It is rejected.</exception>
+    public async ValueTask<Principal> AuthorizeAsync(Call call, Role role, KeyCheck? keys)
+    {
+        Credentials client = call.Client;
+        bool mayBeUser = client.Token is null ? client.Certificate is not null : Users.IsSession(client.Token);
+        if (administration.RequiresTokens && (!mayBeUser || administration.IsToken(client)))
+        {
+            return administration.Authorize(client, call.Method, role, keys);
+        }
+
+        if (layer.Space.Users is null)
+        {
+            // A snapshot has to be possible without a majority.
+            await (role == Role.Admin ? layer.CatchUpAsync(call.Cancellation) : layer.Barrier.PassAsync(call.Cancellation));
+        }
+
+        for (bool isCurrent = false; ; isCurrent = true)
+        {
+            Users users = layer.Space.Users ?? throw Errors.Timeout;
+            Principal? user = IsOn(users) ? users.Identify(client) : users.Anyone;
+            string? action = user is null || user.Role < role ? "administrate" : keys?.Invoke(user.Readable, user.Writable);
+            if (action is null)
+            {
+                return user!;
+            }
+
+            if (isCurrent)
+            {
+                throw user is null ? RejectUnknown(call) : Reject(call, user, action);
+            }
+
+            // Another node may just have acknowledged a new permission.
+            await layer.Barrier.TryPassAsync(RecheckTimeout, call.Cancellation);
+        }
+    }
+
+    public RpcException Reject(Call call, Principal caller, string action)
+    {
+        administration.Deny(call.Client, call.Method, caller.Name, $"the {caller.Name} may not {action}");
+        return Errors.PermissionDenied;
+    }
+
+    private RpcException RejectUnknown(Call call)
+    {
+        (RpcException error, string why) = call.Client switch
+        {
+            { Token: not null } => (Errors.InvalidToken, "its session is unknown or has ended"),
+            { Certificate: not null } => (
+                administration.RequiresTokens ? Errors.UserEmpty : Errors.PermissionDenied,
+                "no token and no user has the name of its certificate"
+            ),
+            _ => (Errors.UserEmpty, "the call has no token"),
+        };
+        administration.Deny(call.Client, call.Method, who: null, why);
+        return error;
+    }
+}

@@ -1,0 +1,43 @@
+using Lattice.Grains.Access;
+
+namespace Lattice.Grains.Requests;
+
+/// <summary>Checks a new or changed token, for the cluster and for a tokens file.</summary>
+internal static class TokenRules
+{
+    /// <summary>Returns why the token is rejected; null if it is valid.</summary>
+    /// <param name="token">The token.</param>
+    /// <param name="present">The existing tokens, which may include its former version.</param>
+    /// <param name="now">The time.</param>
+    public static string? Check(TokenRecord token, IEnumerable<TokenRecord> present, DateTimeOffset now)
+    {
+        TokenRecord[] others = [.. present.Where(other => other.Hash != token.Hash && other.RefusalAt(now) is null)];
+        string? problem =
+            !TokenRecord.IsName(token.Name) ? "a name has 1 to 64 letters, digits, '-', '_' and '.'"
+            : !TokenRecord.IsHash(token.Hash) ? "its hash must have 64 hexadecimal digits"
+            : token is { Role: LatticeRole.None, Grants: not { Count: > 0 } } ? "it needs a role or a grant"
+            : token.FindProblem();
+        return problem is not null ? $"The token '{token.Name}' is not valid: {problem}. Nothing was changed."
+            : others.Any(other => other.Name == token.Name)
+                ? $"The token '{token.Name}' already exists. Choose another name, or revoke it first with "
+                    + $"'lattice token revoke {token.Name}'. Nothing was changed."
+            : others.FirstOrDefault(other => token.Certificate is not null && other.Certificate == token.Certificate) is { } holder
+                ? $"The certificate '{token.Certificate}' already stands for the token '{holder.Name}'. Nothing was changed."
+            : others.FirstOrDefault(other => OwnerTag.Of(other.Name) == OwnerTag.Of(token.Name)) is { } twin
+                ? $"The tokens '{token.Name}' and '{twin.Name}' would share their leases, because their names have the same hash. "
+                    + "Choose another name. Nothing was changed."
+            : null;
+    }
+
+    /// <summary>Applies a change.</summary>
+    /// <returns>The changed token, or why the change is rejected.</returns>
+    public static (TokenRecord Token, string? Rejection) Apply(
+        TokenChange change,
+        TokenRecord token,
+        IEnumerable<TokenRecord> present,
+        DateTimeOffset now
+    ) =>
+        change.FindUnknownPrefix(token) is { } prefix
+            ? (token, $"The token '{token.Name}' has no grant for '{prefix}'; 'lattice token list' shows its grants. Nothing was changed.")
+            : (change.ApplyTo(token), Check(change.ApplyTo(token), present, now));
+}

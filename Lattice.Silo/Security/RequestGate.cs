@@ -1,0 +1,76 @@
+using System.Runtime.CompilerServices;
+using Lattice.Core.Commands;
+using Lattice.Grains;
+using Lattice.Grains.Access;
+
+namespace Lattice.Silo.Security;
+
+/// <summary>
+/// Every read and write of a client with a token passes here, on the node that it has reached: permissions, quotas, then its turn. Nodes
+/// trust what other nodes forward.
+/// </summary>
+internal sealed class RequestGate(TokenAuthorizer authorizer, Quotas quotas, FairQueue queue, TimeProvider time)
+{
+    private static readonly TimeSpan WatchCheckInterval = TimeSpan.FromMilliseconds(500);
+
+    // A client that repeats a rejected request at once would otherwise take as much of the node as before.
+    private static readonly TimeSpan QuotaPause = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>Executes a batch if the client may send it.</summary>
+    /// <returns>The reply, or else the rejection.</returns>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<(ShardReply? Reply, AccessRefusedException? Rejection)> ServeAsync(
+        ClientIdentity client,
+        uint group,
+        bool isWrite,
+        ShardRequest request,
+        Func<ShardRequest, ValueTask<ShardReply>> execute
+    )
+    {
+        ReadOnlyMemory<byte> batch = request.Payload;
+        Demand demand = isWrite
+            ? new Demand("IShardGrain.Write", LatticeRole.Write, permissions => BatchPermissions.CheckWrites(batch.Span, permissions))
+            : new Demand("IShardGrain.Query", LatticeRole.Read, permissions => BatchPermissions.CheckQueries(batch, permissions));
+        if (authorizer.Authorize(client, demand, out TokenRecord? bearer) is { } rejection)
+        {
+            return (null, rejection);
+        }
+
+        if (!isWrite && RequestCount.IsLongPoll(batch.Span))
+        {
+            return await WatchAsync(client, demand, execute(request).AsTask()).ConfigureAwait(false);
+        }
+
+        if (quotas.Admit(bearer!, isWrite, batch.Span, out int requests) is { } exceeded)
+        {
+            await Task.Delay(QuotaPause, time).ConfigureAwait(false);
+            return (null, exceeded);
+        }
+
+        using FairQueue.Turn turn = await queue.EnterAsync(bearer!.Name, group, isWrite, requests, request).ConfigureAwait(false);
+        return (turn.Request is { } timed ? await execute(timed).ConfigureAwait(false) : FairQueue.Overloaded, null);
+    }
+
+    /// <summary>Counts an authorized call if it is about keys. Returns the rejection if a quota is reached.</summary>
+    public AccessRefusedException? Count(TokenRecord token, Demand call) => call.Keys is null ? null : quotas.Admit(token, !call.Deletes);
+
+    /// <summary>The token may be revoked or lose a grant while the query waits for changes.</summary>
+    private async Task<(ShardReply?, AccessRefusedException?)> WatchAsync(ClientIdentity client, Demand demand, Task<ShardReply> poll)
+    {
+        while (true)
+        {
+            await ((Task)poll).WaitAsync(WatchCheckInterval, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            bool hasEnded = poll.IsCompleted;
+            if (authorizer.Authorize(client, demand, out _) is { } rejection)
+            {
+                poll.Ignore();
+                return (null, rejection);
+            }
+
+            if (hasEnded)
+            {
+                return (await poll.ConfigureAwait(false), null);
+            }
+        }
+    }
+}
