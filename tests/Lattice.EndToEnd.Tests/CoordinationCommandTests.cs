@@ -57,7 +57,9 @@ public sealed class CoordinationCommandTests(OneNode shared)
     {
         string script = $"(sleep 300 >/dev/null 2>&1 & echo $!); kill -{signal} $PPID; exec sleep 300 >/dev/null 2>&1";
 
-        ProcessResult result = _cluster.Run("lock", signal, "--", "sh", "-c", script);
+        // Under nohup, the tests and all their processes ignore SIGHUP.
+        string[] lattice = ["--default-signal", $"LATTICE_ROOT={_cluster.Root}", LatticeBinary.Path];
+        ProcessResult result = ProcessResult.OfTool("env", [.. lattice, "lock", signal, "--", "sh", "-c", script]);
 
         Assert.InRange(result.ExitCode, 129, 143);
         string status = $"/proc/{int.Parse(result.Output, System.Globalization.CultureInfo.InvariantCulture)}/cmdline";
