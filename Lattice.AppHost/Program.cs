@@ -33,6 +33,16 @@ builder
     // At the end, the dashboard may stop before the service has sent its telemetry. By default the service waits ten seconds for it.
     .WithEnvironment("OTEL_EXPORTER_OTLP_TIMEOUT", "1000");
 
+builder
+    .AddProject<Projects.Shop>("shop")
+    .WithHttpEndpoint()
+    .WithEndpoint(name: "silo", env: "Orleans__Endpoints__SiloPort", isProxied: false)
+    // Otherwise the silo would wait for that of an earlier start, if that was killed.
+    .WithEnvironment("Orleans__ClusterId", Guid.NewGuid().ToString("N"))
+    .WithReference(lattice)
+    .WaitFor(lattice)
+    .WithHttpHealthCheck("/health");
+
 await builder.Build().RunAsync().ConfigureAwait(false);
 
 // The nodes read the password from their environment, so that no file contains it.

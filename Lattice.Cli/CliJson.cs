@@ -25,6 +25,7 @@ namespace Lattice.Cli;
 [JsonSerializable(typeof(RecordReport))]
 [JsonSerializable(typeof(ChangeReport))]
 [JsonSerializable(typeof(LeaseReport))]
+[JsonSerializable(typeof(GrainReport))]
 [JsonSerializable(typeof(BenchmarkReport))]
 [JsonSerializable(typeof(TraceReport))]
 [JsonSerializable(typeof(VerifyReport))]

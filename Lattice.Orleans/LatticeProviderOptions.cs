@@ -19,6 +19,12 @@ public abstract class LatticeProviderOptions
     /// <summary>Key of the application's client, if it is a keyed service. Ignored if <see cref="Client"/> is set.</summary>
     public string? ServiceKey { get; set; }
 
+    /// <summary>Whether two providers are certain to use the same cluster.</summary>
+    internal bool SharesClusterWith(LatticeProviderOptions other) =>
+        (Client, other.Client) is ({ } own, { } others)
+            ? own.Gateways.Intersect(others.Gateways).Any()
+            : Client == other.Client && (ServiceKey ?? "") == (other.ServiceKey ?? "");
+
     /// <summary>Checks the options.</summary>
     /// <exception cref="ArgumentException">An option is missing or invalid.</exception>
     internal virtual void Validate() => Client?.Validate();

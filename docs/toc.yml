@@ -6,7 +6,21 @@
 - name: Develop an application
   items:
     - { name: Client, href: client.md }
-    - { name: Orleans, href: orleans.md }
+    - name: Orleans
+      href: orleans.md
+      items:
+        - { name: First grain, href: orleans/first-grain.md }
+        - { name: Grain states, href: orleans/states.md }
+        - { name: List and find grains, href: orleans/find.md }
+        - { name: Save a state with its events, href: orleans/outbox.md }
+        - { name: Event sourcing, href: orleans/event-sourcing.md }
+        - { name: Transactions of grains, href: orleans/transactions.md }
+        - { name: Streams, href: orleans/streams.md }
+        - { name: Move from another storage, href: orleans/move.md }
+        - { name: Configure the providers, href: orleans/configuration.md }
+        - { name: Test grains, href: orleans/testing.md }
+        - { name: Run a node inside an application, href: orleans/embedding.md }
+        - { name: Call shards and grains of a node, href: orleans/calls.md }
     - { name: Aspire, href: aspire.md }
     - { name: Etcd's API, href: etcd.md }
     - { name: Data model, href: data-model.md }

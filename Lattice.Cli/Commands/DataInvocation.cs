@@ -48,6 +48,20 @@ internal sealed record DataInvocation(Shell Shell, ParseResult Parsed, LatticeCl
             );
     }
 
+    /// <summary>Prints a value unchanged. On a terminal, a newline follows.</summary>
+    public async Task PrintAsync(ReadOnlyMemory<byte> value, CancellationToken cancellation)
+    {
+        Stream output = Shell.OpenOutput();
+        await using (output)
+        {
+            await output.WriteAsync(value, cancellation);
+            if (Shell.IsTerminal)
+            {
+                await output.WriteAsync("\n"u8.ToArray(), cancellation);
+            }
+        }
+    }
+
     /// <summary>Prints a JSON document on one line.</summary>
     public Task PrintAsync(RecordReport report) => Shell.Out.WriteLineAsync(JsonSerializer.Serialize(report, CliJson.Lines.RecordReport));
 }

@@ -38,16 +38,7 @@ internal static class GetCommand
                     return ExitCodes.Negative;
                 }
 
-                Stream output = call.Shell.OpenOutput();
-                await using (output)
-                {
-                    await output.WriteAsync(record.Value, cancellation);
-                    if (call.Shell.IsTerminal)
-                    {
-                        await output.WriteAsync("\n"u8.ToArray(), cancellation);
-                    }
-                }
-
+                await call.PrintAsync(record.Value, cancellation);
                 return ExitCodes.Success;
             }
         );

@@ -29,6 +29,7 @@ internal static class LatticeCommand
             WatchCommand.Create(shell),
             LockCommand.Create(shell),
             LeaseCommand.Create(shell),
+            GrainsCommand.Create(shell),
             ImportCommand.Create(shell),
             EtcdCommand.Create(shell),
             AdminCommand.Create(shell),

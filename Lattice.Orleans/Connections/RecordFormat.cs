@@ -10,9 +10,9 @@ internal static class RecordFormat
 
     /// <summary>Checks that this release can read a record.</summary>
     /// <exception cref="NotSupportedException">A later release has written the record.</exception>
-    public static void Check(int format, string record)
+    public static void Check(int format, string record, int newest = Current)
     {
-        if (format > Current)
+        if (format > newest)
         {
             throw new NotSupportedException(
                 $"{record} was written by a later release of Lattice.Orleans (format {format}). Update Lattice.Orleans in this application."

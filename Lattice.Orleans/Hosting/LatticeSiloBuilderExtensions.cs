@@ -1,13 +1,16 @@
 using Lattice.Orleans;
 using Lattice.Orleans.Connections;
 using Lattice.Orleans.Directories;
+using Lattice.Orleans.Journals;
 using Lattice.Orleans.Membership;
 using Lattice.Orleans.Reminders;
+using Lattice.Orleans.States;
 using Lattice.Orleans.Storage;
 using Lattice.Orleans.Transactions;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
+using Orleans.EventSourcing;
 using Orleans.GrainDirectory;
 using Orleans.Providers;
 using Orleans.Runtime.Hosting;
@@ -50,9 +53,8 @@ public static class LatticeSiloBuilderExtensions
             IPostConfigureOptions<LatticeGrainStorageOptions>,
             DefaultStorageProviderSerializerOptionsConfigurator<LatticeGrainStorageOptions>
         >();
-        silo.Services.AddGrainStorage(name, static (services, key) =>
-            ActivatorUtilities.CreateInstance<LatticeGrainStorage>(services, services.GetProviderOptions<LatticeGrainStorageOptions>(key))
-        );
+        silo.Services.AddGrainStorage(name, static (services, key) => services.GetRequiredKeyedService<LatticeGrainStorage>(key));
+        silo.Services.AddGrainStates(name);
         return silo;
     }
 
@@ -140,6 +142,65 @@ public static class LatticeSiloBuilderExtensions
     {
         silo.Services.AddMembershipTable(configure);
         return silo;
+    }
+
+    /// <summary>Adds the default log-consistency provider, for <c>JournaledGrain</c>.</summary>
+    /// <inheritdoc cref="AddLatticeLogConsistencyProvider"/>
+    public static ISiloBuilder AddLatticeLogConsistencyProviderAsDefault(
+        this ISiloBuilder silo,
+        Action<LatticeLogConsistencyOptions>? configure = null
+    ) => silo.AddLatticeLogConsistencyProvider(ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME, configure);
+
+    /// <summary>Adds a provider that appends the events of a <c>JournaledGrain</c>, and keeps a snapshot of its state.</summary>
+    /// <param name="silo">The silo.</param>
+    /// <param name="name">Name for <c>[LogConsistencyProvider(ProviderName = "orders")]</c>. It is not part of the records' keys.</param>
+    /// <param name="configure">Sets the options.</param>
+    /// <returns>The same silo.</returns>
+    public static ISiloBuilder AddLatticeLogConsistencyProvider(
+        this ISiloBuilder silo,
+        string name,
+        Action<LatticeLogConsistencyOptions>? configure = null
+    )
+    {
+        silo.Services.AddProviderOptions(name, $"The log-consistency provider '{name}'", configure);
+        silo.Services.AddTransient<
+            IPostConfigureOptions<LatticeLogConsistencyOptions>,
+            DefaultStorageProviderSerializerOptionsConfigurator<LatticeLogConsistencyOptions>
+        >();
+
+        // Only Orleans' own providers add the services that all need. This one is then replaced.
+        silo.AddLogStorageBasedLogConsistencyProvider(name);
+        silo.Services.AddKeyedSingleton<ILogViewAdaptorFactory>(name, static (services, key) =>
+            ActivatorUtilities.CreateInstance<JournalProvider>(
+                services,
+                services.GetProviderOptions<LatticeLogConsistencyOptions>((string)key!)
+            )
+        );
+        return silo;
+    }
+
+    private static void AddGrainStates(this IServiceCollection services, string name)
+    {
+        // A storage may be added twice, by the configuration and by code.
+        if (services.Any(service => service.ServiceType == typeof(IndexBuilds) && name.Equals(service.ServiceKey)))
+        {
+            return;
+        }
+
+        services.AddKeyedSingleton(name, (provided, _) => new LatticeGrainStorage(name, provided));
+        services.TryAddSingleton(StateKind.FindAll);
+        services.TryAddScoped(typeof(StateOutbox<>));
+        services.AddKeyedSingleton(name, (provided, _) => new IndexBuilds(StorageOf(provided), provided));
+        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provided => provided.GetRequiredKeyedService<IndexBuilds>(name));
+        services.AddKeyedSingleton(name, (provided, _) =>
+            new LatticeGrainStates(StorageOf(provided), provided.GetRequiredKeyedService<IndexBuilds>(name))
+        );
+        if (name == ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME)
+        {
+            services.AddSingleton(provided => provided.GetRequiredKeyedService<LatticeGrainStates>(name));
+        }
+
+        LatticeGrainStorage StorageOf(IServiceProvider provided) => provided.GetRequiredKeyedService<LatticeGrainStorage>(name);
     }
 
     internal static void AddMembershipTable(this IServiceCollection services, Action<LatticeClusteringOptions>? configure)

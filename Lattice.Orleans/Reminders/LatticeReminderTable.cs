@@ -85,6 +85,11 @@ internal sealed class LatticeReminderTable : IReminderTable
         return ETag.Of(revision);
     }
 
+    public LatticeReminderOptions Options => _options.Value;
+
+    /// <summary>Returns the operation that writes a reminder.</summary>
+    public Operation Put(ReminderEntry entry) => Operation.Put(KeyOf(entry.GrainId, entry.ReminderName), ReminderRow.Encode(entry));
+
     /// <summary>Removes a reminder if it has the ETag.</summary>
     /// <returns>Whether it was removed.</returns>
     public async Task<bool> RemoveRow(GrainId grainId, string reminderName, string eTag, CancellationToken cancellationToken)

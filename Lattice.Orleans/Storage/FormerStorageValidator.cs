@@ -1,3 +1,4 @@
+using Lattice.Orleans.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Storage;
 
@@ -5,7 +6,7 @@ namespace Lattice.Orleans.Storage;
 
 /// <summary>
 /// Checks at the start of a silo that the storage in <see cref="LatticeGrainStorageOptions.MoveFrom"/> exists. Without this check, the
-/// first call of each grain would fail, or wait forever if a storage names itself.
+/// first call of each grain would fail, or wait forever if storages name each other.
 /// </summary>
 /// <param name="services">Services of the silo.</param>
 /// <param name="options">Options of the storage.</param>
@@ -27,6 +28,19 @@ internal sealed class FormerStorageValidator(IServiceProvider services, LatticeG
                 $"The grain storage '{name}' has MoveFrom = '{former}', its own name. Give the former storage another name, "
                     + "and set MoveFrom to that."
             );
+        }
+
+        // Other providers have no such options, so their MoveFrom is null.
+        List<string> chain = [name];
+        for (string? next = former; next is not null; next = services.GetProviderOptions<LatticeGrainStorageOptions>(next).MoveFrom)
+        {
+            chain.Add(next);
+            if (chain.IndexOf(next) < chain.Count - 1)
+            {
+                throw new OrleansConfigurationException(
+                    $"Grain storages name each other in MoveFrom: '{string.Join("' → '", chain)}'. Remove MoveFrom from the former one."
+                );
+            }
         }
 
         if (services.GetKeyedService<IGrainStorage>(former) is null)

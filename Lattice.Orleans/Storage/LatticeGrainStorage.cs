@@ -2,12 +2,15 @@ using System.Collections.Concurrent;
 using Lattice.Client;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.Connections;
+using Lattice.Orleans.Indexes;
+using Lattice.Orleans.States;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Serialization.Serializers;
 using Orleans.Storage;
+using Orleans.Timers;
 
 namespace Lattice.Orleans.Storage;
 
@@ -15,28 +18,61 @@ namespace Lattice.Orleans.Storage;
 /// Stores each grain state in a record, <c>SERVICE/state/STATE/GRAIN</c>, with the value of <see cref="StateValue"/>. The record's
 /// revision is the ETag. A state of more than 1 MB has further records (<see cref="StateParts"/>).
 /// </summary>
-internal sealed partial class LatticeGrainStorage(
-    LatticeGrainStorageOptions options,
-    ProviderClients clients,
-    IOptions<ClusterOptions> cluster,
-    IActivatorProvider activators,
-    IServiceProvider services,
-    ILogger<LatticeGrainStorage> logger
-) : IGrainStorage
+internal sealed partial class LatticeGrainStorage : IGrainStorage
 {
-    private readonly byte[] _prefix = RecordKey.Prefix(cluster.Value.ServiceId, "state");
-    private readonly StateParts _parts = new(RecordKey.Prefix(cluster.Value.ServiceId, "state-parts"));
+    // Orleans skips a first tick that is past when it has stored the reminder.
+    private static readonly TimeSpan ShortestDueTime = TimeSpan.FromSeconds(1);
+
     private readonly UnconfirmedWrites _unconfirmed = new();
     private readonly ConcurrentDictionary<Type, bool> _readable = new();
-    private readonly IGrainStorage? _former = options.MoveFrom is { } name ? services.GetRequiredKeyedService<IGrainStorage>(name) : null;
+    private readonly LatticeGrainStorageOptions _options;
+    private readonly IActivatorProvider _activators;
+    private readonly IGrainContextAccessor _contexts;
+    private readonly ILogger _logger;
+    private readonly Lazy<IGrainStorage>? _former;
+    private readonly KnownEntries _entries;
+    private readonly Dictionary<Type, StateIndex[]> _indexes;
+
+    public LatticeGrainStorage(string name, IServiceProvider services)
+    {
+        _options = services.GetProviderOptions<LatticeGrainStorageOptions>(name);
+        (_activators, _contexts) = (
+            services.GetRequiredService<IActivatorProvider>(),
+            services.GetRequiredService<IGrainContextAccessor>()
+        );
+        _logger = services.GetRequiredService<ILogger<LatticeGrainStorage>>();
+        _former = _options.MoveFrom is { } former ? new(() => services.GetRequiredKeyedService<IGrainStorage>(former)) : null;
+        string service = services.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId;
+        ProviderClients clients = services.GetRequiredService<ProviderClients>();
+        Lazy<StateKind[]> kinds = new(() => Array.FindAll(services.GetRequiredService<StateKind[]>(), kind => kind.Storage == name));
+        States = new StateRecords(service, () => clients.GetAsync(_options), _options.GrainStorageSerializer, kinds);
+        _entries = new KnownEntries(States);
+        _indexes = _options
+            .Indexes.GroupBy(index => index.State, index => new StateIndex(index, service, name, States))
+            .ToDictionary(same => same.Key, same => same.ToArray());
+    }
+
+    public StateRecords States { get; }
+
+    public IEnumerable<StateIndex> Indexes => _indexes.Values.SelectMany(indexes => indexes);
+
+    public bool HasFormer => _former is not null;
 
     /// <inheritdoc/>
     public async Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
-        ILatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
-        (LatticeRecord? record, ReadOnlyMemory<byte>? stored) = await _parts
-            .ReadAsync(lattice, KeyOf(stateName, grainId), cancellationToken)
-            .ConfigureAwait(false);
+        var id = new StateId(stateName, grainId);
+        OutboxItems<T>? outbox = OutboxOf<T>(grainId);
+        OutboxItem[] discarded = [.. outbox ?? []];
+        (_, LatticeRecord? record, ReadOnlyMemory<byte>? stored) = await States
+            .ReadAsync(id, cancellationToken)
+            .ConfigureAwait(outbox is not null);
+        if (outbox?.RemoveAll(discarded.Contains) > 0)
+        {
+            // If one of those writes is still applied, its events are published. The next write must not replace its state.
+            _unconfirmed.Clear(grainState);
+        }
+
         if (
             record is null
             && _former is not null
@@ -46,21 +82,32 @@ internal sealed partial class LatticeGrainStorage(
             return;
         }
 
-        grainState.State = stored is { } state ? options.GrainStorageSerializer.Deserialize<T>(new BinaryData(state)) : NewState<T>();
+        grainState.State = stored is { } state ? States.Deserialize<T>(state) : NewState<T>();
         grainState.ETag = StateETag.Of(record).ToString();
         grainState.RecordExists = stored is not null;
+        if (_indexes.TryGetValue(typeof(T), out StateIndex[]? indexes))
+        {
+            byte[]?[] entries = [.. indexes.Select(index => index.EntryOf(id, stored is null ? null : grainState.State))];
+            _entries.Note(grainState, record?.Revision, entries, expires: record?.ExpiresAt is not null);
+        }
     }
 
     /// <inheritdoc/>
     public async Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
-        BinaryData state = options.GrainStorageSerializer.Serialize(grainState.State);
+        var id = new StateId(stateName, grainId);
+        BinaryData state = _options.GrainStorageSerializer.Serialize(grainState.State);
         CheckReadable<T>(state);
-        (IReadOnlyList<Operation> writes, int parts) = _parts.Write(KeyOf(stateName, grainId), state.ToMemory());
+        (IReadOnlyList<Operation> writes, int parts) = States.Parts.Write(
+            States.KeyOf(id),
+            state.ToMemory(),
+            _options.Compress,
+            _options.TimeToLiveOf(typeof(T))
+        );
         ulong revision;
         try
         {
-            revision = await WriteAsync(stateName, grainId, grainState, writes, cancellationToken).ConfigureAwait(false);
+            revision = await CommitAsync(id, grainState, grainState.State, writes, cancellationToken).ConfigureAwait(false);
         }
         catch (LatticeRequestException e) when (state.ToMemory().Length > StateParts.MaxBytes)
         {
@@ -78,12 +125,14 @@ internal sealed partial class LatticeGrainStorage(
     /// <inheritdoc/>
     public async Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
-        byte[] key = KeyOf(stateName, grainId);
+        var id = new StateId(stateName, grainId);
 
         // Without a record, the state would be read from the former storage again.
-        bool deletes = grainState.ETag is null || (options.DeleteStateOnClear && _former is null);
-        Operation clear = deletes ? Operation.Delete(key) : Operation.Put(key, StateValue.Cleared());
-        ulong revision = await WriteAsync(stateName, grainId, grainState, [clear], cancellationToken).ConfigureAwait(false);
+        bool deletes = grainState.ETag is null || (_options.DeleteStateOnClear && _former is null);
+        Operation clear = deletes
+            ? Operation.Delete(States.KeyOf(id))
+            : Operation.Put(States.KeyOf(id), StateValue.Cleared(), _options.TimeToLiveOf(typeof(T)));
+        ulong revision = await CommitAsync(id, grainState, stored: null, [clear], cancellationToken).ConfigureAwait(false);
         grainState.ETag = deletes ? null : new StateETag(revision, Parts: 0).ToString();
         grainState.State = NewState<T>();
         grainState.RecordExists = false;
@@ -103,7 +152,7 @@ internal sealed partial class LatticeGrainStorage(
     /// <returns>Whether the state exists there.</returns>
     private async Task<bool> TryMoveAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellation)
     {
-        await _former!.ReadStateAsync(stateName, grainId, grainState, cancellation).ConfigureAwait(false);
+        await _former!.Value.ReadStateAsync(stateName, grainId, grainState, cancellation).ConfigureAwait(false);
         grainState.ETag = null;
         if (!grainState.RecordExists)
         {
@@ -123,8 +172,6 @@ internal sealed partial class LatticeGrainStorage(
         return true;
     }
 
-    private byte[] KeyOf(string stateName, GrainId grainId) => RecordKey.Of(_prefix, grainId, stateName);
-
     /// <summary>
     /// Reads the first written state of each type. Orleans' JSON serializer writes types that it refuses to read, which would be noticed
     /// only after a restart.
@@ -138,7 +185,7 @@ internal sealed partial class LatticeGrainStorage(
 
         try
         {
-            options.GrainStorageSerializer.Deserialize<T>(state);
+            _options.GrainStorageSerializer.Deserialize<T>(state);
             _readable.TryAdd(typeof(T), true);
         }
         catch (Exception e)
@@ -151,37 +198,108 @@ internal sealed partial class LatticeGrainStorage(
         }
     }
 
-    private T NewState<T>() => activators.GetActivator<T>().Create();
+    private T NewState<T>() => _activators.GetActivator<T>().Create();
+
+    private OutboxItems<T>? OutboxOf<T>(GrainId grain) =>
+        _contexts.GrainContext is { } context && context.GrainId == grain ? context.GetComponent<OutboxItems<T>>() : null;
+
+    /// <summary>Takes the entries and the outbox before the first await, so they belong to the state that was serialized.</summary>
+    /// <returns>The new revision.</returns>
+    private Task<ulong> CommitAsync<T>(
+        StateId id,
+        IGrainState<T> grainState,
+        object? stored,
+        IReadOnlyList<Operation> writes,
+        CancellationToken cancellation
+    )
+    {
+        StateIndex[] indexes = _indexes.GetValueOrDefault(typeof(T), []);
+        if (indexes.Length > 0 && States.Decode(typeof(T), id.Encode()) is null)
+        {
+            throw new InvalidOperationException(
+                $"The state '{id.Name}' of the grain {id.Grain} has an indexed type, but its class is generic, or does not declare it with "
+                    + "[PersistentState] or Grain<T>. The index could not be built for it. Nothing was written."
+            );
+        }
+
+        (StateIndex, byte[]?)[] entries = indexes.Length == 0 ? [] : [.. indexes.Select(index => (index, index.EntryOf(id, stored)))];
+        OutboxItems<T>? outbox = OutboxOf<T>(id.Grain);
+        OutboxItem[] items = outbox is null ? [] : [.. outbox];
+        Task<ulong> write = WriteAsync(id, grainState, writes, entries, items, cancellation);
+        return items.Length == 0 ? write : EmptyOutboxAsync(write, outbox!, items);
+    }
+
+    /// <summary>Runs in the grain's context.</summary>
+    private async Task<ulong> EmptyOutboxAsync<T>(Task<ulong> write, OutboxItems<T> outbox, OutboxItem[] items)
+    {
+        ulong revision = await write.ConfigureAwait(true);
+        outbox.RemoveAll(items.Contains);
+        foreach (ReminderEntry reminder in items.OfType<OutboxReminder>().Select(item => item.Entry))
+        {
+            IServiceProvider services = _contexts.GrainContext!.ActivationServices;
+            TimeSpan due = reminder.StartAt - (services.GetService<TimeProvider>() ?? TimeProvider.System).GetUtcNow().UtcDateTime;
+            try
+            {
+                // Otherwise Orleans would start it only when it reads the table again.
+                await services
+                    .GetRequiredService<IReminderRegistry>()
+                    .RegisterOrUpdateReminder(
+                        reminder.GrainId,
+                        reminder.ReminderName,
+                        due > ShortestDueTime ? due : ShortestDueTime,
+                        reminder.Period
+                    )
+                    .ConfigureAwait(true);
+            }
+            catch (Exception e)
+            {
+                LogNotStarted(reminder.ReminderName, reminder.GrainId, e.Message);
+            }
+        }
+
+        return revision;
+    }
 
     /// <summary>Writes the state's records if the first one is as the grain knows it.</summary>
     /// <returns>The new revision.</returns>
     /// <exception cref="InconsistentStateException">Another activation has changed the record.</exception>
     private async Task<ulong> WriteAsync<T>(
-        string stateName,
-        GrainId grainId,
+        StateId id,
         IGrainState<T> state,
         IReadOnlyList<Operation> writes,
+        (StateIndex Index, byte[]? Entry)[] entries,
+        OutboxItem[] items,
         CancellationToken cancellation
     )
     {
-        ILatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
-        Operation write = writes[0];
+        ILatticeClient lattice = await States.ConnectAsync().ConfigureAwait(false);
+        (Operation write, TimeSpan? timeToLive) = (writes[0], _options.TimeToLiveOf(typeof(T)));
         var known = StateETag.Parse(state.ETag);
         while (true)
         {
             Condition unchanged = known.Matches(write.Key);
             IEnumerable<Operation> deletes = Enumerable
                 .Range(writes.Count, Math.Max(0, known.Parts + 1 - writes.Count))
-                .Select(part => Operation.Delete(_parts.KeyOf(write.Key.ToArray(), part)));
+                .Select(part => Operation.Delete(States.Parts.KeyOf(write.Key.ToArray(), part)));
+            var command = new Command([unchanged], [.. writes, .. deletes]);
+            EntryChange[] changes =
+                entries.Length == 0
+                    ? []
+                    : await _entries.ChangesAsync(state, id, known.Revision, entries, timeToLive, cancellation).ConfigureAwait(false);
             CommandResult result;
             try
             {
-                result = await lattice.ExecuteAsync(new Command([unchanged], [.. writes, .. deletes]), cancellation).ConfigureAwait(false);
+                result = await (
+                    changes.Length + items.Length == 0
+                        ? lattice.ExecuteAsync(command, cancellation)
+                        : StateCommit.ExecuteAsync(lattice, command, changes, items, cancellation)
+                ).ConfigureAwait(false);
             }
             catch (Exception e) when (UnconfirmedWrites.IsUnconfirmed(e))
             {
                 _unconfirmed.Add(state, write);
-                LogUnconfirmed(stateName, grainId, e.Message);
+                Array.ForEach(items, item => item.Attempts.Add(StateValue.IdOf(write.Value)));
+                LogUnconfirmed(id.Name, id.Grain, e.Message);
                 throw;
             }
 
@@ -193,6 +311,12 @@ internal sealed partial class LatticeGrainStorage(
                     _unconfirmed.Clear(state);
                 }
 
+                if (entries.Length > 0)
+                {
+                    ulong? stored = write.Kind == OperationKind.Put ? result.Revision : null;
+                    _entries.Note(state, stored, [.. entries.Select(entry => entry.Entry)], expires: timeToLive is not null);
+                }
+
                 return result.Revision;
             }
 
@@ -200,14 +324,21 @@ internal sealed partial class LatticeGrainStorage(
             if (!_unconfirmed.Explain(state, present))
             {
                 throw new InconsistentStateException(
-                    $"The state '{stateName}' of the grain {grainId} was changed by another activation. Nothing was written.",
+                    $"The state '{id.Name}' of the grain {id.Grain} "
+                        + (
+                            present is null && timeToLive is not null
+                                ? "has expired, or was deleted."
+                                : "was changed by another activation."
+                        )
+                        + " Nothing was written.",
                     StateETag.Of(present).ToString(),
                     state.ETag
                 );
             }
 
-            LogExplained(stateName, grainId);
+            LogExplained(id.Name, id.Grain);
             known = StateETag.Of(present);
+            items = Array.FindAll(items, item => !item.Attempts.Contains(present is null ? null : StateValue.IdOf(present.Value)));
         }
     }
 
@@ -222,4 +353,10 @@ internal sealed partial class LatticeGrainStorage(
         Message = "An earlier write to the state '{State}' of the grain {Grain} was applied after all. The next write replaces it"
     )]
     private partial void LogExplained(string state, GrainId grain);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "The reminder '{Name}' of the grain {Grain} is stored, but starts only when Orleans reads its reminders again. {Reason}"
+    )]
+    private partial void LogNotStarted(string name, GrainId grain, string reason);
 }

@@ -1,3 +1,4 @@
+using Lattice.Orleans.Indexes;
 using Orleans.Storage;
 
 namespace Lattice.Orleans;
@@ -5,6 +6,8 @@ namespace Lattice.Orleans;
 /// <summary>Options of a grain storage provider.</summary>
 public sealed class LatticeGrainStorageOptions : LatticeProviderOptions, IStorageProviderSerializerOptions
 {
+    private readonly Dictionary<Type, TimeSpan?> _timesToLive = [];
+
     /// <summary>
     /// Whether clearing a state deletes its record. By default, a record without a state remains. Its revision rejects delayed writes of
     /// an earlier activation, which could otherwise restore the state.
@@ -19,4 +22,57 @@ public sealed class LatticeGrainStorageOptions : LatticeProviderOptions, IStorag
 
     /// <summary>Serializer of the states. By default, the silo's <see cref="IGrainStorageSerializer"/>, which writes JSON.</summary>
     public IGrainStorageSerializer GrainStorageSerializer { get; set; } = null!;
+
+    /// <summary>Time after its last write at which a state is deleted. Null: never.</summary>
+    public TimeSpan? TimeToLive { get; set; }
+
+    /// <summary>Whether states of 1 KiB and more are compressed. Releases before 0.4.0 refuse to read them.</summary>
+    public bool Compress { get; set; }
+
+    internal List<IndexDefinition> Indexes { get; } = [];
+
+    /// <summary>Sets the <see cref="TimeToLive"/> of the states of one type.</summary>
+    /// <returns>The same options.</returns>
+    public LatticeGrainStorageOptions Expire<TState>(TimeSpan? timeToLive)
+    {
+        _timesToLive[typeof(TState)] = timeToLive;
+        return this;
+    }
+
+    /// <summary>Adds an index, for <see cref="LatticeGrainStates.FindAsync"/>. It changes in the same commit as a state.</summary>
+    /// <param name="name">Name of the index. Choose a new one if you change <paramref name="value"/>.</param>
+    /// <param name="value">Returns the value of a state, from nothing else; null leaves the state out.</param>
+    /// <param name="unique">Whether a write is rejected with <see cref="UniqueIndexException"/> if another state has its value.</param>
+    /// <returns>The same options.</returns>
+    public LatticeGrainStorageOptions Index<TState>(string name, Func<TState, IndexValue> value, bool unique = false)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        ArgumentNullException.ThrowIfNull(value);
+        Indexes.Add(
+            new(typeof(TState), name, unique, state => value((TState)state), static (states, bytes) => states.Deserialize<TState>(bytes))
+        );
+        return this;
+    }
+
+    internal TimeSpan? TimeToLiveOf(Type state) => _timesToLive.GetValueOrDefault(state, TimeToLive);
+
+    /// <inheritdoc/>
+    internal override void Validate()
+    {
+        base.Validate();
+        foreach (TimeSpan timeToLive in _timesToLive.Values.Append(TimeToLive).OfType<TimeSpan>())
+        {
+            ArgumentOutOfRangeException.ThrowIfLessThan(timeToLive, TimeSpan.FromMilliseconds(1), nameof(TimeToLive));
+            ArgumentOutOfRangeException.ThrowIfGreaterThan(timeToLive, TimeSpan.FromDays(36_500), nameof(TimeToLive));
+            if (MoveFrom is not null)
+            {
+                throw new ArgumentException("With MoveFrom, an expired state would be copied again. Set a time to live after the move.");
+            }
+        }
+
+        if (Indexes.GroupBy(index => (index.State.Name, index.Name)).FirstOrDefault(same => same.Count() > 1)?.Key is var (type, name))
+        {
+            throw new ArgumentException($"The index '{name}' of {type} is declared twice.");
+        }
+    }
 }

@@ -53,19 +53,23 @@ internal sealed class LatticeStreamAdapter(
             throw new ArgumentException("Events cannot have a sequence token: the queue numbers them.", nameof(token));
         }
 
-        var published = new StreamEvents
-        {
-            StreamId = streamId,
-            Events = [.. events.Cast<object>()],
-            RequestContext = requestContext,
-        };
-        StreamQueueWriter writer = _writers.GetOrAdd(
-            _queues.GetQueueForStream(streamId),
+        return WriterOf(streamId).AppendAsync([Encode(streamId, events, requestContext)]);
+    }
+
+    public StreamQueueWriter WriterOf(StreamId stream) =>
+        _writers.GetOrAdd(
+            _queues.GetQueueForStream(stream),
             static (id, self) => new StreamQueueWriter(self.QueueOf(id), self.Options, self.Clients),
             this
         );
-        return writer.AppendAsync(published.Encode(serializer), options.Retention);
-    }
+
+    public ReadOnlyMemory<byte> Encode<T>(StreamId stream, IEnumerable<T> events, Dictionary<string, object>? requestContext) =>
+        new StreamEvents
+        {
+            StreamId = stream,
+            Events = [.. events.Cast<object>()],
+            RequestContext = requestContext,
+        }.Encode(serializer);
 
     /// <inheritdoc/>
     public IQueueAdapterReceiver CreateReceiver(QueueId queueId) =>

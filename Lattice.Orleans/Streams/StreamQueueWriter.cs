@@ -8,15 +8,18 @@ namespace Lattice.Orleans.Streams;
 /// <summary>
 /// Appends events to a queue. The events of one process that wait at the same time are appended by one command, which also sets the
 /// number of the last event. It is conditional on that number, so concurrent publishers cannot reorder or skip events.
+/// Events may come with a command, such as the write of a state, which becomes a part of that one.
 /// </summary>
 internal sealed class StreamQueueWriter(StreamQueue queue, LatticeStreamOptions options, ProviderClients clients)
 {
     // Below the default limits of a cluster: 128 operations and 4 MiB.
-    private const int MaxEvents = 100;
+    private const int MaxOperations = 100;
     private const int MaxBytes = 3 << 20;
 
     // Events of this process that wait for the command before them.
     private const int MaxWaiting = 10_000;
+
+    private static readonly Command Nothing = new([], []);
 
     private readonly Queue<Waiting> _waiting = new();
     private bool _isSending;
@@ -25,12 +28,16 @@ internal sealed class StreamQueueWriter(StreamQueue queue, LatticeStreamOptions 
     private LatticeRecord? _last;
     private long _delivered;
 
-    /// <summary>Appends an event. The task ends when the event is stored.</summary>
-    /// <exception cref="LatticeOverloadedException">The queue is full. The event is not stored.</exception>
-    /// <exception cref="LatticeException">The event may not be stored, see the client's documentation.</exception>
-    public Task AppendAsync(ReadOnlyMemory<byte> value, TimeSpan timeToLive)
+    public StreamQueue Queue => queue;
+
+    public LatticeStreamOptions Options => options;
+
+    /// <summary>Appends events and executes a command, if its conditions hold. Returns its result, without those of operations.</summary>
+    /// <exception cref="LatticeOverloadedException">The queue is full. Nothing is stored.</exception>
+    /// <exception cref="LatticeException">The events may not be stored, see the client's documentation.</exception>
+    public Task<CommandResult> AppendAsync(IReadOnlyList<ReadOnlyMemory<byte>> events, Command? command = null)
     {
-        var waiting = new Waiting(value, timeToLive);
+        var waiting = new Waiting(events, command ?? Nothing);
         lock (_waiting)
         {
             if (_waiting.Count == MaxWaiting)
@@ -73,7 +80,6 @@ internal sealed class StreamQueueWriter(StreamQueue queue, LatticeStreamOptions 
         try
         {
             await AppendAsync(batch).ConfigureAwait(false);
-            batch.ForEach(waiting => waiting.Stored.SetResult());
         }
         catch (LatticeRequestException) when (batch.Count > 1)
         {
@@ -89,20 +95,24 @@ internal sealed class StreamQueueWriter(StreamQueue queue, LatticeStreamOptions 
         }
     }
 
+    /// <summary>Commands with a common key are in different batches: the conditions of one have to see the writes of the other.</summary>
     private List<Waiting> Take()
     {
         var batch = new List<Waiting>();
-        int bytes = 0;
+        var keys = new HashSet<int>();
+        (int bytes, int operations) = (0, 0);
         lock (_waiting)
         {
-            while (
-                batch.Count < MaxEvents
-                && _waiting.TryPeek(out Waiting? next)
-                && (batch.Count == 0 || bytes + next.Value.Length <= MaxBytes)
-            )
+            while (_waiting.TryPeek(out Waiting? next))
             {
+                (bytes, operations) = (bytes + next.Bytes, operations + next.Operations);
+                if (batch.Count > 0 && (bytes > MaxBytes || operations > MaxOperations || keys.Overlaps(next.KeyHashes)))
+                {
+                    break;
+                }
+
+                keys.UnionWith(next.KeyHashes);
                 batch.Add(_waiting.Dequeue());
-                bytes += next.Value.Length;
             }
 
             _isSending = batch.Count > 0;
@@ -111,38 +121,61 @@ internal sealed class StreamQueueWriter(StreamQueue queue, LatticeStreamOptions 
         return batch;
     }
 
+    /// <summary>Removes each one from the batch when it has its result.</summary>
     private async Task AppendAsync(List<Waiting> batch)
     {
         ILatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
-        while (true)
+        while (batch.Count > 0)
         {
-            long last = StreamQueue.NumberOf(_last);
-            if (last + batch.Count - _delivered > options.MaxQueueLength)
-            {
-                await CheckLengthAsync(lattice, last + batch.Count).ConfigureAwait(false);
-            }
-
-            byte[] number = StreamQueue.EncodeNumber(last + batch.Count);
+            Command append = await PrepareAsync(lattice, _last, [.. batch.SelectMany(waiting => waiting.Events)]).ConfigureAwait(false);
             CommandResult result = await lattice
                 .ExecuteAsync(
                     new Command(
-                        [StreamQueue.IsUnchanged(queue.Last, _last)],
-                        [
-                            Operation.Put(queue.Last, number),
-                            .. batch.Select((waiting, i) => Operation.Put(queue.KeyOf(last + 1 + i), waiting.Value, waiting.TimeToLive)),
-                        ]
+                        [.. append.Conditions, .. batch.SelectMany(waiting => waiting.Command.Conditions)],
+                        [.. append.Operations, .. batch.SelectMany(waiting => waiting.Command.Operations)]
                     )
                 )
                 .ConfigureAwait(false);
-            if (result.Status == CommandStatus.Done)
+            bool isDone = result.Status == CommandStatus.Done;
+
+            // Another process may have appended events.
+            _last = isDone ? new LatticeRecord(append.Operations[0].Value, result.Revision, ExpiresAt: null) : result.Records[0];
+            int first = append.Conditions.Count;
+            foreach (Waiting waiting in batch)
             {
-                _last = new LatticeRecord(number, result.Revision, ExpiresAt: null);
-                return;
+                var own = new Range(first, first += waiting.Command.Conditions.Count);
+                if (isDone || result.Held.Take(own).Contains(false))
+                {
+                    waiting.Stored.SetResult(
+                        isDone ? result : result with { Held = [.. result.Held.Take(own)], Records = [.. result.Records.Take(own)] }
+                    );
+                }
             }
 
-            // Another process has appended events.
-            _last = result.Records[0];
+            batch.RemoveAll(waiting => waiting.Stored.Task.IsCompleted);
         }
+    }
+
+    /// <summary>Returns the command that appends events after the last one.</summary>
+    /// <param name="lattice">The client.</param>
+    /// <param name="last">The record with the number of the last event.</param>
+    /// <param name="events">The events.</param>
+    /// <exception cref="LatticeOverloadedException">The queue is full.</exception>
+    public async ValueTask<Command> PrepareAsync(ILatticeClient lattice, LatticeRecord? last, IReadOnlyList<ReadOnlyMemory<byte>> events)
+    {
+        long number = StreamQueue.NumberOf(last);
+        if (number + events.Count - Volatile.Read(ref _delivered) > options.MaxQueueLength)
+        {
+            await CheckLengthAsync(lattice, number + events.Count).ConfigureAwait(false);
+        }
+
+        return new Command(
+            [StreamQueue.IsUnchanged(queue.Last, last)],
+            [
+                Operation.Put(queue.Last, StreamQueue.EncodeNumber(number + events.Count)),
+                .. events.Select((value, i) => Operation.Put(queue.KeyOf(number + 1 + i), value, options.Retention)),
+            ]
+        );
     }
 
     private async Task CheckLengthAsync(ILatticeClient lattice, long last)
@@ -158,8 +191,22 @@ internal sealed class StreamQueueWriter(StreamQueue queue, LatticeStreamOptions 
         }
     }
 
-    private sealed record Waiting(ReadOnlyMemory<byte> Value, TimeSpan TimeToLive)
+    private sealed record Waiting(IReadOnlyList<ReadOnlyMemory<byte>> Events, Command Command)
     {
-        public TaskCompletionSource Stored { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource<CommandResult> Stored { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public int Bytes { get; } = Events.Sum(value => value.Length) + Command.Operations.Sum(operation => operation.Value.Length);
+
+        public int Operations => Math.Max(Events.Count + Command.Operations.Count, Command.Conditions.Count);
+
+        public int[] KeyHashes { get; } =
+        [.. Command.Conditions.Select(c => HashOf(c.Key)), .. Command.Operations.Select(o => HashOf(o.Key))];
+
+        private static int HashOf(ReadOnlyMemory<byte> key)
+        {
+            var hash = new HashCode();
+            hash.AddBytes(key.Span);
+            return hash.ToHashCode();
+        }
     }
 }

@@ -11,6 +11,7 @@ return await new RootCommand("Measures Lattice, alone and in comparison with its
     BackupCommand.Create(),
     ArchiveCommand.Create(),
     GrantsCommand.Create(),
+    GrainsCommand.Create(),
     NeighboursCommand.Create(),
     WatchCommand.Create(),
     BalanceCommand.Create(),

@@ -44,6 +44,35 @@ public sealed class AppHostTests(DevelopmentCluster cluster) : IClassFixture<Dev
         );
     }
 
+    [Fact]
+    public async Task The_shop_ships_an_order_gives_points_for_it_and_takes_its_coupon_once()
+    {
+        using HttpClient shop = cluster.Application.CreateHttpClient("shop", "http");
+        Assert.Contains("<h1>Shop</h1>", await GetAsync(""), StringComparison.Ordinal);
+        await Assert.AllAsync(["ada?item=tea", "ada?item=honey", "bob?item=tea", "ada/order?coupon=x"], async call =>
+            Assert.Equal(HttpStatusCode.OK, await PostAsync(call))
+        );
+
+        Assert.Equal(HttpStatusCode.Conflict, await PostAsync("bob/order?coupon=x"));
+
+        await Eventually.HoldsAsync(
+            () => GetAsync("customers/ada"),
+            ada => ada.EndsWith("\"isShipped\":true}],\"points\":2}", StringComparison.Ordinal),
+            Timeout,
+            "the order is shipped"
+        );
+        Assert.Matches("""^{"cart":\["tea"],"expires":"[^"]+","orders":\[],"points":0}$""", await GetAsync("customers/bob"));
+        Assert.Contains("""["tea","honey"]""", await GetAsync("orders?after="), StringComparison.Ordinal);
+
+        Task<string> GetAsync(string path) => shop.GetStringAsync(new Uri(path, UriKind.Relative));
+
+        async Task<HttpStatusCode> PostAsync(string call)
+        {
+            using HttpResponseMessage answer = await shop.PostAsync(new Uri($"carts/{call}", UriKind.Relative), null);
+            return answer.StatusCode;
+        }
+    }
+
     [Theory]
     [InlineData("lattice-1")]
     [InlineData("web-service")]

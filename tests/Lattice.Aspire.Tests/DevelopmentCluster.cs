@@ -3,7 +3,7 @@ using Aspire.Hosting.Testing;
 
 namespace Lattice.Aspire.Tests;
 
-/// <summary>The repository's AppHost with its dashboard, three nodes and the sample service. Started once for all tests.</summary>
+/// <summary>The repository's AppHost with its dashboard, three nodes and the web samples. Started once for all tests.</summary>
 public sealed class DevelopmentCluster : IAsyncLifetime
 {
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(3);
@@ -21,7 +21,7 @@ public sealed class DevelopmentCluster : IAsyncLifetime
         Application = await builder.BuildAsync();
         using var deadline = new CancellationTokenSource(StartTimeout);
         await Application.StartAsync(deadline.Token);
-        foreach (string resource in (string[])["lattice-1", "lattice-2", "lattice-3", "lattice", "web-service"])
+        foreach (string resource in (string[])["lattice-1", "lattice-2", "lattice-3", "lattice", "web-service", "shop"])
         {
             await Application.ResourceNotifications.WaitForResourceHealthyAsync(resource, deadline.Token);
         }

@@ -47,7 +47,7 @@ public sealed class ArchitectureTests
             + "Embedding",
         ["Lattice.Client.Core"] = "Gateways Groups Watches Recipes Coordination InMemory",
         ["Lattice.Client"] = "Compatibility",
-        ["Lattice.Orleans"] = "Connections Membership Directories Streams Storage Reminders Transactions Hosting",
+        ["Lattice.Orleans"] = "Connections Membership Directories Streams Reminders States Indexes Storage Journals Transactions Hosting",
         ["Lattice.Cli"] = "Output Cluster Configuration Operations Benchmark Import Status Transactions Backup Archives Dev Commands",
     };
 

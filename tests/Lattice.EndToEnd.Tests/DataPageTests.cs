@@ -48,6 +48,19 @@ public sealed class DataPageTests
         await ClickAsync("users/e50");
         await ShowsAsync("record", "6f 66 20 65");
 
+        await Task.WhenAll(
+            Enumerable.Range(0, 120).Select(i => client.PutAsync($"shop/state/cart/<i>{i % 2}/{i}", "{\"n\":1}\n1+0 0123456789abcdef"))
+        );
+        await client.PutAsync("shop/reminders/1", "");
+        await page.GoToAsync($"{cluster.PageOf(1)}page/data.html");
+        await ShowsAsync("spaces", "Grain states");
+        await ClickAsync("Grain states");
+        await ShowsAsync("keys", @"shop\tcart\t<i>0\nshop\tcart\t<i>1");
+        await ClickAsync("<i>1");
+        await ShowsAsync("keys", "shop/state/cart/<i>1/101");
+        await ClickAsync("shop/state/cart/<i>1/101");
+        await ShowsAsync("record", "\"n\": 1");
+
         await using var watch = client.WatchAsync(KeyRange.Key("other"), options: WatchOptions.ReportProgress).GetAsyncEnumerator();
         await watch.MoveNextAsync();
         await ClickAsync("Status");

@@ -128,13 +128,12 @@ public sealed class PackageTests : IDisposable
         Assert.Contains("Alice's cart: milk, milk\n", RunApplication(application), StringComparison.Ordinal);
     }
 
-    /// <summary>Kills the application of the section "First grain", and runs it again.</summary>
+    /// <summary>Kills the application of the page "First grain", and runs it again.</summary>
     private void KillFirstGrain(string checkout, string gateway)
     {
-        string page = File.ReadAllText(Path.Combine(checkout, "docs", "orleans.md"));
-        string section = page[page.IndexOf("### First grain", StringComparison.Ordinal)..];
+        string page = File.ReadAllText(Path.Combine(checkout, "docs", "orleans", "first-grain.md"));
         Match program = Regex.Match(
-            section,
+            page,
             "```csharp\n(?<code>.*?)```",
             RegexOptions.Singleline | RegexOptions.ExplicitCapture,
             RegexTimeout

@@ -4,7 +4,7 @@ using Orleans.TestingHost;
 
 namespace Lattice.Orleans.Tests;
 
-// The example of docs/orleans.md. SiloTests compares the two.
+// The example of docs/orleans/testing.md.
 public sealed class CartTests
 {
     [Fact]

@@ -95,6 +95,23 @@ public sealed class ConfigurationTests(LatticeFixture lattice)
         Assert.Contains(reason, error, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Storages_that_name_each_other_prevent_the_start()
+    {
+        HostApplicationBuilder builder = LatticeFixture.NewApplication();
+        builder.Services.AddSingleton(lattice.Client);
+        builder.UseOrleans(silo =>
+            silo.UseLocalhostClustering(Ports.Free(), Ports.Free())
+                .AddLatticeGrainStorage("a", o => o.MoveFrom = "b")
+                .AddLatticeGrainStorage("b", o => o.MoveFrom = "a")
+        );
+        using IHost host = builder.Build();
+
+        var error = await Assert.ThrowsAsync<OrleansConfigurationException>(() => host.StartAsync());
+
+        Assert.Contains("'a' → 'b' → 'a'", error.Message, StringComparison.Ordinal);
+    }
+
     private static void Set(HostApplicationBuilder builder, string key, string value) => builder.Configuration[key] = value;
 
     private static async Task<string> ErrorOfAsync(Action<LatticeGrainStorageOptions>? configure)

@@ -19,7 +19,10 @@ public sealed class GrainStorageTests : IDisposable
     {
         _lattice = lattice;
         _silo = lattice.BuildSilo(
-            silo => silo.AddLatticeGrainStorageAsDefault().AddLatticeGrainStorage("deletes", o => o.DeleteStateOnClear = true),
+            silo =>
+                silo.AddLatticeGrainStorageAsDefault()
+                    .AddLatticeGrainStorage("deletes", o => o.DeleteStateOnClear = true)
+                    .AddLatticeGrainStorage("compresses", o => o.Compress = true),
             Service
         );
     }
@@ -35,6 +38,21 @@ public sealed class GrainStorageTests : IDisposable
 
         Assert.Equal(("milk", written.ETag, true), (read.State!.Item, read.ETag, read.RecordExists));
         Assert.True(written.RecordExists);
+    }
+
+    [Theory]
+    [InlineData(100, '1')]
+    [InlineData(20_000, '2')]
+    [InlineData(3_000_000, '2')]
+    public async Task A_compressed_state_is_read_by_a_storage_without_that_option(int length, char format)
+    {
+        string item = System.Security.Cryptography.RandomNumberGenerator.GetHexString(length);
+
+        await WriteAsync(_silo.Services.GetRequiredKeyedService<IGrainStorage>("compresses"), item);
+
+        Assert.Equal(item, (await ReadAsync(Storage())).State!.Item);
+        LatticeRecord stored = (await _lattice.Client.GetAsync($"shop%2Feu/state/cart/{_grain}"))!;
+        Assert.Equal((format, format == '2'), ((char)stored.Value.Span[^20], stored.Value.Length < length));
     }
 
     [Fact]
@@ -121,7 +139,7 @@ public sealed class GrainStorageTests : IDisposable
     [Fact]
     public async Task A_state_of_a_later_release_is_neither_read_nor_replaced()
     {
-        await _lattice.Client.PutAsync($"shop%2Feu/state/cart/{_grain}", "?\n2+0 0123456789abcdef");
+        await _lattice.Client.PutAsync($"shop%2Feu/state/cart/{_grain}", "?\n3+0 0123456789abcdef");
 
         NotSupportedException e = await Assert.ThrowsAsync<NotSupportedException>(() => ReadAsync(Storage()));
 

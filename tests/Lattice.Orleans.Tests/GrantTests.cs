@@ -31,6 +31,8 @@ public sealed class GrantTests
             "shop",
             silo =>
                 silo.AddLatticeGrainStorage("carts")
+                    .AddLatticeGrainStorage("orders", OrderApplication.Indexed)
+                    .AddLatticeLogConsistencyProvider("ledgers")
                     .UseLatticeReminderService()
                     .AddLatticeGrainDirectory("durable")
                     .UseTransactions()
@@ -45,6 +47,8 @@ public sealed class GrantTests
 
         await cart.PutAsync(new string('x', 1_500_000));
         await cart.RemindAsync();
+        await application.Client.GetGrain<IOrderGrain>("42").SetAsync(new Order { Code = "X" }, "other");
+        await application.Client.GetGrain<ILedgerGrain>("42").AddAsync(new Cart());
         await stream.OnNextAsync(await application.Client.GetGrain<IWalletGrain>("42").PayAsync("milk"));
 
         await Eventually.HoldsAsync(
@@ -54,7 +58,7 @@ public sealed class GrantTests
             "event and reminder"
         );
         Assert.Equal(
-            ["directory", "members", "reminders", "state", "streams", "transactions"],
+            ["directory", "indexes", "journals", "members", "reminders", "state", "streams", "transactions", "unique-indexes"],
             await nodes.Operator.ScanPrefixAsync("shop/").Select(found => found.KeyText.Split('/')[1]).Distinct().Order().ToListAsync()
         );
     }

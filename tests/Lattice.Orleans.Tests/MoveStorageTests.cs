@@ -1,10 +1,13 @@
+using System.Diagnostics;
 using Lattice.Silo.Configuration;
+using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
 using Orleans.TestingHost;
+using StackExchange.Redis;
 
 namespace Lattice.Orleans.Tests;
 
-/// <summary>An application moves the state of its grains from PostgreSQL to Lattice.</summary>
+/// <summary>An application moves the state of its grains from PostgreSQL or Redis to Lattice.</summary>
 [Collection(LatticeCluster.Name)]
 [Full(Part.Applications)]
 public sealed class MoveStorageTests(LatticeFixture lattice) : IDisposable
@@ -50,6 +53,61 @@ public sealed class MoveStorageTests(LatticeFixture lattice) : IDisposable
         );
         Assert.Equal("coffee", (await CartOf(after, "1").GetAsync()).Item);
         Assert.Equal("", (await CartOf(after, "2").GetAsync()).Item);
+    }
+
+    [Theory]
+    [InlineData("PostgreSQL")]
+    [InlineData("Redis")]
+    public async Task All_states_are_copied_without_their_keys(string former)
+    {
+        string database = await CreateDatabaseAsync();
+        int port = Ports.Free();
+        using var folder = new TestFolder();
+        using Process server = Process.Start(
+            "redis-server",
+            ["--port", $"{port}", "--bind", "127.0.0.1", "--save", "", "--logfile", folder.File("log")]
+        );
+        try
+        {
+            await using ConnectionMultiplexer redis = await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{port},abortConnect=false");
+            await Eventually.HoldsAsync(() => redis.IsConnected, TimeSpan.FromSeconds(60), "Redis runs");
+            string[] keys = ["alice", "42", "1F", "0", "a/cart", "2A+text", Guid.NewGuid().ToString("N"), Guid.NewGuid().ToString()];
+            await using (TestCluster before = await StartAsync(silo => AddFormer(silo, "carts")))
+            {
+                await Task.WhenAll(keys.Append("cleared").Select(key => CartOf(before, key).PutAsync(key)));
+                await CartOf(before, "cleared").ClearAsync();
+                await before.StopAllSilosAsync();
+            }
+
+            await using TestCluster moving = await StartAsync(silo =>
+                AddFormer(silo, "former").AddLatticeGrainStorage("carts", o => o.MoveFrom = "former")
+            );
+            await CartOf(moving, "alice").PutAsync("newer");
+            LatticeGrainStates states = moving.GetSiloServiceProvider().GetRequiredKeyedService<LatticeGrainStates>("carts");
+            await using var connection = new NpgsqlConnection(database);
+            await connection.OpenAsync();
+
+            CopiedStates copied = await (
+                former == "Redis"
+                    ? states.CopyFromRedisAsync(redis.GetServers()[0].KeysAsync().Select(key => key.ToString()))
+                    : states.CopyFromAdoNetAsync(connection)
+            );
+
+            Assert.Equal(new CopiedStates(keys.Length, 0), copied);
+            Assert.Equal(
+                keys.Order(StringComparer.Ordinal).Select(key => (key, key == "alice" ? "newer" : key)),
+                await states.ListAsync<Cart>().Select(cart => (cart.Grain.Key.ToString(), cart.State.Item)).ToListAsync()
+            );
+        }
+        finally
+        {
+            server.Kill();
+        }
+
+        ISiloBuilder AddFormer(ISiloBuilder silo, string name) =>
+            former == "Redis"
+                ? silo.AddRedisGrainStorage(name, o => o.ConfigurationOptions = ConfigurationOptions.Parse($"127.0.0.1:{port}"))
+                : AddPostgreSql(silo, name, database);
     }
 
     private static ICartGrain CartOf(TestCluster application, string cart) => application.Client.GetGrain<ICartGrain>(cart);

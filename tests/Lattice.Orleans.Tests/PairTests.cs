@@ -119,5 +119,32 @@ public sealed class PairTests
         }
     }
 
+    [Fact]
+    [Full(Part.Applications)]
+    public async Task Indexes_and_journals_of_running_grains_follow_a_restore()
+    {
+        await using var lattice = new LatticeFixture();
+        await lattice.InitializeAsync();
+        await using OrderApplication shop = await OrderApplication.StartAsync(lattice.Client);
+        ILedgerGrain ledger = shop.Cluster.Client.GetGrain<ILedgerGrain>("a");
+        await shop["a"].SetAsync(new Order { Code = "X" }, "stream");
+        await ledger.AddAsync(new Cart { Reminders = 1 });
+        byte[] backup = await lattice.Nodes.BackUpAsync();
+        await shop["a"].SetAsync(new Order { Code = "Y" }, "stream");
+        await shop["b"].SetAsync(new Order { Code = "X" }, "stream");
+        await ledger.AddAsync(new Cart { Reminders = 2 }, new Cart { Reminders = 4 });
+
+        await lattice.Nodes.RestoreAsync(backup);
+
+        Assert.Equal(("a", ""), (await shop.FindAsync("code", "X"), await shop.FindAsync("code", "Y")));
+        await Assert.ThrowsAsync<InconsistentStateException>(() => shop["b"].SetAsync(new Order { Code = "X" }, "stream"));
+        Exception taken = await Assert.ThrowsAsync<OrleansException>(() => shop["b"].SetAsync(new Order { Code = "X" }, "stream"));
+        Assert.IsType<UniqueIndexException>(taken.InnerException);
+        await shop["b"].SetAsync(new Order { Code = "Y" }, "stream");
+        Assert.Equal(new IndexCheck(2, 0, 0, 0), await shop.States.CheckIndexAsync<Order>("code"));
+        await ledger.AddAsync(new Cart { Reminders = 8 });
+        Assert.Equal((2, 9), await ledger.GetAsync());
+    }
+
     private static GrainId GrainOf(int number) => GrainId.Create("cart", $"{number}");
 }

@@ -102,15 +102,6 @@ public sealed class SiloTests(LatticeFixture lattice)
         Assert.Equal("milk", (await cart.GetAsync()).Item);
     }
 
-    [Fact]
-    public void The_manuals_test_of_grains_is_the_one_that_runs()
-    {
-        string page = File.ReadAllText(Path.Combine(Repository.Root, "docs/orleans.md"));
-        string test = File.ReadAllText(Path.Combine(Repository.Root, "tests/Lattice.Orleans.Tests/CartTests.cs"));
-
-        Assert.Contains(test[test.IndexOf("public sealed class", StringComparison.Ordinal)..], page, StringComparison.Ordinal);
-    }
-
     private static ICartGrain CartOf(TestCluster application) => application.Client.GetGrain<ICartGrain>("42");
 
     private Task<TestCluster> StartAsync(short silos = 1) =>

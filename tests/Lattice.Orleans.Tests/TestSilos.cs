@@ -15,7 +15,7 @@ internal sealed class TestSilos : ISiloConfigurator, IClientBuilderConfigurator
     private static readonly ConcurrentDictionary<string, Setup> Setups = new();
 
     public static async Task<TestCluster> StartAsync(
-        LatticeClient lattice,
+        ILatticeClient lattice,
         string service,
         Action<ISiloBuilder> silo,
         Action<IClientBuilder>? client = null,
@@ -50,5 +50,5 @@ internal sealed class TestSilos : ISiloConfigurator, IClientBuilderConfigurator
         setup.Client?.Invoke(clientBuilder);
     }
 
-    private sealed record Setup(LatticeClient Lattice, Action<ISiloBuilder> Silo, Action<IClientBuilder>? Client);
+    private sealed record Setup(ILatticeClient Lattice, Action<ISiloBuilder> Silo, Action<IClientBuilder>? Client);
 }

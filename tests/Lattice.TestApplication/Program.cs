@@ -19,7 +19,7 @@ builder.UseOrleans(silo =>
             builder.Configuration.GetValue<int>("GatewayPort")
         )
         .UseLatticeClustering()
-        .AddLatticeGrainStorageAsDefault()
+        .AddLatticeGrainStorageAsDefault(o => o.Index<Claim>("code", c => c.Code, unique: true).Index<Claim>("count", c => c.Numbers.Count))
         .UseLatticeReminderService()
         .UseLatticeGrainDirectoryAsDefault()
         .UseTransactions()

@@ -2,9 +2,11 @@
 
 import { el, show } from "./dom.js";
 import { bytes, duration } from "./format.js";
+import { findGroups } from "./grains.js";
 import { formatsOf, hexOf, keyText } from "./values.js";
 
 const PAUSE_MS = 1000;
+const GROUPS_PAUSE_MS = 30000;
 const TIMEOUT_MS = 10000;
 
 const part = id => document.getElementById(id);
@@ -17,6 +19,7 @@ const note = text => el("p", { class: "quiet" }, text);
 
 let latest = 0;
 let next = 0;
+let hasEtcd = false;
 
 async function read(query) {
   const answer = await fetch(`../api/data?${new URLSearchParams(query)}`, { signal: AbortSignal.timeout(TIMEOUT_MS) });
@@ -24,7 +27,9 @@ async function read(query) {
     throw new Error(await answer.text());
   }
 
-  return answer.json();
+  const report = await answer.json();
+  hasEtcd = report.hasEtcd;
+  return report;
 }
 
 async function refresh() {
@@ -35,38 +40,53 @@ async function refresh() {
 
   const request = ++latest;
   const { prefix = "", from = "", space = "", key, format } = state();
-  const [list, one] = await Promise.allSettled([read({ prefix: hexOf(prefix), from, space }), key && read({ key, space })]);
+  const isGrouped = space === "grains";
+  const [list, one] = await Promise.allSettled([
+    isGrouped ? findGroups(read, hexOf(prefix), from) : read({ prefix: hexOf(prefix), from, space }),
+    key && read({ key, space }),
+  ]);
   if (request !== latest) {
     return;
   }
 
-  next = setTimeout(refresh, PAUSE_MS);
   const failure = list.reason ?? one.reason;
+  next = setTimeout(refresh, isGrouped && !failure ? GROUPS_PAUSE_MS : PAUSE_MS);
   show(part("notice"), failure && el("p", { class: "notice" }, failure.name === "Error" ? failure.message : "The node does not answer."));
-  show(part("spaces"), (space || list.value?.hasEtcd) && spaces(space));
-  show(part("keys"), list.value ? keys(list.value, from, key) : note("Not available."));
+  show(part("spaces"), spaces(space));
+  show(part("keys"), list.value
+    ? [pages(list.value, from), isGrouped ? groups(list.value) : keys(list.value, key)]
+    : note("Not available."));
   show(part("record"), one.value
     ? [el("h3", null, keyText(key)), details(one.value.records[0], format)]
     : note(failure ? "Not available." : "Select a key."));
 }
 
 function spaces(selected) {
+  const names = [["Records", ""], ["Grain states", "grains"], ...hasEtcd || selected === "etcd" ? [["etcd keys", "etcd"]] : []];
   return el("nav", { class: "tabs", "aria-label": "Key space" },
-    [["Records", ""], ["etcd keys", "etcd"]].map(([name, space]) => link(name, { space, from: "", key: "" }, space === selected)));
+    names.map(([name, space]) => link(name, { space, from: "", key: "" }, space === selected)));
 }
 
-function keys(page, from, selected) {
-  return [
-    (from || page.next) && el("p", null, from && link("First page", { from: "" }), page.next && link("Next page", { from: page.next })),
-    page.records.length === 0 ? note("No records.") : el("table", null,
-      el("thead", null, el("tr", null,
-        el("th", { scope: "col" }, "Key"),
-        ["Revision", "Time to live"].map(name => el("th", { scope: "col", class: "number" }, name)))),
-      el("tbody", null, page.records.map(record => el("tr", null,
-        el("td", null, link(keyText(record.key), { key: record.key }, record.key === selected)),
-        el("td", { class: "number" }, record.revision),
-        el("td", { class: "number" }, timeToLive(record)))))),
-  ];
+function pages(page, from) {
+  return (from || page.next) && el("p", null, from && link("First page", { from: "" }), page.next && link("Next page", { from: page.next }));
+}
+
+function groups(page) {
+  return page.groups.length === 0 ? note(page.next ? "No grain states so far." : "No grain states.") : el("table", null,
+    el("thead", null, el("tr", null, ["Service", "State", "Grain type"].map(name => el("th", { scope: "col" }, name)))),
+    el("tbody", null, page.groups.map(({ names: [service, name, type], prefix }) => el("tr", null,
+      el("td", null, service), el("td", null, name), el("td", null, link(type, { space: "", prefix, from: "" }))))));
+}
+
+function keys(page, selected) {
+  return page.records.length === 0 ? note("No records.") : el("table", null,
+    el("thead", null, el("tr", null,
+      el("th", { scope: "col" }, "Key"),
+      ["Revision", "Time to live"].map(name => el("th", { scope: "col", class: "number" }, name)))),
+    el("tbody", null, page.records.map(record => el("tr", null,
+      el("td", null, link(keyText(record.key), { key: record.key }, record.key === selected)),
+      el("td", { class: "number" }, record.revision),
+      el("td", { class: "number" }, timeToLive(record))))));
 }
 
 function details(record, wanted) {

@@ -3,6 +3,9 @@
 const BYTES_PER_LINE = 16;
 const MAX_INDENT = 20;
 
+// Follows a grain's state in its record.
+const STATE_TRAILER = /\n1\+0 [0-9a-f]{16}$/;
+
 const pair = byte => byte.toString(16).padStart(2, "0");
 const bytesOf = hex => Uint8Array.from(hex.match(/../g) ?? [], digits => parseInt(digits, 16));
 
@@ -13,7 +16,7 @@ export const keyText = hex => textOf(hex) ?? `0x${hex}`;
 /** The formats in which a value can be shown, the best one first. */
 export function formatsOf(hex, isCut) {
   const text = textOf(hex, isCut);
-  return [["JSON", text === null || isCut ? null : jsonOf(text)], ["Text", text], ["Hex", dump(bytesOf(hex))]]
+  return [["JSON", text === null || isCut ? null : jsonOf(text.replace(STATE_TRAILER, ""))], ["Text", text], ["Hex", dump(bytesOf(hex))]]
     .filter(([, content]) => content !== null);
 }
 

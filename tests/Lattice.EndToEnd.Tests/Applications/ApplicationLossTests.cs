@@ -32,6 +32,48 @@ public sealed class ApplicationLossTests(ITestOutputHelper output)
         await SurviveAsync(secured.Cluster, secured.Options(secured.CreateToken("shop", "write")));
     }
 
+    [Fact]
+    public async Task Indexes_and_events_match_the_states_after_kills_of_silos_and_leaders_and_a_split()
+    {
+        using var cluster = new TestCluster(shards: 1);
+        cluster.StartAll();
+        cluster.WaitUntilHealthy();
+        await using var application = new ApplicationProcesses(cluster.ClientOptions());
+        await application.StartAsync();
+        await using var claims = new ClaimLoad(application.Client, writers: 16);
+        await claims.WaitForIndexesAsync();
+        claims.Start();
+
+        // With one group, and then with two, whose commits take two phases.
+        await KillAsync(silo: 0, group: 1);
+        cluster.Run("admin", "split", "1").AssertSucceeded();
+        await KillAsync(silo: 1, group: 2);
+        await KillAsync(silo: 0, group: 1);
+
+        await claims.StopAndVerifyAsync();
+        output.WriteLine($"{claims}");
+        Assert.Matches("(?m)^shop\tclaim\tclaim\t[1-9]", cluster.Run("grains", "list", "shop").Output);
+
+        async Task KillAsync(int silo, uint group)
+        {
+            claims.WaitForEach(Calls);
+            int leader = cluster.LoseLeader(
+                node =>
+                {
+                    node.Kill();
+                    application.Kill(silo);
+                },
+                group
+            );
+            claims.WaitForEach(Calls);
+            cluster.Start(leader);
+            application.Start(silo);
+            await application.WaitForSilosAsync(2);
+            cluster.WaitUntilHealthy();
+            claims.WaitForEach(Calls);
+        }
+    }
+
     private async Task SurviveAsync(TestCluster cluster, LatticeClientOptions options)
     {
         await using var application = new ApplicationProcesses(options);

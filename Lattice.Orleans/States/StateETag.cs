@@ -2,7 +2,7 @@ using System.Globalization;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.Connections;
 
-namespace Lattice.Orleans.Storage;
+namespace Lattice.Orleans.States;
 
 /// <summary>ETag of a grain state: the revision of its record, and the number of further records: <c>42</c>, <c>42+2</c>.</summary>
 /// <param name="Revision">The revision; null if there is no record.</param>

@@ -4,7 +4,7 @@ using Lattice.Client;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.Connections;
 
-namespace Lattice.Orleans.Storage;
+namespace Lattice.Orleans.States;
 
 /// <summary>
 /// Splits a state that exceeds the default limit of a record, 1 MiB. Its first record has the usual key. The others are in the same
@@ -19,23 +19,34 @@ internal sealed class StateParts(byte[] prefix)
     /// <summary>Returns the operations that write a state, and the number of further records.</summary>
     /// <param name="key">Key of the first record.</param>
     /// <param name="state">The serialized state.</param>
-    public (IReadOnlyList<Operation> Writes, int Parts) Write(byte[] key, ReadOnlyMemory<byte> state)
+    /// <param name="compresses">Whether to compress it, if that makes it smaller.</param>
+    /// <param name="timeToLive">Of all its records; null: they do not expire.</param>
+    public (IReadOnlyList<Operation> Writes, int Parts) Write(
+        byte[] key,
+        ReadOnlyMemory<byte> state,
+        bool compresses,
+        TimeSpan? timeToLive = null
+    )
     {
+        ReadOnlyMemory<byte>? packed = compresses ? StateCompression.TryCompress(state.Span) : default(ReadOnlyMemory<byte>?);
+        (state, bool isCompressed) = (packed ?? state, packed is not null);
         string id = StateValue.NewId();
         int parts = (state.Length - 1) / MaxBytes;
         byte[] first = KeyOf(key, 1);
         if (parts is < 1 or > StateValue.MaxParts || first.Length > RecordKey.MaxBytes || SlotHash.SlotOf(first) != SlotHash.SlotOf(key))
         {
             // Small. Or too large, or with an unusual key: then the cluster reports its limit.
-            return ([Operation.Put(key, StateValue.Of(state.Span, parts: 0, id))], 0);
+            return ([Operation.Put(key, StateValue.Of(state.Span, parts: 0, id, isCompressed), timeToLive)], 0);
         }
 
         return (
             [
-                Operation.Put(key, StateValue.Of(state.Span[..MaxBytes], parts, id)),
+                Operation.Put(key, StateValue.Of(state.Span[..MaxBytes], parts, id, isCompressed), timeToLive),
                 .. Enumerable
                     .Range(1, parts)
-                    .Select(part => Operation.Put(KeyOf(key, part), StateValue.Of(PartOf(state, part), parts, id))),
+                    .Select(part =>
+                        Operation.Put(KeyOf(key, part), StateValue.Of(PartOf(state, part), parts, id, isCompressed), timeToLive)
+                    ),
             ],
             parts
         );
@@ -47,9 +58,18 @@ internal sealed class StateParts(byte[] prefix)
         ILatticeClient lattice,
         byte[] key,
         CancellationToken cancellation
+    ) =>
+        await ReadAsync(lattice, key, await lattice.GetAsync(key, cancellation: cancellation).ConfigureAwait(false), cancellation)
+            .ConfigureAwait(false);
+
+    /// <summary>Reads the rest of a state whose first record is known. If it has changed since, this returns the newer one.</summary>
+    public async ValueTask<(LatticeRecord? Record, ReadOnlyMemory<byte>? State)> ReadAsync(
+        ILatticeClient lattice,
+        byte[] key,
+        LatticeRecord? record,
+        CancellationToken cancellation
     )
     {
-        LatticeRecord? record = await lattice.GetAsync(key, cancellation: cancellation).ConfigureAwait(false);
         while (record is not null && StateValue.PartsOf(record.Value) is > 0 and int parts)
         {
             LatticeRecord?[] further = await Task.WhenAll(
@@ -61,7 +81,7 @@ internal sealed class StateParts(byte[] prefix)
             string? id = StateValue.IdOf(record.Value);
             if (further.All(part => part is not null && StateValue.IdOf(part.Value) == id))
             {
-                return (record, Join([.. further.Prepend(record).Select(part => StateValue.StateOf(part!.Value)!.Value)]));
+                return (record, Expand(record, Join([.. further.Prepend(record).Select(part => StateValue.StateOf(part!.Value)!.Value)])));
             }
 
             LatticeRecord? changed = await lattice.GetAsync(key, cancellation: cancellation).ConfigureAwait(false);
@@ -74,7 +94,9 @@ internal sealed class StateParts(byte[] prefix)
                     );
         }
 
-        return (record, record is null ? null : StateValue.StateOf(record.Value));
+        return record is not null && StateValue.StateOf(record.Value) is { } state
+            ? (record, Expand(record, state))
+            : (record, default(ReadOnlyMemory<byte>?));
     }
 
     /// <summary>Key of a further record.</summary>
@@ -87,6 +109,9 @@ internal sealed class StateParts(byte[] prefix)
             ? [.. prefix, (byte)'{', .. key, .. "}/"u8, .. number]
             : [.. prefix, .. key, (byte)'/', .. number];
     }
+
+    private static ReadOnlyMemory<byte> Expand(LatticeRecord first, ReadOnlyMemory<byte> state) =>
+        StateValue.IsCompressed(first.Value) ? StateCompression.Expand(state.Span) : state;
 
     private static ReadOnlySpan<byte> PartOf(ReadOnlyMemory<byte> state, int part) =>
         state.Span[(part * MaxBytes)..Math.Min((part + 1) * MaxBytes, state.Length)];

@@ -1,0 +1,23 @@
+using Orleans.Storage;
+
+namespace Lattice.Orleans;
+
+/// <summary>Options of a log-consistency provider.</summary>
+public sealed class LatticeLogConsistencyOptions : LatticeProviderOptions, IStorageProviderSerializerOptions
+{
+    /// <summary>Number of events after which a grain's state is saved. An activation reads that, and the later events.</summary>
+    public int SnapshotInterval { get; set; } = 1000;
+
+    /// <summary>Whether events and snapshots of 1 KiB and more are compressed.</summary>
+    public bool Compress { get; set; }
+
+    /// <summary>Serializer of events and states. By default, the silo's <see cref="IGrainStorageSerializer"/>, which writes JSON.</summary>
+    public IGrainStorageSerializer GrainStorageSerializer { get; set; } = null!;
+
+    /// <inheritdoc/>
+    internal override void Validate()
+    {
+        base.Validate();
+        ArgumentOutOfRangeException.ThrowIfLessThan(SnapshotInterval, 1);
+    }
+}

@@ -1,0 +1,110 @@
+using System.Runtime.CompilerServices;
+using System.Text;
+using Lattice.Client;
+using Lattice.Grains.Requests;
+using Lattice.Orleans.Connections;
+using Orleans.Storage;
+
+namespace Lattice.Orleans.States;
+
+/// <summary>Identifies a grain's state within a service.</summary>
+internal readonly record struct StateId(string Name, GrainId Grain)
+{
+    /// <summary><c>STATE/TYPE/KEY</c>, as in the state's key unless that is too long.</summary>
+    public byte[] Encode() => [.. RecordKey.Prefix(Name), .. Grain.Type.AsSpan(), (byte)'/', .. Grain.Key.AsSpan()];
+}
+
+/// <summary>A state as it was read.</summary>
+/// <param name="Id">The state.</param>
+/// <param name="Record">Its first record; null if there is none.</param>
+/// <param name="Bytes">The serialized state; null if there is none, or it was cleared.</param>
+internal readonly record struct ReadState(StateId Id, LatticeRecord? Record, ReadOnlyMemory<byte>? Bytes);
+
+/// <summary>Reads the states of one storage: <c>SERVICE/state/STATE/GRAIN</c>.</summary>
+internal sealed class StateRecords(
+    string service,
+    Func<ValueTask<ILatticeClient>> connect,
+    IGrainStorageSerializer serializer,
+    Lazy<StateKind[]> kinds
+)
+{
+    private readonly byte[] _prefix = RecordKey.Prefix(service, "state");
+
+    public string Service => service;
+
+    public StateParts Parts { get; } = new(RecordKey.Prefix(service, "state-parts"));
+
+    public ValueTask<ILatticeClient> ConnectAsync() => connect();
+
+    public byte[] KeyOf(StateId id) => RecordKey.Of(_prefix, id.Grain, id.Name);
+
+    public IEnumerable<StateKind> Kinds => kinds.Value;
+
+    /// <exception cref="InvalidOperationException">There is none.</exception>
+    public StateKind[] KindsOf(Type state) =>
+        Array.FindAll(kinds.Value, kind => kind.State == state) is [_, ..] found
+            ? found
+            : throw new InvalidOperationException(
+                $"No grain class of this silo has a state of the type {state} in this storage. Such a class is not generic, and has a "
+                    + "constructor parameter with [PersistentState], or derives from Grain<T>."
+            );
+
+    /// <summary>Returns null if the bytes are not the <see cref="StateId.Encode"/> of a state of this type.</summary>
+    public StateId? Decode(Type state, ReadOnlySpan<byte> id)
+    {
+        foreach (StateKind kind in KindsOf(state))
+        {
+            if (StartOf(kind) is var start && id.StartsWith(start))
+            {
+                return new StateId(kind.Name, GrainId.Create(kind.Grain, new IdSpan(id[start.Length..].ToArray())));
+            }
+        }
+
+        return null;
+    }
+
+    public T Deserialize<T>(ReadOnlyMemory<byte> bytes) => serializer.Deserialize<T>(new BinaryData(bytes))!;
+
+    /// <summary>The condition that a state is as it was read.</summary>
+    public Condition IsUnchanged(ReadState state) => StateETag.Of(state.Record).Matches(KeyOf(state.Id));
+
+    public async Task<ReadState> ReadAsync(StateId id, CancellationToken cancellation)
+    {
+        ILatticeClient lattice = await connect().ConfigureAwait(false);
+        (LatticeRecord? record, ReadOnlyMemory<byte>? bytes) = await Parts
+            .ReadAsync(lattice, KeyOf(id), cancellation)
+            .ConfigureAwait(false);
+        return new ReadState(id, record, bytes);
+    }
+
+    /// <summary>Reads the states of a type that exist, page by page, after the <see cref="PositionOf"/> one of them.</summary>
+    public async IAsyncEnumerable<ReadState> ScanAsync(Type state, string? after, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        ILatticeClient lattice = await connect().ConfigureAwait(false);
+        byte[] first = after is null ? _prefix : [.. _prefix, .. Encoding.UTF8.GetBytes(after), 0];
+        foreach (KeyRange range in KindsOf(state).Select(kind => KeyRange.Prefix((byte[])[.. _prefix, .. StartOf(kind)])))
+        {
+            ReadOnlyMemory<byte> from = range.From.Span.SequenceCompareTo(first) > 0 ? range.From : first;
+            if (from.Span.SequenceCompareTo(range.To.Span) >= 0)
+            {
+                continue;
+            }
+
+            await foreach (ScannedRecord found in lattice.ScanAsync(from, range.To, cancellation: cancellation).ConfigureAwait(false))
+            {
+                byte[] key = found.Key.ToArray();
+                (LatticeRecord? record, ReadOnlyMemory<byte>? bytes) = await Parts
+                    .ReadAsync(lattice, key, found.Record, cancellation)
+                    .ConfigureAwait(false);
+                if (bytes is not null)
+                {
+                    yield return new ReadState(Decode(state, key.AsSpan(_prefix.Length))!.Value, record, bytes);
+                }
+            }
+        }
+    }
+
+    public static string PositionOf(StateId id) => Encoding.UTF8.GetString(id.Encode());
+
+    private static byte[] StartOf(StateKind kind) => [.. RecordKey.Prefix(kind.Name), .. kind.Grain.AsSpan(), (byte)'/'];
+}

@@ -1,0 +1,42 @@
+using System.Runtime.CompilerServices;
+using Lattice.Orleans.Indexes;
+using Lattice.Orleans.States;
+
+namespace Lattice.Orleans.Storage;
+
+/// <summary>Remembers the index entries of the states that activations have, so that a write needs no read to replace them.</summary>
+internal sealed class KnownEntries(StateRecords states)
+{
+    // Ends with the activation that has the state.
+    private readonly ConditionalWeakTable<object, Known> _known = [];
+
+    /// <param name="grainState">The grain's state object.</param>
+    /// <param name="revision">Revision of the stored state.</param>
+    /// <param name="entries">Its entry in each index of its type; null: none.</param>
+    /// <param name="expires">Whether they may have a time to live.</param>
+    public void Note(object grainState, ulong? revision, byte[]?[] entries, bool expires) =>
+        _known.AddOrUpdate(grainState, new Known(revision, entries, expires));
+
+    /// <summary>Returns the changes for a write. They are wrong if the state has another revision, but then the write fails.</summary>
+    public async ValueTask<EntryChange[]> ChangesAsync(
+        object grainState,
+        StateId id,
+        ulong? revision,
+        (StateIndex Index, byte[]? Entry)[] after,
+        TimeSpan? timeToLive,
+        CancellationToken cancellation
+    )
+    {
+        if (!_known.TryGetValue(grainState, out Known? before) || before.Revision != revision)
+        {
+            // The grain has come from another silo, or an earlier write was applied late.
+            ReadState stored = await states.ReadAsync(id, cancellation).ConfigureAwait(false);
+            before = new Known(revision, [.. after.Select(next => next.Index.EntryOf(stored))], stored.Record?.ExpiresAt is not null);
+        }
+
+        bool renews = before.Expires || timeToLive is not null;
+        return [.. after.SelectMany((next, i) => EntryChange.Between(next.Index, id, before.Entries[i], next.Entry, timeToLive, renews))];
+    }
+
+    private sealed record Known(ulong? Revision, byte[]?[] Entries, bool Expires);
+}

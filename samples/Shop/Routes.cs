@@ -1,0 +1,60 @@
+using Lattice.Orleans;
+
+namespace Shop;
+
+/// <summary>What the page calls. Writes go to grains; most reads need none.</summary>
+internal static class Routes
+{
+    private const int PageSize = 20;
+
+    public static void MapShop(this WebApplication app)
+    {
+        app.MapPost("/carts/{customer}", (string customer, string item, IGrainFactory grains) =>
+            grains.GetGrain<ICartGrain>(customer).AddAsync(item)
+        );
+        app.MapPost("/carts/{customer}/order", OrderAsync);
+        app.MapGet("/customers/{customer}", CustomerAsync);
+        app.MapGet("/orders", OrdersAsync);
+        app.MapGet("/orders/today", TodayAsync);
+    }
+
+    private static async Task<IResult> OrderAsync(string customer, string? coupon, IGrainFactory grains)
+    {
+        try
+        {
+            return await grains.GetGrain<ICartGrain>(customer).OrderAsync(coupon is "" ? null : coupon)
+                ? Results.Ok()
+                : Results.Text("The cart is empty.", statusCode: 409);
+        }
+        catch (OrleansException e) when (e.InnerException is UniqueIndexException)
+        {
+            return Results.Text("This coupon was used already.", statusCode: 409);
+        }
+    }
+
+    private static async Task<IResult> CustomerAsync(string customer, IGrainFactory grains, LatticeGrainStates states)
+    {
+        StoredState<Cart>? cart = await states.ReadAsync<Cart>(grains.GetGrain<ICartGrain>(customer).GetGrainId());
+        List<StoredState<Order>> orders = await states.FindAsync<Order>("customer", customer).Take(PageSize).ToListAsync();
+        int points = await grains.GetGrain<IPointsGrain>(customer).GetAsync();
+        return Results.Ok(
+            new
+            {
+                cart = cart?.State.Items ?? [],
+                expires = cart?.ExpiresAt,
+                orders = orders.Select(order => order.State),
+                points,
+            }
+        );
+    }
+
+    private static async Task<IResult> OrdersAsync(string? after, LatticeGrainStates states)
+    {
+        List<StoredState<Order>> page = await states.ListAsync<Order>(after).Take(PageSize).ToListAsync();
+        string? next = page.Count == PageSize ? page[^1].Position : null;
+        return Results.Ok(new { orders = page.Select(order => order.State), next });
+    }
+
+    private static async Task<int> TodayAsync(LatticeGrainStates states) =>
+        await states.FindRangeAsync<Order>("placed", from: DateTime.UtcNow.Date).CountAsync();
+}

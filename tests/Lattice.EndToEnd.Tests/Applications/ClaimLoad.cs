@@ -1,0 +1,78 @@
+using System.Collections.Concurrent;
+using Lattice.TestApplication;
+using App = Lattice.TestApplication.TestApplication;
+
+namespace Lattice.EndToEnd.Tests.Applications;
+
+/// <summary>Four writers want each unique code. A grain takes up to three in turn and keeps the last. Each write has an event.</summary>
+internal sealed class ClaimLoad(IClusterClient client, int writers) : ApplicationLoad(writers)
+{
+    // Keys of a writer's grains and of its stream begin here.
+    private const long Keys = 1_000_000;
+
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+    private static readonly string[] Indexes = ["code", "count"];
+
+    private readonly ConcurrentDictionary<(int Writer, long Number), bool> _answers = [];
+    private Dictionary<long, Claim>? _states;
+
+    private IClaimGrain Reader => client.GetGrain<IClaimGrain>(0);
+
+    public Task WaitForIndexesAsync() =>
+        Assert.AllAsync(Indexes, index =>
+            Eventually.HoldsAsync(
+                () => Reader.CheckAsync(index),
+                status => status.Contains("IsComplete = True", StringComparison.Ordinal),
+                Timeout,
+                "it is complete"
+            )
+        );
+
+    protected override async Task CallAsync(int writer, long number) =>
+        _answers[(writer, number)] = await client
+            .GetGrain<IClaimGrain>(KeyOf(writer) + (number / 3))
+            .TakeAsync($"{writer / 4}-{number}", number, KeyOf(writer));
+
+    protected override async Task VerifyAsync(int writer, long acknowledged)
+    {
+        _states ??= await VerifyIndexesAsync();
+        long[] stored = [.. _states.Where(state => state.Key / Keys == writer + 1).SelectMany(state => state.Value.Numbers).Order()];
+        long[] accepted =
+        [
+            .. _answers.Where(answer => answer.Key.Writer == writer && answer.Value).Select(answer => answer.Key.Number).Order(),
+        ];
+        Assert.Equal(accepted, stored.Where(number => number <= acknowledged));
+
+        // All earlier events arrive before this one.
+        long end = acknowledged + 2;
+        await client.GetStreamProvider(App.Streams).GetStream<long>(StreamId.Create(App.Streams, KeyOf(writer))).OnNextAsync(end);
+        long[] missing = await Eventually.HoldsAsync(
+            () => client.GetGrain<IOrderGrain>(KeyOf(writer)).MissingAsync(end),
+            numbers => !numbers.Contains(end),
+            Timeout,
+            "the last event arrives"
+        );
+        Assert.Equal(stored, Enumerable.Range(1, (int)end - 1).Select(number => (long)number).Except(missing));
+    }
+
+    private static long KeyOf(int writer) => (writer + 1) * Keys;
+
+    private async Task<Dictionary<long, Claim>> VerifyIndexesAsync()
+    {
+        Dictionary<long, Claim> states = await Reader.AllAsync(null);
+        Assert.Contains(false, _answers.Values);
+        Assert.Distinct(states.Values.Select(state => state.Code));
+        foreach (string index in Indexes)
+        {
+            Assert.Equal(states.Keys.Order(), (await Reader.AllAsync(index)).Keys.Order());
+
+            // A second build, which would hide lost entries, would have counted states.
+            Assert.Equal(
+                $"{new Orleans.IndexStatus(true, 0, null)} {new Orleans.IndexCheck(states.Count, 0, 0, 0)}",
+                await Reader.CheckAsync(index)
+            );
+        }
+
+        return states;
+    }
+}

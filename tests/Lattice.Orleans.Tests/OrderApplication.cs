@@ -1,0 +1,73 @@
+using Lattice.Client;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.TestingHost;
+
+namespace Lattice.Orleans.Tests;
+
+/// <summary>Silos with <see cref="OrderGrain"/>. The version of the application can change between their starts.</summary>
+internal sealed class OrderApplication : IAsyncDisposable
+{
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
+
+    public string Service { get; } = LatticeFixture.NewService();
+
+    public TestCluster Cluster { get; private set; } = null!;
+
+    /// <summary>Applies to the silos that start from now on.</summary>
+    public Action<LatticeGrainStorageOptions> Version { get; set; } = Indexed;
+
+    public LatticeGrainStates States => StatesOf(Cluster.Silos[^1]);
+
+    public IOrderGrain this[object key] => Cluster.Client.GetGrain<IOrderGrain>($"{key}");
+
+    public static void Indexed(LatticeGrainStorageOptions options) =>
+        options
+            .Index<Order>("customer", s => s.Customer)
+            .Index<Order>("code", s => s.Code, unique: true)
+            .Index<Order>("amount", s => s.Amount);
+
+    public static async Task<OrderApplication> StartAsync(
+        ILatticeClient lattice,
+        Action<LatticeGrainStorageOptions>? version = null,
+        short silos = 1
+    )
+    {
+        var application = new OrderApplication { Version = version ?? Indexed };
+        application.Cluster = await TestSilos.StartAsync(
+            lattice,
+            application.Service,
+            silo =>
+                silo.AddLatticeGrainStorage("orders", application.Version)
+                    .AddLatticeGrainStorage("PubSubStore")
+                    .AddLatticeStreams("events")
+                    .UseLatticeReminderService()
+                    .AddLatticeLogConsistencyProvider("ledgers"),
+            client => client.AddLatticeStreams("events"),
+            silos
+        );
+        return application;
+    }
+
+    public LatticeGrainStates StatesOf(SiloHandle silo) =>
+        Cluster.GetSiloServiceProvider(silo.SiloAddress).GetRequiredKeyedService<LatticeGrainStates>("orders");
+
+    public Task<IndexStatus> StatusAsync(string index, Func<IndexStatus, bool> isExpected) =>
+        Eventually.HoldsAsync(() => States.GetIndexStatusAsync<Order>(index), isExpected, Timeout, $"the status of '{index}'");
+
+    /// <summary>Waits until the index is complete, and returns the keys of the grains that have the value.</summary>
+    public async Task<string> FindAsync(string index, IndexValue value)
+    {
+        await StatusAsync(index, status => status.IsComplete);
+        return await KeysAsync(States.FindAsync<Order>(index, value));
+    }
+
+    public static async Task<string> KeysAsync(IAsyncEnumerable<StoredState<Order>> found) =>
+        string.Join(' ', await found.Select(order => order.Grain.Key.ToString()).ToListAsync());
+
+    public async ValueTask DisposeAsync()
+    {
+        // The silos first: an event for an Orleans client that is disposed ends the process.
+        await Task.WhenAll(Cluster.Silos.ToList().Select(silo => Cluster.KillSiloAsync(silo)));
+        await Cluster.DisposeAsync();
+    }
+}
