@@ -1,5 +1,6 @@
 using Lattice.Core.Maintenance;
 using Lattice.Node.Hosting;
+using Lattice.Protocol.Threading;
 
 namespace Lattice.Node.Backup;
 
@@ -13,7 +14,11 @@ internal sealed class BackupStream : IAsyncDisposable
     private const int PieceSize = 64 << 10;
     private const int PiecesOfPart = 16;
 
+    // On a busy machine, a thread of low priority may take longer for a part than a client waits for an answer.
+    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
+
     private readonly NodeSnapshot _snapshot;
+    private readonly TimeProvider _time;
     private readonly BackgroundWork _background;
     private readonly Action<Exception> _fatal;
     private readonly IEnumerator<BackupPart> _parts;
@@ -25,7 +30,7 @@ internal sealed class BackupStream : IAsyncDisposable
 
     public BackupStream(Guid id, NodeSnapshot snapshot, BackgroundWork background, TimeProvider time, Action<Exception> fatal)
     {
-        (Id, _snapshot, _background, _fatal) = (id, snapshot, background, fatal);
+        (Id, _snapshot, _background, _time, _fatal) = (id, snapshot, background, time, fatal);
         _parts = Parts().GetEnumerator();
         _next = ProduceAsync();
         _idle = time.CreateTimer(state => _ = AbandonAsync(), null, Timeout, System.Threading.Timeout.InfiniteTimeSpan);
@@ -42,7 +47,7 @@ internal sealed class BackupStream : IAsyncDisposable
     /// <summary>Starts the <see cref="Timeout"/> again.</summary>
     public void KeepOpen() => _idle.Change(Timeout, System.Threading.Timeout.InfiniteTimeSpan);
 
-    /// <summary>Reads a part: the next one, or the previous one again if its response was lost.</summary>
+    /// <summary>Reads a part: the next one, or the previous one again if its response was lost. It is empty if no bytes are ready.</summary>
     public async ValueTask<BackupPart> ReadAsync(long number)
     {
         KeepOpen();
@@ -64,8 +69,9 @@ internal sealed class BackupStream : IAsyncDisposable
                 return Failed($"Part {number} of a backup was requested, but part {_nextNumber} is the next one. Start a new backup.");
             }
 
-            _last = await _next;
-            _next = _last.IsLast ? _next : ProduceAsync();
+            bool isReady = await _next.WaitAtMostAsync(LongestWait, _time);
+            _last = isReady ? await _next : new BackupPart([], IsLast: false, Failure: null);
+            _next = isReady && !_last.IsLast ? ProduceAsync() : _next;
             _nextNumber++;
             Bytes += _last.Pieces.Sum(piece => (long)piece.Length);
             return _last;

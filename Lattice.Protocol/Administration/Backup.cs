@@ -65,7 +65,9 @@ public sealed record BackupGroup(
 );
 
 /// <summary>A part of a backup.</summary>
-/// <param name="Pieces">The bytes, in arrays below the size of .NET's large object heap, which is collected late.</param>
+/// <param name="Pieces">
+/// The bytes, in arrays below the size of .NET's large object heap, which is collected late. A busy node may have none yet.
+/// </param>
 /// <param name="IsLast">Whether this is the last part.</param>
 /// <param name="Failure">Reason why the part is missing; null if it is present.</param>
 [GenerateSerializer, Immutable, Alias("lattice.backup-part")]

@@ -156,6 +156,18 @@ public sealed class InProcessCluster : IAsyncDisposable
     public static Task<ClusterStatus> WaitForStatusAsync(LatticeClient client, Func<ClusterStatus, bool> wanted, string what) =>
         Eventually.HoldsAsync(() => client.Administration.StatusAsync(), wanted, Timeout, what);
 
+    /// <summary>Reads a backup of node 1 up to the first part that is not empty.</summary>
+    public static async Task<BackupPart> FirstBytesAsync(LatticeClient client, Guid backup)
+    {
+        for (long number = 0; ; number++)
+        {
+            if (await client.Administration.ReadBackupAsync(1, backup, number) is { } part and not { Pieces: [], IsLast: false })
+            {
+                return part;
+            }
+        }
+    }
+
     /// <summary>Returns the snapshot file that a backup of node 1 contains.</summary>
     public async Task<byte[]> BackUpAsync(string? token = null)
     {

@@ -41,7 +41,7 @@ public sealed class SlowLinkTests
         var backup = Guid.NewGuid();
         Assert.Null((await client.Administration.OpenBackupAsync(1, backup, "a test")).Refusal);
         received = link.Received;
-        BackupPart part = await client.Administration.ReadBackupAsync(1, backup, 0);
+        BackupPart part = await InProcessCluster.FirstBytesAsync(client, backup);
         Assert.Null(part.Failure);
         long length = part.Pieces.Sum(piece => (long)piece.Length);
         Assert.InRange(length, ValueBytes / 2, long.MaxValue);

@@ -36,7 +36,7 @@ public sealed class CallTests
 
         var backup = Guid.NewGuid();
         Assert.Null((await admin.OpenBackupAsync(1, backup, "a test")).Refusal);
-        Assert.NotEmpty((await admin.ReadBackupAsync(1, backup, 0)).Pieces);
+        Assert.NotEmpty((await InProcessCluster.FirstBytesAsync(client, backup)).Pieces);
         await admin.CloseBackupAsync(1, backup, isWhole: false);
         Assert.All(link.FirstBytes, beginning => Assert.Equal("LATTICEC", beginning));
     }
