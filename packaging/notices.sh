@@ -15,8 +15,9 @@ for package in $packages; do
     nuspec=$cache/$package/${package%/*}.nuspec
     license=$(field "$nuspec" 'license type="expression"')
     file=$(field "$nuspec" 'license type="file"')
-    # This package names its license only by a link.
+    # These packages name their licenses only by a link.
     [ "${package%/*}" != hdrhistogram ] || license=BSD-2-Clause
+    [ "${package%/*}" != system.security.cryptography.protecteddata ] || license=MIT
     case $license in
         *Apache-2.0) ;;
         *) [ -n "$file" ] || [ -f "packaging/licenses/$license.txt" ] || { echo "No text for the license '$license' of $package." >&2; exit 1; } ;;
