@@ -47,7 +47,7 @@ internal sealed class BackupStream : IAsyncDisposable
     /// <summary>Starts the <see cref="Timeout"/> again.</summary>
     public void KeepOpen() => _idle.Change(Timeout, System.Threading.Timeout.InfiniteTimeSpan);
 
-    /// <summary>Reads a part: the next one, or the previous one again if its response was lost. It is empty if no bytes are ready.</summary>
+    /// <summary>Reads the next part, or the previous one again if its response was lost. It is empty if no bytes are ready.</summary>
     public async ValueTask<BackupPart> ReadAsync(long number)
     {
         KeepOpen();
