@@ -83,16 +83,16 @@ internal sealed class OpenArchive : IDisposable
             );
     }
 
-    /// <summary>Returns the last timeline that can restore a moment.</summary>
+    /// <summary>Restores the end of the last timeline that can restore a moment.</summary>
     /// <exception cref="ArchiveException">There is none, or the end of a later one cannot be read.</exception>
-    public async Task<TimelineRange> FindLastAsync()
+    public async Task<RestoredState> RestoreNewestAsync()
     {
         List<TimelineRange> ranges = await ListAsync();
         return ranges.FindLast(range => range.IsRestorable || range.Damage is not null) switch
         {
             null => throw new ArchiveException($"{Address} has no complete snapshot yet. See 'lattice status'."),
             { Damage: { } damage } => throw new ArchiveException(damage),
-            var last => last,
+            var last => await RestoreAsync(last.Timeline, last.ToMs!.Value),
         };
     }
 
@@ -116,18 +116,6 @@ internal sealed class OpenArchive : IDisposable
         );
         _isUnfinished = false;
         return state;
-    }
-
-    public async Task<RestoredState> RestoreAsync(Timeline timeline, ulong atMs, ReplayJournal? journal = null)
-    {
-        try
-        {
-            return await Replay(timeline, showsProgress: true, journal).RestoreAsync(atMs);
-        }
-        finally
-        {
-            _progress.Done();
-        }
     }
 
     public PointInTime Replay(Timeline timeline, bool showsProgress, ReplayJournal? journal = null) =>
@@ -165,6 +153,18 @@ internal sealed class OpenArchive : IDisposable
         else if (_scratch is not null)
         {
             Directory.Delete(_scratch, recursive: true);
+        }
+    }
+
+    private async Task<RestoredState> RestoreAsync(Timeline timeline, ulong atMs, ReplayJournal? journal = null)
+    {
+        try
+        {
+            return await Replay(timeline, showsProgress: true, journal).RestoreAsync(atMs);
+        }
+        finally
+        {
+            _progress.Done();
         }
     }
 

@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Text.Json;
 using Lattice.Archive.Format;
 using Lattice.Archive.Replay;
-using Lattice.Archive.Timelines;
 using Lattice.Cli.Archives;
 using Lattice.Cli.Cluster;
 
@@ -66,15 +65,20 @@ internal static class ArchiveCommand
 
     private static string Text(DateTimeOffset? time) => time is { } known ? Moment.Text(Moment.Of(known)) : "-";
 
-    private static Command CreateVerify(Shell shell) =>
-        Complete(
+    private static Command CreateVerify(Shell shell)
+    {
+        var archive = new ArchiveArguments();
+        return Complete(
             shell,
-            new Command("verify", "Restores the newest moment in a scratch folder, and compares it with the cluster's digests."),
-            new ArchiveArguments(),
-            async (_, source, json) =>
+            new Command("verify", "Restores the newest moment in a scratch folder, and compares it with the cluster's digests.")
             {
-                TimelineRange last = await source.FindLastAsync();
-                using RestoredState state = await source.RestoreAsync(last.Timeline, last.ToMs!.Value);
+                archive.At,
+            },
+            archive,
+            async (parsed, source, json) =>
+            {
+                ulong? atMs = parsed.GetValue(archive.At);
+                using RestoredState state = await (atMs is { } chosen ? source.RestoreAsync(chosen) : source.RestoreNewestAsync());
                 state.CheckRecords();
                 await PrintAsync(shell, ReplayReport.Of(state), json);
                 if (source.HasWarned)
@@ -82,18 +86,28 @@ internal static class ArchiveCommand
                     return ExitCodes.Negative;
                 }
 
-                try
+                // An earlier moment says nothing about the objects after it.
+                if (atMs is null)
                 {
-                    await source.Root.RecordVerificationAsync(Moment.Of(TimeProvider.System.GetUtcNow()));
-                }
-                catch (IOException e)
-                {
-                    await shell.Error.WriteLineAsync($"lattice: The nodes' metric will not show this verification: {e.Message}");
+                    await RecordVerificationAsync(shell, source);
                 }
 
                 return ExitCodes.Success;
             }
         );
+    }
+
+    private static async Task RecordVerificationAsync(Shell shell, OpenArchive source)
+    {
+        try
+        {
+            await source.Root.RecordVerificationAsync(Moment.Of(TimeProvider.System.GetUtcNow()));
+        }
+        catch (IOException e)
+        {
+            await shell.Error.WriteLineAsync($"lattice: The nodes' metric will not show this verification: {e.Message}");
+        }
+    }
 
     private static Command CreateExport(Shell shell)
     {

@@ -96,7 +96,7 @@ public sealed class PointInTimeTests(ITestOutputHelper output) : IDisposable
         Assert.Matches(@"^\S+Z\tput\tone\\n\n\S+Z\tdelete\n$", cluster.Succeed("archive", "history", "user/ada"));
         Assert.Equal(1, cluster.Run("archive", "history", "user/bob", "--since", at).ExitCode);
         Assert.Contains("digests of all 3 groups match", cluster.Succeed("archive", "verify"), StringComparison.Ordinal);
-        Assert.Single(Directory.GetFiles(Path.Combine(Target, "verified")));
+        string[] verified = [Assert.Single(Directory.GetFiles(Path.Combine(Target, "verified")))];
         Assert.Equal(
             "1 missing in the cluster, 1 changed, 1 unchanged, 1 only in the cluster; nothing was changed\n",
             cluster.Succeed("restore", "prefix", "user/", "--at", at, "--dry-run")
@@ -120,15 +120,26 @@ public sealed class PointInTimeTests(ITestOutputHelper output) : IDisposable
         cluster[1].Kill();
 
         // A segment cannot be read at first. The second attempt does without the parts of the snapshot, which it has already.
-        string[] export = ["archive", "export", _folder.File("again.tar.gz"), "--at", at, "--scratch", _folder.File("scratch")];
         (string segment, string parts) = (Objects("log").First(), Objects("parts").First());
-        File.Move(segment, _folder.File("aside"));
-        Assert.Contains("The same command continues", cluster.Run(export).Errors, StringComparison.Ordinal);
-        File.Move(_folder.File("aside"), segment);
-        File.Move(parts, _folder.File("aside"));
-        cluster.Succeed(export);
-        File.Move(_folder.File("aside"), parts);
-        Assert.Empty(Directory.GetFileSystemEntries(_folder.File("scratch")));
+        foreach (
+            string[] command in (string[][])
+                [
+                    ["export", _folder.File("again.tar.gz")],
+                    ["verify"],
+                ]
+        )
+        {
+            string[] replay = ["archive", .. command, "--at", at, "--scratch", _folder.File("scratch")];
+            File.Move(segment, _folder.File("aside"));
+            Assert.Contains("The same command continues", cluster.Run(replay).Errors, StringComparison.Ordinal);
+            File.Move(_folder.File("aside"), segment);
+            File.Move(parts, _folder.File("aside"));
+            cluster.Succeed(replay);
+            File.Move(_folder.File("aside"), parts);
+            Assert.Empty(Directory.GetFileSystemEntries(_folder.File("scratch")));
+        }
+
+        Assert.Equal(verified, Directory.GetFiles(Path.Combine(Target, "verified")));
 
         IEnumerable<string> Objects(string kind) =>
             Directory
