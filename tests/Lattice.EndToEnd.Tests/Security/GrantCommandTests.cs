@@ -89,7 +89,21 @@ public sealed class GrantCommandTests(GrantCommandTests.SharedNode node) : IClas
         JsonNode own = Assert.Single(JsonNode.Parse(Cluster.Run([.. small, "usage", "--json"]).Output)!["applications"]!.AsArray())!;
         Assert.Equal((1, 12, 1), ((int)own["records"]!, (int)own["bytes"]!, (int)own["rejected"]!));
         using HttpClient page = Connect(await File.ReadAllTextAsync(node.Files.OperatorTokenFile));
-        Assert.Matches("""lattice_application_size_bytes{[^}]*token="small"[^}]*} 12\b""", await page.GetStringAsync("metrics"));
+        string metrics = await page.GetStringAsync("metrics");
+        Assert.All(
+            [
+                ("records", "gauge", 1),
+                ("size_bytes", "gauge", 12),
+                ("quota_bytes", "gauge", 10),
+                ("requests_total", "counter", (int)own["requests"]!),
+                ("rejected_total", "counter", 1),
+            ],
+            ((string Name, string Kind, int Value) metric) =>
+            {
+                Assert.Contains($"# TYPE lattice_application_{metric.Name} {metric.Kind}\n", metrics, StringComparison.Ordinal);
+                Assert.Matches($$"""\nlattice_application_{{metric.Name}}{[^}]*token="small"[^}]*} {{metric.Value}}\b""", metrics);
+            }
+        );
         await Eventually.HoldsAsync(
             () => page.GetStringAsync("api/cluster"),
             text => text.Contains("\"small\"", StringComparison.Ordinal),

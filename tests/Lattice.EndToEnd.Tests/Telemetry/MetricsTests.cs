@@ -18,6 +18,11 @@ public sealed class MetricsTests(MeasuredCluster measured) : IClassFixture<Measu
     private static readonly string[] OfOtherClusters =
     [
         "lattice_access_denied_total counter",
+        "lattice_application_quota_bytes gauge",
+        "lattice_application_records gauge",
+        "lattice_application_rejected_total counter",
+        "lattice_application_requests_total counter",
+        "lattice_application_size_bytes gauge",
         "lattice_archive_age_seconds gauge",
         "lattice_archive_verification_age_seconds gauge",
         "lattice_credential_expiry_timestamp_seconds gauge",
