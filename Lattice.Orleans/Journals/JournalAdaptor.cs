@@ -1,3 +1,4 @@
+using Lattice.Orleans.States;
 using Microsoft.Extensions.Logging;
 using Orleans.EventSourcing;
 using Orleans.EventSourcing.Common;
@@ -14,17 +15,26 @@ internal sealed class JournalAdaptor<TView, TEvent>(
     ILogConsistencyProtocolServices services,
     GrainJournal journal,
     LatticeLogConsistencyOptions options
-) : PrimaryBasedLogViewAdaptor<TView, TEvent, SubmissionEntry<TEvent>>(host, initialState, services)
+) : PrimaryBasedLogViewAdaptor<TView, TEvent, SubmissionEntry<TEvent>>(host, initialState, services), ILogViewUpdate<TEvent>
     where TView : class, new()
     where TEvent : class
 {
     // Below the 4 MiB of a command.
     private const int MaxAppendBytes = 3_000_000;
+    private const int MaxEventBytes = 4_100_000;
 
     private readonly HashSet<Type> _readable = [];
     private TView _view = null!;
     private JournalHead _head;
     private int _snapshotVersion;
+
+    void ILogViewUpdate<TEvent>.Submit(TEvent entry) => Submit(Storable(entry));
+
+    void ILogViewUpdate<TEvent>.SubmitRange(IEnumerable<TEvent> entries) => SubmitRange([.. entries.Select(Storable)]);
+
+    Task<bool> ILogViewUpdate<TEvent>.TryAppend(TEvent entry) => TryAppend(Storable(entry));
+
+    Task<bool> ILogViewUpdate<TEvent>.TryAppendRange(IEnumerable<TEvent> entries) => TryAppendRange([.. entries.Select(Storable)]);
 
     public override async Task<IReadOnlyList<TEvent>> RetrieveLogSegment(int fromVersion, int length)
     {
@@ -103,6 +113,20 @@ internal sealed class JournalAdaptor<TView, TEvent>(
         }
 
         return bytes;
+    }
+
+    /// <summary>Orleans cannot take back an event that it has queued, and would repeat its write forever.</summary>
+    private TEvent Storable(TEvent next)
+    {
+        BinaryData bytes = Serialize<List<TEvent>>([next], [next]);
+        int length =
+            bytes.Length > MaxEventBytes && options.Compress ? StateCompression.TryCompress(bytes)?.Length ?? bytes.Length : bytes.Length;
+        return length <= MaxEventBytes
+            ? next
+            : throw new ArgumentException(
+                $"The event {next.GetType().Name} of the grain {Services.GrainId} has {length} bytes; the limit is {MaxEventBytes}. "
+                    + "None of the events was raised. Split it into smaller ones."
+            );
     }
 
     private JournalAppend Prepare(List<TEvent> events)

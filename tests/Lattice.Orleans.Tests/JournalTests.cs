@@ -1,6 +1,7 @@
 using Lattice.Grains.Requests;
 using Orleans.EventSourcing;
 using Orleans.Providers;
+using Orleans.Storage;
 using Orleans.TestingHost;
 
 namespace Lattice.Orleans.Tests;
@@ -107,6 +108,35 @@ public sealed class JournalTests(LatticeFixture lattice)
         Assert.EndsWith("/head", Assert.Single(await RecordsAsync()).KeyText, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task An_event_that_cannot_be_stored_is_rejected_with_those_beside_it_and_the_grain_goes_on()
+    {
+        await using TestCluster application = await StartAsync();
+        ILedgerGrain ledger = application.Client.GetGrain<ILedgerGrain>("a");
+        Cart large = Event(100, bytes: 4_100_000);
+
+        ArgumentException rejected = await Assert.ThrowsAsync<ArgumentException>(() => ledger.AddAsync(Event(10), large));
+        await Assert.ThrowsAsync<ArgumentException>(() => ledger.TryAddAsync(large));
+        await ledger.AddAsync(Event(1, bytes: 4_099_000));
+
+        Assert.Contains("the limit is 4100000", rejected.Message, StringComparison.Ordinal);
+        Assert.Equal((1, 1), await ledger.GetAsync());
+    }
+
+    [Fact]
+    public async Task An_event_that_the_serializer_would_not_read_again_is_rejected()
+    {
+        await using TestCluster application = await TestSilos.StartAsync(lattice.Client, _service, silo =>
+            silo.AddLatticeLogConsistencyProvider("ledgers", o => o.GrainStorageSerializer = new WriteOnlySerializer())
+        );
+        ILedgerGrain ledger = application.Client.GetGrain<ILedgerGrain>("a");
+
+        await Assert.ThrowsAsync<NotSupportedException>(() => ledger.AddAsync(Event(1)));
+
+        Assert.Equal((0, 0), await ledger.GetAsync());
+        Assert.Empty(await RecordsAsync());
+    }
+
     private static Cart Event(int number, int bytes = 0) => new() { Reminders = number, Item = new string('x', bytes) };
 
     private async Task<List<ScannedRecord>> RecordsAsync() => await lattice.Client.ScanPrefixAsync($"{_service}/journals/").ToListAsync();
@@ -115,4 +145,11 @@ public sealed class JournalTests(LatticeFixture lattice)
         TestSilos.StartAsync(lattice.Client, _service, silo =>
             silo.AddLatticeLogConsistencyProvider("ledgers", o => o.SnapshotInterval = 10)
         );
+
+    private sealed class WriteOnlySerializer : IGrainStorageSerializer
+    {
+        public BinaryData Serialize<T>(T? input) => BinaryData.FromObjectAsJson(input);
+
+        public T Deserialize<T>(BinaryData input) => throw new NotSupportedException();
+    }
 }
