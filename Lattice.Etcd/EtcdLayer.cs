@@ -138,7 +138,7 @@ internal sealed class EtcdLayer : IAsyncDisposable
         });
 
     /// <summary>Executes a proposal on the sequencer. A write is repeated only if it is known to have had no effect.</summary>
-    public async Task<Reply> ProposeAsync(Proposal proposal, CancellationToken cancellation)
+    public async Task<Reply> ProposeAsync(Proposal proposal, CancellationToken cancellation, string sender = "")
     {
         if (proposal.Operation?.CalculateSize() > Options.MaxRequestBytes)
         {
@@ -152,7 +152,7 @@ internal sealed class EtcdLayer : IAsyncDisposable
             int leader = isSupported == false ? throw Errors.LevelTooLow : Group.Leader;
             if (leader != 0 && isSupported is not null)
             {
-                PendingProposal pending = (leader == Group.Node ? _sequencer.Queue : _forwarder.Queue).Add(proposal);
+                PendingProposal pending = (leader == Group.Node ? _sequencer.Queue : _forwarder.Queue).Add(proposal, sender);
                 await pending.Task.WaitAtMostAsync(retry.Left, Group.Time, cancellation);
                 if (pending.TrySetCanceled(cancellation))
                 {

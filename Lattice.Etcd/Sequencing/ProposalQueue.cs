@@ -13,48 +13,60 @@ internal sealed class PendingProposal(Proposal proposal) : TaskCompletionSource<
     public int Bytes { get; } = proposal.CalculateSize() + Overhead;
 }
 
-/// <summary>A bounded queue of proposals. It drops those that their callers have abandoned.</summary>
+/// <summary>A bounded queue of proposals whose senders take turns. It drops those that their callers have abandoned.</summary>
 internal sealed class ProposalQueue
 {
-    private const int MaxCount = 16_384;
-    private const int MaxBytes = 128 << 20;
+    // A sender may have as much waiting as is still free, so a flood always leaves room for others.
+    private const int MaxCount = 32_768;
+    private const int MaxBytes = 256 << 20;
     private const int MaxBatchCount = 1024;
 
     private readonly Lock _lock = new();
-    private readonly Queue<PendingProposal> _waiting = [];
+    private readonly Dictionary<string, Lane> _lanes = new(StringComparer.Ordinal);
+    private readonly Queue<Lane> _turns = [];
+    private int _count;
     private int _bytes;
     private bool _isClosed;
 
     public Signal Added { get; } = new();
 
-    public PendingProposal Add(Proposal proposal)
+    /// <param name="sender">A token or user. Empty for the node's own proposals and for forwarded ones, which have had their turn.</param>
+    public PendingProposal Add(Proposal proposal, string sender = "")
     {
         var pending = new PendingProposal(proposal);
         lock (_lock)
         {
-            if (_isClosed || _waiting.Count == MaxCount || _bytes > MaxBytes)
+            Lane lane = _lanes.GetValueOrDefault(sender) ?? new Lane(sender);
+            if (_isClosed || lane.Waiting.Count >= MaxCount - _count || lane.Bytes > MaxBytes - _bytes)
             {
                 pending.SetResult(_isClosed ? PendingProposal.Retry : Errors.TooManyRequests.ToReply());
                 return pending;
             }
 
-            _waiting.Enqueue(pending);
-            _bytes += pending.Bytes;
+            if (_lanes.TryAdd(sender, lane))
+            {
+                _turns.Enqueue(lane);
+            }
+
+            lane.Waiting.Enqueue(pending);
+            Count(lane, 1, pending.Bytes);
         }
 
         Added.Pulse();
         return pending;
     }
 
-    /// <summary>Takes the oldest proposals. The first one may exceed the size.</summary>
+    /// <summary>Takes the oldest proposal of each sender in turn. The first one may exceed the size.</summary>
     public List<PendingProposal> Take(int bytes)
     {
         var batch = new List<PendingProposal>();
         lock (_lock)
         {
-            while (batch.Count < MaxBatchCount && _waiting.TryPeek(out PendingProposal? next) && (batch.Count == 0 || next.Bytes <= bytes))
+            while (
+                batch.Count < MaxBatchCount && _turns.TryPeek(out Lane? lane) && (batch.Count == 0 || lane.Waiting.Peek().Bytes <= bytes)
+            )
             {
-                _bytes -= _waiting.Dequeue().Bytes;
+                PendingProposal next = TakeTurn();
                 if (!next.Task.IsCompleted)
                 {
                     bytes -= next.Bytes;
@@ -72,12 +84,41 @@ internal sealed class ProposalQueue
         lock (_lock)
         {
             _isClosed = true;
-            while (_waiting.TryDequeue(out PendingProposal? pending))
+            while (_count > 0)
             {
-                pending.TrySetResult(PendingProposal.Retry);
+                TakeTurn().TrySetResult(PendingProposal.Retry);
             }
         }
 
         Added.Pulse();
+    }
+
+    private PendingProposal TakeTurn()
+    {
+        Lane lane = _turns.Dequeue();
+        PendingProposal next = lane.Waiting.Dequeue();
+        Count(lane, -1, -next.Bytes);
+        if (lane.Waiting.Count > 0)
+        {
+            _turns.Enqueue(lane);
+        }
+        else
+        {
+            _lanes.Remove(lane.Sender);
+        }
+
+        return next;
+    }
+
+    private void Count(Lane lane, int proposals, int bytes) =>
+        (_count, _bytes, lane.Bytes) = (_count + proposals, _bytes + bytes, lane.Bytes + bytes);
+
+    private sealed class Lane(string sender)
+    {
+        public string Sender => sender;
+
+        public Queue<PendingProposal> Waiting { get; } = [];
+
+        public int Bytes { get; set; }
     }
 }

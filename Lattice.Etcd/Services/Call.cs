@@ -24,7 +24,7 @@ internal sealed record Call(Gatekeeper? Gate, string Method, Credentials Client,
             (proposal.AuthRevision, proposal.Caller) = (caller.AuthRevision, LeaseAccess.CallerOf(proposal, caller));
             try
             {
-                return await layer.ProposeAsync(proposal, Cancellation);
+                return await layer.ProposeAsync(proposal, Cancellation, caller.Name);
             }
             catch (RpcException e) when (e.Is(Errors.OldAuthRevision))
             {
