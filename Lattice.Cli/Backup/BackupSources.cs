@@ -121,7 +121,7 @@ internal sealed class BackupSources(LatticeClient client, string who) : IAsyncDi
     /// Returns the groups by node, the system group first. A group is read from its leader, which has every acknowledged write, or else
     /// from its most advanced replica.
     /// </summary>
-    private static IEnumerable<IGrouping<int, uint>> Choose(ClusterStatus status)
+    internal static IEnumerable<IGrouping<int, uint>> Choose(ClusterStatus status)
     {
         if (status.Nodes.FirstOrDefault(node => node.Reachable && node.NewestLevel < FeatureLevels.SlotMoves) is { } old)
         {
@@ -133,7 +133,8 @@ internal sealed class BackupSources(LatticeClient client, string who) : IAsyncDi
         }
 
         return status
-            .Nodes.SelectMany(node => node.Groups.Select(replica => (node.Node, Replica: replica)))
+            .Nodes.Where(ClusterView.IsInformed)
+            .SelectMany(node => node.Groups.Select(replica => (node.Node, Replica: replica)))
             .Where(r => r.Replica is { Applied: > 0, RaftRole: not RaftRole.Removed })
             .GroupBy(r => r.Replica.Group)
             .OrderBy(group => group.Key)

@@ -18,9 +18,13 @@ internal sealed class ClusterSnapshot
         ILookup<uint, KeyValuePair<int, GroupMembership>> replicas = Nodes
             .Values.SelectMany(n => n.Groups.Select(g => KeyValuePair.Create(n.Node, g)))
             .ToLookup(replica => replica.Value.Group);
+
+        // A removed node may have groups of a history that the cluster has left.
+        IReadOnlyList<int> removed = new GroupObservation(SystemCatalog.Group, replicas[SystemCatalog.Group], []).Members.Removed;
         Groups =
         [
             .. replicas
+                .Where(g => g.Any(replica => !removed.Contains(replica.Key)))
                 .Select(g => g.Key)
                 .Concat(catalog.Groups.Select(g => g.Id))
                 .Append(SystemCatalog.Group)

@@ -120,6 +120,7 @@ internal sealed record ClusterView
     public static ClusterView Of(ClusterStatus status)
     {
         List<NodeStatus> reachable = [.. status.Nodes.Where(n => n.Reachable)];
+        List<NodeStatus> informed = reachable.FindAll(IsInformed);
 
         // All nodes of such a group may be unreachable.
         Dictionary<uint, IReadOnlyList<int>> placed = (status.Placement?.Groups ?? [])
@@ -127,7 +128,7 @@ internal sealed record ClusterView
             .ToDictionary(g => g.Group, g => g.Nodes);
         List<GroupView> groups =
         [
-            .. reachable
+            .. informed
                 .SelectMany(n => n.Groups)
                 .Select(g => g.Group)
                 .Concat(placed.Keys)
@@ -176,10 +177,6 @@ internal sealed record ClusterView
                 .OrderBy(v => v.Group),
         ];
 
-        // A removed node learns nothing any more, so its findings about others may be outdated.
-        List<NodeStatus> informed = reachable.FindAll(n =>
-            !n.Groups.Any(g => g is { Group: SystemCatalog.Group, RaftRole: RaftRole.Removed })
-        );
         string[] problems = [.. informed.SelectMany(n => n.Problems).Union(RestoreProblems.Find(status, verifiers))];
         bool complete =
             problems.Length == 0
@@ -217,6 +214,10 @@ internal sealed record ClusterView
             Placement = status.Placement is { } placement ? PlacementReport.Of(placement, groups) : null,
         };
     }
+
+    /// <summary>A removed node learns nothing any more, so its groups and its findings about others may be outdated.</summary>
+    public static bool IsInformed(NodeStatus node) =>
+        !node.Groups.Any(g => g is { Group: SystemCatalog.Group, RaftRole: RaftRole.Removed });
 
     /// <summary>Returns the lower median of the nodes' clocks, as the reference.</summary>
     private static long ClockOf(List<NodeStatus> nodes)

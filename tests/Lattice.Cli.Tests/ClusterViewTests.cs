@@ -70,6 +70,20 @@ public sealed class ClusterViewTests
     }
 
     [Fact]
+    public void A_group_that_only_a_removed_node_knows_counts_neither_for_the_status_nor_for_a_backup()
+    {
+        NodeStatus removed = Statuses.Node(4, "Removed", voters: [1, 2, 3, 4]);
+        removed = removed with { Groups = [.. removed.Groups, removed.Groups[0] with { Group = 7, Role = "Recovering", Leader = 0 }] };
+        ClusterStatus status = Statuses.Of([.. Statuses.Healthy().Nodes.Append(removed).Select(n => n with { NewestLevel = 4 })]);
+
+        var view = ClusterView.Of(status);
+
+        Assert.Empty(view.GroupsWithoutMajority);
+        Assert.True(view.HasMajority);
+        Assert.Equal([0U, 1U], Backup.BackupSources.Choose(status).SelectMany(groups => groups));
+    }
+
+    [Fact]
     public void A_few_entries_of_lag_under_load_are_healthy()
     {
         var view = ClusterView.Of(
