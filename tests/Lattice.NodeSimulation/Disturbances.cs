@@ -3,7 +3,8 @@ using Lattice.Simulation.Faults;
 namespace Lattice.NodeSimulation;
 
 /// <summary>Injects faults at random moments, at most two at once.</summary>
-internal sealed class Disturbances(SimulatedCluster cluster, IEnumerable<Fault> restores, SeededRandom random, bool hasAllDiskFaults)
+/// <param name="badNodes">Faults that give a node wrong data.</param>
+internal sealed class Disturbances(SimulatedCluster cluster, IEnumerable<Fault> badNodes, SeededRandom random, bool hasAllDiskFaults)
 {
     private static readonly string[] DiskFaultNames = ["a disk is slow", "a disk is replaced by an empty one"];
     private static readonly string[] KeepData = ["a disk is slow", "a disk is full", "a sync fails", "reads fail"];
@@ -17,16 +18,18 @@ internal sealed class Disturbances(SimulatedCluster cluster, IEnumerable<Fault> 
             .Where(_ => random.Chance(0.3)),
     ];
 
-    private readonly Fault[] _restores = [.. restores];
+    private readonly Fault[] _badNodes = [.. badNodes];
     private readonly long _pauseMs = random.Pick([1_000, 4_000]);
     private readonly List<Healing> _open = [];
+
+    public double ShareOfBadNodes { get; init; }
 
     public async Task RunAsync(CancellationToken stop)
     {
         while (true)
         {
             await cluster.DelayAsync(random.Exponential(_pauseMs));
-            Fault fault = random.Pick(_faults.Length == 0 || random.Chance(0.25) ? _restores : _faults);
+            Fault fault = random.Pick(_faults.Length == 0 || random.Chance(ShareOfBadNodes) ? _badNodes : _faults);
 
             // A node may lose data only at moments when all groups tolerate it.
             for (int attempt = 0; attempt < 20 && !stop.IsCancellationRequested && _open.Count < 2 && !TryBegin(fault); attempt++)

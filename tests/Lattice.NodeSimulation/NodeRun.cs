@@ -1,3 +1,4 @@
+using Lattice.Core.Upgrade;
 using Lattice.Node.Status;
 using Lattice.NodeSimulation.Applications;
 using Lattice.NodeSimulation.Archives;
@@ -5,6 +6,7 @@ using Lattice.NodeSimulation.Checks;
 using Lattice.NodeSimulation.Nodes;
 using Lattice.NodeSimulation.Operators;
 using Lattice.Simulation;
+using Lattice.Simulation.Faults;
 
 namespace Lattice.NodeSimulation;
 
@@ -24,6 +26,8 @@ internal sealed class NodeRun
     private readonly BackupShelf _shelf;
     private readonly Repairs _repairs;
     private readonly Disturbances _faults;
+    private readonly CorruptionCheck? _corruptions;
+    private readonly UpgradeOperator? _upgrade;
 
     private NodeRun(RunOptions options, bool triesArchive)
     {
@@ -44,7 +48,24 @@ internal sealed class NodeRun
         _console = new OperatorConsole(_silos, _random.Fork());
         _shelf = new BackupShelf(_cluster, _console.Client, _bank, _random.Fork());
         _repairs = new Repairs(_cluster, _console);
-        _faults = new Disturbances(_cluster, new NodeRestores(_shelf).Faults, _random.Fork(), triesArchive);
+
+        // A corrupted node and one with a wrong backup could be a majority.
+        bool corrupts = triesArchive && options.Seed % 3 == 1;
+        _corruptions = corrupts ? new CorruptionCheck(_cluster) : null;
+        _faults = new Disturbances(
+            _cluster,
+            corrupts ? CorruptionFaults.All : new NodeRestores(_shelf).Faults,
+            _random.Fork(),
+            triesArchive
+        )
+        {
+            // Many corruptions find no target.
+            ShareOfBadNodes = corrupts ? 0.7 : 0.25,
+        };
+
+        // The applications need transactions over groups and etcd's keys.
+        _upgrade =
+            triesArchive && options.Seed % 6 == 2 ? new UpgradeOperator(_cluster, _random.Fork(), FeatureLevels.SystemRecords) : null;
     }
 
     /// <summary>Executes the run; never throws because of a failure of the system under test.</summary>
@@ -89,6 +110,10 @@ internal sealed class NodeRun
     private void Run()
     {
         new ReadinessCheck(_silos).Start();
+        _upgrade?.InstallFormerVersion();
+
+        // A node that is removed or restored does not hold an upgrade back.
+        _cluster.Machines.ToList().ForEach(machine => machine.BlocksUpgrade = false);
         _cluster.StartAll();
         _cluster.Await("the bootstrap", () => _repairs.RunAsync());
         for (; _shelf.History < Histories; _shelf.History++)
@@ -120,9 +145,14 @@ internal sealed class NodeRun
         );
         CancellationToken stopped = stop.Token;
         _ = _cluster.Spawn(() => _faults.RunAsync(stopped));
+        UpgradeOperator? upgrade = _shelf.History == 0 ? _upgrade : null;
+        upgrade?.Start();
         _cluster.Clock.RunUntil(_cluster.Clock.Now + (_random.Between(3, 8) * VirtualClock.Second));
         stop.Cancel();
         _faults.HealAll();
+        _corruptions?.Run();
+        upgrade?.Stop();
+        upgrade?.Complete();
         _cluster.Await("the applications and the operator", () => work);
         ulong endMs = (ulong)_cluster.Clock.GetUtcNow().ToUnixTimeMilliseconds();
         _cluster.Await("the repair", () => _repairs.RunAsync());

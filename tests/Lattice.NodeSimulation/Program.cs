@@ -9,7 +9,10 @@ Option<string?> breakRule = new("--break") { Description = "Puts a former fault 
 breakRule.AcceptOnlyFromAmong(FormerFault.Names);
 Option<bool> trace = new("--trace") { Description = "Prints a readable trace. For a single seed." };
 Option<bool> all = new("--all") { Description = "Continues after a failed seed." };
-Option<bool> archive = new("--archive") { Description = "Gives every seed an archive, and all faults of disks." };
+Option<bool> archive = new("--archive")
+{
+    Description = "Gives every seed an archive, and adds all faults of disks, corruptions and upgrades.",
+};
 
 RootCommand root = new("Runs one cluster of whole nodes per seed, with an operator who changes, backs up and restores it.")
 {

@@ -53,6 +53,28 @@ public sealed class WholeNodeTests
         Assert.All(Exercised, name => Assert.Contains(name, string.Concat(runs), StringComparison.Ordinal));
     }
 
+    [Fact]
+    [Full(Part.Simulator)]
+    public async Task An_archive_stays_right_through_corruptions_and_upgrades()
+    {
+        (int exitCode, string output) = await RunAsync("--archive --seeds 30");
+
+        Assert.True(exitCode == 0, output);
+        Assert.All(["corruption noticed", "upgrade: finalization Done"], name => Assert.Contains(name, output, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    [Full(Part.Simulator)]
+    public async Task A_removed_node_with_groups_of_an_abandoned_history_can_be_added_again()
+    {
+        (int exitCode, string output) = await RunAsync("--archive --seeds 1 --start 986");
+
+        Assert.True(exitCode == 0, output);
+        Assert.All(["operations: RemoveNode Done", "repairs: nodes added again", "repairs: bad nodes emptied"], name =>
+            Assert.Contains(name, output, StringComparison.Ordinal)
+        );
+    }
+
     [Theory]
     [InlineData("unnamed-frames", "False alarm of node")]
     [InlineData("hide-unserved-slots", "The status was Healthy, and no group serves slot")]

@@ -1,7 +1,6 @@
 using Lattice.Core.Commands;
 using Lattice.Core.Replication;
 using Lattice.Core.Tracing;
-using Lattice.Core.Verification;
 using Lattice.Simulation.Application;
 using Lattice.Simulation.Breaks;
 using Lattice.Simulation.Clients;
@@ -27,9 +26,6 @@ internal sealed class SimulationRun
 
     private const string Healed = "although all faults are healed";
 
-    /// <summary>Maximum time until the replicas have compared their states after the last fault.</summary>
-    private const long MaxComparisonTime = 20 * VirtualClock.Second;
-
     /// <summary>Longest time to live that the clients use.</summary>
     private const long MaxTimeToLive = 3 * VirtualClock.Second;
 
@@ -46,9 +42,7 @@ internal sealed class SimulationRun
     private readonly bool _hasLastingFailure;
     private readonly List<IClient> _clients = [];
     private readonly SeededRandom _random;
-
-    // Corruptions that are gone. The result of the run tells whether they did harm.
-    private readonly List<string> _pastCorruptions = [];
+    private readonly CorruptionCheck _corruptions;
 
     private SimulationRun(RunOptions options)
     {
@@ -94,6 +88,7 @@ internal sealed class SimulationRun
             _filter
         );
         _check = new ConvergenceCheck(_cluster);
+        _corruptions = new CorruptionCheck(_cluster);
         UpgradeOperator upgrade = new(_cluster, _random.Fork());
         _upgrade = _random.Chance(0.2) && _filter.Allows(FaultFilter.Upgrade) ? upgrade : null;
         _hasLastingFailure = _random.Chance(0.5);
@@ -108,13 +103,13 @@ internal sealed class SimulationRun
         try
         {
             run._clock.Confine(run.Run);
-            run._pastCorruptions.ForEach(kind => CorruptionSummary.Harmless(run._coverage, kind));
+            run._corruptions.Past.ForEach(kind => CorruptionSummary.Harmless(run._coverage, kind));
         }
         catch (SimulationFailure e)
         {
             failure = e.InnerException is { } inner ? $"{e.Message}{Environment.NewLine}{inner}" : e.Message;
             run._trace.Line(0, $"FAILURE {failure}");
-            foreach (string kind in run._pastCorruptions.Concat(run._cluster.Machines.Select(m => m.Corruption?.Kind).OfType<string>()))
+            foreach (string kind in run._corruptions.Past.Concat(run._cluster.Machines.Select(m => m.Corruption?.Kind).OfType<string>()))
             {
                 CorruptionSummary.Unnoticed(run._coverage, kind);
             }
@@ -136,6 +131,7 @@ internal sealed class SimulationRun
 
     private void Run()
     {
+        _upgrade?.InstallFormerVersion();
         _upgrade?.Start();
         foreach (Machine machine in _cluster.Machines)
         {
@@ -160,7 +156,7 @@ internal sealed class SimulationRun
         _clock.RunUntil(_clock.Now + _random.Between(0L, 5L) * VirtualClock.Second);
         _upgrade?.Stop();
         _nemesis.Stop();
-        CheckCorruption();
+        _corruptions.Run();
         if (_hasLastingFailure && _filter.Allows(FaultFilter.LastingFailure))
         {
             ServeWithBrokenMinority();
@@ -213,66 +209,6 @@ internal sealed class SimulationRun
         _check.FinishMoves($"while {failure}");
         failure.Heal();
     }
-
-    /// <summary>
-    /// Finds the remaining corruptions with a scrub, or by comparing the replicas if the stored data is consistent in itself.
-    /// </summary>
-    private void CheckCorruption()
-    {
-        foreach (Machine machine in _cluster.Machines)
-        {
-            CorruptionFaults.Scrub(_cluster, machine);
-        }
-
-        // Data that is consistent but wrong shows only when the replicas reach a common index.
-        _clock.RunUntil(_clock.Now + MaxComparisonTime, () => _cluster.Machines.All(m => m.Corruption is null));
-        foreach (Machine machine in _cluster.Machines.Where(m => m.Corruption is not null))
-        {
-            if (machine.Process is { Alive: true } process && process.Core.Replicas.Any(r => NeedsOperator(machine, r.Status)))
-            {
-                _cluster.RebuildUndecided(machine);
-                continue;
-            }
-
-            if (machine.Corruption!.IsThere())
-            {
-                throw new SimulationFailure(
-                    $"Node {machine.Id} was corrupted ({machine.Corruption.Kind}) and does not detect it."
-                        + $"{Environment.NewLine}{_check.Describe()}"
-                );
-            }
-
-            _pastCorruptions.Add(machine.Corruption.Kind);
-            machine.Corruption = null;
-            foreach (Replica replica in machine.Process?.Core.Replicas ?? [])
-            {
-                replica.Loop.Faults.Disarm();
-            }
-        }
-    }
-
-    /// <summary>
-    /// Whether the difference needs an operator: two replicas differ, and a third one was lost or can no longer reach the index
-    /// at which they differ. If all others are intact, the replicas must decide themselves.
-    /// </summary>
-    private bool NeedsOperator(Machine machine, ReplicaStatus replica) =>
-        IsUndecided(replica)
-        && (
-            !Losses.AllIntact(_cluster, replica.Group, replica, except: machine.Id)
-            || replica.Configuration.Voters.Any(node => IsBehindTheLog(node, replica))
-        );
-
-    /// <summary>After a restart, a replica no longer knows the entry at which it differed, but the other one does.</summary>
-    private bool IsUndecided(ReplicaStatus replica) =>
-        replica.Verification == VerificationState.NoMajority
-        || (
-            replica is { Verification: VerificationState.Unproven, Serves: false }
-            && _cluster.Machines.Any(m => m.Process?.Core.Find(replica.Group)?.Status.Verification == VerificationState.NoMajority)
-        );
-
-    /// <summary>Such a replica needs a snapshot, and after installing one it has no state of its own to compare.</summary>
-    private bool IsBehindTheLog(int node, ReplicaStatus replica) =>
-        _cluster[node].Process?.Core.Find(replica.Group) is { } other && other.Status.LastIndex + 1 < replica.FirstIndex;
 
     /// <summary>The merged trace of all nodes.</summary>
     private MergedTrace MergeTraces() =>

@@ -1,6 +1,8 @@
 using System.Net;
 using System.Runtime.ExceptionServices;
+using Lattice.Core.Divergences;
 using Lattice.Core.Hosting;
+using Lattice.Core.Replication;
 using Lattice.Core.Startup;
 using Lattice.Core.Telemetry;
 using Lattice.Core.Threading;
@@ -129,7 +131,17 @@ internal sealed class SimulatedNode : IHostApplicationLifetime, INodeCredentials
 
         // The process knows the failures that a fault explains.
         Exception reason = await Host.Fatal;
-        Process.After(0, () => ExceptionDispatchInfo.Throw(reason));
+        Process.After(0, () =>
+        {
+            if (reason is not StateDivergenceException found)
+            {
+                ExceptionDispatchInfo.Throw(reason);
+                return;
+            }
+
+            // A backup or the archive has read damaged data.
+            ((IReplicaEvents)Process).Diverged(found.Divergence);
+        });
     }
 
     private sealed class PooledWork : BackgroundWork

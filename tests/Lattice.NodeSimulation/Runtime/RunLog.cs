@@ -38,8 +38,8 @@ internal sealed class RunLog(SimulatedCluster cluster, int node) : ILoggerFactor
     private bool IsAboutBadNode(string error) =>
         error.StartsWith("Incident", StringComparison.Ordinal)
         && cluster.Machines.Any(m =>
-            (m.WasStranger && error.Contains($"-node{m.Id}-", StringComparison.Ordinal))
+            ((m.WasStranger || m.WasCorrupted) && error.Contains($"-node{m.Id}-", StringComparison.Ordinal))
             // A verifier that reaches only the bad node and one other cannot tell which of them is wrong.
-            || (m.IsStranger && error.Contains("-undecided-", StringComparison.Ordinal))
+            || ((m.IsStranger || m.WasCorrupted) && error.Contains("-undecided-", StringComparison.Ordinal))
         );
 }

@@ -55,7 +55,13 @@ internal sealed class Machine
     public bool WasStranger { get; private set; }
 
     /// <summary>An injected corruption that has not been detected yet, if any.</summary>
-    public Corruption? Corruption { get; set; }
+    public Corruption? Corruption
+    {
+        get;
+        set => (field, WasCorrupted) = (value, WasCorrupted || value is not null);
+    }
+
+    public bool WasCorrupted { get; private set; }
 
     /// <summary>Feature levels of the installed binary, if that is an earlier version.</summary>
     public LevelRange? FormerVersion { get; set; }

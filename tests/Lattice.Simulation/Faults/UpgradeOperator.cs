@@ -10,9 +10,9 @@ namespace Lattice.Simulation.Faults;
 /// A rolling upgrade during the other faults. The operator upgrades nodes, rolls some back, and asks for the finalization at any time.
 /// The former version is the present code, limited to a lower feature level.
 /// </summary>
-internal sealed class UpgradeOperator(SimulatedCluster cluster, SeededRandom random)
+internal sealed class UpgradeOperator(SimulatedCluster cluster, SeededRandom random, int lowestLevel = FeatureLevels.Oldest)
 {
-    private readonly LevelRange _former = new(FeatureLevels.Oldest, random.Between(FeatureLevels.Oldest, FeatureLevels.Newest - 1));
+    private readonly LevelRange _former = new(FeatureLevels.Oldest, random.Between(lowestLevel, FeatureLevels.Newest - 1));
     private readonly long _pause = random.Pick([500L, 2_000L]) * VirtualClock.Millisecond;
     private bool _stopped;
 
@@ -45,15 +45,15 @@ internal sealed class UpgradeOperator(SimulatedCluster cluster, SeededRandom ran
     }
 
     /// <summary>Installs the former version. Called before the first node starts.</summary>
-    public void Start()
+    public void InstallFormerVersion()
     {
         foreach (Machine machine in cluster.Machines)
         {
             (machine.FormerVersion, machine.BlocksUpgrade) = (_former, true);
         }
-
-        cluster.Clock.After(random.Between(0L, 4L) * VirtualClock.Second, Next);
     }
+
+    public void Start() => cluster.Clock.After(random.Between(0L, 4L) * VirtualClock.Second, Next);
 
     /// <summary>Leaves the nodes at their versions.</summary>
     public void Stop() => _stopped = true;
