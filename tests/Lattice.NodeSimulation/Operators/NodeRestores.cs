@@ -16,7 +16,7 @@ internal sealed class NodeRestores(BackupShelf shelf)
 
     private static Healing? Stop(SimulatedCluster cluster, Machine machine, bool isBad, string source, Action<Machine> restore)
     {
-        if (cluster.Machines.Any(m => m.IsStranger) || !Losses.MayLose(cluster, machine))
+        if (machine.Disk.ReadFailure > 0 || cluster.Machines.Any(m => m.IsStranger) || !Losses.MayLose(cluster, machine))
         {
             return null;
         }
