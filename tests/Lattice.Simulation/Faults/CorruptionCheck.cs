@@ -5,7 +5,9 @@ using Lattice.Simulation.Runtime;
 
 namespace Lattice.Simulation.Faults;
 
-/// <summary>Finds the remaining corruptions with a scrub, or by comparing the replicas if the stored data is consistent in itself.</summary>
+/// <summary>
+/// Finds the remaining corruptions with a scrub, or by comparing the replicas if the stored data is consistent in itself.
+/// </summary>
 internal sealed class CorruptionCheck(SimulatedCluster cluster)
 {
     /// <summary>Maximum time until the replicas have compared their states after the last fault.</summary>
