@@ -235,7 +235,11 @@ internal sealed class NodeRun
         }
 
         EnsureBackup(backup => backup.IsWhole, node: null);
-        return [.. Enumerable.Repeat(_random.Pick(_shelf.All.FindAll(backup => backup.IsWhole)), _cluster.Machines.Count)];
+
+        // Few of the backups are restored, so one that may lack a write comes first.
+        List<Backup> whole = _shelf.All.FindAll(backup => backup.IsWhole);
+        long lag = whole.Max(backup => backup.Lag);
+        return [.. Enumerable.Repeat(_random.Pick(whole.FindAll(backup => backup.Lag == lag)), _cluster.Machines.Count)];
     }
 
     private void EnsureBackup(Predicate<Backup> fits, int? node) => _cluster.Await("a backup of the healthy cluster", async () =>

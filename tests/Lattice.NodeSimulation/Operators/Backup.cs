@@ -14,6 +14,9 @@ internal sealed record Backup(BackupManifest Manifest, byte[] File, Period Perio
 {
     public bool IsWhole => Manifest.PartialNotice is null;
 
+    /// <summary>Number of the entries that it lacks, although a node had applied them before it began.</summary>
+    public long Lag { get; init; }
+
     /// <summary>Replaces the data of a stopped node, as <c>lattice restore</c> does.</summary>
     /// <returns>The nodes that had been removed from the cluster.</returns>
     public IReadOnlySet<int> RestoreTo(Machine machine)

@@ -30,6 +30,10 @@ internal sealed class BackupShelf(SimulatedCluster cluster, LatticeClient client
     public async Task TryTakeAsync(int? node)
     {
         Contents before = bank.Acknowledged;
+        ILookup<uint, long> applied = cluster
+            .Machines.Where(machine => machine is { IsStranger: false, Process.Alive: true })
+            .SelectMany(machine => machine.Process!.Core.Replicas)
+            .ToLookup(replica => replica.Group, replica => (long)replica.Status.Applied.Index);
         await using var sources = new BackupSources(client, OperatorConsole.Who);
         try
         {
@@ -47,7 +51,9 @@ internal sealed class BackupShelf(SimulatedCluster cluster, LatticeClient client
             var file = new ArrayBufferWriter<byte>();
             await sources.CopyAsync(bytes => file.Write(bytes), CancellationToken.None);
             sources.Stored();
-            All.Add(new Backup(sources.Describe(), file.WrittenSpan.ToArray(), new Period(before, bank.Sent), History));
+            BackupManifest manifest = sources.Describe();
+            long lag = manifest.Groups.Sum(g => applied[g.Group].Select(index => index - (long)g.AppliedIndex).Append(0).Max());
+            All.Add(new Backup(manifest, file.WrittenSpan.ToArray(), new Period(before, bank.Sent), History) { Lag = lag });
             cluster.Coverage.Count($"backups: of {(node is null ? "the cluster" : "a node")}");
             cluster.Trace.Line(0, $"OPERATOR has {All[^1]}");
         }
