@@ -1,17 +1,25 @@
 using Lattice.Core.Reports;
+using Lattice.EndToEnd.Tests.Archives;
 using Lattice.EndToEnd.Tests.Harness;
 
 namespace Lattice.EndToEnd.Tests;
 
 /// <summary><c>[verification] on_divergence = "rebuild"</c>, with real faults.</summary>
 [Full(Part.Verification)]
-public sealed class RebuildTests
+public sealed class RebuildTests : IDisposable
 {
-    private const string Settings = "[verification]\nallow_drills = true\non_divergence = \"rebuild\"\n";
     private const string Detected = "STATE DIVERGENCE DETECTED";
     private const string Rebuilt = "rebuilt after a divergence";
 
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
+
+    private readonly TestFolder _folder = new();
+
+    private string Settings =>
+        ArchiveCommands.Settings(Directory.CreateDirectory(_folder.File("archive")).FullName, ArchiveCommands.WriteKey(_folder.File("key")))
+        + "\n[verification]\nallow_drills = true\non_divergence = \"rebuild\"\n";
+
+    public void Dispose() => _folder.Dispose();
 
     [Fact]
     public async Task After_each_drill_under_load_the_node_returns_by_itself_but_only_once_a_day()
@@ -61,6 +69,7 @@ public sealed class RebuildTests
         await load.StopAsync();
         await load.VerifyAsync(store);
         await cluster.AssertStatesAreEqualAsync();
+        AssertArchiveIsWhole(cluster);
     }
 
     [Fact]
@@ -99,6 +108,7 @@ public sealed class RebuildTests
         cluster.Run("admin", "acknowledge-rebuild", "1").AssertSucceeded();
         cluster.WaitUntilHealthy(Timeout);
         Assert.Equal("value", cluster.Run("get", "key").Output.Trim());
+        AssertArchiveIsWhole(cluster);
 
         void WaitUntilItWaits()
         {
@@ -111,6 +121,14 @@ public sealed class RebuildTests
             Assert.True(File.Exists(DivergedNode.ReportOf(cluster, 1)));
             Assert.NotEmpty(Directory.GetFiles(Path.Combine(cluster.DataOf(1), "wal")));
         }
+    }
+
+    /// <summary>No wrong entry or digest has reached it: one timeline replays through all faults.</summary>
+    private static void AssertArchiveIsWhole(TestCluster cluster)
+    {
+        cluster.WaitForArchive(DateTimeOffset.UtcNow);
+        Assert.Single(cluster.Succeed("archive", "list", "--json").Split('\n', StringSplitOptions.RemoveEmptyEntries));
+        Assert.Contains("digests of all 2 groups match", cluster.Succeed("archive", "verify"), StringComparison.Ordinal);
     }
 
     /// <summary>Injects a fault until the node has found it: clients may overwrite a damaged record before it is read.</summary>
