@@ -62,6 +62,12 @@ internal sealed class GroupWriter
         {
             await SendAsync(Pending.FailRejected(batch, e)).ConfigureAwait(false);
         }
+        catch (LatticeDiskFullException e) when (batch.Exists(NeedsSpace))
+        {
+            // The group rejects a batch as a whole, and may accept its deletes alone.
+            batch.FindAll(NeedsSpace).ForEach(pending => pending.Fail(e));
+            await SendAsync(batch.FindAll(pending => !NeedsSpace(pending))).ConfigureAwait(false);
+        }
         catch (WireFormatException e)
         {
             var unreadable = new LatticeException(
@@ -79,6 +85,9 @@ internal sealed class GroupWriter
             }
         }
     }
+
+    private static bool NeedsSpace(Pending pending) =>
+        !pending.Command.Operations.All(operation => DiskReserve.Admits(operation.Kind, operation.Key.Span));
 
     private async Task CallAsync(List<Pending> batch)
     {

@@ -234,10 +234,10 @@ internal sealed class WriteQueue(
         bool deletes = WriteBatchReader.TryReadHeader(batch, out WriteBatchReader reader);
         for (int i = 0; deletes && i < reader.Count; i++)
         {
-            deletes = reader.TryRead(command) && command.Phase is not (TransactionPhase.Prepare or TransactionPhase.Inspect);
+            deletes = reader.TryRead(command);
             foreach (ref readonly ParsedOperation operation in command.Operations)
             {
-                deletes &= operation.Kind is OperationKind.Delete or OperationKind.Get;
+                deletes &= DiskReserve.Admits(operation.Kind, batch[operation.Key]);
             }
         }
 

@@ -1,3 +1,4 @@
+using Lattice.Client;
 using Lattice.Core.Upgrade;
 using Lattice.Grains;
 using Microsoft.Extensions.DependencyInjection;
@@ -144,6 +145,59 @@ public sealed class PairTests
         Assert.Equal(new IndexCheck(2, 0, 0, 0), await shop.States.CheckIndexAsync<Order>("code"));
         await ledger.AddAsync(new Cart { Reminders = 8 });
         Assert.Equal((2, 9), await ledger.GetAsync());
+    }
+
+    [Fact]
+    [Full(Part.Applications)]
+    public async Task A_full_disk_rejects_a_state_with_its_entries_and_events_and_allows_lookups_and_deletes()
+    {
+        await using var lattice = new LatticeFixture();
+        await lattice.InitializeAsync();
+        await using OrderApplication shop = await OrderApplication.StartAsync(lattice.Client, options =>
+        {
+            OrderApplication.Indexed(options);
+            options.DeleteStateOnClear = true;
+        });
+        ILedgerGrain ledger = shop.Cluster.Client.GetGrain<ILedgerGrain>("a");
+        await ledger.AddAsync(new Cart { Reminders = 1 });
+
+        // Enough grains that some have their state and their entries in different groups.
+        int[] grains = [.. Enumerable.Range(0, 12)];
+        await Assert.AllAsync(grains, n => shop[n].SetAsync(new Order { Code = $"old-{n}" }));
+        await shop.StatusAsync("code", status => status.IsComplete);
+        string before = await RecordsAsync();
+
+        await lattice.Nodes.RestartAsync(isDiskFull: true);
+
+        await Assert.AllAsync(grains, async n =>
+        {
+            Exception full = await Assert.ThrowsAsync<OrleansException>(() => shop[n].SetAsync(new Order { Code = $"new-{n}" }, "stream"));
+            Assert.IsType<LatticeDiskFullException>(full.InnerException);
+            Assert.Equal($"{n}", await shop.FindAsync("code", $"old-{n}"));
+        });
+        Assert.Equal(before, await RecordsAsync());
+
+        // A read discards the event that waits for the next write.
+        await Assert.AllAsync(grains[..6], n => shop.Cluster.DeactivateAsync(shop[n]));
+        await Assert.AllAsync(grains[..6], n => shop[n].ClearAsync());
+        Task appended = ledger.AddAsync(new Cart { Reminders = 2 });
+
+        await lattice.Nodes.RestartAsync(isDiskFull: false);
+
+        await appended;
+        Assert.Equal((2, 3), await ledger.GetAsync());
+        await Assert.AllAsync(grains[6..], n => shop[n].SetAsync(new Order { Code = $"old-{n - 6}" }));
+        Assert.Equal(new IndexCheck(6, 0, 0, 0), await shop.States.CheckIndexAsync<Order>("code"));
+
+        async Task<string> RecordsAsync() =>
+            string.Join(
+                '\n',
+                await lattice
+                    .Client.ScanPrefixAsync($"{shop.Service}/")
+                    .Where(found => found.KeyText.Split('/')[1] is "state" or "unique-indexes" or "streams")
+                    .Select(found => $"{found.KeyText} {found.Record.Revision}")
+                    .ToListAsync()
+            );
     }
 
     private static GrainId GrainOf(int number) => GrainId.Create("cart", $"{number}");

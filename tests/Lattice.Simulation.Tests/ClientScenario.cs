@@ -17,13 +17,13 @@ internal sealed class ClientScenario
 {
     private ulong _clients;
 
-    public ClientScenario(Func<ReplicaSettings, ReplicaSettings>? change = null, LevelRange? levels = null)
+    public ClientScenario(Func<ReplicaSettings, ReplicaSettings>? change = null, LevelRange? levels = null, long? reserve = null)
     {
         ReplicaSettings settings = change?.Invoke(new()) ?? new();
         Cluster = QuietCluster.Start(
             1,
             Clock,
-            profile => profile with { Shards = 2, Replica = settings },
+            profile => profile with { Shards = 2, Replica = settings, ReserveBytes = reserve ?? profile.ReserveBytes },
             levels: levels,
             rule: new Faults(this)
         );

@@ -14,6 +14,7 @@ public sealed class InProcessCluster : IAsyncDisposable
     private readonly Dictionary<int, InProcessNode> _running = [];
     private string _membership = "";
     private readonly List<PeerSettings> _peers = [];
+    private long? _reserve;
 
     public InProcessCluster(int nodes = 3, MembershipSettings? database = null)
     {
@@ -86,7 +87,8 @@ public sealed class InProcessCluster : IAsyncDisposable
             """;
         SettingsResult read = SettingsFile.Parse(text, $"node{node}.toml", node, new LatticePaths(_folder.Path));
         Assert.True(read.Errors.Count == 0, string.Join('\n', read.Errors));
-        return ConfigureNode(read.Settings! with { Cluster = Configure(read.Settings.Cluster) });
+        StorageSettings storage = read.Settings!.Storage with { ReserveBytes = _reserve ?? read.Settings.Storage.ReserveBytes };
+        return ConfigureNode(read.Settings with { Cluster = Configure(read.Settings.Cluster), Storage = storage });
     }
 
     public async Task StartAsync(params int[] nodes)
@@ -104,6 +106,19 @@ public sealed class InProcessCluster : IAsyncDisposable
     {
         _running.Remove(node, out InProcessNode? stopped);
         await stopped!.DisposeAsync();
+    }
+
+    /// <summary>Restarts all nodes. A full disk is a reserve above the free space, which still leaves room for deletes.</summary>
+    public async Task RestartAsync(bool isDiskFull)
+    {
+        _reserve = isDiskFull ? new DriveInfo(_folder.Path).AvailableFreeSpace * 3 / 2 : null;
+        foreach (int node in Nodes)
+        {
+            await StopAsync(node);
+        }
+
+        await StartAsync();
+        await WaitUntilLedAsync();
     }
 
     /// <summary>Adds a node that the running ones do not know.</summary>

@@ -1,0 +1,9 @@
+namespace Lattice.Grains.Requests;
+
+/// <summary>Says what a group still accepts while its disk has less free space than the reserve, down to half of it.</summary>
+internal static class DiskReserve
+{
+    /// <summary>Reads and deletes pass. Over several groups, they need the record of their transaction.</summary>
+    public static bool Admits(OperationKind kind, ReadOnlySpan<byte> key) =>
+        kind is OperationKind.Delete or OperationKind.Get || SystemKeys.KindOf(key) == SystemKind.Transaction;
+}
