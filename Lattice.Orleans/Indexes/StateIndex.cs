@@ -25,9 +25,6 @@ internal sealed record IndexDefinition(
 /// </summary>
 internal sealed class StateIndex
 {
-    // An entry must not expire before its state, whose group has another clock.
-    private static readonly TimeSpan ClockMargin = TimeSpan.FromMinutes(1);
-
     private readonly byte[] _entries;
 
     public StateIndex(IndexDefinition definition, string service, string storage, StateRecords states)
@@ -64,8 +61,9 @@ internal sealed class StateIndex
     /// <inheritdoc cref="EntryOf(StateId, object?)"/>
     public byte[]? EntryOf(ReadState state) => EntryOf(state.Id, state.Bytes is { } bytes ? Definition.Deserialize(States, bytes) : null);
 
+    /// <summary>An entry must not expire before its state, whose group has another clock. That may run a sixteenth slower.</summary>
     public static Operation Put(byte[] entry, StateId id, TimeSpan? timeToLive) =>
-        Operation.Put(entry, id.Encode(), timeToLive + ClockMargin);
+        Operation.Put(entry, id.Encode(), timeToLive + (timeToLive / 15) + TimeSpan.FromMinutes(1));
 
     /// <summary>Reads the state that an entry names. Null if that is no state of this silo's grain classes.</summary>
     public async Task<ReadState?> ReadOwnerAsync(LatticeRecord entry, CancellationToken cancellation) =>

@@ -131,6 +131,21 @@ public sealed class IndexTests(LatticeFixture lattice)
     }
 
     [Fact]
+    public async Task An_entry_outlives_its_state_even_if_the_clock_of_the_states_group_runs_slow()
+    {
+        var time = new ManualTime();
+        var memory = new InMemoryLatticeClient(time);
+        await using OrderApplication shop = await StartAsync(memory, options => Indexed(options.Expire<Order>(TimeSpan.FromDays(15))));
+        await shop["a"].SetAsync(new Order { Code = "A" });
+
+        // A group whose clock was ahead needs 16 days for 15.
+        time.Pass(TimeSpan.FromDays(16));
+
+        string entries = $"{shop.Service}/unique-indexes/orders/Order/code/entries/";
+        Assert.Single(await memory.ScanPrefixAsync(entries).ToListAsync());
+    }
+
+    [Fact]
     public async Task A_state_expires_with_its_parts_and_entries_unless_it_is_written_again()
     {
         var time = new ManualTime();
