@@ -111,6 +111,16 @@ internal static class EtcdCommand
         }
     }
 
+    // A snapshot above the quota has its own error, so etcd's word for that means the disk here.
+    private static CommandFailedException Rejected(string reason) =>
+        reason.EndsWith("database space exceeded", StringComparison.Ordinal)
+            ? new(
+                ExitCodes.Unavailable,
+                "Nothing was imported: the nodes have less free space than [storage] reserve_mb. 'lattice status --verbose' shows it. "
+                    + "Free some space, and repeat the command."
+            )
+            : new(ExitCodes.Negative, $"Nothing was imported: {reason.Split(": ", 2)[^1]}");
+
     /// <summary>Returns false if the import was interrupted.</summary>
     private static async Task<bool> SendAsync(
         Shell shell,
@@ -129,7 +139,7 @@ internal static class EtcdCommand
                 EtcdResult result = await cluster.ImportEtcdAsync(import, cancellation);
                 if (result.Rejection is { } reason)
                 {
-                    throw new CommandFailedException(ExitCodes.Negative, $"Nothing was imported: {reason.Split(": ", 2)[^1]}");
+                    throw Rejected(reason);
                 }
 
                 if (!result.HasChanged)

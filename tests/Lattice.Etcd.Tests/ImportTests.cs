@@ -1,6 +1,7 @@
 using Etcdserverpb;
 using Google.Protobuf;
 using Lattice.Etcd.Snapshots;
+using Lattice.Grains;
 using Lattice.Protocol.Calls;
 
 namespace Lattice.Etcd.Tests;
@@ -42,21 +43,61 @@ public sealed class ImportTests(ImportTests.UsedEtcd etcd) : IClassFixture<Impor
         await using Client.LatticeClient client = await cluster.Nodes.ConnectAsync(other);
         await using FileStream file = File.OpenRead(etcd.Snapshot);
         Protos.ImportPiece[] pieces = [.. new SnapshotImport(file).Pieces(id: 1, 40 << 10)];
-        await Assert.AllAsync(pieces[..^1], async piece => Assert.True((await SendAsync(piece)).HasChanged));
+        await Assert.AllAsync(pieces[..^1], async piece => Assert.True((await SendAsync(client, piece)).HasChanged));
         Assert.Empty((await cluster[other].GetAllAsync()).Kvs);
 
         await cluster.Nodes.StopAsync(leader);
 
-        Assert.False((await SendAsync(pieces[^1])).HasChanged);
+        Assert.False((await SendAsync(client, pieces[^1])).HasChanged);
         Assert.Empty((await cluster[other].GetAllAsync()).Kvs);
         await Assert.AllAsync(pieces.SelectMany(piece => new[] { piece, piece }), async piece =>
-            Assert.True((await SendAsync(piece)).HasChanged)
+            Assert.True((await SendAsync(client, piece)).HasChanged)
         );
         await cluster.Nodes.StartAsync(leader);
         await AssertSameAsync(cluster[leader].Url);
+    }
 
-        Task<EtcdResult> SendAsync(Protos.ImportPiece piece) =>
-            client.Administration.ImportEtcdAsync(new EtcdImport(piece.ToByteArray(), null), default);
+    [Fact]
+    public async Task An_import_that_meets_a_full_disk_names_it_and_succeeds_later()
+    {
+        await using EtcdCluster cluster = await EtcdCluster.StartAsync();
+        await cluster[1].PutAsync("trial", "");
+        await Tool.EtcdctlAsync(cluster[1].Url, "del trial");
+        await cluster.Nodes.RestartAsync(isDiskFull: true);
+
+        Assert.Contains("reserve_mb", await ImportAsync(cluster, etcd.Snapshot, succeeds: false), StringComparison.Ordinal);
+        Assert.Empty((await cluster[1].GetAllAsync()).Kvs);
+
+        await cluster.Nodes.RestartAsync(isDiskFull: false);
+        await ImportAsync(cluster, etcd.Snapshot);
+        await AssertSameAsync(cluster[1].Url);
+    }
+
+    [Fact]
+    public async Task An_import_whose_slot_moves_to_another_group_shows_nothing_or_everything()
+    {
+        await using EtcdCluster cluster = await EtcdCluster.StartAsync();
+        await cluster.Nodes.WaitUntilLedAsync();
+        await using Client.LatticeClient client = await cluster.Nodes.ConnectAsync();
+        await using FileStream file = File.OpenRead(etcd.Snapshot);
+        Protos.ImportPiece[] pieces = [.. new SnapshotImport(file).Pieces(id: 1, 40 << 10)];
+        await Assert.AllAsync(pieces[..^1], async piece => Assert.True((await SendAsync(client, piece)).HasChanged));
+        uint from = cluster.Group;
+
+        await cluster.OperateAsync(OperationKind.MergeGroups, r => r with { Group = from, Into = 3 - from }, () => cluster.Group != from);
+
+        if (!(await SendAsync(client, pieces[^1])).HasChanged)
+        {
+            Assert.Empty((await cluster[1].GetAllAsync()).Kvs);
+            await ImportAsync(cluster, etcd.Snapshot);
+        }
+
+        await cluster.OperateAsync(OperationKind.SplitGroup, r => r with { Group = 3 - from }, () => GroupsOf(cluster) == 2);
+        await cluster.Nodes.StopAsync(1);
+        await cluster.Nodes.StartAsync(1);
+        await AssertSameAsync(cluster[1].Url);
+
+        static int GroupsOf(EtcdCluster cluster) => cluster.Nodes[1].Host.Catalog.Groups.Length;
     }
 
     [Fact]
@@ -102,6 +143,9 @@ public sealed class ImportTests(ImportTests.UsedEtcd etcd) : IClassFixture<Impor
 
         Assert.InRange(found, 10, 500);
     }
+
+    private static Task<EtcdResult> SendAsync(Client.LatticeClient client, Protos.ImportPiece piece) =>
+        client.Administration.ImportEtcdAsync(new EtcdImport(piece.ToByteArray(), null), default);
 
     private static async Task<string> ImportAsync(EtcdCluster cluster, string file, bool succeeds = true)
     {
