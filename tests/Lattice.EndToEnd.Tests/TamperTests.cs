@@ -38,7 +38,8 @@ public sealed class TamperTests(ITestOutputHelper output)
     [Fact]
     public async Task Any_change_to_a_stopped_nodes_data_is_detected_before_it_is_served()
     {
-        using var cluster = new TestCluster(extra: Settings, shards: 1);
+        // A snapshot reads all records, and would find the last change before the scrub does.
+        using var cluster = new TestCluster(extra: $"[storage]\nsnapshot_interval = 100000000\n{Settings}", shards: 1);
         await using TestStore store = await StartAsync(cluster);
         await using var load = new WriteLoad(store, Writers);
         load.Start();
