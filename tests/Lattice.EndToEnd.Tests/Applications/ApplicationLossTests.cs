@@ -33,7 +33,7 @@ public sealed class ApplicationLossTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Indexes_and_events_match_the_states_after_kills_of_silos_and_leaders_and_a_split()
+    public async Task Indexes_and_events_match_the_states_after_kills_of_silos_and_leaders_a_split_and_a_merge()
     {
         using var cluster = new TestCluster(shards: 1);
         cluster.StartAll();
@@ -49,6 +49,8 @@ public sealed class ApplicationLossTests(ITestOutputHelper output)
         cluster.Run("admin", "split", "1").AssertSucceeded();
         await KillAsync(silo: 1, group: 2);
         await KillAsync(silo: 0, group: 1);
+        cluster.Run("admin", "merge", "2", "1", "--timeout", "60").AssertSucceeded();
+        claims.WaitForEach(Calls);
 
         await claims.StopAndVerifyAsync();
         output.WriteLine($"{claims}");
