@@ -26,7 +26,7 @@ internal abstract class Demo(DevCluster cluster, TextWriter output)
         {
             Say($"Starting {cluster.Nodes.Count} nodes as separate processes in {cluster.Root}.");
             cluster.StartAll();
-            ClusterView view = await WaitAsync(watch, v => v.Health == ClusterHealth.Healthy, "the cluster to be healthy", cancellation);
+            ClusterView view = await WaitAsync(watch, IsReady, "the cluster to be healthy", cancellation);
             string outcome = await TourAsync(watch, view, cancellation);
             Say("Stopping all nodes.");
             await watch.DisposeAsync();
@@ -53,6 +53,10 @@ internal abstract class Demo(DevCluster cluster, TextWriter output)
             return ExitCodes.Negative;
         }
     }
+
+    // For a moment, a new cluster has only its system group, and is healthy.
+    private static bool IsReady(ClusterView view) =>
+        view.Health == ClusterHealth.Healthy && view.Nodes.Any(node => node.LedDataGroups is [_, ..]);
 
     /// <summary>Begins with a healthy cluster. Returns what was shown, for the last line.</summary>
     protected abstract Task<string> TourAsync(DevClient watch, ClusterView view, CancellationToken cancellation);
