@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Lattice.Core.Upgrade;
 using Lattice.EndToEnd.Tests.Harness;
 
 namespace Lattice.EndToEnd.Tests.Manual;
@@ -333,12 +334,13 @@ internal static partial class ManualProcedures
                 )
         );
         cluster.WaitUntilHealthy("Quorum: 3/3");
+        string levels = $"{FeatureLevels.Newest}, knows {FeatureLevels.Newest + 1}";
         Assert.Equal(
             3,
             cluster
                 .Shell("lattice status --verbose")
                 .Split('\n')
-                .Count(l => l.Contains(" 0.5.0", StringComparison.Ordinal) && l.Contains("3, knows 4", StringComparison.Ordinal))
+                .Count(l => l.Contains(" 0.5.0", StringComparison.Ordinal) && l.Contains(levels, StringComparison.Ordinal))
         );
     }
 
