@@ -4,12 +4,12 @@
 #   test      this version as one file, without ahead-of-time compilation. That saves minutes, and costs half a second at each start
 #   release   this version as it is released
 #   next      this version with a higher version number and feature level
-#   0.3.0     a former release, from its commit. It is built once, into the user's cache, with a client and an Orleans application
+#   0.4.0     a former release, from its commit. It is built once, into the user's cache, with a client and an Orleans application
 set -euo pipefail
 cd "$(dirname "$0")/.."
 kind=${1:?Usage: build-binary.sh test|release|next|VERSION}
 
-declare -A releases=([0.1.0]=934faa1 [0.2.0]=35f3d2f [0.3.0]=a1c6c58)
+declare -A releases=([0.1.0]=934faa1 [0.2.0]=35f3d2f [0.3.0]=a1c6c58 [0.4.0]=4310e46b)
 
 # Settings of a test host or of .ci/run must not affect the build.
 unset "${!MSBUILD@}" "${!MSBuild@}" "${!VSTEST@}" RestoreLockedMode NuGetAudit

@@ -10,6 +10,7 @@ public sealed class ReleaseTests
     [Theory]
     [InlineData("0.1.0")]
     [InlineData("0.3.0")]
+    [InlineData("0.4.0")]
     public void All_commands_and_options_of_a_release_still_exist(string version)
     {
         var shell = new Shell
@@ -29,6 +30,7 @@ public sealed class ReleaseTests
     [Theory]
     [InlineData("0.1.0")]
     [InlineData("0.3.0")]
+    [InlineData("0.4.0")]
     public void All_settings_of_a_release_are_still_read(string version)
     {
         SettingsResult read = SettingsFile.Parse(File.ReadAllText(PathOf($"{version}.toml")), "node1.toml", node: 1, new LatticePaths("/"));
@@ -41,6 +43,7 @@ public sealed class ReleaseTests
     [Theory]
     [InlineData("0.1.0")]
     [InlineData("0.3.0")]
+    [InlineData("0.4.0")]
     public void All_metrics_of_a_release_still_exist(string version)
     {
         string document = File.ReadAllText(PathOf("metrics.md"));

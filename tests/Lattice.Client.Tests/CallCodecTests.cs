@@ -50,7 +50,7 @@ public sealed class CallCodecTests
     /// needs a getter such as <c>get => field ?? []</c>.
     /// </summary>
     [Fact]
-    public void Results_of_the_first_version_with_calls_have_no_missing_values()
+    public void Results_as_they_were_first_released_have_no_missing_values()
     {
         using var released = JsonDocument.Parse(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Released", "calls.json")));
         foreach (JsonProperty result in released.RootElement.EnumerateObject())
