@@ -15,11 +15,12 @@ public sealed class UpgradeTests(ITestOutputHelper output)
     [Fact]
     [Promise]
     public Task The_last_release_is_upgraded_while_its_clients_and_applications_work() =>
-        UpgradeAsync(new FormerRelease("0.3.0"), level: 3);
+        UpgradeAsync(new FormerRelease("0.4.0"), level: 4);
 
     [Theory]
     [InlineData("0.1.0", 1)]
     [InlineData("0.2.0", 2)]
+    [InlineData("0.3.0", 3)]
     public Task An_earlier_release_is_upgraded_while_its_clients_work(string version, int level) =>
         UpgradeAsync(new FormerRelease(version), level);
 

@@ -1,5 +1,3 @@
-using System.Formats.Tar;
-using System.IO.Compression;
 using System.Text.Json;
 using Lattice.Client;
 using Lattice.EndToEnd.Tests.Applications;
@@ -23,7 +21,8 @@ internal sealed class ReleasedData(string version)
 {
     public const string ClusterName = "released";
 
-    private const string Settings = "[storage]\nmax_wal_size_mb = 4\nreserve_mb = 1\nsnapshot_interval = 100\n";
+    /// <summary>Keeps the files of a node small.</summary>
+    public const string Settings = "[storage]\nmax_wal_size_mb = 4\nreserve_mb = 1\nsnapshot_interval = 100\n";
 
     private static readonly string[] JsonCommands =
     [
@@ -57,11 +56,7 @@ internal sealed class ReleasedData(string version)
                 .Select(line => line + '\n')
         );
 
-    public void Unpack(string folder)
-    {
-        using var packed = new GZipStream(File.OpenRead(PathOf(".tar.gz")), CompressionMode.Decompress);
-        TarFile.ExtractToDirectory(packed, Directory.CreateDirectory(folder).FullName, overwriteFiles: false);
-    }
+    public void Unpack(string folder) => ReleasedFiles.Unpack(PathOf(".tar.gz"), folder);
 
     /// <summary>Creates the files with the release's binary and application.</summary>
     public async Task CreateAsync()
@@ -101,22 +96,7 @@ internal sealed class ReleasedData(string version)
         string data = Path.GetDirectoryName(cluster.DataOf(1))!;
         Run($"delete json; backup --cluster {data}/backup");
         cluster.Nodes.ToList().ForEach(node => cluster[node].Terminate());
-        ProcessResult
-            .OfTool(
-                "tar",
-                "--sort=name",
-                "--owner=0",
-                "--group=0",
-                "-czf",
-                PathOf(".tar.gz"),
-                "-C",
-                data,
-                "backup",
-                "node-1",
-                "node-2",
-                "node-3"
-            )
-            .AssertSucceeded();
+        ReleasedFiles.Pack(PathOf(".tar.gz"), data, "backup", "node-1", "node-2", "node-3");
 
         // Returns the output of the last command.
         string Run(string commands)
@@ -140,5 +120,5 @@ internal sealed class ReleasedData(string version)
         await application.Client.GetGrain<ILedgerGrain>(2).RemindAsync();
     }
 
-    private string PathOf(string suffix) => Path.Combine(Repository.Root, "tests/Lattice.EndToEnd.Tests/Released", version + suffix);
+    private string PathOf(string suffix) => Path.Combine(ReleasedFiles.Folder, version + suffix);
 }

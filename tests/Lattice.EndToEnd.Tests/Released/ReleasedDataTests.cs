@@ -12,11 +12,12 @@ public sealed class ReleasedDataTests
 {
     [Theory]
     [InlineData("0.1.0")]
+    [InlineData("0.3.0")]
     public Task Data_and_backups_of_an_earlier_release_can_be_opened_and_restored(string version) => OpenAndRestoreAsync(version);
 
     [Fact]
     [Promise]
-    public Task Data_and_backups_of_the_last_release_can_be_opened_and_restored() => OpenAndRestoreAsync("0.3.0");
+    public Task Data_and_backups_of_the_last_release_can_be_opened_and_restored() => OpenAndRestoreAsync("0.4.0");
 
     private static async Task OpenAndRestoreAsync(string version)
     {
@@ -126,7 +127,7 @@ public sealed class ReleasedDataTests
             {
                 ProcessResult result = cluster.Run([.. command.Split(' '), "--json"]);
                 return result.ExitCode == 0
-                    ? string.Join('\n', Compare(JsonElement.Parse(line[1]), JsonElement.Parse(result.Output), command))
+                    ? string.Join('\n', ReleasedJson.Compare(JsonElement.Parse(line[1]), JsonElement.Parse(result.Output), command))
                     : result.ToString();
             }
 
@@ -150,25 +151,6 @@ public sealed class ReleasedDataTests
             }
         }
     }
-
-    /// <summary>Describes what the released output has and the present one lacks. Of lists, the first elements are compared.</summary>
-    private static IEnumerable<string> Compare(JsonElement known, JsonElement printed, string where) =>
-        (known.ValueKind, printed.ValueKind) switch
-        {
-            (JsonValueKind.True or JsonValueKind.False, JsonValueKind.True or JsonValueKind.False) => [],
-            var (was, now) when was != now => [$"{where} is {now} and was {was}."],
-            (JsonValueKind.Object, _) => known
-                .EnumerateObject()
-                .SelectMany(field =>
-                    printed.TryGetProperty(field.Name, out JsonElement value)
-                        ? Compare(field.Value, value, $"{where}.{field.Name}")
-                        : [$"{where} has no '{field.Name}'."]
-                ),
-            (JsonValueKind.Array, _) when known.GetArrayLength() > 0 => printed.GetArrayLength() > 0
-                ? Compare(known[0], printed[0], $"{where}[0]")
-                : [$"{where} is empty."],
-            _ => [],
-        };
 
     private static Dictionary<string, JsonElement> Parse(string lines) =>
         lines
