@@ -41,8 +41,6 @@ internal sealed class ReleasedApplication(TestCluster cluster) : IAsyncDisposabl
         );
     }
 
-    public Task DeactivateAsync(IAddressable grain) => cluster.DeactivateAsync(grain);
-
     public async ValueTask DisposeAsync()
     {
         // The silo first: an event for an Orleans client that is disposed ends the process.

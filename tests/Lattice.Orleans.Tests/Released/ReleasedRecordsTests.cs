@@ -28,8 +28,7 @@ public sealed class ReleasedRecordsTests
         await AssertUniqueValueKeepsItsOwnerAsync(application);
         await AssertEventIsDeliveredAsync(application);
         await AssertReminderIsReadAsync(application);
-        await AssertJournalContinuesAsync(application.Ledger);
-        await AssertSnapshotReplacesFirstEventAsync(application, lattice);
+        await AssertJournalContinuesAsync(application.Ledger, lattice);
     }
 
     private static async Task AssertStatesAreReadAsync(ReleasedApplication application)
@@ -83,24 +82,17 @@ public sealed class ReleasedRecordsTests
         Assert.Equal(TimeSpan.FromHours(1), reminder?.Period);
     }
 
-    private static async Task AssertJournalContinuesAsync(ILedgerGrain ledger)
+    private static async Task AssertJournalContinuesAsync(ILedgerGrain ledger, InMemoryLatticeClient lattice)
     {
-        Assert.Equal((7, 28), await ledger.GetAsync());
-
-        await ledger.AddAsync(new Cart { Reminders = 8 });
-
-        Assert.Equal(Enumerable.Range(1, 8), await ledger.EventsAsync(0, 8));
-    }
-
-    private static async Task AssertSnapshotReplacesFirstEventAsync(ReleasedApplication application, InMemoryLatticeClient lattice)
-    {
+        // Without the first event, the grain has the right sum only if it reads the release's snapshot.
         ScannedRecord firstEvent = await lattice
             .ScanPrefixAsync($"{ReleasedApplication.Service}/journals/")
             .SingleAsync(found => found.KeyText.EndsWith("/events/0000000001", StringComparison.Ordinal));
         await lattice.DeleteAsync(firstEvent.Key);
+        Assert.Equal((7, 28), await ledger.GetAsync());
 
-        await application.DeactivateAsync(application.Ledger);
+        await ledger.AddAsync(new Cart { Reminders = 8 });
 
-        Assert.Equal((8, 36), await application.Ledger.GetAsync());
+        Assert.Equal(Enumerable.Range(2, 7), await ledger.EventsAsync(1, 8));
     }
 }
