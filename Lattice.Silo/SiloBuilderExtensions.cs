@@ -152,7 +152,7 @@ public static class SiloBuilderExtensions
             Zone = settings.Zone,
             Workers = settings.Performance.WorkerThreads,
             ReplaceAfter = settings.Cluster.ReplaceAfter,
-            SplitBytes = settings.Cluster.SplitBytes,
+            SplitBytes = settings.Cluster.GivenSplitBytes,
             Version = typeof(SiloBuilderExtensions)
                 .Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!
                 .InformationalVersion,

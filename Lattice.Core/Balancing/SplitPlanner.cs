@@ -10,10 +10,13 @@ public sealed record SplitDecision(uint Group, uint Into, string Reason);
 
 /// <summary>Decides when groups are split and merged. Each further group costs throughput, so there are as few as possible.</summary>
 /// <param name="usage">The cluster, with a balanced placement.</param>
-/// <param name="splitBytes">Size above which a group is split.</param>
+/// <param name="givenSplitBytes">Size above which a group is split; null if the operator has not set one.</param>
 /// <param name="nowMs">Time in milliseconds since 1970.</param>
-public sealed class SplitPlanner(ClusterUsage usage, long splitBytes, ulong nowMs)
+public sealed class SplitPlanner(ClusterUsage usage, long? givenSplitBytes, ulong nowMs)
 {
+    /// <summary>Size above which a group is split in a cluster with more nodes than replicas, unless the operator has set one.</summary>
+    public const long DefaultSplitBytes = 4L << 30;
+
     private const double BusyCore = 0.8;
     private const double IdleCore = 0.05;
 
@@ -25,13 +28,20 @@ public sealed class SplitPlanner(ClusterUsage usage, long splitBytes, ulong nowM
 
     private readonly GroupRecord[] _groups = [.. usage.Catalog.Groups.Where(g => usage.SlotsOf(g.Id) > 0)];
 
+    private long SplitBytes => givenSplitBytes ?? DefaultSplitBytes;
+
+    private int Replicas => usage.Catalog.Replicas == 0 ? usage.Nodes.Count : Math.Min(usage.Catalog.Replicas, usage.Nodes.Count);
+
+    // While every node stores every group, a split adds no capacity, and makes transactions over both halves far slower.
+    private bool MaySplit => givenSplitBytes is not null || Replicas < usage.Nodes.Count;
+
     // Merged groups are half as large at most, so a merge is never undone by the next split.
-    private long SmallestSplit => splitBytes / 64;
+    private long SmallestSplit => SplitBytes / 64;
 
     private bool IsLoadSettled => !usage.Catalog.Former.Any(move => move.AtMs + SettleMs > nowMs && usage.SlotsOf(move.From) > 0);
 
     private IEnumerable<uint> Splittable =>
-        _groups.Length < SystemCatalog.MaxGroups ? _groups.Select(g => g.Id).Where(g => usage.SlotsOf(g) > 1) : [];
+        MaySplit && _groups.Length < SystemCatalog.MaxGroups ? _groups.Select(g => g.Id).Where(g => usage.SlotsOf(g) > 1) : [];
 
     /// <summary>Returns the next split or merge; null if none is due, or the sizes after the last one are not known yet.</summary>
     public SplitDecision? Next() => usage.IsShrinking ? null : SplitBySize() ?? (IsLoadSettled ? SplitByLoad() ?? Merge() : null);
@@ -40,9 +50,9 @@ public sealed class SplitPlanner(ClusterUsage usage, long splitBytes, ulong nowM
     {
         uint largest = Splittable.OrderByDescending(usage.BytesOf).FirstOrDefault();
         long bytes = largest == 0 ? 0 : usage.BytesOf(largest);
-        if (bytes > splitBytes)
+        if (bytes > SplitBytes)
         {
-            return new SplitDecision(largest, 0, $"it has {bytes >> 20} MiB, and split_mb is {splitBytes >> 20}");
+            return new SplitDecision(largest, 0, $"it has {bytes >> 20} MiB, and split_mb is {SplitBytes >> 20}");
         }
 
         return bytes > SmallestSplit && _groups.Length < GroupsPerNode * usage.Nodes.Count && PlacementPlanner.IsUneven(usage)
@@ -53,10 +63,9 @@ public sealed class SplitPlanner(ClusterUsage usage, long splitBytes, ulong nowM
     private SplitDecision? SplitByLoad()
     {
         // Every replica of a busy group needs a thread. Without free threads, a split only adds work.
-        int replicas = usage.Catalog.Replicas == 0 ? usage.Nodes.Count : Math.Min(usage.Catalog.Replicas, usage.Nodes.Count);
         int active = _groups.Count(g => usage.BusyOf(g.Id) > IdleCore);
         uint busiest = Splittable.OrderByDescending(usage.BusyOf).FirstOrDefault();
-        return busiest != 0 && usage.BusyOf(busiest) > BusyCore && (active + 1) * replicas <= usage.Nodes.Sum(node => node.Workers)
+        return busiest != 0 && usage.BusyOf(busiest) > BusyCore && (active + 1) * Replicas <= usage.Nodes.Sum(node => node.Workers)
             ? new SplitDecision(busiest, 0, $"its leader uses {(int)(100 * usage.BusyOf(busiest))} % of a core")
             : null;
     }

@@ -26,8 +26,8 @@ internal sealed record NodeInfo
     /// <summary>Time after which the groups of a node that is down move to other nodes; zero: never.</summary>
     public TimeSpan ReplaceAfter { get; init; }
 
-    /// <summary>Size above which a group is split; 0: groups are neither split nor merged automatically.</summary>
-    public long SplitBytes { get; init; }
+    /// <summary>Size above which a group is split; null: not set by the operator; 0: no automatic splits and merges.</summary>
+    public long? SplitBytes { get; init; } = 0;
 
     public required string Version { get; init; }
 

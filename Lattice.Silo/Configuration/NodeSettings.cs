@@ -1,3 +1,4 @@
+using Lattice.Core.Balancing;
 using Microsoft.Extensions.Logging;
 
 namespace Lattice.Silo.Configuration;
@@ -96,11 +97,21 @@ public sealed record ClusterSettings(string Name, int Shards, IReadOnlyList<Peer
     /// <summary>How long a node is down before its groups are copied to other nodes. Zero: they never are.</summary>
     public TimeSpan ReplaceAfter { get; init; } = TimeSpan.FromMinutes(10);
 
-    /// <summary>Size on disk above which a data group is split. 0: groups are neither split nor merged automatically.</summary>
-    public long SplitBytes { get; init; } = 4L << 30;
+    /// <summary>
+    /// Size on disk above which a data group is split. 0: groups are neither split nor merged automatically. Unless it is set, groups are
+    /// split only in a cluster with more nodes than <see cref="Replicas"/>, at 4 GiB.
+    /// </summary>
+    public long SplitBytes
+    {
+        get => GivenSplitBytes ?? SplitPlanner.DefaultSplitBytes;
+        init => GivenSplitBytes = value;
+    }
 
     /// <summary>Rate at which a group that has all its replicas is copied to another node.</summary>
     public long MoveBytesPerSecond { get; init; } = 8 << 20;
+
+    /// <summary>Null if <see cref="SplitBytes"/> has not been set.</summary>
+    internal long? GivenSplitBytes { get; init; }
 }
 
 /// <summary>An entry of <c>[[cluster.peers]]</c>.</summary>

@@ -5,6 +5,9 @@ namespace Lattice.Silo.Configuration;
 /// <summary>Definitions of the keys that decide where groups are stored.</summary>
 internal static class PlacementSchema
 {
+    /// <summary>Setting this key has an effect even with the default value.</summary>
+    public const string SplitKey = "cluster.split_mb";
+
     public static IEnumerable<SettingDefinition> Cluster =>
         [
             Integer(
@@ -30,7 +33,8 @@ internal static class PlacementSchema
                 4096,
                 0,
                 1 << 20,
-                "Size on disk in MiB above which a data group is split. 0: groups are neither split nor merged automatically."
+                "Size on disk in MiB above which a data group is split. While every node stores all data, groups are split only if this "
+                    + "key is set, because a split slows transactions down. 0: groups are neither split nor merged automatically."
             ),
             Integer(
                 "cluster",

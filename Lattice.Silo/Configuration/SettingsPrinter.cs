@@ -19,6 +19,12 @@ public static class SettingsPrinter
             text.AppendLine().AppendLine(CultureInfo.InvariantCulture, $"[{section.Key}]");
             foreach (SettingDefinition definition in section)
             {
+                // Used as a configuration file, the text must not switch automatic splits on.
+                if (definition.Name == PlacementSchema.SplitKey && settings.Cluster.GivenSplitBytes is null)
+                {
+                    text.Append("# ");
+                }
+
                 text.AppendLine(CultureInfo.InvariantCulture, $"{definition.Key} = {SettingsTemplate.Quote(values[definition.Name])}");
             }
 

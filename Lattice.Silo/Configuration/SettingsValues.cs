@@ -37,6 +37,8 @@ internal sealed class SettingsValues
             ? found.Value
             : SettingsSchema.Find(section, key)!.Default(node, paths);
 
+    public bool Contains(string name) => _given.ContainsKey(name);
+
     /// <summary>Returns the line of a key; 0 if the file does not contain it.</summary>
     public int LineOf(string name) => _given.TryGetValue(name, out (object Value, int Line) found) ? found.Line : 0;
 

@@ -41,7 +41,10 @@ public sealed class LatticeOptions
     /// <summary>Minutes that a node is down before its groups are copied to other nodes. Null: 10. 0: never.</summary>
     public int? ReplaceAfterMinutes { get; set; }
 
-    /// <summary>Size on disk in MiB above which a data group is split. Null: 4096. 0: no automatic splits and merges.</summary>
+    /// <summary>
+    /// Size on disk in MiB above which a data group is split. 0: no automatic splits and merges. Null: 4096 in a cluster with more nodes
+    /// than replicas; no automatic splits while every node stores all data.
+    /// </summary>
     public int? SplitMb { get; set; }
 
     /// <summary>MiB per second at which a group is copied to another node. Null: 8.</summary>

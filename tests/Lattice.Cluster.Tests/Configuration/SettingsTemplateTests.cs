@@ -19,7 +19,11 @@ public sealed class SettingsTemplateTests
         Assert.Equal("127.0.0.1:9002", read.Settings.MetricsAddress);
         Assert.Contains("# sync_on_write = true", text, StringComparison.Ordinal);
         Assert.Contains("# max_wal_size_mb = 64", text, StringComparison.Ordinal);
-        Assert.Contains("# data_dir = \"/somewhere/var/lib/lattice/node-2\"", text, StringComparison.Ordinal);
+        Assert.Contains(
+            "# data_dir = \"/somewhere/var/lib/lattice/node-2\"",
+            text.Replace(@"\\", "/", StringComparison.Ordinal),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -42,7 +46,10 @@ public sealed class SettingsTemplateTests
         SettingsResult read = SettingsFile.Parse(everything, "node1.toml", 1, Paths);
 
         Assert.Empty(read.Errors);
-        Assert.Equal(SettingsPrinter.Print(commented.Settings!), SettingsPrinter.Print(read.Settings!));
+
+        // All values are the same. Only of split_mb does it also matter whether it is set.
+        string defaults = SettingsPrinter.Print(commented.Settings!).Replace("# split_mb", "split_mb", StringComparison.Ordinal);
+        Assert.Equal(defaults, SettingsPrinter.Print(read.Settings!));
     }
 
     [Fact]
@@ -91,10 +98,10 @@ public sealed class SettingsTemplateTests
     {
         var root = new LatticePaths("/somewhere");
 
-        Assert.Equal("/somewhere/etc/lattice/node3.toml", root.ConfigurationOf(3));
-        Assert.Equal("/somewhere/var/lib/lattice/node-3", root.DataOf(3));
-        Assert.Equal("/somewhere/var/log/lattice", root.LogDirectory);
-        Assert.Equal("/somewhere/var/lib/lattice/membership.db", root.MembershipFile);
-        Assert.Equal("/etc/lattice/node3.toml", new LatticePaths("/").ConfigurationOf(3));
+        Assert.Equal("/somewhere/etc/lattice/node3.toml", root.ConfigurationOf(3).Replace('\\', '/'));
+        Assert.Equal("/somewhere/var/lib/lattice/node-3", root.DataOf(3).Replace('\\', '/'));
+        Assert.Equal("/somewhere/var/log/lattice", root.LogDirectory.Replace('\\', '/'));
+        Assert.Equal("/somewhere/var/lib/lattice/membership.db", root.MembershipFile.Replace('\\', '/'));
+        Assert.Equal("/etc/lattice/node3.toml", new LatticePaths("/").ConfigurationOf(3).Replace('\\', '/'));
     }
 }

@@ -70,6 +70,25 @@ public sealed class SplitPlannerTests
         Assert.Equal(isMerged ? new SplitDecision(2, 1, "both are idle, and have 8 MiB together") : null, Next(cluster));
     }
 
+    [Theory]
+    [InlineData(0, 3, false)]
+    [InlineData(0, 6, false)]
+    [InlineData(3, 3, false)]
+    [InlineData(5, 4, false)]
+    [InlineData(3, 4, true)]
+    public void By_default_a_large_or_busy_group_is_split_only_with_more_nodes_than_replicas(int replicas, int nodes, bool isSplit)
+    {
+        var cluster = new PlannedCluster(1, new string('.', nodes));
+        cluster.Catalog = cluster.Catalog with { Replicas = replicas };
+        foreach (GroupUsage usage in (GroupUsage[])[new(50 * GiB), new(1 << 20, Busy: 1)])
+        {
+            cluster.Groups[1] = usage;
+
+            Assert.Equal(isSplit, new SplitPlanner(cluster.Usage, givenSplitBytes: null, HourMs).Next() is not null);
+            Assert.NotNull(new SplitPlanner(cluster.Usage, SplitPlanner.DefaultSplitBytes, HourMs).Next());
+        }
+    }
+
     private static SplitDecision? Next(PlannedCluster cluster, ulong nowMs = HourMs) =>
         new SplitPlanner(cluster.Usage, 4 * GiB, nowMs).Next();
 }
