@@ -122,9 +122,9 @@ internal sealed record ClusterView
         List<NodeStatus> reachable = [.. status.Nodes.Where(n => n.Reachable)];
         List<NodeStatus> informed = reachable.FindAll(IsInformed);
 
-        // All nodes of such a group may be unreachable.
+        // A group of the catalog counts even if no node reports it: its nodes may be unreachable, or may not have created it yet.
         Dictionary<uint, IReadOnlyList<int>> placed = (status.Placement?.Groups ?? [])
-            .Where(g => g.Nodes.Count > 0)
+            .Where(g => g.Slots > 0 || g.Nodes.Count > 0)
             .ToDictionary(g => g.Group, g => g.Nodes);
         List<GroupView> groups =
         [
@@ -166,7 +166,10 @@ internal sealed record ClusterView
         uint[] withoutLeader = [.. groups.Where(g => g.HasMajority && g.Leader == 0).Select(g => g.Group)];
         uint[] undecided = [.. groups.Where(g => g.HasMajority && g.Doubt == GroupDoubt.Undecided).Select(g => g.Group)];
         uint[] unproven = [.. groups.Where(g => g.HasMajority && g.Doubt == GroupDoubt.Unproven).Select(g => g.Group)];
-        bool serves = withoutMajority.Length + withoutLeader.Length + undecided.Length + unproven.Length == 0;
+
+        // A new cluster elects the leader of its system group before it has groups for the slots.
+        bool hasDataGroups = data.Count > 0;
+        bool serves = hasDataGroups && withoutMajority.Length + withoutLeader.Length + undecided.Length + unproven.Length == 0;
         List<VerifierReport> verifiers =
         [
             .. reachable

@@ -24,6 +24,7 @@ internal static class MajorityText
                 $"Undecided in group {string.Join(", ", groups)}: {Reachable(view)}",
             { GroupsWithoutLeader: [], GroupsUnproven: [_, ..] groups } =>
                 $"Unproven in group {string.Join(", ", groups)}: {Reachable(view)}",
+            { GroupsWithoutLeader: [], DataGroups: 0 } => $"Not bootstrapped yet: {Reachable(view)}",
             _ => $"No leader in group {string.Join(", ", view.GroupsWithoutLeader)}: {Reachable(view)}",
         };
 

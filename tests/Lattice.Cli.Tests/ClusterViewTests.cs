@@ -28,6 +28,45 @@ public sealed class ClusterViewTests
         Assert.Equal(["Leader", "Follower", "Follower"], view.Nodes.Select(n => n.RoleText));
     }
 
+    [Fact]
+    public void A_new_cluster_that_has_only_its_system_group_is_unavailable()
+    {
+        ClusterStatus status = Statuses.Healthy();
+
+        var view = ClusterView.Of(status with { Nodes = [.. status.Nodes.Select(n => n with { Groups = [n.Groups[0]] })] });
+
+        Assert.Equal(ClusterHealth.Unavailable, view.Health);
+        Assert.Equal("Not bootstrapped yet: 3/3 reachable", MajorityText.Of(view));
+    }
+
+    [Fact]
+    public void A_cluster_is_unavailable_while_no_node_has_created_a_group_that_has_slots()
+    {
+        var placement = new ClusterPlacement
+        {
+            Groups =
+            [
+                new()
+                {
+                    Group = 1,
+                    Nodes = [],
+                    Slots = 8192,
+                },
+                new()
+                {
+                    Group = 2,
+                    Nodes = [],
+                    Slots = 8192,
+                },
+            ],
+        };
+
+        var view = ClusterView.Of(Statuses.Healthy() with { Placement = placement });
+
+        Assert.Equal(ClusterHealth.Unavailable, view.Health);
+        Assert.Equal([2U], view.GroupsWithoutMajority);
+    }
+
     [Theory]
     [InlineData(0UL, true)]
     [InlineData(7UL, false)]
