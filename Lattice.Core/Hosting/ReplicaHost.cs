@@ -36,6 +36,7 @@ public sealed class ReplicaHost : IAsyncDisposable
         _runtime = new ReplicaRuntime(this, options, devices, _log, _metrics, _writer);
         NodePlacement.AddMetrics(devices.Meter, () => Placement);
         ReplicaMetrics.AddTo(devices.Meter, () => Core);
+        DiskMetrics.AddTo(devices.Meter, () => Core);
         StorageMetrics.AddTo(devices.Meter, () => _runtime.Storage, devices.Time);
     }
 

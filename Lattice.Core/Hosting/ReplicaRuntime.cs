@@ -60,7 +60,7 @@ internal sealed class ReplicaRuntime
         LogObserver = new HostLogObserver(Core, metrics, log, Fail);
         var snapshots = new SnapshotFileStore(Core, options.Node, devices.Disk, _time);
         _checkpoints = new CheckpointThread(Core, options, snapshots, ballast, () => LogObserver.Bytes, FailDiverged);
-        _space = new DiskSpaceLog(Core.Space, () => Core.DiskFull, devices.Logger);
+        _space = new DiskSpaceLog(Core.Space, devices.Logger);
         _conditions = new NodeConditionLog(Core, options.Node.DataDirectory, devices.Logger);
         Storage = new StorageParts(
             Core,
@@ -161,7 +161,6 @@ internal sealed class ReplicaRuntime
         finally
         {
             Core.Dispose();
-            _space.Dispose();
         }
     }
 

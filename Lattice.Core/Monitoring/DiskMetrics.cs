@@ -1,33 +1,28 @@
 using System.Diagnostics.Metrics;
 using Lattice.Core.Groups;
-using Lattice.Core.Telemetry;
 
 namespace Lattice.Core.Monitoring;
 
 /// <summary>Metrics of the data directory's volume.</summary>
-internal sealed class DiskMetrics : IDisposable
+internal static class DiskMetrics
 {
-    private readonly Meter _meter = new(LatticeMeter.Name);
-
-    public DiskMetrics(Func<VolumeSpace> space, Func<bool> refuses)
+    public static void AddTo(Meter meter, Func<NodeCore> core)
     {
-        _meter.CreateObservableGauge(
+        meter.CreateObservableGauge(
             "lattice_disk_used_ratio",
-            () => space().UsedRatio,
+            () => core().Space.Latest.UsedRatio,
             description: "Used share of the volume of the data directory, as df shows it."
         );
-        _meter.CreateObservableGauge(
+        meter.CreateObservableGauge(
             "lattice_disk_free_bytes",
-            () => space().FreeBytes,
+            () => core().Space.Latest.FreeBytes,
             description: "Free space on the volume of the data directory."
         );
-        _meter.CreateObservableGauge(
+        meter.CreateObservableGauge(
             "lattice_disk_writes_refused",
-            () => refuses() ? 1 : 0,
+            () => core().DiskFull ? 1 : 0,
             description: "1: this node rejects writes, since less than [storage] reserve_mb is free "
                 + "or a write to the disk failed for lack of space."
         );
     }
-
-    public void Dispose() => _meter.Dispose();
 }

@@ -7,14 +7,13 @@ namespace Lattice.Core.Monitoring;
 /// <summary>
 /// Logs changes of the disk space: once when it becomes scarce, once when writes are rejected, and once when they resume.
 /// </summary>
-internal sealed partial class DiskSpaceLog(DiskSpace space, Func<bool> refuses, ILogger logger) : IDisposable
+internal sealed partial class DiskSpaceLog(DiskSpace space, ILogger logger)
 {
     private const double ScarceFrom = 0.80;
 
     // The gap avoids repeated warnings when the usage varies slightly.
     private const double PlentyBelow = 0.78;
 
-    private readonly DiskMetrics _metrics = new(() => space.Latest, refuses);
     private readonly Lock _gate = new();
     private bool _isScarce;
     private bool _isShort;
@@ -36,9 +35,6 @@ internal sealed partial class DiskSpaceLog(DiskSpace space, Func<bool> refuses, 
             _gate.Exit();
         }
     }
-
-    /// <inheritdoc/>
-    public void Dispose() => _metrics.Dispose();
 
     private void LogChanges(VolumeSpace space)
     {

@@ -85,7 +85,7 @@ internal sealed class NodeRun
         run._silos.Running.ToList().ForEach(node => node.Process.Die());
         return new RunReport(
             options.Seed,
-            failure,
+            failure ?? MeterCheck.FindLeak(),
             cluster.Trace.Fingerprint,
             TimeSpan.FromMicroseconds(cluster.Clock.Now),
             cluster.Clock.Executed,

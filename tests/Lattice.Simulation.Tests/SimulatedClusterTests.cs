@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Globalization;
 using Lattice.Simulation.Runtime;
 using Xunit.Abstractions;
 
@@ -12,9 +11,6 @@ namespace Lattice.Simulation.Tests;
 public sealed class SimulatedClusterTests(ITestOutputHelper output)
 {
     private const int SeedsPerBlock = 60;
-
-    // Between the fixed seeds and those of other tests.
-    private const ulong DefaultSeed = 1_000_000;
 
     [Fact]
     public void Clusters_keep_every_guarantee_with_a_few_seeds() =>
@@ -43,14 +39,12 @@ public sealed class SimulatedClusterTests(ITestOutputHelper output)
         AssertExercised(coverage);
     }
 
-    /// <summary>CI gives the first seed (<c>LATTICE_SIMULATION_SEED</c>), another one for each commit.</summary>
     [Fact]
     [Full(Part.Simulator)]
     [Promise]
     public void Clusters_keep_every_guarantee_with_the_seeds_of_this_commit()
     {
-        string? given = Environment.GetEnvironmentVariable("LATTICE_SIMULATION_SEED");
-        ulong first = string.IsNullOrEmpty(given) ? DefaultSeed : ulong.Parse(given, CultureInfo.InvariantCulture);
+        ulong first = CommitSeed.First;
         output.WriteLine($"seeds {first} to {first + SeedsPerBlock - 1}");
         ConcurrentBag<RunReport> reports = [];
         RunAll(first, SeedsPerBlock, breakRule: null, reports.Add);

@@ -10,6 +10,7 @@ namespace Lattice.Simulation.Tests;
 public sealed class WholeNodeTests
 {
     private const int SeedsPerBlock = 60;
+    private const int SeedsOfCommit = 20;
 
     // A simulation without them would pass as well.
     private static readonly string[] Exercised =
@@ -43,13 +44,15 @@ public sealed class WholeNodeTests
 
     [Fact]
     [Full(Part.Simulator)]
+    [Promise]
+    public async Task Clusters_survive_the_seeds_of_this_commit() =>
+        Assert.Matches($"(?m)^{SeedsOfCommit} seeds, .*: all passed", await PassAsync(CommitSeed.First, SeedsOfCommit));
+
+    [Fact]
+    [Full(Part.Simulator)]
     public async Task Clusters_survive_operations_faults_and_restores()
     {
-        string given = Environment.GetEnvironmentVariable("LATTICE_SIMULATION_SEED") ?? "1000000";
-        string[] runs = await Task.WhenAll(
-            PassAsync(first: 1, SeedsPerBlock),
-            PassAsync(ulong.Parse(given, CultureInfo.InvariantCulture), SeedsPerBlock)
-        );
+        string[] runs = await Task.WhenAll(PassAsync(first: 1, SeedsPerBlock), PassAsync(CommitSeed.First + SeedsOfCommit, SeedsPerBlock));
         Assert.All(Exercised, name => Assert.Contains(name, string.Concat(runs), StringComparison.Ordinal));
     }
 

@@ -33,13 +33,23 @@ internal sealed class SimulatedNode : IHostApplicationLifetime, INodeCredentials
         var log = new RunLog(silos.Cluster, Id);
         Meter = new LatticeMeter();
         process.Died += Meter.Dispose;
-        Host = ReplicaHost.Open(
-            new ReplicaHostOptions { Node = options, WorkerThreads = 1 },
-            new ReplicaHostDevices(devices.Disk, devices.Engine, Clock, devices.Random, devices.Transport, log, devices.Lamport, Meter)
-            {
-                Intercept = Intercept,
-            }
-        );
+        try
+        {
+            Host = ReplicaHost.Open(
+                new ReplicaHostOptions { Node = options, WorkerThreads = 1 },
+                new ReplicaHostDevices(devices.Disk, devices.Engine, Clock, devices.Random, devices.Transport, log, devices.Lamport, Meter)
+                {
+                    Intercept = Intercept,
+                }
+            );
+        }
+        catch
+        {
+            // A process whose start fails never dies.
+            Meter.Dispose();
+            throw;
+        }
+
         _services = new ServiceCollection()
             .AddLatticeNode()
             .AddSingleton(this)
