@@ -18,6 +18,7 @@ using Lattice.Silo.Page;
 using Lattice.Silo.Security;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Hosting.Systemd;
@@ -62,14 +63,31 @@ public static class LatticeServer
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Runs the node until SIGTERM, SIGINT, a stop request from another node, or a failure.</summary>
+    /// <remarks>This package has no exporter for Prometheus. To serve <c>/metrics</c>, pass one to the other overload.</remarks>
     /// <param name="settings">Settings of the node.</param>
     /// <param name="errors">Receives the reason if the node cannot start.</param>
     /// <param name="cancellation">Requests a graceful stop.</param>
     /// <returns>The exit code.</returns>
-    public static async Task<int> RunAsync(NodeSettings settings, TextWriter errors, CancellationToken cancellation)
+    public static Task<int> RunAsync(NodeSettings settings, TextWriter errors, CancellationToken cancellation) =>
+        RunAsync(settings, errors, MissingExporter.Map, cancellation);
+
+    /// <summary>Runs the node, and lets the caller serve its metrics.</summary>
+    /// <param name="settings">Settings of the node.</param>
+    /// <param name="errors">Receives the reason if the node cannot start.</param>
+    /// <param name="mapMetrics">
+    /// Maps <c>/metrics</c> to an exporter of the meter <c>Lattice</c>. It is called again if the node restarts within the process.
+    /// </param>
+    /// <param name="cancellation">Requests a graceful stop.</param>
+    /// <returns>The exit code.</returns>
+    public static async Task<int> RunAsync(
+        NodeSettings settings,
+        TextWriter errors,
+        Action<IEndpointRouteBuilder> mapMetrics,
+        CancellationToken cancellation
+    )
     {
         using var watchdog = new SystemdWatchdog(new SystemdNotifier(), TimeProvider.System);
-        var process = new NodeProcess(watchdog, new SiloRestartPolicy(TimeProvider.System));
+        var process = new NodeProcess(watchdog, new SiloRestartPolicy(TimeProvider.System), mapMetrics);
         int exitCode = await RunOnceAsync(settings, process, errors, cancellation).ConfigureAwait(false);
         while (process.Restarts.ShouldRestartAfter(exitCode))
         {
@@ -192,6 +210,10 @@ public static class LatticeServer
             if (await StartAsync(settings, app, lifetime, cancellation).ConfigureAwait(false))
             {
                 await app.WaitForShutdownAsync(cancellation).ConfigureAwait(false);
+                if (app.Services.GetRequiredService<FatalReason>().ExitCode == Stopped)
+                {
+                    app.Logger.LogInformation("Node {Node} has stopped gracefully", settings.Node);
+                }
             }
         }
     }
@@ -336,7 +358,7 @@ public static class LatticeServer
             HealthListener.Restrict(app);
             HttpGuard.Use(app);
             HealthListener.Map(app, readiness);
-            MetricsEndpoint.Map(app);
+            process.MapMetrics(app);
             OperatorPage.Map(app, settings);
             OrleansDashboard.Map(app, settings);
             return app;
@@ -390,5 +412,5 @@ public static class LatticeServer
     }
 
     /// <summary>State that survives a restart of the node within its process.</summary>
-    private sealed record NodeProcess(SystemdWatchdog Watchdog, SiloRestartPolicy Restarts);
+    private sealed record NodeProcess(SystemdWatchdog Watchdog, SiloRestartPolicy Restarts, Action<IEndpointRouteBuilder> MapMetrics);
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Runtime.CompilerServices;
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Dev;
+using Lattice.Cli.Monitoring;
 using Lattice.Silo;
 using Lattice.Silo.Configuration;
 
@@ -47,6 +48,9 @@ internal static class StartCommand
 
     // A separate method, so that other commands do not load the host's assemblies.
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static Task<int> RunServerAsync(NodeSettings settings, TextWriter errors, CancellationToken cancellation) =>
-        LatticeServer.RunAsync(settings, errors, cancellation);
+    private static async Task<int> RunServerAsync(NodeSettings settings, TextWriter errors, CancellationToken cancellation)
+    {
+        using var metrics = MetricsEndpoint.Of(settings);
+        return await LatticeServer.RunAsync(settings, errors, metrics.Map, cancellation);
+    }
 }

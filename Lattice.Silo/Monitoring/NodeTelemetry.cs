@@ -31,23 +31,21 @@ internal static class NodeTelemetry
     public static bool IsOn(WebApplicationBuilder builder, NodeSettings settings) =>
         settings.Telemetry.Endpoint is not null || !string.IsNullOrEmpty(builder.Configuration[Endpoint]);
 
+    /// <summary>Adds the attributes that identify the node.</summary>
+    public static ResourceBuilder Describe(ResourceBuilder resource, NodeSettings settings) =>
+        resource
+            .AddService(
+                "lattice",
+                settings.Cluster.Name,
+                typeof(NodeTelemetry).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion,
+                autoGenerateServiceInstanceId: false,
+                serviceInstanceId: NodeInfo.SiloName(settings.Node)
+            )
+            // OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES take precedence. Aspire assigns telemetry to resources with them.
+            .AddEnvironmentVariableDetector();
+
     public static void AddTo(WebApplicationBuilder builder, NodeSettings settings)
     {
-        OpenTelemetryBuilder telemetry = builder
-            .Services.AddOpenTelemetry()
-            .ConfigureResource(resource =>
-                resource
-                    .AddService(
-                        "lattice",
-                        settings.Cluster.Name,
-                        typeof(NodeTelemetry).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion,
-                        autoGenerateServiceInstanceId: false,
-                        serviceInstanceId: NodeInfo.SiloName(settings.Node)
-                    )
-                    // OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES take precedence. Aspire assigns telemetry to resources with them.
-                    .AddEnvironmentVariableDetector()
-            )
-            .WithMetrics(metrics => MetricsEndpoint.AddTo(builder.Services, metrics.AddMeter(LatticeMeter.Name)));
         if (!IsOn(builder, settings))
         {
             return;
@@ -60,7 +58,10 @@ internal static class NodeTelemetry
         }
 
         builder.Configuration[Timeout] ??= ExportTimeoutMs.ToString(CultureInfo.InvariantCulture);
-        telemetry
+        builder
+            .Services.AddOpenTelemetry()
+            .ConfigureResource(resource => Describe(resource, settings))
+            .WithMetrics(metrics => metrics.AddMeter(LatticeMeter.Name))
             .WithTracing(tracing =>
                 tracing
                     .AddSource(LatticeActivity.Name, GrainCalls)

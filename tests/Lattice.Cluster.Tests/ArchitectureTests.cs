@@ -48,7 +48,8 @@ public sealed class ArchitectureTests
         ["Lattice.Client.Core"] = "Gateways Groups Watches Recipes Coordination InMemory",
         ["Lattice.Client"] = "Compatibility",
         ["Lattice.Orleans"] = "Connections Membership Directories Streams Reminders States Indexes Storage Journals Transactions Hosting",
-        ["Lattice.Cli"] = "Output Cluster Configuration Operations Benchmark Import Status Transactions Backup Archives Dev Commands",
+        ["Lattice.Cli"] =
+            "Output Cluster Configuration Operations Benchmark Import Status Transactions Backup Archives Dev Monitoring Commands",
     };
 
     private static readonly TimeSpan RegexTimeout = TimeSpan.FromSeconds(10);
@@ -108,7 +109,7 @@ public sealed class ArchitectureTests
     public void Every_top_level_project_has_allowed_references()
     {
         IEnumerable<string> found = Directory
-            .GetDirectories(Repository.Root, "Lattice.*")
+            .GetDirectories(Repository.Root, "Lattice*")
             .SelectMany(d => Directory.GetFiles(d, "*.csproj"))
             .Select(Path.GetFileNameWithoutExtension)!;
 
@@ -167,8 +168,5 @@ public sealed class ArchitectureTests
         );
     }
 
-    private static IEnumerable<string> Sources(string project) =>
-        Directory
-            .GetFiles(Path.Combine(Repository.Root, project), "*.cs", SearchOption.AllDirectories)
-            .Where(f => !f.Contains("/obj/", StringComparison.Ordinal) && !f.Contains("/bin/", StringComparison.Ordinal));
+    private static IEnumerable<string> Sources(string project) => Repository.SourcesIn(Path.Combine(Repository.Root, project));
 }

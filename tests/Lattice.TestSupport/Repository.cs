@@ -4,6 +4,13 @@ public static class Repository
 {
     public static string Root { get; } = Find();
 
+    /// <summary>Returns the C# files below a folder, without those of builds. Their paths have slashes on every system.</summary>
+    public static IEnumerable<string> SourcesIn(string folder) =>
+        Directory
+            .EnumerateFiles(folder, "*.cs", SearchOption.AllDirectories)
+            .Select(file => file.Replace('\\', '/'))
+            .Where(file => !file.Contains("/obj/", StringComparison.Ordinal) && !file.Contains("/bin/", StringComparison.Ordinal));
+
     private static string Find()
     {
         for (DirectoryInfo? directory = new(AppContext.BaseDirectory); directory is not null; directory = directory.Parent)
