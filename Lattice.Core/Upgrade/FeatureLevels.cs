@@ -3,7 +3,7 @@ namespace Lattice.Core.Upgrade;
 /// <summary>
 /// Feature levels of this binary (<c>docs/upgrades.md</c>). A level determines which formats may be written and which features may
 /// be used. A binary reads the formats of all levels that it supports, and writes those of the cluster's level. So nodes of two
-/// adjacent versions can run together, and the older version can be started again until the level is raised.
+/// versions can run together, and the older version can be started again until the level is raised.
 /// </summary>
 public static class FeatureLevels
 {

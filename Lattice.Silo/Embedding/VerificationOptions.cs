@@ -18,8 +18,8 @@ public sealed class VerificationOptions : OptionsSection
     public string? BootCheck { get; set; }
 
     /// <summary>
-    /// <c>on_divergence</c>: "halt": a diverged node does not start until an operator clears it. "rebuild": at the next start of the
-    /// application, it takes all data from an agreeing majority.
+    /// <c>on_divergence</c>: "halt": a diverged node does not start until an operator clears it. "rebuild": the node takes all data
+    /// from an agreeing majority, while the application keeps running.
     /// </summary>
     public string? OnDivergence { get; set; }
 

@@ -9,13 +9,20 @@ public sealed partial class DocumentTests
     private static readonly string Root = Repository.Root;
 
     [Fact]
-    public void The_README_shows_the_program_of_the_quickstart_sample()
+    public void The_README_shows_parts_of_the_first_grain_and_the_program_of_the_quickstart_sample()
     {
         string readme = File.ReadAllText(Path.Combine(Root, "README.md"));
         string program = File.ReadAllText(Path.Combine(Root, "samples/Quickstart/Program.cs"));
 
-        Match block = Assert.Single(CSharpBlock().Matches(readme));
-        Assert.Equal(program, block.Groups["code"].Value);
+        // PackageTests run the program of this page.
+        string firstGrain = File.ReadAllText(Path.Combine(Root, "docs/orleans/first-grain.md"));
+
+        Assert.Collection(
+            CSharpBlock().Matches(readme).Select(block => block.Groups["code"].Value),
+            registration => Assert.Contains(registration, firstGrain, StringComparison.Ordinal),
+            grain => Assert.Contains(grain, firstGrain, StringComparison.Ordinal),
+            quickstart => Assert.Equal(program, quickstart)
+        );
     }
 
     [Fact]
