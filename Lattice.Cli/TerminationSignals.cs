@@ -30,6 +30,11 @@ internal sealed class TerminationSignals : IDisposable
     {
         _registrations.Add(PosixSignalRegistration.Create(PosixSignal.SIGINT, Handle));
         _registrations.Add(PosixSignalRegistration.Create(PosixSignal.SIGTERM, Handle));
+        if (OperatingSystem.IsWindows())
+        {
+            // Ctrl-Break. It is the only event that Windows can send to a single process, so supervisors such as Aspire use it.
+            _registrations.Add(PosixSignalRegistration.Create(PosixSignal.SIGQUIT, Handle));
+        }
     }
 
     /// <summary>Cancelled by the first signal.</summary>

@@ -68,7 +68,7 @@ internal sealed class ArchivedFile(string archive, string name, long length, Rea
     private void Open()
     {
         _tar?.Dispose();
-        _tar = new TarReader(new GZipStream(File.OpenRead(archive), CompressionMode.Decompress));
+        _tar = new TarReader(new GZipStream(PrivateFile.OpenRead(archive), CompressionMode.Decompress));
         (_windowStart, _windowLength) = (0, 0);
         TarEntry? entry = _tar.GetNextEntry();
         while (entry is not null && entry.Name != name)

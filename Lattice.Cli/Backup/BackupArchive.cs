@@ -44,7 +44,7 @@ internal static class BackupArchive
     /// <exception cref="BackupDamagedException">The file is damaged or not a backup.</exception>
     public static BackupManifest? PeekManifest(string path) => Guard(path, () =>
         {
-            using FileStream file = File.OpenRead(path);
+            using FileStream file = PrivateFile.OpenRead(path);
             using var unpacked = new GZipStream(file, CompressionMode.Decompress);
             using var tar = new TarReader(unpacked);
             return tar.GetNextEntry() is { Name: BackupArchiveWriter.ManifestName } entry ? Parse(ReadText(entry)) : null;
@@ -129,7 +129,7 @@ internal static class BackupArchive
 
     private static Content Read(string path, Stream snapshot, DutyCycle? dutyCycle, long free = long.MaxValue)
     {
-        using FileStream file = File.OpenRead(path);
+        using FileStream file = PrivateFile.OpenRead(path);
         using var unpacked = new CountingStream(new GZipStream(file, CompressionMode.Decompress));
         using var tar = new TarReader(unpacked);
         BackupManifest? manifest = null;

@@ -57,7 +57,7 @@ internal static class NodeRestore
         if (Directory.Exists(data))
         {
             using DataDirectoryLock held = Lock(settings.Node, data);
-            return Replace(settings, data, archive, options, now);
+            return Replace(settings, data, held, archive, options, now);
         }
 
         return CreateAndReplace(settings, data, archive, options, now);
@@ -98,12 +98,13 @@ internal static class NodeRestore
         using DataDirectoryLock held = Lock(settings.Node, data);
         try
         {
-            RestoreReport report = Replace(settings, data, archive, options, now);
+            RestoreReport report = Replace(settings, data, held, archive, options, now);
             RemoveUnused(report.Aside!);
             return report with { Aside = null };
         }
         catch (CommandFailedException)
         {
+            held.AllowRemoval();
             RemoveUnused(data);
             throw;
         }
@@ -137,7 +138,14 @@ internal static class NodeRestore
         }
     }
 
-    private static RestoreReport Replace(NodeSettings settings, string data, string archive, RestoreOptions options, DateTimeOffset now)
+    private static RestoreReport Replace(
+        NodeSettings settings,
+        string data,
+        DataDirectoryLock held,
+        string archive,
+        RestoreOptions options,
+        DateTimeOffset now
+    )
     {
         string stamp = now.UtcDateTime.ToString("yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture);
         string prepared = data + ".restoring";
@@ -154,6 +162,7 @@ internal static class NodeRestore
             Disk.SyncDirectory(snapshots);
             Disk.SyncDirectory(prepared);
             CopyOwner(Directory.Exists(data) ? data : Path.GetDirectoryName(data)!, prepared);
+            held.AllowRemoval();
             string? former = DirectorySwap.Replace(prepared, data, UnusedName(aside));
             SyncRestored(settings.Node, data);
             RecordClearedDivergence(settings, former, now);

@@ -12,7 +12,8 @@ internal static class PrivateFile
         {
             Mode = FileMode.OpenOrCreate,
             Access = FileAccess.ReadWrite,
-            Share = FileShare.Read,
+            // Windows would otherwise refuse to delete an unfinished file while it is open.
+            Share = FileShare.Read | FileShare.Delete,
         };
         if (!OperatingSystem.IsWindows())
         {
@@ -23,4 +24,7 @@ internal static class PrivateFile
         file.SetLength(0);
         return file;
     }
+
+    /// <summary>Opens a file that its writer may still have open, to verify it. On Windows, <c>File.OpenRead</c> would fail.</summary>
+    public static FileStream OpenRead(string path) => new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
 }

@@ -26,8 +26,7 @@ internal abstract class Demo(DevCluster cluster, TextWriter output)
         {
             Say($"Starting {cluster.Nodes.Count} nodes as separate processes in {cluster.Root}.");
             cluster.StartAll();
-            ClusterView view = await WaitAsync(watch, IsReady, "the cluster to be healthy", cancellation);
-            string outcome = await TourAsync(watch, view, cancellation);
+            string outcome = await TourWhileNodesRunAsync(watch, cancellation);
             Say("Stopping all nodes.");
             await watch.DisposeAsync();
             await cluster.StopAllAsync();
@@ -53,10 +52,6 @@ internal abstract class Demo(DevCluster cluster, TextWriter output)
             return ExitCodes.Negative;
         }
     }
-
-    // For a moment, a new cluster has only its system group, and is healthy.
-    private static bool IsReady(ClusterView view) =>
-        view.Health == ClusterHealth.Healthy && view.Nodes.Any(node => node.LedDataGroups is [_, ..]);
 
     /// <summary>Begins with a healthy cluster. Returns what was shown, for the last line.</summary>
     protected abstract Task<string> TourAsync(DevClient watch, ClusterView view, CancellationToken cancellation);
@@ -100,6 +95,33 @@ internal abstract class Demo(DevCluster cluster, TextWriter output)
         output.WriteLine(
             string.Create(CultureInfo.InvariantCulture, $"[{Stopwatch.GetElapsedTime(_began).TotalSeconds, 6:0.00} s] {text}")
         );
+
+    /// <summary>Ends the tour as soon as a node ends by itself. Every step would otherwise wait for it until its timeout.</summary>
+    private async Task<string> TourWhileNodesRunAsync(DevClient watch, CancellationToken cancellation)
+    {
+        using var abort = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        Task<string> tour = TourWhenHealthyAsync(watch, abort.Token);
+        while (await Task.WhenAny(tour, Task.Delay(PollInterval, CancellationToken.None)) != tour)
+        {
+            if (cluster.Nodes.FirstOrDefault(n => n.HasEndedByItself) is { } ended)
+            {
+                await abort.CancelAsync();
+                await ((Task)tour).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+                // Ctrl-C reaches the nodes too.
+                cancellation.ThrowIfCancellationRequested();
+                throw new DemoFailedException($"Node {ended.Id} ended unexpectedly with exit code {ended.ExitCode}.");
+            }
+        }
+
+        return await tour;
+    }
+
+    private async Task<string> TourWhenHealthyAsync(DevClient watch, CancellationToken cancellation)
+    {
+        ClusterView view = await WaitAsync(watch, v => v.Health == ClusterHealth.Healthy, "the cluster to be healthy", cancellation);
+        return await TourAsync(watch, view, cancellation);
+    }
 }
 
 /// <summary>A check of the demonstration failed.</summary>

@@ -84,7 +84,7 @@ internal sealed class DevCluster : IAsyncDisposable
     {
         foreach (DevNode node in Nodes)
         {
-            node.Terminate();
+            node.RequestStop();
         }
 
         await Task.WhenAll(Nodes.Select(n => n.WaitOrKillAsync(StopTimeout)));

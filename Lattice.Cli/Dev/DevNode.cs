@@ -1,17 +1,18 @@
 using System.Diagnostics;
-using System.Runtime.InteropServices;
 
 namespace Lattice.Cli.Dev;
 
 /// <summary>A node of a local cluster: a child process with a log file.</summary>
-internal sealed partial class DevNode(int id, string configuration, string root, string logFile) : IDisposable
+internal sealed class DevNode(int id, string configuration, string root, string logFile) : IDisposable
 {
-    private const int SigTerm = 15;
     private const int LogTail = 12;
 
     private readonly Lock _gate = new();
     private Process? _process;
     private StreamWriter? _log;
+
+    // Completes when the process has ended and its output is in the log. Null once the process is to end.
+    private volatile Task? _exit;
 
     public int Id => id;
 
@@ -19,6 +20,9 @@ internal sealed partial class DevNode(int id, string configuration, string root,
     public string LogFile => logFile;
 
     public bool IsRunning => _process is { HasExited: false };
+
+    /// <summary>Whether the process has ended although it was neither stopped nor killed from here.</summary>
+    public bool HasEndedByItself => _exit is { IsCompleted: true };
 
     /// <summary>Exit code of the last process; null while it runs or before the first start.</summary>
     public int? ExitCode => _process is { HasExited: true } ended ? ended.ExitCode : null;
@@ -43,30 +47,22 @@ internal sealed partial class DevNode(int id, string configuration, string root,
         _process.ErrorDataReceived += Keep;
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
+        _exit = _process.WaitForExitAsync();
     }
 
-    /// <summary>Sends SIGTERM. Windows has no such signal for other processes, so the node is killed there.</summary>
-    public void Terminate()
+    /// <summary>
+    /// Requests a graceful stop by closing the node's input (<see cref="ParentProcessMonitor"/>). Unlike SIGTERM, that works on Windows.
+    /// </summary>
+    public void RequestStop()
     {
-        if (_process is not { HasExited: false } running)
-        {
-            return;
-        }
-
-        if (OperatingSystem.IsWindows())
-        {
-            running.Kill();
-        }
-        else
-        {
-            // Fails harmlessly if the process has ended in the meantime.
-            _ = SendSignal(running.Id, SigTerm);
-        }
+        _exit = null;
+        _process?.StandardInput.Close();
     }
 
     /// <summary>Sends SIGKILL and waits until the process has ended.</summary>
     public async Task KillAsync()
     {
+        _exit = null;
         if (_process is { } running)
         {
             running.Kill();
@@ -103,6 +99,7 @@ internal sealed partial class DevNode(int id, string configuration, string root,
     /// <inheritdoc/>
     public void Dispose()
     {
+        _exit = null;
         if (_process is { HasExited: false } running)
         {
             running.Kill();
@@ -117,9 +114,6 @@ internal sealed partial class DevNode(int id, string configuration, string root,
             _log = null;
         }
     }
-
-    [LibraryImport("libc", EntryPoint = "kill")]
-    private static partial int SendSignal(int pid, int signal);
 
     private void Keep(object sender, DataReceivedEventArgs line)
     {

@@ -1,8 +1,8 @@
 namespace Lattice.Cli.Dev;
 
 /// <summary>
-/// Stops a node when the <c>lattice dev</c> that started it has ended. It holds the other end of the node's standard input, which
-/// closes with it even if it is killed.
+/// Stops a node when its standard input ends. The <c>lattice dev</c> that started the node holds the other end, and closes it to stop
+/// the node. The system closes it if that process is killed.
 /// </summary>
 internal sealed class ParentProcessMonitor : IDisposable
 {

@@ -23,7 +23,9 @@ public sealed class DataDirectoryLock : IDisposable
         FileStream file;
         try
         {
-            file = new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, bufferSize: 0);
+            // On Windows, refusing other writers is enough, and lets them read the process id.
+            FileShare share = OperatingSystem.IsWindows() ? FileShare.Read : FileShare.None;
+            file = new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, share, bufferSize: 0);
         }
         catch (IOException e) when (IsHeld(e))
         {
@@ -44,11 +46,26 @@ public sealed class DataDirectoryLock : IDisposable
         return new DataDirectoryLock(file);
     }
 
+    /// <summary>
+    /// Precedes renaming or deleting the directory. Windows refuses both while a file in it is open, so the lock is released there. That
+    /// is safe for the same reason: if another process takes the lock meanwhile, the directory cannot be taken from it.
+    /// </summary>
+    public void AllowRemoval()
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            Dispose();
+        }
+    }
+
     /// <summary>Releases the lock. The file remains: deleting it could take the lock from a process that has just opened it.</summary>
     public void Dispose()
     {
-        _file.SetLength(0);
-        _file.Dispose();
+        if (_file.CanWrite)
+        {
+            _file.SetLength(0);
+            _file.Dispose();
+        }
     }
 
     /// <summary>
@@ -57,10 +74,25 @@ public sealed class DataDirectoryLock : IDisposable
     /// </summary>
     private static bool IsHeld(IOException e) => e.HResult is 11 or 35 or unchecked((int)0x80070020);
 
-    private static int? ReadHolder(string path) =>
-        Posix.ReadUnlocked(path) is { } text && int.TryParse(text.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out int id)
-            ? id
-            : null;
+    private static int? ReadHolder(string path)
+    {
+        string? text = OperatingSystem.IsWindows() ? ReadBesideWriter(path) : Posix.ReadUnlocked(path);
+        return int.TryParse(text?.Trim(), NumberStyles.None, CultureInfo.InvariantCulture, out int id) ? id : null;
+    }
+
+    private static string? ReadBesideWriter(string path)
+    {
+        try
+        {
+            using var reader = new StreamReader(path, new FileStreamOptions { Share = FileShare.ReadWrite });
+            return reader.ReadLine();
+        }
+        catch (IOException)
+        {
+            // The holder admits no readers. The message then lacks its id.
+            return null;
+        }
+    }
 }
 
 /// <summary>Thrown when another process uses the data directory.</summary>

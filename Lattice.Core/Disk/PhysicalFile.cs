@@ -4,6 +4,8 @@ namespace Lattice.Core.Disk;
 
 internal sealed class PhysicalFile : IDiskFile
 {
+    private const int DiskFullOnWindows = unchecked((int)0x80070070);
+
     /// <summary>
     /// Zeros are written in pieces, with regular syncs. Otherwise they would fill the queue of the disk and delay the syncs of
     /// other files.
@@ -219,7 +221,7 @@ internal sealed class PhysicalFile : IDiskFile
                 $"The system has no file descriptor or memory left for {path}: {e.Message} See 'ulimit -n' and LimitNOFILE of the service.",
                 e
             ),
-            _ when Posix.IsFull(e.HResult) => new DiskFullException(Posix.DiskFullMessage(path), e),
+            _ when Posix.IsFull(e.HResult) || e.HResult == DiskFullOnWindows => new DiskFullException(Posix.DiskFullMessage(path), e),
             _ when Posix.IsReadOnly(e.HResult) => new DiskFailedException(
                 $"{path} is on a volume that is mounted read-only. The kernel does that after a disk error: "
                     + "check the kernel log before you mount the volume for writing.",

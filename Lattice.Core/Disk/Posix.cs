@@ -172,11 +172,6 @@ internal static partial class Posix
     /// <summary>Reads the first 64 bytes of a file regardless of locks; null if it cannot be opened.</summary>
     public static string? ReadUnlocked(string path)
     {
-        if (OperatingSystem.IsWindows())
-        {
-            return null;
-        }
-
         int descriptor = OpenPath(path, ReadOnlyFlag);
         if (descriptor < 0)
         {

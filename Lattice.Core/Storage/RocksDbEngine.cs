@@ -55,6 +55,7 @@ public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
         {
             throw e.Message.Contains("While lock file", StringComparison.Ordinal)
             || e.Message.Contains("lock hold by current process", StringComparison.Ordinal)
+            || e.Message.Contains("Failed to create lock file", StringComparison.Ordinal)
                 ? new StateEngineException(
                     $"The state in {path} is in use by another process ({e.Message}). Stop that process first; nothing was changed.",
                     e

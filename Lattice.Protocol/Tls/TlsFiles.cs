@@ -83,7 +83,7 @@ internal sealed class TlsFiles(string certificate, string key, string authority,
         {
             var chain = new X509Certificate2Collection();
             chain.ImportFromPemFile(certificate);
-            own = SslStreamCertificateContext.Create(X509Certificate2.CreateFromPemFile(certificate, key), chain, offline: true);
+            own = SslStreamCertificateContext.Create(LoadWithKey(certificate, key), chain, offline: true);
         }
 
         var authorities = new X509Certificate2Collection();
@@ -91,6 +91,21 @@ internal sealed class TlsFiles(string certificate, string key, string authority,
         return authorities.Count == 0
             ? throw new CryptographicException($"{authority} holds no certificate")
             : new TlsMaterial(own, authorities);
+    }
+
+    private static X509Certificate2 LoadWithKey(string certificateFile, string keyFile)
+    {
+        var loaded = X509Certificate2.CreateFromPemFile(certificateFile, keyFile);
+        if (!OperatingSystem.IsWindows())
+        {
+            return loaded;
+        }
+
+        // Windows does handshakes in another process, which cannot use a key that is only in the memory of this one.
+        using (loaded)
+        {
+            return X509CertificateLoader.LoadPkcs12(loaded.Export(X509ContentType.Pkcs12), password: null);
+        }
     }
 }
 

@@ -82,20 +82,29 @@ internal sealed partial class SocketTransport(IOptions<SocketConnectionOptions> 
 
     private SocketConnection Connection(Socket socket)
     {
-        SocketConnectionOptions wanted = options.Value;
-        socket.NoDelay = wanted.NoDelay;
-        if (wanted.KeepAlive)
-        {
-            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, wanted.KeepAliveTimeSeconds);
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, wanted.KeepAliveIntervalSeconds);
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, wanted.KeepAliveRetryCount);
-        }
-
+        SetOptions(socket);
         var connection = new SocketConnection(socket);
         _connections.TryAdd(connection, true);
         connection.ConnectionClosed.Register(() => _connections.TryRemove(connection, out _));
         return connection;
+    }
+
+    private void SetOptions(Socket socket)
+    {
+        SocketConnectionOptions wanted = options.Value;
+        OptionalSocketOption.Set("TCP_NODELAY", logger, () => socket.NoDelay = wanted.NoDelay);
+        if (wanted.KeepAlive)
+        {
+            OptionalSocketOption.Set("SO_KEEPALIVE", logger, () =>
+                socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true)
+            );
+            SetTcp("TCP_KEEPIDLE", SocketOptionName.TcpKeepAliveTime, wanted.KeepAliveTimeSeconds);
+            SetTcp("TCP_KEEPINTVL", SocketOptionName.TcpKeepAliveInterval, wanted.KeepAliveIntervalSeconds);
+            SetTcp("TCP_KEEPCNT", SocketOptionName.TcpKeepAliveRetryCount, wanted.KeepAliveRetryCount);
+        }
+
+        void SetTcp(string name, SocketOptionName option, int value) =>
+            OptionalSocketOption.Set(name, logger, () => socket.SetSocketOption(SocketOptionLevel.Tcp, option, value));
     }
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Listening at {Address}")]
@@ -115,8 +124,13 @@ internal sealed partial class SocketTransport(IOptions<SocketConnectionOptions> 
             _listening = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
             try
             {
-                // A restarted node can bind its port while connections of the previous process are in TIME_WAIT.
-                _listening.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, true);
+                // A restarted node can bind its port while connections of the previous process are in TIME_WAIT. Windows allows
+                // that anyway. There, the option would let the node take a port on which another program listens.
+                if (!OperatingSystem.IsWindows())
+                {
+                    _listening.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, true);
+                }
+
                 if (endpoint.Address.Equals(IPAddress.IPv6Any))
                 {
                     _listening.DualMode = true;

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using Lattice.Grains.Connections;
 using Lattice.Node.Peers;
 using Lattice.Protocol.Streams;
+using Lattice.Silo.Connections;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -128,10 +129,13 @@ internal sealed partial class FrameConnector : IPeerConnector
                 : new Socket(SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            socket.NoDelay = _noDelay;
+            OptionalSocketOption.Set("TCP_NODELAY", _logger, () => socket.NoDelay = _noDelay);
             if (OperatingSystem.IsLinux())
             {
-                socket.SetRawSocketOption((int)ProtocolType.Tcp, TcpUserTimeout, BitConverter.GetBytes(UnconfirmedMs));
+                byte[] timeout = BitConverter.GetBytes(UnconfirmedMs);
+                OptionalSocketOption.Set("TCP_USER_TIMEOUT", _logger, () =>
+                    socket.SetRawSocketOption((int)ProtocolType.Tcp, TcpUserTimeout, timeout)
+                );
             }
 
             await socket.ConnectAsync(peer, deadline).ConfigureAwait(false);

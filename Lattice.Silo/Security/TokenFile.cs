@@ -163,8 +163,9 @@ public sealed class TokenFile(string path)
         {
             Directory.CreateDirectory(System.IO.Path.GetDirectoryName(System.IO.Path.GetFullPath(target))!);
 
-            // The exclusive lock also prevents concurrent changes by two commands.
-            using (var stream = new FileStream(next, FileMode.OpenOrCreate, FileAccess.Write, FileShare.None))
+            // The exclusive lock also prevents concurrent changes by two commands. Windows renames an open file only with Delete.
+            FileShare exclusive = OperatingSystem.IsWindows() ? FileShare.Delete : FileShare.None;
+            using (var stream = new FileStream(next, FileMode.OpenOrCreate, FileAccess.Write, exclusive))
             {
                 stream.SetLength(0);
                 IReadOnlyList<TokenRecord> tokens = change(Read());
