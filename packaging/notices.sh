@@ -4,8 +4,10 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 dependencies=Lattice.Cli/bin/Release/net10.0/${1:?Usage: notices.sh RUNTIME-IDENTIFIER}/lattice.deps.json
-cache=$(dotnet nuget locals global-packages --list | sed -n 's/^global-packages: //p')
-packages=$(sed -nE 's/^ *"path": "(.*)",$/\1/p; s/^ *"runtimepack\.(.*\/.*)": \{$/\1/p' "$dependencies" | tr '[:upper:]' '[:lower:]' | sort -u)
+# On Windows, lines end with a carriage return, and paths have backslashes.
+cache=$(dotnet nuget locals global-packages --list | tr -d '\r' | tr '\134' / | sed -n 's/^global-packages: //p')
+packages=$(tr -d '\r' <"$dependencies" | sed -nE 's/^ *"path": "(.*)",$/\1/p; s/^ *"runtimepack\.(.*\/.*)": \{$/\1/p' |
+    tr '[:upper:]' '[:lower:]' | sort -u)
 
 field() { tr -d '\r\n' <"$1" | sed -nE "s|.*<$2>([^<]*)<.*|\1|p" | sed 's/&amp;/\&/g'; }
 

@@ -3,11 +3,12 @@
 #
 #   test      this version as one file, without ahead-of-time compilation. That saves minutes, and costs half a second at each start
 #   release   this version as it is released
+#   windows   this version for Wine, which cannot run a single file. The samples that the tests run there lie beside it
 #   next      this version with a higher version number and feature level
 #   0.4.0     a former release, from its commit. It is built once, into the user's cache, with a client and an Orleans application
 set -euo pipefail
 cd "$(dirname "$0")/.."
-kind=${1:?Usage: build-binary.sh test|release|next|VERSION}
+kind=${1:?Usage: build-binary.sh test|release|windows|next|VERSION}
 
 declare -A releases=([0.1.0]=934faa1 [0.2.0]=35f3d2f [0.3.0]=a1c6c58 [0.4.0]=4310e46b)
 
@@ -49,13 +50,21 @@ case $kind in
         folder=$PWD/artifacts/lattice
         publish Lattice.Cli -r "$platform" -o "$folder"
         ;;
+    windows)
+        for project in Lattice.Cli samples/EmbeddedGrains samples/Quickstart tests/Lattice.ConsoleEvent; do
+            publish "$project" -r win-x64 --self-contained -p:PublishSingleFile=false -p:PublishReadyToRun=false \
+                -o "$PWD/artifacts/windows/${project##*/}"
+        done
+        echo "$PWD/artifacts/windows/Lattice.Cli/lattice.exe"
+        exit
+        ;;
     next)
         folder=$PWD/artifacts/lattice-next
-        publish Lattice.Cli -r "$platform" -o "$folder" -p:PublishReadyToRun=false -p:LatticeNext=true -p:RunAnalyzers=false \
+        publish Lattice.Cli -r "$platform" -o "$folder" -p:PublishReadyToRun=false -p:LatticeNext=true \
             --artifacts-path "$folder-build"
         ;;
     *)
-        commit=${releases[$kind]:?is no release. Choose test, release, next or one of ${!releases[*]}}
+        commit=${releases[$kind]:?is no release. Choose test, release, windows, next or one of ${!releases[*]}}
         cached=${XDG_CACHE_HOME:-$HOME/.cache}/lattice-tests/$commit-$(cat tests/Lattice.FormerClient/*.{cs,csproj} | cksum | cut -d' ' -f1)
         [ -d "$cached" ] || build_release "$commit" "$cached"
         folder=$cached/lattice

@@ -11,3 +11,5 @@ concurrency:
 jobs:
   test:
     uses: ./.github/workflows/checks.yml
+  readme:
+    uses: ./.github/workflows/readme.yml

@@ -10,6 +10,8 @@ permissions:
 jobs:
   ci:
     uses: ./.github/workflows/checks.yml
+  readme:
+    uses: ./.github/workflows/readme.yml
   parts:
     runs-on: ubuntu-24.04
     outputs:

@@ -14,7 +14,11 @@ jobs:
           - { rid: linux-x64, runner: ubuntu-24.04 }
           - { rid: linux-arm64, runner: ubuntu-24.04-arm }
           - { rid: osx-arm64, runner: macos-15 }
+          - { rid: win-x64, runner: windows-2025 }
     runs-on: ${{ matrix.runner }}
+    defaults:
+      run:
+        shell: bash
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
@@ -28,10 +32,13 @@ jobs:
           artifacts/lattice/lattice dev --demo
       - run: packaging/notices.sh ${{ matrix.rid }} >artifacts/lattice/THIRD-PARTY-NOTICES.txt
       - run: tar -czf lattice-${{ matrix.rid }}.tar.gz -C artifacts/lattice lattice THIRD-PARTY-NOTICES.txt -C "$PWD" deploy LICENSE
+        if: runner.os != 'Windows'
+      - run: 7z a lattice-${{ matrix.rid }}.zip ./artifacts/lattice/lattice.exe ./artifacts/lattice/THIRD-PARTY-NOTICES.txt LICENSE
+        if: runner.os == 'Windows'
       - uses: actions/upload-artifact@v4
         with:
           name: lattice-${{ matrix.rid }}
-          path: lattice-${{ matrix.rid }}.tar.gz
+          path: lattice-${{ matrix.rid }}.*
           if-no-files-found: error
   packages:
     runs-on: ubuntu-24.04
@@ -88,8 +95,8 @@ jobs:
         env:
           NUGET_API_KEY: ${{ secrets.NUGET_API_KEY }}
       - run: |
-          sha256sum -- lattice-*.tar.gz *.nupkg > SHA256SUMS
+          sha256sum -- lattice-*.tar.gz lattice-*.zip *.nupkg > SHA256SUMS
           gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --verify-tag --title "$GITHUB_REF_NAME" \
-              --notes "[Changelog](https://github.com/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/CHANGELOG.md)" lattice-*.tar.gz ./*.nupkg ./*.snupkg SHA256SUMS
+              --notes "[Changelog](https://github.com/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/CHANGELOG.md)" lattice-*.tar.gz lattice-*.zip ./*.nupkg ./*.snupkg SHA256SUMS
         env:
           GH_TOKEN: ${{ github.token }}

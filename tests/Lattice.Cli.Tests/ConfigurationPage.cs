@@ -40,7 +40,10 @@ internal static class ConfigurationPage
     private static string DefaultOf(SettingDefinition setting) =>
         setting.Name == "performance.worker_threads"
             ? "number of cores"
-            : $"`{SettingsTemplate.Quote(setting.Default(1, new LatticePaths(Root))).Replace(Root, "", StringComparison.Ordinal)}`";
+            : $"`{AsOnLinux(SettingsTemplate.Quote(setting.Default(1, new LatticePaths(Root))))}`";
+
+    private static string AsOnLinux(string quoted) =>
+        quoted.Replace(Root, "", StringComparison.Ordinal).Replace(@"\\", "/", StringComparison.Ordinal);
 
     private static string ValuesOf(SettingDefinition setting) =>
         setting.Kind switch

@@ -8,13 +8,7 @@ internal static class SourceTree
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     private static readonly Lazy<string[]> Sources = new(() =>
-        [
-            .. Directory
-                .GetDirectories(Repository.Root, "Lattice.*")
-                .SelectMany(project => Directory.GetFiles(project, "*.cs", SearchOption.AllDirectories))
-                .Where(file => !file.Contains("/obj/", StringComparison.Ordinal) && !file.Contains("/bin/", StringComparison.Ordinal))
-                .Select(File.ReadAllText),
-        ]
+        [.. Directory.GetDirectories(Repository.Root, "Lattice*").SelectMany(Repository.SourcesIn).Select(File.ReadAllText)]
     );
 
     /// <summary>Returns the text in the arguments of every call.</summary>

@@ -8,6 +8,8 @@ namespace Lattice.Client.Tests;
 public sealed class GatewayAddressTests
 {
     [Fact]
+    [Full(Part.Linux)]
+    [Promise]
     public async Task A_node_that_listens_on_one_of_its_names_addresses_is_found()
     {
         using var node = new TcpListener(IPAddress.Loopback, 0);

@@ -6,7 +6,7 @@ namespace Lattice.Orleans.Tests;
 /// <summary>A link to a node that can lose the answers, while requests still arrive.</summary>
 internal sealed class OneWayLink : IDisposable
 {
-    private readonly TcpListener _listener = new(IPAddress.Parse("127.0.0.2"), 0);
+    private readonly TcpListener _listener = new(Ports.OtherLoopback, 0);
     private readonly CancellationTokenSource _closed = new();
     private readonly IPEndPoint _node;
 

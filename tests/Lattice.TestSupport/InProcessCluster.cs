@@ -52,7 +52,7 @@ public sealed class InProcessCluster : IAsyncDisposable
         _membership = database?.Provider switch
         {
             null or MembershipProvider.Lattice => "provider = \"lattice\"",
-            MembershipProvider.Sqlite => $"provider = \"sqlite\"\nconnection = \"Data Source={MembershipFile}\"",
+            MembershipProvider.Sqlite => $"provider = \"sqlite\"\nconnection = 'Data Source={MembershipFile}'",
             _ => $"provider = \"postgresql\"\nconnection = \"{database.Connection}\"",
         };
 
@@ -76,7 +76,7 @@ public sealed class InProcessCluster : IAsyncDisposable
             [membership]
             {_membership}
             [storage]
-            data_dir = "{DataOf(node)}"
+            data_dir = '{DataOf(node)}'
             max_wal_size_mb = 4
             [consensus]
             read_mode = "{ReadMode}"

@@ -4,6 +4,7 @@ using Lattice.Silo.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Orleans.Configuration;
 
 namespace Lattice.TestSupport;
 
@@ -28,6 +29,9 @@ public sealed class InProcessNode : IAsyncDisposable
         builder.UseOrleans(silo =>
         {
             silo.AddLattice(settings);
+
+            // Orleans forces full collections at each start, which would visit a million empty entries for every silo in this process.
+            silo.Configure<GrainDirectoryOptions>(o => o.CacheSize = 1000);
             configure?.Invoke(silo);
         });
         IHost built = builder.Build();

@@ -60,6 +60,12 @@ public enum Part
     /// <summary>The packages, in applications outside the checkout.</summary>
     Packages,
 
+    /// <summary>Quick tests that need Linux: its system calls, <c>/proc</c>, symbolic links, and more loopback addresses.</summary>
+    Linux,
+
+    /// <summary>The binary and samples for Windows, under Wine.</summary>
+    Windows,
+
     /// <summary>The binary as a release has it.</summary>
     Release,
 }

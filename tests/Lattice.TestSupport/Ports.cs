@@ -18,6 +18,9 @@ public static class Ports
     private static readonly List<TcpListener> Marks = [];
     private static readonly Queue<int> Unused = [];
 
+    /// <summary>An address on which a proxy can have the same port as its node. macOS has only one loopback address in IPv4.</summary>
+    public static IPAddress OtherLoopback { get; } = OperatingSystem.IsMacOS() ? IPAddress.IPv6Loopback : IPAddress.Parse("127.0.0.2");
+
     public static int Free()
     {
         lock (Gate)

@@ -122,7 +122,7 @@ public sealed class HaltedNodeAnalysisTests : IDisposable
             id = 1
             address = "127.0.0.1:5001"
             [storage]
-            data_dir = "{Data}"
+            data_dir = '{Data}'
             [ai]
             provider = "openai"
             endpoint = "{server.Address}v1"

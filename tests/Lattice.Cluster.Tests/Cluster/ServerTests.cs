@@ -8,6 +8,7 @@ using Lattice.Silo;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Connections;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace Lattice.Cluster.Tests.Cluster;
 
@@ -52,11 +53,11 @@ public sealed class ServerTests
         await using var cluster = new InProcessCluster(nodes: 1);
         NodeSettings settings = cluster.Settings(1);
 
+        await using var failing = new FailingStart();
+
         // The same happens when the other nodes are unreachable.
         InvalidOperationException failure = await Assert.ThrowsAsync<InvalidOperationException>(() =>
-            InProcessNode.StartAsync(settings, silo =>
-                silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(new FailingStart())
-            )
+            InProcessNode.StartAsync(settings, silo => silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(failing))
         );
         Assert.Equal(nameof(FailingStart), failure.Message);
 
@@ -269,7 +270,20 @@ public sealed class ServerTests
         await using var cluster = new InProcessCluster(nodes: 1);
         NodeSettings settings = cluster.Settings(1);
         var errors = new StringWriter();
-        Task<int> running = LatticeServer.RunAsync(settings, errors, CancellationToken.None);
+        IHostApplicationLifetime? lifetime = null;
+        Task<int> running = LatticeServer.RunAsync(
+            settings,
+            errors,
+            app => lifetime = app.ServiceProvider.GetRequiredService<IHostApplicationLifetime>(),
+            CancellationToken.None
+        );
+
+        // Clients are served a little earlier. Their request to stop would then abort the start, instead of beginning a shutdown.
+        await Eventually.HoldsAsync(
+            () => lifetime is { ApplicationStarted.IsCancellationRequested: true },
+            Timeout,
+            "the node has started"
+        );
         await using (LatticeClient client = await ConnectAsync(cluster))
         {
             await client.PutAsync("a", "1");
@@ -308,11 +322,19 @@ public sealed class ServerTests
         }
     }
 
-    private sealed class FailingStart : ILifecycleParticipant<ISiloLifecycle>
+    private sealed class FailingStart : ILifecycleParticipant<ISiloLifecycle>, IAsyncDisposable
     {
-        public void Participate(ISiloLifecycle observer) =>
+        private ISiloLifecycleSubject _lifecycle = null!;
+
+        public void Participate(ISiloLifecycle observer)
+        {
+            _lifecycle = (ISiloLifecycleSubject)observer;
             observer.Subscribe(nameof(FailingStart), ServiceLifecycleStage.ValidateInitialConnectivity, static _ =>
                 throw new InvalidOperationException(nameof(FailingStart))
             );
+        }
+
+        // Orleans does not stop a silo whose start failed. Its grain directory would keep a core busy until the tests end.
+        public async ValueTask DisposeAsync() => await _lifecycle.OnStop(new CancellationToken(canceled: true));
     }
 }

@@ -35,7 +35,7 @@ public sealed class SettingsFileTests
             settings.Consensus
         );
         Assert.Equal(
-            ("/somewhere/var/lib/lattice/node-1", true, 64L << 20, 10_000),
+            (Path.GetFullPath("/somewhere/var/lib/lattice/node-1"), true, 64L << 20, 10_000),
             (
                 settings.Storage.DataDirectory,
                 settings.Storage.SyncOnWrite,
@@ -62,7 +62,7 @@ public sealed class SettingsFileTests
         string used = SettingsPrinter.Print(Read(Peers + tuning));
 
         Assert.All(tuning.Split('\n').Where(line => line.Contains('=', StringComparison.Ordinal)), line =>
-            Assert.Contains($"{line.Split('#')[0].Trim()}\n", used, StringComparison.Ordinal)
+            Assert.Contains($"{line.Split('#')[0].Trim()}{Environment.NewLine}", used, StringComparison.Ordinal)
         );
     }
 

@@ -88,7 +88,7 @@ public sealed class LatticeOptionsTests
         NodeSettings settings = Read(_ => { });
 
         Assert.Equal([new PeerSettings(1, "127.0.0.1:11111", "127.0.0.1:30000")], settings.Cluster.Peers);
-        Assert.EndsWith("/node-1", settings.Storage.DataDirectory, StringComparison.Ordinal);
+        Assert.Equal("node-1", Path.GetFileName(settings.Storage.DataDirectory));
     }
 
     public static TheoryData<Action<LatticeOptions>, string> Mistakes =>

@@ -25,7 +25,7 @@ internal sealed class GreetingLink : IDisposable
         _node = IPEndPoint.Parse(node);
 
         // Orleans works only through the node's own port.
-        _listener = new TcpListener(IPAddress.Parse("127.0.0.2"), _node.Port);
+        _listener = new TcpListener(Ports.OtherLoopback, _node.Port);
         _listener.Start();
         _ = AcceptAsync();
     }

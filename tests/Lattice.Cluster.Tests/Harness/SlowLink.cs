@@ -14,8 +14,6 @@ internal sealed class SlowLink : IDisposable
 {
     private const int PieceBytes = 8 << 10;
 
-    private static readonly IPAddress Host = IPAddress.Parse("127.0.0.2");
-
     private readonly TcpListener _listener;
     private readonly CancellationTokenSource _closed = new();
     private readonly Direction _up;
@@ -24,7 +22,7 @@ internal sealed class SlowLink : IDisposable
     public SlowLink(string node, int bytesPerSecond, bool hasOtherPort = false)
     {
         Node = IPEndPoint.Parse(node);
-        _listener = new TcpListener(Host, hasOtherPort ? 0 : Node.Port);
+        _listener = new TcpListener(Ports.OtherLoopback, hasOtherPort ? 0 : Node.Port);
         (_up, _down) = (new Direction(bytesPerSecond), new Direction(bytesPerSecond));
 
         // Keeps little data buffered in the proxy.

@@ -11,7 +11,7 @@ internal sealed record SourceFile(string Path, string Folder, string Namespace, 
         string code = string.Join('\n', File.ReadLines(file).Where(line => !line.TrimStart().StartsWith("//", StringComparison.Ordinal)));
         return new SourceFile(
             path,
-            path[project.Length..].Split('/') is [_, var folder, _, ..] ? folder : "",
+            path[project.Length..].Split(System.IO.Path.DirectorySeparatorChar) is [_, var folder, _, ..] ? folder : "",
             Find(code, @"^namespace (?<name>[\w.]+);").SingleOrDefault(""),
             Find(code, @"^(public|internal) [a-z ]*(class|record|struct|interface|enum) (?<name>[A-Z]\w*)"),
             Find(code, @"^using (?<name>[\w.]+);"),

@@ -9,16 +9,14 @@ using Lattice.Silo.Security;
 namespace Lattice.Cluster.Tests.Requests;
 
 /// <summary>Status and administration over the connection that also carries reads and writes.</summary>
-public sealed class CallTests
+public sealed class CallTests(SharedNode shared) : IClassFixture<SharedNode>
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task Administration_works_through_a_forwarded_port_and_without_an_Orleans_connection()
     {
-        await using var cluster = new InProcessCluster(nodes: 1);
-        await cluster.StartAsync();
-        await cluster.WaitUntilLedAsync();
+        InProcessCluster cluster = shared.Cluster;
         using var link = new SlowLink(cluster.Settings(1).Self.Gateway, bytesPerSecond: 1 << 30, hasOtherPort: true);
         await using LatticeClient client = await ConnectAsync(link.Address);
         LatticeAdminClient admin = client.Administration;
@@ -46,9 +44,7 @@ public sealed class CallTests
     [InlineData("0.2.0")]
     public async Task A_node_of_an_earlier_version_is_called_over_an_Orleans_connection(string version)
     {
-        await using var cluster = new InProcessCluster(nodes: 1);
-        await cluster.StartAsync();
-        await cluster.WaitUntilLedAsync();
+        InProcessCluster cluster = shared.Cluster;
         using var link = GreetingLink.ToEarlierNode(cluster.Settings(1).Self.Gateway, version);
         await using LatticeClient client = await ConnectAsync(link.Address);
 
@@ -115,8 +111,7 @@ public sealed class CallTests
     [Fact]
     public async Task An_oversized_call_is_rejected_at_once_and_the_connection_stays_open()
     {
-        await using var cluster = new InProcessCluster(nodes: 1);
-        await cluster.StartAsync();
+        InProcessCluster cluster = shared.Cluster;
         await using LatticeClient client = await cluster.ConnectAsync();
 
         LatticeRequestException refused = await Assert.ThrowsAsync<LatticeRequestException>(() =>

@@ -17,7 +17,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Lattice.Cluster.Tests.Requests;
 
 /// <summary>The protocol between clients and a node on request connections, over real sockets.</summary>
-public sealed class RequestConversationTests
+public sealed class RequestConversationTests(SharedNode shared) : IClassFixture<SharedNode>
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
 
@@ -48,9 +48,7 @@ public sealed class RequestConversationTests
     [Fact]
     public async Task A_data_client_needs_no_Orleans_connection_and_works_through_another_port()
     {
-        await using var cluster = new InProcessCluster(nodes: 1);
-        await cluster.StartAsync();
-        await cluster.WaitUntilLedAsync();
+        InProcessCluster cluster = shared.Cluster;
         using var link = new SlowLink(cluster.Settings(1).Self.Gateway, bytesPerSecond: 1 << 30, hasOtherPort: true);
         var options = new LatticeClientOptions { ClusterName = "test", RequestTimeout = Timeout };
         options.Gateways.Add(link.Address);
@@ -65,9 +63,7 @@ public sealed class RequestConversationTests
     [Fact]
     public async Task Clients_can_neither_read_nor_write_the_system_group()
     {
-        await using var cluster = new InProcessCluster(nodes: 1);
-        await cluster.StartAsync();
-        await cluster.WaitUntilLedAsync();
+        InProcessCluster cluster = shared.Cluster;
         IShardGrain system = cluster[1].Services.GetRequiredService<IGrainFactory>().GetGrain<IShardGrain>(0);
         byte[] key = Encoding.UTF8.GetBytes(SystemValue.TokensKey);
 
@@ -82,8 +78,7 @@ public sealed class RequestConversationTests
     [Fact]
     public async Task A_client_refuses_to_connect_to_another_cluster()
     {
-        await using var cluster = new InProcessCluster(nodes: 1);
-        await cluster.StartAsync();
+        InProcessCluster cluster = shared.Cluster;
         var options = new LatticeClientOptions { ClusterName = "another", RequestTimeout = TimeSpan.FromSeconds(1) };
         options.Gateways.Add(cluster.Settings(1).Self.Gateway);
 
@@ -93,9 +88,7 @@ public sealed class RequestConversationTests
     [Fact]
     public async Task An_oversized_request_is_refused_and_the_connection_stays_open()
     {
-        await using var cluster = new InProcessCluster(nodes: 1);
-        await cluster.StartAsync();
-        await cluster.WaitUntilLedAsync();
+        InProcessCluster cluster = shared.Cluster;
         await using LatticeClient client = await cluster.ConnectAsync();
 
         await Assert.ThrowsAsync<LatticeRequestException>(() => client.PutAsync("key"u8.ToArray(), new byte[RequestStream.LongestRequest]));
@@ -107,9 +100,7 @@ public sealed class RequestConversationTests
     [Fact]
     public async Task Requests_are_answered_and_an_invalid_one_closes_the_connection()
     {
-        await using var cluster = new InProcessCluster(nodes: 1);
-        await cluster.StartAsync();
-        await cluster.WaitUntilLedAsync();
+        InProcessCluster cluster = shared.Cluster;
         IPEndPoint gateway = IPEndPoint.Parse(cluster.Settings(1).Self.Gateway);
 
         using (var raw = new RawConversation(gateway))
@@ -177,8 +168,7 @@ public sealed class RequestConversationTests
     [Fact]
     public async Task Invalid_calls_are_rejected_and_the_connection_stays_open()
     {
-        await using var cluster = new InProcessCluster(nodes: 1);
-        await cluster.StartAsync();
+        InProcessCluster cluster = shared.Cluster;
         using var raw = new RawConversation(IPEndPoint.Parse(cluster.Settings(1).Self.Gateway));
         raw.Send(RequestFrame.Greeting(token: null));
         Assert.NotNull(await raw.ReadAsync());
@@ -208,9 +198,7 @@ public sealed class RequestConversationTests
     [Fact]
     public async Task A_request_for_the_topology_waits_only_while_the_client_has_the_current_map()
     {
-        await using var cluster = new InProcessCluster(nodes: 1);
-        await cluster.StartAsync();
-        await cluster.WaitUntilLedAsync();
+        InProcessCluster cluster = shared.Cluster;
         using var raw = new RawConversation(IPEndPoint.Parse(cluster.Settings(1).Self.Gateway));
         raw.Send(RequestFrame.Greeting(token: null));
         ulong current = MapOf(await raw.ReadAsync());
@@ -259,9 +247,7 @@ public sealed class RequestConversationTests
     [Fact]
     public async Task Few_replies_are_computed_for_a_client_that_does_not_read_them()
     {
-        await using var cluster = new InProcessCluster(nodes: 1);
-        await cluster.StartAsync();
-        await cluster.WaitUntilLedAsync();
+        InProcessCluster cluster = shared.Cluster;
         byte[] key = "large"u8.ToArray();
         await using (LatticeClient client = await cluster.ConnectAsync())
         {
@@ -313,9 +299,7 @@ public sealed class RequestConversationTests
     [Fact]
     public async Task Clients_that_do_not_read_share_one_limit_and_others_are_still_served()
     {
-        await using var cluster = new InProcessCluster(nodes: 1);
-        await cluster.StartAsync();
-        await cluster.WaitUntilLedAsync();
+        InProcessCluster cluster = shared.Cluster;
         byte[] key = "large"u8.ToArray();
         await using LatticeClient client = await cluster.ConnectAsync();
         await client.PutAsync(key, new byte[1_000_000]);

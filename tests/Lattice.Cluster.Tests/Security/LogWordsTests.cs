@@ -16,9 +16,9 @@ public sealed partial class LogWordsTests
     {
         string root = Repository.Root;
         IEnumerable<string> sources = Directory
-            .GetDirectories(root, "Lattice.*")
-            .SelectMany(p => Directory.GetFiles(p, "*.cs", SearchOption.AllDirectories))
-            .Where(f => !f.Contains("/obj/", StringComparison.Ordinal) && !Owners.Contains(Path.GetFileName(f)));
+            .GetDirectories(root, "Lattice*")
+            .SelectMany(Repository.SourcesIn)
+            .Where(f => !Owners.Contains(Path.GetFileName(f)));
 
         IEnumerable<string> found = sources.SelectMany(f =>
             File.ReadLines(f)

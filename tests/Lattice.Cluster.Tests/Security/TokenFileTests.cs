@@ -46,6 +46,8 @@ public sealed class TokenFileTests : IDisposable
     }
 
     [Fact]
+    [Full(Part.Linux)]
+    [Promise]
     public void A_tokens_file_that_is_a_symbolic_link_stays_a_link()
     {
         var shared = new TokenFile(_folder.File("shared.json"));

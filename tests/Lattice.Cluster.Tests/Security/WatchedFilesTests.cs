@@ -21,6 +21,8 @@ public sealed class WatchedFilesTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
+    [Full(Part.Linux)]
+    [Promise]
     public void A_token_revoked_in_a_mounted_secret_is_refused()
     {
         string writable = _folder.File("tokens.json");
@@ -38,6 +40,8 @@ public sealed class WatchedFilesTests : IDisposable
     }
 
     [Fact]
+    [Full(Part.Linux)]
+    [Promise]
     public void A_certificate_renewed_in_a_mounted_secret_is_used()
     {
         (byte[] certificate, byte[] key) first = Certificate("CN=first");

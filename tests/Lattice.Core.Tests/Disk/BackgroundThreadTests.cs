@@ -6,6 +6,8 @@ namespace Lattice.Core.Tests.Disk;
 public sealed class BackgroundThreadTests
 {
     [Fact]
+    [Full(Part.Linux)]
+    [Promise]
     public void Only_background_work_runs_at_low_priority()
     {
         int before = Posix.Niceness();

@@ -41,6 +41,8 @@ public sealed class DataDirectoryLockTests : IDisposable
         Assert.Throws<DirectoryNotFoundException>(() => DataDirectoryLock.Acquire(_directory.File("missing")));
 
     [Fact]
+    [Full(Part.Linux)]
+    [Promise]
     public void A_read_only_directory_is_not_reported_as_in_use() =>
         Assert.IsNotType<DataDirectoryInUseException>(Assert.ThrowsAny<IOException>(() => DataDirectoryLock.Acquire("/proc/self")));
 }

@@ -30,7 +30,9 @@ public sealed class DirectorySwapTests : IDisposable
         Assert.Equal("new", ContentOf(Target));
     }
 
-    [SkippableLinuxFact]
+    [Fact]
+    [Full(Part.Linux)]
+    [Promise]
     public void An_old_directory_that_cannot_be_moved_aside_stays_at_the_prepared_path()
     {
         Make(Prepared, "new");

@@ -9,10 +9,16 @@ namespace Lattice.Core.Tests.Disk;
 internal sealed class FaultyDisk : IDisk
 {
     public const int SectorBytes = 512;
+
+    // Tests write paths with slashes, and on Windows the product extends them with backslashes.
+    private static readonly Comparer<string> Paths = Comparer<string>.Create(
+        (a, b) => string.CompareOrdinal(a.Replace('\\', '/'), b.Replace('\\', '/'))
+    );
+
     private readonly Lock _gate = new();
     private readonly List<(string Directory, Action<SortedDictionary<string, Inode>> Change)> _unsynced = [];
-    private SortedDictionary<string, Inode> _visible = new(StringComparer.Ordinal);
-    private SortedDictionary<string, Inode> _durable = new(StringComparer.Ordinal);
+    private SortedDictionary<string, Inode> _visible = new(Paths);
+    private SortedDictionary<string, Inode> _durable = new(Paths);
     private int _epoch;
 
     /// <summary>Capacity in bytes, compared with the sum of the file lengths.</summary>
@@ -43,12 +49,7 @@ internal sealed class FaultyDisk : IDisk
     {
         lock (_gate)
         {
-            return
-            [
-                .. _visible
-                    .Keys.Where(p => string.Equals(Path.GetDirectoryName(p), directory, StringComparison.Ordinal))
-                    .Select(p => Path.GetFileName(p)!),
-            ];
+            return [.. _visible.Keys.Where(p => Paths.Compare(Path.GetDirectoryName(p), directory) == 0).Select(p => Path.GetFileName(p)!)];
         }
     }
 
@@ -110,15 +111,13 @@ internal sealed class FaultyDisk : IDisk
         lock (_gate)
         {
             foreach (
-                (_, Action<SortedDictionary<string, Inode>> change) in _unsynced.Where(c =>
-                    string.Equals(c.Directory, directory, StringComparison.Ordinal)
-                )
+                (_, Action<SortedDictionary<string, Inode>> change) in _unsynced.Where(c => Paths.Compare(c.Directory, directory) == 0)
             )
             {
                 change(_durable);
             }
 
-            _unsynced.RemoveAll(c => string.Equals(c.Directory, directory, StringComparison.Ordinal));
+            _unsynced.RemoveAll(c => Paths.Compare(c.Directory, directory) == 0);
         }
     }
 
@@ -138,7 +137,7 @@ internal sealed class FaultyDisk : IDisk
             }
 
             _unsynced.Clear();
-            _visible = new SortedDictionary<string, Inode>(_durable, StringComparer.Ordinal);
+            _visible = new SortedDictionary<string, Inode>(_durable, Paths);
             foreach (Inode inode in _visible.Values.Distinct())
             {
                 inode.Crash(keeps);

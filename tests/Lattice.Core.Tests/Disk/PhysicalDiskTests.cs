@@ -63,7 +63,9 @@ public sealed class PhysicalDiskTests : IDisposable
         file.Dispose();
     }
 
-    [SkippableLinuxFact]
+    [Fact]
+    [Full(Part.Linux)]
+    [Promise]
     public void Data_dropped_from_the_page_cache_is_read_from_the_disk()
     {
         // Not in the temporary folder, which may be in memory.
@@ -108,21 +110,23 @@ public sealed class PhysicalDiskTests : IDisposable
         _disk.CreateDirectory(deep);
         _disk.CreateDirectory(deep);
         _disk.Open(Path.Combine(deep, "b"), DiskFileMode.Create).Dispose();
-        _disk.Open(Path.Combine(deep, "B"), DiskFileMode.Create).Dispose();
+        _disk.Open(Path.Combine(deep, "Z"), DiskFileMode.Create).Dispose();
         _disk.Open(Path.Combine(deep, "a"), DiskFileMode.Create).Dispose();
-        Assert.Equal(["B", "a", "b"], _disk.List(deep));
+        Assert.Equal(["Z", "a", "b"], _disk.List(deep));
         Assert.Throws<IOException>(() => _disk.Open(Path.Combine(deep, "a"), DiskFileMode.Create));
         Assert.Throws<FileNotFoundException>(() => _disk.Open(Path.Combine(deep, "c"), DiskFileMode.Read));
         _disk.Rename(Path.Combine(deep, "a"), Path.Combine(deep, "b"));
-        _disk.Delete(Path.Combine(deep, "B"));
-        _disk.Delete(Path.Combine(deep, "B"));
+        _disk.Delete(Path.Combine(deep, "Z"));
+        _disk.Delete(Path.Combine(deep, "Z"));
         _disk.SyncDirectory(deep);
         Assert.Equal(["b"], _disk.List(deep));
         Assert.True(_disk.Exists(Path.Combine(deep, "b")));
         Assert.True(_disk.FreeBytes(deep) > 0);
     }
 
-    [SkippableLinuxFact]
+    [Fact]
+    [Full(Part.Linux)]
+    [Promise]
     public void A_full_device_is_distinguished_from_other_failures()
     {
         using IDiskFile full = _disk.Open("/dev/full", DiskFileMode.ReadWrite);

@@ -42,7 +42,7 @@ public sealed class DivergedDataArchiveTests : IDisposable
     {
         Fill();
         RetainedData retained = Keep(most * Size);
-        Assert.Equal(dropped, retained.Dropped);
+        Assert.Equal(dropped, retained.Dropped.Select(path => path.Replace('\\', '/')));
         Assert.InRange(retained.Bytes - ReportBytes(retained), 0, most * Size);
         Assert.Equal("the report", File.ReadAllText(Path.Combine(retained.Folder, DivergenceReportFile.FileName)));
     }
@@ -98,6 +98,6 @@ public sealed class DivergedDataArchiveTests : IDisposable
     private static IEnumerable<string> Files(RetainedData retained, string folder) =>
         Directory
             .GetFiles(Path.Combine(retained.Folder, folder))
-            .Select(f => Path.GetRelativePath(retained.Folder, f))
+            .Select(f => Path.GetRelativePath(retained.Folder, f).Replace('\\', '/'))
             .Order(StringComparer.Ordinal);
 }

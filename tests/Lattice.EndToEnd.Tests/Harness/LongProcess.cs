@@ -33,6 +33,21 @@ internal sealed class LongProcess : IDisposable
         }
     }
 
+    public int Id => _process.Id;
+
+    /// <summary>Writes a line to its input.</summary>
+    public void Type(string line) => _process.StandardInput.WriteLine(line);
+
+    /// <summary>Waits until it has ended by itself, and returns its exit code.</summary>
+    public int WaitForExit()
+    {
+        Assert.True(_process.WaitForExit(StopTimeout), $"The process still runs:\n{Output}");
+
+        // Only this overload waits for the end of the output.
+        _process.WaitForExit();
+        return _process.ExitCode;
+    }
+
     /// <summary>Sends SIGKILL, and waits for the end.</summary>
     public void Kill()
     {

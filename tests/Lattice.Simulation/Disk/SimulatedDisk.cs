@@ -70,6 +70,7 @@ internal sealed class SimulatedDisk(SeededRandom random, PowerSwitch power, Cove
     public IDiskFile Open(string path, DiskFileMode mode)
     {
         Enter();
+        path = Normal(path);
         FileContent? file = Find(path);
         if (mode != DiskFileMode.Create)
         {
@@ -183,7 +184,7 @@ internal sealed class SimulatedDisk(SeededRandom random, PowerSwitch power, Cove
 
         foreach ((string path, DirectoryContent content) in _directories)
         {
-            if (path.StartsWith(directory, StringComparison.Ordinal))
+            if (path.StartsWith(Normal(directory), StringComparison.Ordinal))
             {
                 content.Sync();
             }
@@ -228,7 +229,7 @@ internal sealed class SimulatedDisk(SeededRandom random, PowerSwitch power, Cove
         List<string> paths = [];
         foreach ((string path, DirectoryContent content) in _directories)
         {
-            if (path.StartsWith(directory, StringComparison.Ordinal))
+            if (path.StartsWith(Normal(directory), StringComparison.Ordinal))
             {
                 paths.AddRange(content.Files.Keys.Select(name => path + "/" + name));
             }
@@ -279,11 +280,12 @@ internal sealed class SimulatedDisk(SeededRandom random, PowerSwitch power, Cove
             ? directory
             : throw new DirectoryNotFoundException($"{path}: no such directory.");
 
-    private static string Normal(string path) => path.TrimEnd('/');
+    // On Windows, the product joins paths with backslashes.
+    private static string Normal(string path) => path.Replace('\\', '/').TrimEnd('/');
 
-    private static string Parent(string path) => path[..path.LastIndexOf('/')];
+    private static string Parent(string path) => Normal(Path.GetDirectoryName(path)!);
 
-    private static string Name(string path) => path[(path.LastIndexOf('/') + 1)..];
+    private static string Name(string path) => Path.GetFileName(path);
 }
 
 internal sealed record SimulatedDiskImage(IReadOnlyDictionary<string, DirectoryContent> Directories);
