@@ -3,6 +3,8 @@ using Lattice.Silo.Configuration;
 using Lattice.Silo.Monitoring;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
 using OpenTelemetry;
 using OpenTelemetry.Exporter;
 using OpenTelemetry.Metrics;
@@ -27,6 +29,7 @@ internal sealed class MetricsEndpoint(IEnumerable<KeyValuePair<string, object>> 
     {
         _provider?.Dispose();
         _provider = Sdk.CreateMeterProviderBuilder()
+            .ConfigureServices(IgnoreEnvironment)
             .SetResourceBuilder(ResourceBuilder.CreateEmpty().AddAttributes(TargetLabels()))
             .AddMeter(LatticeMeter.Name, ProcessMeter.Name)
             .AddPrometheusExporter(Configure)
@@ -40,6 +43,10 @@ internal sealed class MetricsEndpoint(IEnumerable<KeyValuePair<string, object>> 
         _provider?.Dispose();
         _process.Dispose();
     }
+
+    // OTEL_SDK_DISABLED is meant for OTLP. An empty page would silence all alerts, while Prometheus sees the node as up.
+    private static void IgnoreEnvironment(IServiceCollection services) =>
+        services.AddSingleton<IConfiguration>(new ConfigurationBuilder().Build());
 
     private static void Configure(PrometheusAspNetCoreOptions options)
     {

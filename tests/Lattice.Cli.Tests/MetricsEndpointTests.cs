@@ -70,6 +70,25 @@ public sealed class MetricsEndpointTests
         Assert.Equal(5, page.Count(line => line.StartsWith("process_", StringComparison.Ordinal)));
     }
 
+    [Fact]
+    public async Task The_variable_that_switches_OpenTelemetry_off_leaves_the_page_whole()
+    {
+        Environment.SetEnvironmentVariable("OTEL_SDK_DISABLED", "true");
+        try
+        {
+            using var endpoint = new MetricsEndpoint([]);
+
+            Assert.Contains(
+                "test_errors{} 1",
+                await ScrapeAsync(endpoint, "*/*", meter => meter.CreateCounter<long>("test_errors").Add(1))
+            );
+        }
+        finally
+        {
+            Environment.SetEnvironmentVariable("OTEL_SDK_DISABLED", null);
+        }
+    }
+
     private static async Task<string[]> ScrapeAsync(MetricsEndpoint endpoint, string accept, Action<Meter> measure)
     {
         WebApplicationBuilder builder = WebApplication.CreateSlimBuilder(["--urls=http://127.0.0.1:0"]);
