@@ -264,7 +264,10 @@ public sealed class ServerTests
         );
     }
 
+    // Windows does not let the test delete open files.
     [Fact]
+    [Full(Part.Linux)]
+    [Promise]
     public async Task An_error_while_saving_the_state_at_shutdown_is_reported()
     {
         await using var cluster = new InProcessCluster(nodes: 1);

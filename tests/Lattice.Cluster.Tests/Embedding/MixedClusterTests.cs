@@ -78,7 +78,7 @@ public sealed class MixedClusterTests
                 .UseAdoNetClustering(o =>
                 {
                     o.Invariant = MembershipDatabase.Invariant(MembershipProvider.Sqlite);
-                    o.ConnectionString = $"Data Source={cluster.MembershipFile}";
+                    o.ConnectionString = $"Data Source={cluster.MembershipFile};Pooling=false";
                 })
         );
         await plain.WaitForSilosAsync(3);

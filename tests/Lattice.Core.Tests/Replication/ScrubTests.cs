@@ -18,13 +18,14 @@ public sealed class ScrubTests : IAsyncDisposable
 
     private readonly TestFolder _folder = new();
     private readonly NoDescriptorsDisk _disk = new();
-    private readonly RocksDbEngine _engine;
+    private readonly Lazy<IStateEngine> _engine;
     private readonly LatticeMeter _meter = new();
     private readonly ReplicaHost _host;
 
     public ScrubTests()
     {
-        _engine = RocksDbEngine.Open(_folder.File("state"), new RocksDbOptions());
+        // A new node empties the folder of its state before it opens the engine.
+        _engine = new(() => RocksDbEngine.Open(_folder.File("state"), new RocksDbOptions()));
         var node = new NodeCoreOptions
         {
             DataDirectory = _folder.Path,
@@ -35,7 +36,7 @@ public sealed class ScrubTests : IAsyncDisposable
         };
         var devices = new ReplicaHostDevices(
             _disk,
-            new Lazy<IStateEngine>(_engine),
+            _engine,
             TimeProvider.System,
             new Random(1),
             new NoPeers(),
@@ -51,7 +52,7 @@ public sealed class ScrubTests : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _host.DisposeAsync();
-        _engine.Dispose();
+        _engine.Value.Dispose();
         _meter.Dispose();
         _folder.Dispose();
     }
@@ -82,8 +83,10 @@ public sealed class ScrubTests : IAsyncDisposable
         Assert.False(_host.Fatal.IsCompleted);
     }
 
+    // On Windows, latest.snap is a copy and no hard link.
     [Fact]
-    [Trait("Share", "Full")]
+    [Full(Part.Linux)]
+    [Promise]
     public void A_snapshot_that_is_being_copied_over_latest_snap_does_not_stop_the_node()
     {
         _host.Administration.WriteSnapshot(_ => { });

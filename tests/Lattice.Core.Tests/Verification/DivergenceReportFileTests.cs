@@ -62,7 +62,7 @@ public sealed class DivergenceReportFileTests
     public void A_missing_file_is_reported_as_missing()
     {
         Assert.False(DivergenceReportFile.TryRead(_disk, PathOf, out _, out string? mistake));
-        Assert.Contains("There is no divergence report /data/divergence-report.json", mistake, StringComparison.Ordinal);
+        Assert.Contains($"There is no divergence report {PathOf}", mistake, StringComparison.Ordinal);
     }
 
     [Theory]
