@@ -123,7 +123,14 @@ internal sealed class Balancer(
         ) switch
         {
             null => null,
-            (var group, 0, var why) => Request(OperationKind.SplitGroup, $"split {group}", why) with { Group = group },
+            (var group, 0, var why) => Request(
+                OperationKind.SplitGroup,
+                $"split {group}",
+                $"by the settings of node {node.Node}, {why}"
+            ) with
+            {
+                Group = group,
+            },
             var (group, into, why) => Request(OperationKind.MergeGroups, $"merge {group} {into}", why) with { Group = group, Into = into },
         };
 

@@ -60,7 +60,8 @@ internal sealed class FinalizeUpgradeOperation(ClusterObserver observer) : IOper
                     CultureInfo.InvariantCulture,
                     $"There is nothing to finalize: the cluster runs at feature level {level}, "
                         + $"and node {hindrance.Node} (version {hindrance.Version}) supports no higher one. "
-                        + $"If an upgrade is in progress, upgrade that node too and repeat the command. Nothing was done."
+                        + $"If that is the former version, upgrade the node and repeat the command. "
+                        + $"Otherwise the upgrade is complete without this step. Nothing was done."
                 )
             );
     }

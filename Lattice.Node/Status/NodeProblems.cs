@@ -63,8 +63,9 @@ internal sealed class NodeProblems(
         ReplicaStatus[] leaderless = [.. status.Replicas.Where(replica => replica.Leader == 0)];
         foreach (int silent in leaderless.SelectMany(r => r.SilentMembers).Distinct().Where(id => id != node.Node && !links.Of(id).Alive))
         {
-            yield return $"The recovery waits for node {silent}, which may have more data. Start it. If it no longer exists, remove it "
-                + "from the peers in the configuration files, or let the others continue with 'lattice admin transfer-leadership N'.";
+            yield return $"The recovery waits for node {silent}, which may have more data. Start it if it does not run. "
+                + "If it no longer exists, remove it from the peers in the configuration files, "
+                + "or let the others continue with 'lattice admin transfer-leadership N'.";
         }
 
         if (leaderless.Any(replica => replica.NeedsDecision))
