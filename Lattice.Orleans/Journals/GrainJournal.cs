@@ -16,13 +16,21 @@ internal readonly record struct JournalHead(int Generation, int Version, ulong? 
 /// <summary>An append that can be sent again until its outcome is known.</summary>
 internal sealed record JournalAppend(JournalHead Before, int Events, IReadOnlyList<Operation> Writes);
 
+/// <summary>The first record of an append, and the version of its last event.</summary>
+internal sealed record StoredAppend(int End, ScannedRecord First);
+
 /// <summary>
 /// The records of a journaled grain, in one slot: <c>SERVICE/journals/{events/GRAIN}/…</c>. <c>GENERATION/events/VERSION</c> has the
-/// events of one append, up to that version. <c>GENERATION/snapshot</c> has a line with a version, and the state. Both are stored like
-/// states.
+/// events of one append, up to that version. <c>GENERATION/checked/snapshot</c> has a <see cref="JournalSnapshot"/>. Both are stored
+/// like states.
 /// </summary>
 internal sealed class GrainJournal(string service, GrainId grain, LatticeLogConsistencyOptions options, ProviderClients clients)
 {
+    private const string Snapshot = "checked/snapshot";
+
+    // Version 0.4.0 wrote this one without comparing it with the state. It is never read.
+    private const string UncheckedSnapshot = "snapshot";
+
     private readonly byte[] _prefix = RecordKey.PrefixOfSlot(RecordKey.Prefix(service, "journals"), grain, "events");
     private readonly StateParts _parts = new(RecordKey.Prefix(service, "state-parts"));
 
@@ -35,36 +43,47 @@ internal sealed class GrainJournal(string service, GrainId grain, LatticeLogCons
         return record?.Text.Split(' ') is [var generation, var version] ? new(Parse(generation), Parse(version), record.Revision) : default;
     }
 
-    /// <summary>Returns the version 0 if there is no snapshot up to the head.</summary>
-    public async Task<(int Version, ReadOnlyMemory<byte> State)> ReadSnapshotAsync(JournalHead head)
+    public async Task<JournalSnapshot?> ReadSnapshotAsync(JournalHead head)
     {
         ILatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
-        if (
-            (await _parts.ReadAsync(lattice, KeyOf(head, "snapshot"), CancellationToken.None).ConfigureAwait(false)).State is not { } stored
-        )
-        {
-            return default;
-        }
-
-        int end = stored.Span.IndexOf((byte)'\n');
-        return Parse(Encoding.ASCII.GetString(stored.Span[..end])) is var version && version <= head.Version
-            ? (version, stored[(end + 1)..])
-            : default;
+        (_, ReadOnlyMemory<byte>? stored) = await _parts
+            .ReadAsync(lattice, KeyOf(head, Snapshot), CancellationToken.None)
+            .ConfigureAwait(false);
+        return stored is { } value ? JournalSnapshot.Decode(value) : null;
     }
 
-    /// <summary>Reads the appends that end after a version, up to the head. Each comes with its last version.</summary>
-    public async IAsyncEnumerable<(int Version, ReadOnlyMemory<byte> Events)> ReadAsync(JournalHead head, int after)
+    /// <summary>Returns the random id of the append that ends with a version; null if there is none.</summary>
+    public async Task<string?> ReadAppendIdAsync(JournalHead head, int version)
     {
+        ILatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
+        LatticeRecord? record = await lattice.GetAsync(EventsOf(head, version)).ConfigureAwait(false);
+        return record is null ? null : StateValue.IdOf(record.Value);
+    }
+
+    /// <summary>Lists the appends that end after a version, up to the head. A restore may have undone some of them.</summary>
+    public async IAsyncEnumerable<StoredAppend> ScanAsync(JournalHead head, int after)
+    {
+        if (after >= head.Version)
+        {
+            yield break;
+        }
+
         ILatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
         await foreach (
             ScannedRecord found in lattice.ScanAsync(EventsOf(head, after + 1L), EventsOf(head, head.Version + 1L)).ConfigureAwait(false)
         )
         {
-            (_, ReadOnlyMemory<byte>? events) = await _parts
-                .ReadAsync(lattice, found.Key.ToArray(), found.Record, default)
-                .ConfigureAwait(false);
-            yield return (Parse(found.KeyText[(found.KeyText.LastIndexOf('/') + 1)..]), events ?? default);
+            yield return new StoredAppend(Parse(found.KeyText[(found.KeyText.LastIndexOf('/') + 1)..]), found);
         }
+    }
+
+    public async Task<ReadOnlyMemory<byte>> ReadEventsAsync(StoredAppend append)
+    {
+        ILatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
+        (_, ReadOnlyMemory<byte>? events) = await _parts
+            .ReadAsync(lattice, append.First.Key.ToArray(), append.First.Record, CancellationToken.None)
+            .ConfigureAwait(false);
+        return events ?? default;
     }
 
     public JournalAppend Prepare(JournalHead head, int count, ReadOnlyMemory<byte> events) =>
@@ -93,15 +112,13 @@ internal sealed class GrainJournal(string service, GrainId grain, LatticeLogCons
             : null;
     }
 
-    public async Task WriteSnapshotAsync(JournalHead head, ReadOnlyMemory<byte> state)
+    public async Task WriteSnapshotAsync(JournalHead head, JournalSnapshot snapshot)
     {
         ILatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
-        byte[] key = KeyOf(head, "snapshot");
-        byte[] value = [.. Encoding.ASCII.GetBytes(head.Version.ToString(CultureInfo.InvariantCulture)), (byte)'\n', .. state.Span];
-        (IReadOnlyList<Operation> writes, int parts) = _parts.Write(key, value, options.Compress);
-        IEnumerable<Operation> deletes = Enumerable
-            .Range(parts + 1, StateValue.MaxParts - parts)
-            .Select(part => Operation.Delete(_parts.KeyOf(key, part)));
+        byte[] key = KeyOf(head, Snapshot);
+        byte[] former = KeyOf(head, UncheckedSnapshot);
+        (IReadOnlyList<Operation> writes, int parts) = _parts.Write(key, snapshot.Encode(), options.Compress);
+        Operation[] deletes = [.. DeleteParts(key, kept: parts), Operation.Delete(former), .. DeleteParts(former, kept: 0)];
         await lattice.ExecuteAsync(new Command([Is(head)], [.. writes, .. deletes])).ConfigureAwait(false);
     }
 
@@ -127,6 +144,9 @@ internal sealed class GrainJournal(string service, GrainId grain, LatticeLogCons
     }
 
     private static int Parse(string number) => int.Parse(number, NumberStyles.None, CultureInfo.InvariantCulture);
+
+    private IEnumerable<Operation> DeleteParts(byte[] key, int kept) =>
+        Enumerable.Range(kept + 1, StateValue.MaxParts - kept).Select(part => Operation.Delete(_parts.KeyOf(key, part)));
 
     private Condition Is(JournalHead head) => new StateETag(head.Revision, Parts: 0).Matches(HeadKey);
 

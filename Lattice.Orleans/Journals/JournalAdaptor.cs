@@ -14,6 +14,8 @@ internal sealed class JournalAdaptor<TView, TEvent>(
     TView initialState,
     ILogConsistencyProtocolServices services,
     GrainJournal journal,
+    JournalReader<TEvent> reader,
+    JournalSnapshots<TView> snapshots,
     LatticeLogConsistencyOptions options
 ) : PrimaryBasedLogViewAdaptor<TView, TEvent, SubmissionEntry<TEvent>>(host, initialState, services), ILogViewUpdate<TEvent>
     where TView : class, new()
@@ -23,10 +25,12 @@ internal sealed class JournalAdaptor<TView, TEvent>(
     private const int MaxAppendBytes = 3_000_000;
     private const int MaxEventBytes = 4_100_000;
 
-    private readonly HashSet<Type> _readable = [];
     private TView _view = null!;
     private JournalHead _head;
     private int _snapshotVersion;
+
+    // Lets a grain retrieve its events page by page, without going back from the head for each page.
+    private AppendChain? _retrieved;
 
     void ILogViewUpdate<TEvent>.Submit(TEvent entry) => Submit(Storable(entry));
 
@@ -39,13 +43,22 @@ internal sealed class JournalAdaptor<TView, TEvent>(
     public override async Task<IReadOnlyList<TEvent>> RetrieveLogSegment(int fromVersion, int length)
     {
         // JournaledGrain passes the end, whatever the name says.
+        int end = length;
+        if (_retrieved is not { } chain || !chain.Covers(fromVersion, end))
+        {
+            chain = await reader.FindChainAsync(_head, fromVersion).ConfigureAwait(true);
+
+            // Another call may have cleared or loaded the journal meanwhile.
+            _retrieved = chain.Head == _head ? chain : null;
+        }
+
         var events = new List<TEvent>();
-        await ReadAsync(_head, fromVersion, length, events.Add).ConfigureAwait(true);
+        await reader.ReadAsync(chain, fromVersion, end, events.Add).ConfigureAwait(true);
         return events;
     }
 
     protected override void InitializeConfirmedView(TView initialstate) =>
-        (_view, _snapshotVersion, _head) = (initialstate, 0, _head with { Version = 0 });
+        (_view, _snapshotVersion, _head, _retrieved) = (initialstate, 0, _head with { Version = 0 }, null);
 
     protected override TView LastConfirmedView() => _view;
 
@@ -61,18 +74,16 @@ internal sealed class JournalAdaptor<TView, TEvent>(
     protected override async Task<int> WriteAsync()
     {
         // First, because Orleans expects no other call of the grain between a new version and the return.
-        if (_head.Version - _snapshotVersion >= options.SnapshotInterval)
-        {
-            await SaveSnapshotAsync().ConfigureAwait(true);
-        }
+        _snapshotVersion = await SaveSnapshotIfDueAsync(_head, _view, _snapshotVersion).ConfigureAwait(true);
 
         List<TEvent> events = [.. GetCurrentBatchOfUpdates().Select(submitted => submitted.Entry!)];
         for (int done = 0; done < events.Count; )
         {
-            JournalAppend append = await RepeatAsync(() => Task.FromResult(Prepare(events[done..]))).ConfigureAwait(true);
+            (JournalAppend append, List<TEvent> stored) = await RepeatAsync(() => Task.FromResult(Prepare(events[done..])))
+                .ConfigureAwait(true);
             if (await RepeatAsync(() => journal.AppendAsync(append)).ConfigureAwait(true) is { } after)
             {
-                events.GetRange(done, append.Events).ForEach(next => Apply(_view, next));
+                stored.ForEach(next => Apply(_view, next));
                 (_head, done) = (after, done + append.Events);
                 continue;
             }
@@ -88,37 +99,25 @@ internal sealed class JournalAdaptor<TView, TEvent>(
         return events.Count;
     }
 
-    /// <summary>The events are enough without it, so a failure only makes activations slower.</summary>
-    private async Task SaveSnapshotAsync()
+    /// <summary>Returns the version of the last attempt, so that one that has failed is repeated only after an interval.</summary>
+    private async Task<int> SaveSnapshotIfDueAsync(JournalHead head, TView view, int lastAttempt)
     {
-        _snapshotVersion = _head.Version;
-        try
+        if (head.Version - lastAttempt < options.SnapshotInterval)
         {
-            await journal.WriteSnapshotAsync(_head, Serialize(_view, [_view]).ToMemory()).ConfigureAwait(true);
-        }
-        catch (Exception e)
-        {
-            Services.Log(LogLevel.Warning, "The snapshot of the grain was not saved: {0}", e.Message);
-        }
-    }
-
-    /// <summary>Reads the first item of each type again: Orleans' JSON serializer writes types that it refuses to read.</summary>
-    private BinaryData Serialize<T>(T value, IReadOnlyList<object> items)
-    {
-        BinaryData bytes = options.GrainStorageSerializer.Serialize(value);
-        if (!items.All(item => _readable.Contains(item.GetType())))
-        {
-            options.GrainStorageSerializer.Deserialize<T>(bytes);
-            _readable.UnionWith(items.Select(item => item.GetType()));
+            return lastAttempt;
         }
 
-        return bytes;
+        await snapshots.TrySaveAsync(head, view).ConfigureAwait(true);
+        return head.Version;
     }
 
     /// <summary>Orleans cannot take back an event that it has queued, and would repeat its write forever.</summary>
     private TEvent Storable(TEvent next)
     {
-        BinaryData bytes = Serialize<List<TEvent>>([next], [next]);
+        BinaryData bytes = options.GrainStorageSerializer.Serialize<List<TEvent>>([next]);
+
+        // Orleans' JSON serializer writes types that it refuses to read.
+        options.GrainStorageSerializer.Deserialize<List<TEvent>>(bytes);
         int length =
             bytes.Length > MaxEventBytes && options.Compress ? StateCompression.TryCompress(bytes)?.Length ?? bytes.Length : bytes.Length;
         return length <= MaxEventBytes
@@ -129,12 +128,16 @@ internal sealed class JournalAdaptor<TView, TEvent>(
             );
     }
 
-    private JournalAppend Prepare(List<TEvent> events)
+    /// <summary>
+    /// Returns the append of as many events as fit, and these events as a later activation will read them. The state is computed from
+    /// those, so it cannot depend on anything that the serializer leaves out.
+    /// </summary>
+    private (JournalAppend Append, List<TEvent> Stored) Prepare(List<TEvent> events)
     {
-        BinaryData bytes = Serialize(events, events);
+        BinaryData bytes = options.GrainStorageSerializer.Serialize(events);
         return bytes.Length > MaxAppendBytes && events.Count > 1
             ? Prepare(events[..(events.Count / 2)])
-            : journal.Prepare(_head, events.Count, bytes.ToMemory());
+            : (journal.Prepare(_head, events.Count, bytes.ToMemory()), options.GrainStorageSerializer.Deserialize<List<TEvent>>(bytes)!);
     }
 
     private async Task<bool> LoadAsync()
@@ -142,41 +145,32 @@ internal sealed class JournalAdaptor<TView, TEvent>(
         JournalHead head = await journal.ReadHeadAsync().ConfigureAwait(true);
         if (head != _head)
         {
-            (int version, ReadOnlyMemory<byte> state) = await journal.ReadSnapshotAsync(head).ConfigureAwait(true);
-            TView view = version == 0 ? InitialState : options.GrainStorageSerializer.Deserialize<TView>(new BinaryData(state))!;
-            await ReadAsync(head, version, head.Version, next => Apply(view, next)).ConfigureAwait(true);
-            (_view, _head, _snapshotVersion) = (view, head, version);
+            (TView view, AppendChain chain) = await FindStartAsync(head).ConfigureAwait(true);
+            await reader.ReadAsync(chain, chain.Start, head.Version, next => Apply(view, next)).ConfigureAwait(true);
+
+            // A grain that is only read would otherwise never replace a snapshot that it had to ignore.
+            _snapshotVersion = await SaveSnapshotIfDueAsync(head, view, chain.Start).ConfigureAwait(true);
+            (_view, _head, _retrieved) = (view, head, null);
         }
 
         return true;
     }
 
-    /// <summary>Reads the events after one version, up to another.</summary>
-    private async Task ReadAsync(JournalHead head, int version, int end, Action<TEvent> take)
+    /// <summary>Returns the snapshot or else the initial state, and the appends that follow it.</summary>
+    private async Task<(TView View, AppendChain Later)> FindStartAsync(JournalHead head)
     {
-        if (version < end)
+        if (await snapshots.TryLoadAsync(head).ConfigureAwait(true) is var (version, view))
         {
-            await foreach ((int last, ReadOnlyMemory<byte> bytes) in journal.ReadAsync(head, version).ConfigureAwait(true))
+            AppendChain later = await reader.FindChainAsync(head, version).ConfigureAwait(true);
+            if (later.Start == version)
             {
-                List<TEvent> events = options.GrainStorageSerializer.Deserialize<List<TEvent>>(new BinaryData(bytes))!;
-                for (int first = last - events.Count; first <= version && version < Math.Min(last, end); version++)
-                {
-                    take(events[version - first]);
-                }
-
-                if (version < last || version == end)
-                {
-                    break;
-                }
+                return (view, later);
             }
+
+            snapshots.LogUndone();
         }
 
-        if (version < end)
-        {
-            throw new InvalidOperationException(
-                $"The event {version + 1} of the grain {Services.GrainId} is missing. Restore its records."
-            );
-        }
+        return (InitialState, await reader.FindChainAsync(head, after: 0).ConfigureAwait(true));
     }
 
     private void Apply(TView view, TEvent next)

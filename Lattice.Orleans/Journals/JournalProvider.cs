@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Lattice.Orleans.Connections;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
@@ -9,6 +10,8 @@ namespace Lattice.Orleans.Journals;
 internal sealed class JournalProvider(LatticeLogConsistencyOptions options, ProviderClients clients, IOptions<ClusterOptions> cluster)
     : ILogViewAdaptorFactory
 {
+    private readonly ConcurrentDictionary<Type, string> _codes = new();
+
     public bool UsesStorageProvider => false;
 
     public ILogViewAdaptor<TView, TEvent> MakeLogViewAdaptor<TView, TEvent>(
@@ -19,12 +22,26 @@ internal sealed class JournalProvider(LatticeLogConsistencyOptions options, Prov
         ILogConsistencyProtocolServices services
     )
         where TView : class, new()
-        where TEvent : class =>
-        new JournalAdaptor<TView, TEvent>(
-            hostGrain,
-            initialState,
-            services,
-            new GrainJournal(cluster.Value.ServiceId, services.GrainId, options, clients),
-            options
-        );
+        where TEvent : class
+    {
+        string code = _codes.GetOrAdd(hostGrain.GetType(), CodeOf<TView, TEvent>);
+        var journal = new GrainJournal(cluster.Value.ServiceId, services.GrainId, options, clients);
+        var reader = new JournalReader<TEvent>(journal, options.GrainStorageSerializer, services.GrainId);
+        var snapshots = new JournalSnapshots<TView>(journal, options.GrainStorageSerializer, code, services);
+        return new JournalAdaptor<TView, TEvent>(hostGrain, initialState, services, journal, reader, snapshots, options);
+    }
+
+    private static IEnumerable<Type> WithBaseClasses(Type type) =>
+        type.BaseType is { } above ? WithBaseClasses(above).Prepend(type) : [type];
+
+    /// <summary>Identifies the transitions of a grain class. Any change of an assembly gives its module another id.</summary>
+    private string CodeOf<TView, TEvent>(Type grain)
+    {
+        Type[] types = [grain, typeof(TView), typeof(TEvent)];
+        IEnumerable<Guid> modules = types
+            .SelectMany(WithBaseClasses)
+            .Where(type => type.Assembly != typeof(object).Assembly)
+            .Select(type => type.Module.ModuleVersionId);
+        return StateFingerprint.Of(options.SnapshotVersion ?? string.Join(' ', modules));
+    }
 }

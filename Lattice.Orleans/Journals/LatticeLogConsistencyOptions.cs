@@ -8,6 +8,12 @@ public sealed class LatticeLogConsistencyOptions : LatticeProviderOptions, IStor
     /// <summary>Number of events after which a grain's state is saved. An activation reads that, and the later events.</summary>
     public int SnapshotInterval { get; set; } = 1000;
 
+    /// <summary>
+    /// Names the version of the code that applies events. Snapshots of another version are ignored. Null: every change of the assemblies
+    /// with the grain, its state or its events is another version.
+    /// </summary>
+    public string? SnapshotVersion { get; set; }
+
     /// <summary>Whether events and snapshots of 1 KiB and more are compressed.</summary>
     public bool Compress { get; set; }
 

@@ -65,7 +65,9 @@ public sealed class JournalTests(LatticeFixture lattice)
         Assert.Equal(Enumerable.Range(5, 19), await ledger.EventsAsync(4, 23));
 
         // The snapshot of version 24 makes the first events unnecessary, but they are not skipped silently.
-        await lattice.Client.DeleteAsync((await RecordsAsync())[1].Key);
+        await lattice.Client.DeleteAsync(
+            (await RecordsAsync()).Single(r => r.KeyText.EndsWith("/0000000006", StringComparison.Ordinal)).Key
+        );
         await application.DeactivateAsync(ledger);
         Assert.Equal((27, 378), await ledger.GetAsync());
         Assert.Contains(

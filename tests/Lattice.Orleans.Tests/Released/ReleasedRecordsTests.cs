@@ -84,15 +84,17 @@ public sealed class ReleasedRecordsTests
 
     private static async Task AssertJournalContinuesAsync(ILedgerGrain ledger, InMemoryLatticeClient lattice)
     {
-        // Without the first event, the grain has the right sum only if it reads the release's snapshot.
-        ScannedRecord firstEvent = await lattice
+        // The release did not compare its snapshots with their states, so a wrong one must have no effect.
+        ScannedRecord snapshot = await lattice
             .ScanPrefixAsync($"{ReleasedApplication.Service}/journals/")
-            .SingleAsync(found => found.KeyText.EndsWith("/events/0000000001", StringComparison.Ordinal));
-        await lattice.DeleteAsync(firstEvent.Key);
+            .SingleAsync(found => found.KeyText.EndsWith("/000000/snapshot", StringComparison.Ordinal));
+        string wrong = snapshot.Record.Text.Replace("\"Reminders\":", "\"Reminders\":9", StringComparison.Ordinal);
+        Assert.NotEqual(snapshot.Record.Text, wrong);
+        await lattice.PutAsync(snapshot.KeyText, wrong);
         Assert.Equal((7, 28), await ledger.GetAsync());
 
         await ledger.AddAsync(new Cart { Reminders = 8 });
 
-        Assert.Equal(Enumerable.Range(2, 7), await ledger.EventsAsync(1, 8));
+        Assert.Equal(Enumerable.Range(1, 8), await ledger.EventsAsync(0, 8));
     }
 }

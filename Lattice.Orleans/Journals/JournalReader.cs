@@ -1,0 +1,99 @@
+using Lattice.Client;
+using Orleans.Storage;
+
+namespace Lattice.Orleans.Journals;
+
+/// <summary>The appends that lead to a head.</summary>
+/// <param name="Head">The head.</param>
+/// <param name="Start">The version before the first of them.</param>
+/// <param name="Ends">The last version of each.</param>
+internal sealed record AppendChain(JournalHead Head, int Start, HashSet<int> Ends)
+{
+    public bool Covers(int after, int end) => Start <= after && end <= Head.Version;
+}
+
+/// <summary>
+/// Reads the events of a journal. A restore takes the head back and leaves later appends in place. When the head has passed them again,
+/// they lie between the valid ones. The head names a valid append, and each valid one begins where the one before it ends. So the valid
+/// ones are found by going back from the head.
+/// </summary>
+internal sealed class JournalReader<TEvent>(GrainJournal journal, IGrainStorageSerializer serializer, GrainId grain)
+{
+    /// <summary>Finds the appends with the events after a version.</summary>
+    /// <exception cref="InvalidOperationException">One of them is missing or unreadable.</exception>
+    public async Task<AppendChain> FindChainAsync(JournalHead head, int after)
+    {
+        Dictionary<int, (int Events, Exception? Failure)> stored = [];
+        await foreach (StoredAppend append in journal.ScanAsync(head, after).ConfigureAwait(true))
+        {
+            try
+            {
+                stored[append.End] = ((await ReadAsync(append).ConfigureAwait(true)).Count, null);
+            }
+            catch (Exception e) when (e is not LatticeException)
+            {
+                // That is harmless if the append was undone, for example with the version that knew its type.
+                stored[append.End] = (0, e);
+            }
+        }
+
+        HashSet<int> ends = [];
+        int version = head.Version;
+        while (version > after)
+        {
+            (int events, Exception? failure) = stored.GetValueOrDefault(version);
+            if (failure is not null)
+            {
+                throw new InvalidOperationException($"The event {version} of the grain {grain} cannot be read: {failure.Message}", failure);
+            }
+
+            if (events == 0)
+            {
+                throw Missing(stored.Keys.Where(end => end < version).Append(after).Max() + 1);
+            }
+
+            ends.Add(version);
+            version -= events;
+        }
+
+        return new AppendChain(head, version, ends);
+    }
+
+    /// <summary>Passes the events after one version and up to another to an action, in the caller's context.</summary>
+    public async Task ReadAsync(AppendChain chain, int after, int end, Action<TEvent> take)
+    {
+        int version = after;
+        await foreach (
+            StoredAppend append in journal.ScanAsync(chain.Head, after).Where(a => chain.Ends.Contains(a.End)).ConfigureAwait(true)
+        )
+        {
+            List<TEvent> events = await ReadAsync(append).ConfigureAwait(true);
+            int start = append.End - events.Count;
+            if (start > version)
+            {
+                break;
+            }
+
+            for (; version < Math.Min(append.End, end); version++)
+            {
+                take(events[version - start]);
+            }
+
+            if (version == end)
+            {
+                break;
+            }
+        }
+
+        if (version < end)
+        {
+            throw Missing(version + 1);
+        }
+    }
+
+    private async Task<List<TEvent>> ReadAsync(StoredAppend append) =>
+        serializer.Deserialize<List<TEvent>>(new BinaryData(await journal.ReadEventsAsync(append).ConfigureAwait(true)))!;
+
+    private InvalidOperationException Missing(int version) =>
+        new($"The event {version} of the grain {grain} is missing. Restore its records.");
+}
