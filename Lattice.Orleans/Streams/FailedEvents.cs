@@ -4,9 +4,18 @@ using Microsoft.Extensions.Logging;
 
 namespace Lattice.Orleans.Streams;
 
-/// <summary>Moves the events of a queue that a subscriber has rejected: to the end of the queue, to the dead letters, and back.</summary>
+/// <summary>
+/// Moves the events of a queue that a subscriber has rejected, or that a silo cannot read: to the end of the queue, to the dead letters,
+/// and back.
+/// </summary>
 internal sealed partial class FailedEvents(StreamQueue queue, LatticeStreamOptions options, ILogger logger)
 {
+    // Keeps a reader from pausing for long.
+    private const int MaxExamined = 256;
+
+    // The unreadable events before this key are unreadable for this process too.
+    private byte[] _examined = queue.Unreadable;
+
     /// <summary>Moves an event, unless it has expired or another reader has moved it.</summary>
     public async Task MoveAsync(ILatticeClient lattice, ReadEvent failed)
     {
@@ -16,13 +25,11 @@ internal sealed partial class FailedEvents(StreamQueue queue, LatticeStreamOptio
             long attempts = StreamQueue.NumberOf(await lattice.GetAsync(counter).ConfigureAwait(false)) + 1;
             var unchanged = Condition.HasRevision(key, record.Revision);
             Operation[] removal = [Operation.Delete(key), Operation.Delete(counter)];
-            if (attempts >= options.MaxDeliveryAttempts)
+            if (failed.IsUnreadable || attempts >= options.MaxDeliveryAttempts)
             {
-                var bury = Operation.Put(queue.DeadLetterOf(failed.Token), record.Value, options.Retention);
-                if (
-                    (await lattice.ExecuteAsync(new Command([unchanged], [bury, .. removal])).ConfigureAwait(false)).Status
-                    == CommandStatus.Done
-                )
+                var bury = Operation.Put(queue.DeadLetterOf(failed.Token, failed.IsUnreadable), record.Value, options.Retention);
+                CommandResult result = await lattice.ExecuteAsync(new Command([unchanged], [bury, .. removal])).ConfigureAwait(false);
+                if (result.Status == CommandStatus.Done && !failed.IsUnreadable)
                 {
                     LogDead(failed.Token, queue.Name, attempts, options.Retention);
                 }
@@ -46,14 +53,46 @@ internal sealed partial class FailedEvents(StreamQueue queue, LatticeStreamOptio
         int count = 0;
         foreach (ReadOnlyMemory<byte> key in keys)
         {
-            while (await lattice.GetAsync(key, cancellation: cancellation).ConfigureAwait(false) is { } record)
-            {
-                var unchanged = Condition.HasRevision(key, record.Revision);
-                count += await TryAppendAsync(lattice, record, 0, unchanged, [Operation.Delete(key)]).ConfigureAwait(false) ? 1 : 0;
-            }
+            count += await RedeliverAsync(lattice, key, cancellation).ConfigureAwait(false) ? 1 : 0;
         }
 
         return count;
+    }
+
+    /// <summary>Appends the next of the events that another version of the application could not read, and this one can.</summary>
+    public async Task RedeliverReadableAsync(ILatticeClient lattice, Func<LatticeRecord, bool> isReadable, CancellationToken cancellation)
+    {
+        IAsyncEnumerable<ScannedRecord> waiting = lattice.ScanAsync(
+            _examined,
+            KeyRange.Prefix(queue.Unreadable).To,
+            cancellation: cancellation
+        );
+        await foreach (ScannedRecord found in waiting.Take(MaxExamined).ConfigureAwait(false))
+        {
+            if (isReadable(found.Record))
+            {
+                await RedeliverAsync(lattice, found.Key, cancellation).ConfigureAwait(false);
+            }
+            else
+            {
+                _examined = [.. found.Key.Span, 0];
+            }
+        }
+    }
+
+    /// <summary>Returns false if the dead letter has expired, or another process has moved it.</summary>
+    private async Task<bool> RedeliverAsync(ILatticeClient lattice, ReadOnlyMemory<byte> key, CancellationToken cancellation)
+    {
+        while (await lattice.GetAsync(key, cancellation: cancellation).ConfigureAwait(false) is { } record)
+        {
+            var unchanged = Condition.HasRevision(key, record.Revision);
+            if (await TryAppendAsync(lattice, record, 0, unchanged, [Operation.Delete(key)]).ConfigureAwait(false))
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     private async Task<bool> TryAppendAsync(

@@ -22,6 +22,7 @@ internal sealed class StreamQueue
         Delivered = [.. _prefix, .. "delivered"u8];
         Base = [.. _prefix, .. "base"u8];
         DeadLetters = [.. _prefix, .. "dead/"u8];
+        Unreadable = [.. DeadLetters, .. "unreadable/"u8];
     }
 
     /// <summary>Name for messages.</summary>
@@ -36,12 +37,15 @@ internal sealed class StreamQueue
     /// <summary>Prefix of the events that could not be delivered.</summary>
     public byte[] DeadLetters { get; }
 
+    /// <summary>Prefix of those dead letters that wait for a version of the application that can read them.</summary>
+    public byte[] Unreadable { get; }
+
     /// <summary>Key of the number of an event's failed deliveries.</summary>
     public byte[] AttemptsOf(long number) => [.. _prefix, .. "attempts/"u8, .. EncodeNumber(number)];
 
     /// <summary>Key of a dead letter. The keys are in the order of the tokens.</summary>
-    public byte[] DeadLetterOf(long token) =>
-        [.. DeadLetters, .. Encoding.ASCII.GetBytes(token.ToString("D19", CultureInfo.InvariantCulture))];
+    public byte[] DeadLetterOf(long token, bool isUnreadable) =>
+        [.. isUnreadable ? Unreadable : DeadLetters, .. Encoding.ASCII.GetBytes(token.ToString("D19", CultureInfo.InvariantCulture))];
 
     /// <summary>Key of an event.</summary>
     public byte[] KeyOf(long number) => [.. _prefix, .. "events/"u8, .. EncodeNumber(number)];

@@ -106,7 +106,7 @@ internal sealed partial class StreamQueueReader(
         long last = await FindLastAsync(lattice, cancellation).ConfigureAwait(false);
         await SettleAsync(lattice).ConfigureAwait(false);
         List<IBatchContainer> read = [];
-        while (read.Count == 0 && _lastRead < last && _cachedBytes < MaxCachedBytes)
+        while (read.Count == 0 && _failed.Count == 0 && _lastRead < last && _cachedBytes < MaxCachedBytes)
         {
             int count = (int)Math.Min(last - _lastRead, Math.Min(maxCount, Math.Clamp(MaxBytesPerRead / _largest, 1, MaxEventsPerRead)));
             LatticeRecord?[] records = await Task.WhenAll(
@@ -134,7 +134,7 @@ internal sealed partial class StreamQueueReader(
                 _lastRead++;
 
                 // Null: expired, or delivered by the previous owner.
-                if (record is not null && Decode(record) is { } events)
+                if (record is not null && DecodeOrSetAside(record) is { } events)
                 {
                     read.Add(events);
                     _cached.Enqueue(new ReadEvent(_lastRead, events.Number, record.Revision, record.Value.Length));
@@ -157,6 +157,7 @@ internal sealed partial class StreamQueueReader(
         if (asksLeader)
         {
             await SynchronizeAsync(lattice).ConfigureAwait(false);
+            await _failures.RedeliverReadableAsync(lattice, IsReadable, cancellation).ConfigureAwait(false);
             _polledLeader = Stopwatch.GetTimestamp();
         }
 
@@ -225,7 +226,21 @@ internal sealed partial class StreamQueueReader(
         return result;
     }
 
-    private StreamEvents? Decode(LatticeRecord record)
+    private bool IsReadable(LatticeRecord record)
+    {
+        try
+        {
+            StreamEvents.Decode(record.Value, number: 0, serializer);
+            return true;
+        }
+        catch (Exception)
+        {
+            // The silo that set it aside has logged the reason.
+            return false;
+        }
+    }
+
+    private StreamEvents? DecodeOrSetAside(LatticeRecord record)
     {
         try
         {
@@ -233,7 +248,8 @@ internal sealed partial class StreamQueueReader(
         }
         catch (Exception e)
         {
-            // It must not block the queue.
+            // It must not block the queue. Failed events are moved before the record 'delivered' passes them.
+            _failed.Enqueue(new ReadEvent(_lastRead, _lastRead + _base, record.Revision, record.Value.Length, IsUnreadable: true));
             LogUnreadable(_lastRead, queue.Name, options.Retention, e);
             return null;
         }
@@ -279,15 +295,16 @@ internal sealed partial class StreamQueueReader(
 
     [LoggerMessage(
         Level = LogLevel.Error,
-        Message = "The event {Number} of the stream queue '{Queue}' cannot be read and is skipped. Its record remains for "
-            + "{Retention} after it was published"
+        Message = "The event {Number} of the stream queue '{Queue}' cannot be read by this version of the application. It is kept as a "
+            + "dead letter for {Retention}, and delivered as soon as a silo that can read it owns the queue"
     )]
     private partial void LogUnreadable(long number, string queue, TimeSpan retention, Exception exception);
 }
 
-/// <summary>An event that a reader has passed to Orleans.</summary>
+/// <summary>An event that a reader has taken from its queue.</summary>
 /// <param name="Number">Its number in the queue.</param>
 /// <param name="Token">Number of its sequence token.</param>
 /// <param name="Revision">Revision of its record.</param>
 /// <param name="Bytes">Size of its record.</param>
-internal sealed record ReadEvent(long Number, long Token, ulong Revision, int Bytes);
+/// <param name="IsUnreadable">Whether it could not be decoded, and so was not passed to Orleans.</param>
+internal sealed record ReadEvent(long Number, long Token, ulong Revision, int Bytes, bool IsUnreadable = false);

@@ -1,6 +1,7 @@
 using Lattice.Client;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Orleans.Serialization.Configuration;
 using Orleans.Streams;
 
 namespace Lattice.Orleans.Tests;
@@ -16,6 +17,24 @@ public sealed class StreamQueueTests(LatticeFixture lattice) : IDisposable
     private readonly List<IHost> _silos = [];
 
     public void Dispose() => _silos.ForEach(silo => silo.Dispose());
+
+    [Fact]
+    public async Task An_event_that_a_silo_cannot_read_waits_for_one_that_can_and_blocks_no_others()
+    {
+        Provider publisher = Open();
+        await publisher.Adapter.QueueMessageBatchAsync<object>(Stream, [1, new Consistency.Paid(1)], null, null);
+        await PublishAsync(publisher, 2, 2);
+        Owner former = new(Open(unknownType: "test.paid"));
+        Assert.Equal([2], await former.ReadAsync());
+        await former.DeliverAsync();
+        Assert.Empty(await new Owner(Open(unknownType: "test.paid")).ReadAsync());
+
+        Owner updated = new(Open());
+
+        Assert.Equal([1], await updated.ReadAsync());
+        await updated.DeliverAsync();
+        Assert.Empty(await new Owner(Open()).ReadAsync());
+    }
 
     [Fact]
     public async Task The_next_owner_of_a_queue_begins_with_the_first_event_that_was_not_delivered()
@@ -223,19 +242,20 @@ public sealed class StreamQueueTests(LatticeFixture lattice) : IDisposable
     }
 
     /// <summary>Opens the stream provider like another process.</summary>
-    private Provider Open(Action<LatticeStreamOptions>? configure = null, LatticeFixture? cluster = null)
+    private Provider Open(Action<LatticeStreamOptions>? configure = null, LatticeFixture? cluster = null, string unknownType = "")
     {
         IHost silo = (cluster ?? lattice).BuildSilo(
             silo =>
                 silo.AddLatticeStreams(
-                    "orders",
-                    options =>
-                    {
-                        options.QueueCount = 1;
-                        configure?.Invoke(options);
-                    },
-                    streams => streams.ConfigureStreamPubSub(StreamPubSubType.ImplicitOnly)
-                ),
+                        "orders",
+                        options =>
+                        {
+                            options.QueueCount = 1;
+                            configure?.Invoke(options);
+                        },
+                        streams => streams.ConfigureStreamPubSub(StreamPubSubType.ImplicitOnly)
+                    )
+                    .Services.PostConfigure<TypeManifestOptions>(types => types.WellKnownTypeAliases.Remove(unknownType)),
             _service
         );
         _silos.Add(silo);
