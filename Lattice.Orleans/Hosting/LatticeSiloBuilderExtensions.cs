@@ -190,6 +190,7 @@ public static class LatticeSiloBuilderExtensions
         services.AddKeyedSingleton(name, (provided, _) => new LatticeGrainStorage(name, provided));
         services.TryAddSingleton(StateKind.FindAll);
         services.TryAddScoped(typeof(StateOutbox<>));
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IIncomingGrainCallFilter, OutboxCallFilter>());
         services.AddKeyedSingleton(name, (provided, _) => new IndexBuilds(StorageOf(provided), provided));
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provided => provided.GetRequiredKeyedService<IndexBuilds>(name));
         services.AddKeyedSingleton(name, (provided, _) =>

@@ -90,7 +90,7 @@ internal sealed class IndexRepair(StateIndex index)
         // The entry of an expired state expires by itself.
         if (
             await index.ReadOwnerAsync(entry.Record, cancellation).ConfigureAwait(false) is not { } owner
-            || index.EntryOf(owner).AsSpan().SequenceEqual(entry.Key.Span)
+            || index.StoredEntryOf(owner).AsSpan().SequenceEqual(entry.Key.Span)
             || (owner.Record is null && entry.Record.ExpiresAt is not null)
         )
         {

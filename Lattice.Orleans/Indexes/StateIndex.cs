@@ -16,7 +16,7 @@ internal sealed record IndexDefinition(
     string Name,
     bool IsUnique,
     Func<object, IndexValue> ValueOf,
-    Func<StateRecords, ReadOnlyMemory<byte>, object?> Deserialize
+    Func<StateRecords, ReadState, object?> Deserialize
 );
 
 /// <summary>
@@ -53,13 +53,33 @@ internal sealed class StateIndex
     public byte[] StartOf(IndexValue value) => [.. _entries, .. value.Encode(), (byte)'}'];
 
     /// <summary>Returns the key of a state's entry; null if it has none.</summary>
+    /// <exception cref="InvalidOperationException">The application's function has thrown.</exception>
     public byte[]? EntryOf(StateId id, object? state) =>
-        state is not null && Definition.ValueOf(state) is { Text: not null } value
+        state is not null && ValueOf(id, state) is { Text: not null } value
             ? [.. StartOf(value), .. Definition.IsUnique ? [] : id.Encode()]
             : null;
 
     /// <inheritdoc cref="EntryOf(StateId, object?)"/>
-    public byte[]? EntryOf(ReadState state) => EntryOf(state.Id, state.Bytes is { } bytes ? Definition.Deserialize(States, bytes) : null);
+    public byte[]? EntryOf(ReadState state) => EntryOf(state.Id, StateOf(state));
+
+    /// <summary>
+    /// Returns the entry that a stored state can have. One from before the index may be impossible to index, and so has none. The build
+    /// names it as its obstacle, and its grain has to be able to correct it.
+    /// </summary>
+    public byte[]? StoredEntryOf(StateId id, object? state)
+    {
+        try
+        {
+            return EntryOf(id, state);
+        }
+        catch (InvalidOperationException)
+        {
+            return null;
+        }
+    }
+
+    /// <inheritdoc cref="StoredEntryOf(StateId, object?)"/>
+    public byte[]? StoredEntryOf(ReadState state) => StoredEntryOf(state.Id, StateOf(state));
 
     /// <summary>An entry must not expire before its state, whose group has another clock. That may run a sixteenth slower.</summary>
     public static Operation Put(byte[] entry, StateId id, TimeSpan? timeToLive) =>
@@ -81,7 +101,7 @@ internal sealed class StateIndex
 
         // The entry may be left over from a state that has expired, or that was changed without the index.
         ReadState? owner = await ReadOwnerAsync(present, cancellation).ConfigureAwait(false);
-        return owner is { } other && !EntryOf(other).AsSpan().SequenceEqual(entry)
+        return owner is { } other && !StoredEntryOf(other).AsSpan().SequenceEqual(entry)
             ? [unchanged, States.IsUnchanged(other)]
             : throw new UniqueIndexException(
                 Definition.Name,
@@ -91,4 +111,21 @@ internal sealed class StateIndex
     }
 
     public override string ToString() => $"'{Definition.Name}' of {Definition.State.Name}";
+
+    private object? StateOf(ReadState state) => state.Bytes is null ? null : Definition.Deserialize(States, state);
+
+    private IndexValue ValueOf(StateId id, object state)
+    {
+        try
+        {
+            return Definition.ValueOf(state);
+        }
+        catch (Exception e)
+        {
+            throw new InvalidOperationException(
+                $"The function of the index {this} throws for the grain {id.Grain}: {e.Message} Let it return null for such a state.",
+                e
+            );
+        }
+    }
 }

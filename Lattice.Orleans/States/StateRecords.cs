@@ -65,6 +65,23 @@ internal sealed class StateRecords(
 
     public T Deserialize<T>(ReadOnlyMemory<byte> bytes) => serializer.Deserialize<T>(new BinaryData(bytes))!;
 
+    /// <summary>Deserializes a state that exists, for a caller that reads many and has to learn which one fails.</summary>
+    public T Deserialize<T>(ReadState state)
+    {
+        try
+        {
+            return Deserialize<T>(state.Bytes!.Value);
+        }
+        catch (Exception e)
+        {
+            throw new InvalidOperationException(
+                $"The state '{state.Id.Name}' of the grain {state.Id.Grain} cannot be read as {typeof(T).Name}. Correct the class or the "
+                    + $"record. A list continues after the position '{PositionOf(state.Id)}'. {e.Message}",
+                e
+            );
+        }
+    }
+
     /// <summary>The condition that a state is as it was read.</summary>
     public Condition IsUnchanged(ReadState state) => StateETag.Of(state.Record).Matches(KeyOf(state.Id));
 

@@ -1,4 +1,6 @@
 using System.Runtime.CompilerServices;
+using Lattice.Client;
+using Lattice.Orleans.Connections;
 using Lattice.Orleans.Indexes;
 using Lattice.Orleans.States;
 
@@ -31,11 +33,36 @@ internal sealed class KnownEntries(StateRecords states)
         {
             // The grain has come from another silo, or an earlier write was applied late.
             ReadState stored = await states.ReadAsync(id, cancellation).ConfigureAwait(false);
-            before = new Known(revision, [.. after.Select(next => next.Index.EntryOf(stored))], stored.Record?.ExpiresAt is not null);
+            before = new Known(revision, [.. after.Select(next => next.Index.StoredEntryOf(stored))], stored.Record?.ExpiresAt is not null);
+        }
+
+        for (int i = 0; i < before.Entries.Length; i++)
+        {
+            // A state from before the index may have a value that is too long for a key. Deleting that key would fail the write.
+            if (
+                before.Entries[i] is { Length: > RecordKey.MaxBytes } entry
+                && !await ExistsAsync(entry, cancellation).ConfigureAwait(false)
+            )
+            {
+                before.Entries[i] = null;
+            }
         }
 
         bool renews = before.Expires || timeToLive is not null;
         return [.. after.SelectMany((next, i) => EntryChange.Between(next.Index, id, before.Entries[i], next.Entry, timeToLive, renews))];
+    }
+
+    private async Task<bool> ExistsAsync(byte[] entry, CancellationToken cancellation)
+    {
+        ILatticeClient lattice = await states.ConnectAsync().ConfigureAwait(false);
+        try
+        {
+            return await lattice.GetAsync(entry, cancellation: cancellation).ConfigureAwait(false) is not null;
+        }
+        catch (LatticeRequestException)
+        {
+            return false;
+        }
     }
 
     private sealed record Known(ulong? Revision, byte[]?[] Entries, bool Expires);

@@ -102,8 +102,8 @@ public sealed class LatticeGrainStates
         new FormerStates(_storage).CopyAsync(keys, cancellation);
 
     private StoredState<TState>? Decode<TState>(ReadState state) =>
-        state.Bytes is { } bytes
-            ? new(state.Id.Grain, States.Deserialize<TState>(bytes), state.Record!.ExpiresAt, StateRecords.PositionOf(state.Id))
+        state.Bytes is not null
+            ? new(state.Id.Grain, States.Deserialize<TState>(state), state.Record!.ExpiresAt, StateRecords.PositionOf(state.Id))
             : null;
 
     private async IAsyncEnumerable<StoredState<TState>> ReadEntriesAsync<TState>(
@@ -129,7 +129,7 @@ public sealed class LatticeGrainStates
                 if (
                     owner is { } read
                     && Decode<TState>(read) is { } found
-                    && build.Index.EntryOf(read.Id, found.State).AsSpan().SequenceEqual(entry.Key.Span)
+                    && build.Index.StoredEntryOf(read.Id, found.State).AsSpan().SequenceEqual(entry.Key.Span)
                 )
                 {
                     yield return found;

@@ -31,6 +31,7 @@ internal sealed partial class LatticeGrainStorage : IGrainStorage
     private readonly ILogger _logger;
     private readonly Lazy<IGrainStorage>? _former;
     private readonly KnownEntries _entries;
+    private readonly SameClusterCheck _sameCluster;
     private readonly Dictionary<Type, StateIndex[]> _indexes;
 
     public LatticeGrainStorage(string name, IServiceProvider services)
@@ -46,6 +47,7 @@ internal sealed partial class LatticeGrainStorage : IGrainStorage
         ProviderClients clients = services.GetRequiredService<ProviderClients>();
         Lazy<StateKind[]> kinds = new(() => Array.FindAll(services.GetRequiredService<StateKind[]>(), kind => kind.Storage == name));
         States = new StateRecords(service, () => clients.GetAsync(_options), _options.GrainStorageSerializer, kinds);
+        _sameCluster = new SameClusterCheck(service, _options, clients);
         _entries = new KnownEntries(States);
         _indexes = _options
             .Indexes.GroupBy(index => index.State, index => new StateIndex(index, service, name, States))
@@ -62,32 +64,21 @@ internal sealed partial class LatticeGrainStorage : IGrainStorage
     public async Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
         var id = new StateId(stateName, grainId);
-        OutboxItems<T>? outbox = OutboxOf<T>(grainId);
-        OutboxItem[] discarded = [.. outbox ?? []];
-        (_, LatticeRecord? record, ReadOnlyMemory<byte>? stored) = await States
-            .ReadAsync(id, cancellationToken)
+        OutboxItems? outbox = OutboxOf<T>(grainId);
+        (_, LatticeRecord? record, ReadOnlyMemory<byte>? stored) = await ReadOrMoveAsync<T>(id, cancellationToken)
             .ConfigureAwait(outbox is not null);
-        if (outbox?.RemoveAll(discarded.Contains) > 0)
+        grainState.State = stored is { } state ? States.Deserialize<T>(state) : NewState<T>();
+        grainState.ETag = StateETag.Of(record).ToString();
+        grainState.RecordExists = stored is not null;
+        if (outbox?.Discard() == true)
         {
             // If one of those writes is still applied, its events are published. The next write must not replace its state.
             _unconfirmed.Clear(grainState);
         }
 
-        if (
-            record is null
-            && _former is not null
-            && await TryMoveAsync(stateName, grainId, grainState, cancellationToken).ConfigureAwait(false)
-        )
-        {
-            return;
-        }
-
-        grainState.State = stored is { } state ? States.Deserialize<T>(state) : NewState<T>();
-        grainState.ETag = StateETag.Of(record).ToString();
-        grainState.RecordExists = stored is not null;
         if (_indexes.TryGetValue(typeof(T), out StateIndex[]? indexes))
         {
-            byte[]?[] entries = [.. indexes.Select(index => index.EntryOf(id, stored is null ? null : grainState.State))];
+            byte[]?[] entries = [.. indexes.Select(index => index.StoredEntryOf(id, stored is null ? null : grainState.State))];
             _entries.Note(grainState, record?.Revision, entries, expires: record?.ExpiresAt is not null);
         }
     }
@@ -96,30 +87,14 @@ internal sealed partial class LatticeGrainStorage : IGrainStorage
     public async Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
     {
         var id = new StateId(stateName, grainId);
-        BinaryData state = _options.GrainStorageSerializer.Serialize(grainState.State);
-        CheckReadable<T>(state);
-        (IReadOnlyList<Operation> writes, int parts) = States.Parts.Write(
-            States.KeyOf(id),
-            state.ToMemory(),
-            _options.Compress,
-            _options.TimeToLiveOf(typeof(T))
-        );
-        ulong revision;
-        try
+        if (OutboxOf<T>(grainId) is not { } outbox)
         {
-            revision = await CommitAsync(id, grainState, grainState.State, writes, cancellationToken).ConfigureAwait(false);
-        }
-        catch (LatticeRequestException e) when (state.ToMemory().Length > StateParts.MaxBytes)
-        {
-            throw new LatticeRequestException(
-                e.Reason,
-                $"The state '{stateName}' of the grain {grainId} has {state.ToMemory().Length} bytes and was not stored. "
-                    + $"By default, a state can have 4 MB. {e.Message}"
-            );
+            await StoreAsync(id, grainState, items: [], cancellationToken).ConfigureAwait(false);
+            return;
         }
 
-        grainState.ETag = new StateETag(revision, parts).ToString();
-        grainState.RecordExists = true;
+        OutboxItem[] stored = await outbox.CommitAsync(items => StoreAsync(id, grainState, items, cancellationToken)).ConfigureAwait(true);
+        await StartRemindersAsync(stored).ConfigureAwait(true);
     }
 
     /// <inheritdoc/>
@@ -129,13 +104,25 @@ internal sealed partial class LatticeGrainStorage : IGrainStorage
 
         // Without a record, the state would be read from the former storage again.
         bool deletes = grainState.ETag is null || (_options.DeleteStateOnClear && _former is null);
-        Operation clear = deletes
-            ? Operation.Delete(States.KeyOf(id))
-            : Operation.Put(States.KeyOf(id), StateValue.Cleared(), _options.TimeToLiveOf(typeof(T)));
-        ulong revision = await CommitAsync(id, grainState, stored: null, [clear], cancellationToken).ConfigureAwait(false);
-        grainState.ETag = deletes ? null : new StateETag(revision, Parts: 0).ToString();
+        if (OutboxOf<T>(grainId) is not { } outbox)
+        {
+            await ClearAsync(id, grainState, deletes, items: [], cancellationToken).ConfigureAwait(false);
+            grainState.State = NewState<T>();
+            return;
+        }
+
+        // After a lost answer, only a record can tell whether the items were stored. So it is deleted in a second step.
+        bool deletesAtOnce = deletes && outbox.Waiting.Count == 0;
+        OutboxItem[] stored = await outbox
+            .CommitAsync(items => ClearAsync(id, grainState, deletesAtOnce, items, cancellationToken))
+            .ConfigureAwait(true);
         grainState.State = NewState<T>();
-        grainState.RecordExists = false;
+        outbox.Discard();
+        await StartRemindersAsync(stored).ConfigureAwait(true);
+        if (deletes && !deletesAtOnce)
+        {
+            await ClearAsync(id, grainState, deletes: true, items: [], cancellationToken).ConfigureAwait(true);
+        }
     }
 
     // Overloads without cancellation.
@@ -148,28 +135,77 @@ internal sealed partial class LatticeGrainStorage : IGrainStorage
     Task IGrainStorage.ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
         ClearStateAsync(stateName, grainId, grainState, CancellationToken.None);
 
-    /// <summary>Copies a state from the former storage.</summary>
-    /// <returns>Whether the state exists there.</returns>
-    private async Task<bool> TryMoveAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellation)
+    /// <summary>Reads a state. If only the former storage has it, it is copied first.</summary>
+    private async Task<ReadState> ReadOrMoveAsync<T>(StateId id, CancellationToken cancellation)
     {
-        await _former!.Value.ReadStateAsync(stateName, grainId, grainState, cancellation).ConfigureAwait(false);
-        grainState.ETag = null;
-        if (!grainState.RecordExists)
+        ReadState stored = await States.ReadAsync(id, cancellation).ConfigureAwait(false);
+        if (stored.Record is not null || _former is null)
         {
-            return false;
+            return stored;
+        }
+
+        var former = new GrainState<T>(NewState<T>());
+        await _former.Value.ReadStateAsync(id.Name, id.Grain, former, cancellation).ConfigureAwait(false);
+        if (!former.RecordExists)
+        {
+            return stored;
         }
 
         try
         {
-            await WriteStateAsync(stateName, grainId, grainState, cancellation).ConfigureAwait(false);
+            former.ETag = null;
+            await StoreAsync(id, former, items: [], cancellation).ConfigureAwait(false);
         }
         catch (InconsistentStateException)
         {
             // Another activation was faster.
-            await ReadStateAsync(stateName, grainId, grainState, cancellation).ConfigureAwait(false);
         }
 
-        return true;
+        return await States.ReadAsync(id, cancellation).ConfigureAwait(false);
+    }
+
+    private async Task StoreAsync<T>(StateId id, IGrainState<T> grainState, OutboxItem[] items, CancellationToken cancellation)
+    {
+        BinaryData state = _options.GrainStorageSerializer.Serialize(grainState.State);
+        CheckReadable<T>(state);
+        (IReadOnlyList<Operation> writes, int parts) = States.Parts.Write(
+            States.KeyOf(id),
+            state.ToMemory(),
+            _options.Compress,
+            _options.TimeToLiveOf(typeof(T))
+        );
+        ulong revision;
+        try
+        {
+            revision = await CommitAsync(id, grainState, grainState.State, writes, items, cancellation).ConfigureAwait(false);
+        }
+        catch (LatticeRequestException e) when (state.ToMemory().Length > StateParts.MaxBytes)
+        {
+            throw new LatticeRequestException(
+                e.Reason,
+                $"The state '{id.Name}' of the grain {id.Grain} has {state.ToMemory().Length} bytes and was not stored. "
+                    + $"By default, a state can have 4 MB. {e.Message}"
+            );
+        }
+
+        grainState.ETag = new StateETag(revision, parts).ToString();
+        grainState.RecordExists = true;
+    }
+
+    private async Task ClearAsync<T>(
+        StateId id,
+        IGrainState<T> grainState,
+        bool deletes,
+        OutboxItem[] items,
+        CancellationToken cancellation
+    )
+    {
+        Operation clear = deletes
+            ? Operation.Delete(States.KeyOf(id))
+            : Operation.Put(States.KeyOf(id), StateValue.Cleared(), _options.TimeToLiveOf(typeof(T)));
+        ulong revision = await CommitAsync(id, grainState, stored: null, [clear], items, cancellation).ConfigureAwait(false);
+        grainState.ETag = deletes ? null : new StateETag(revision, Parts: 0).ToString();
+        grainState.RecordExists = false;
     }
 
     /// <summary>
@@ -200,16 +236,17 @@ internal sealed partial class LatticeGrainStorage : IGrainStorage
 
     private T NewState<T>() => _activators.GetActivator<T>().Create();
 
-    private OutboxItems<T>? OutboxOf<T>(GrainId grain) =>
-        _contexts.GrainContext is { } context && context.GrainId == grain ? context.GetComponent<OutboxItems<T>>() : null;
+    private OutboxItems? OutboxOf<T>(GrainId grain) =>
+        _contexts.GrainContext is { } context && context.GrainId == grain ? context.GetComponent<GrainOutboxes>()?.Find(typeof(T)) : null;
 
-    /// <summary>Takes the entries and the outbox before the first await, so they belong to the state that was serialized.</summary>
+    /// <summary>Computes the entries before the first await, so they belong to the state that was serialized.</summary>
     /// <returns>The new revision.</returns>
     private Task<ulong> CommitAsync<T>(
         StateId id,
         IGrainState<T> grainState,
         object? stored,
         IReadOnlyList<Operation> writes,
+        OutboxItem[] items,
         CancellationToken cancellation
     )
     {
@@ -223,17 +260,12 @@ internal sealed partial class LatticeGrainStorage : IGrainStorage
         }
 
         (StateIndex, byte[]?)[] entries = indexes.Length == 0 ? [] : [.. indexes.Select(index => (index, index.EntryOf(id, stored)))];
-        OutboxItems<T>? outbox = OutboxOf<T>(id.Grain);
-        OutboxItem[] items = outbox is null ? [] : [.. outbox];
-        Task<ulong> write = WriteAsync(id, grainState, writes, entries, items, cancellation);
-        return items.Length == 0 ? write : EmptyOutboxAsync(write, outbox!, items);
+        return WriteAsync(id, grainState, writes, entries, items, cancellation);
     }
 
     /// <summary>Runs in the grain's context.</summary>
-    private async Task<ulong> EmptyOutboxAsync<T>(Task<ulong> write, OutboxItems<T> outbox, OutboxItem[] items)
+    private async Task StartRemindersAsync(OutboxItem[] items)
     {
-        ulong revision = await write.ConfigureAwait(true);
-        outbox.RemoveAll(items.Contains);
         foreach (ReminderEntry reminder in items.OfType<OutboxReminder>().Select(item => item.Entry))
         {
             IServiceProvider services = _contexts.GrainContext!.ActivationServices;
@@ -256,8 +288,6 @@ internal sealed partial class LatticeGrainStorage : IGrainStorage
                 LogNotStarted(reminder.ReminderName, reminder.GrainId, e.Message);
             }
         }
-
-        return revision;
     }
 
     /// <summary>Writes the state's records if the first one is as the grain knows it.</summary>
@@ -272,6 +302,12 @@ internal sealed partial class LatticeGrainStorage : IGrainStorage
         CancellationToken cancellation
     )
     {
+        foreach (OutboxItem item in items)
+        {
+            await _sameCluster.RequireAsync(item.Provider, cancellation).ConfigureAwait(false);
+        }
+
+        OutboxItem[] unstored = items;
         ILatticeClient lattice = await States.ConnectAsync().ConfigureAwait(false);
         (Operation write, TimeSpan? timeToLive) = (writes[0], _options.TimeToLiveOf(typeof(T)));
         var known = StateETag.Parse(state.ETag);
@@ -290,14 +326,16 @@ internal sealed partial class LatticeGrainStorage : IGrainStorage
             try
             {
                 result = await (
-                    changes.Length + items.Length == 0
+                    changes.Length + unstored.Length == 0
                         ? lattice.ExecuteAsync(command, cancellation)
-                        : StateCommit.ExecuteAsync(lattice, command, changes, items, cancellation)
+                        : StateCommit.ExecuteAsync(lattice, command, changes, unstored, cancellation)
                 ).ConfigureAwait(false);
             }
             catch (Exception e) when (UnconfirmedWrites.IsUnconfirmed(e))
             {
                 _unconfirmed.Add(state, write);
+
+                // Also for the items of an earlier attempt: this write may have replaced the id which showed that they are stored.
                 Array.ForEach(items, item => item.Attempts.Add(StateValue.IdOf(write.Value)));
                 LogUnconfirmed(id.Name, id.Grain, e.Message);
                 throw;
@@ -338,7 +376,7 @@ internal sealed partial class LatticeGrainStorage : IGrainStorage
 
             LogExplained(id.Name, id.Grain);
             known = StateETag.Of(present);
-            items = Array.FindAll(items, item => !item.Attempts.Contains(present is null ? null : StateValue.IdOf(present.Value)));
+            unstored = Array.FindAll(unstored, item => !item.Attempts.Contains(present is null ? null : StateValue.IdOf(present.Value)));
         }
     }
 

@@ -49,7 +49,7 @@ public sealed class LatticeGrainStorageOptions : LatticeProviderOptions, IStorag
         ArgumentException.ThrowIfNullOrEmpty(name);
         ArgumentNullException.ThrowIfNull(value);
         Indexes.Add(
-            new(typeof(TState), name, unique, state => value((TState)state), static (states, bytes) => states.Deserialize<TState>(bytes))
+            new(typeof(TState), name, unique, state => value((TState)state), static (states, read) => states.Deserialize<TState>(read))
         );
         return this;
     }

@@ -3,24 +3,30 @@ using Lattice.Orleans.Streams;
 
 namespace Lattice.Orleans.Storage;
 
-/// <summary>A component of an activation that has a <see cref="StateOutbox{TState}"/>.</summary>
-internal sealed class OutboxItems<TState> : List<OutboxItem>;
-
 /// <summary>Waits in a <see cref="StateOutbox{TState}"/>.</summary>
-internal abstract class OutboxItem
+internal abstract class OutboxItem(LatticeProviderOptions provider)
 {
-    /// <summary>Ids of the writes with this item whose outcome is unknown.</summary>
+    /// <summary>The provider that will read the item.</summary>
+    public LatticeProviderOptions Provider => provider;
+
+    /// <summary>Ids of writes whose outcome is unknown. If the state's record has one of them, the item is stored.</summary>
     public List<string?> Attempts { get; } = [];
 }
 
-internal sealed class OutboxEvent(StreamQueueWriter writer, ReadOnlyMemory<byte> value) : OutboxItem
-{
-    public StreamQueueWriter Writer => writer;
+/// <summary>An event in the form in which it can move to another silo.</summary>
+[GenerateSerializer, Alias("lattice.published-event")]
+internal sealed record PublishedEvent(string Provider, StreamId Stream, ReadOnlyMemory<byte> Value);
 
-    public ReadOnlyMemory<byte> Value => value;
+internal sealed class OutboxEvent(PublishedEvent published, StreamQueueWriter writer) : OutboxItem(writer.Options)
+{
+    public PublishedEvent Published => published;
+
+    public StreamQueueWriter Writer { get; } = writer;
+
+    public ReadOnlyMemory<byte> Value => published.Value;
 }
 
-internal sealed class OutboxReminder(ReminderEntry entry, Operation put) : OutboxItem
+internal sealed class OutboxReminder(ReminderEntry entry, Operation put, LatticeProviderOptions provider) : OutboxItem(provider)
 {
     public ReminderEntry Entry => entry;
 

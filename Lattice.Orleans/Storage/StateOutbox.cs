@@ -1,8 +1,5 @@
-using Lattice.Orleans.Connections;
-using Lattice.Orleans.Reminders;
 using Lattice.Orleans.States;
 using Lattice.Orleans.Storage;
-using Lattice.Orleans.Streams;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Orleans.Serialization;
@@ -15,56 +12,69 @@ namespace Lattice.Orleans;
 /// Adds stream events and reminders to the next write or clear of a grain's state, so that all of them are stored or none. A grain gets it
 /// in its constructor. They wait until a write succeeds; reading the state discards them.
 /// </summary>
+/// <remarks>
+/// If an item cannot be added, or a write with items is rejected for its content, the state cannot be written until it is read again.
+/// A grain that ends its call without doing so is deactivated.
+/// </remarks>
 /// <typeparam name="TState">Type of the state. The grain has exactly one of this type, in a storage of Lattice.</typeparam>
 public sealed class StateOutbox<TState>
 {
-    // Keeps a write below the 128 operations of a command.
-    private const int MaxItems = 32;
-
     private readonly IGrainContext _grain;
-    private readonly LatticeGrainStorageOptions _storage;
+    private readonly OutboxItems _items;
 
     /// <summary>Creates the outbox of an activation. Applications get it from the grain's services.</summary>
     public StateOutbox(IGrainContext grain)
     {
         ArgumentNullException.ThrowIfNull(grain);
         IServiceProvider services = (_grain = grain).ActivationServices;
-        _storage =
-            Array.FindAll(services.GetRequiredService<StateKind[]>(), kind =>
-                kind.State == typeof(TState) && kind.Grain == grain.GrainId.Type
-            )
-                is [var only]
-            && services.GetKeyedService<IGrainStorage>(only.Storage) is LatticeGrainStorage
-                ? services.GetProviderOptions<LatticeGrainStorageOptions>(only.Storage)
-                : throw new InvalidOperationException(
-                    $"StateOutbox<{typeof(TState).Name}> needs a grain class that is not generic, and has exactly one state of "
-                        + $"this type in a storage of AddLatticeGrainStorage. The grain {grain.GrainId} has not."
-                );
-        grain.SetComponent(Items);
-    }
+        StateKind[] kinds = Array.FindAll(services.GetRequiredService<StateKind[]>(), kind =>
+            kind.State == typeof(TState) && kind.Grain == grain.GrainId.Type
+        );
+        if (kinds is not [var only] || services.GetKeyedService<IGrainStorage>(only.Storage) is not LatticeGrainStorage)
+        {
+            throw new InvalidOperationException(
+                $"StateOutbox<{typeof(TState).Name}> needs a grain class that is not generic, and has exactly one state of "
+                    + $"this type in a storage of AddLatticeGrainStorage. The grain {grain.GrainId} has not."
+            );
+        }
 
-    private OutboxItems<TState> Items { get; } = [];
+        _items = GrainOutboxes.Open(grain, typeof(TState), only.Name);
+    }
 
     /// <summary>Adds an event.</summary>
     /// <param name="stream">A stream of a provider from <c>AddLatticeStreams</c>.</param>
     /// <param name="item">The event. It is serialized now.</param>
-    public void Publish<TEvent>(IAsyncStream<TEvent> stream, TEvent item)
-    {
-        ArgumentNullException.ThrowIfNull(stream);
-        IServiceProvider services = _grain.ActivationServices;
-        LatticeStreamAdapter adapter =
-            services.GetKeyedService<IQueueAdapterFactory>(stream.ProviderName) as LatticeStreamAdapter
-            ?? throw new ArgumentException($"The provider '{stream.ProviderName}' was not added with AddLatticeStreams.", nameof(stream));
-        StreamQueueWriter writer = adapter.WriterOf(stream.StreamId);
-        Dictionary<string, object>? context = RequestContextExtensions.Export(services.GetRequiredService<DeepCopier>());
-        Add(new OutboxEvent(writer, adapter.Encode(stream.StreamId, [item], context)), writer.Options);
-    }
+    public void Publish<TEvent>(IAsyncStream<TEvent> stream, TEvent item) => AddOrReject(() => _items.Add(EventOf(stream, item)));
 
     /// <summary>Adds a reminder of the grain, or replaces it. Needs <c>UseLatticeReminderService</c>.</summary>
     /// <param name="name">Name of the reminder.</param>
     /// <param name="dueTime">Time from now until its first tick.</param>
     /// <param name="period">Time between its ticks.</param>
-    public void Remind(string name, TimeSpan dueTime, TimeSpan period)
+    public void Remind(string name, TimeSpan dueTime, TimeSpan period) => AddOrReject(() => _items.Add(ReminderOf(name, dueTime, period)));
+
+    /// <summary>The grain may have changed its state already. That change must not be stored without the item.</summary>
+    private void AddOrReject(Action add)
+    {
+        try
+        {
+            add();
+        }
+        catch (Exception e)
+        {
+            _items.Reject(e.Message);
+            throw;
+        }
+    }
+
+    private PublishedEvent EventOf<TEvent>(IAsyncStream<TEvent> stream, TEvent item)
+    {
+        ArgumentNullException.ThrowIfNull(stream);
+        Dictionary<string, object>? context = RequestContextExtensions.Export(_grain.ActivationServices.GetRequiredService<DeepCopier>());
+        ReadOnlyMemory<byte> value = _items.StreamsOf(stream.ProviderName).Encode(stream.StreamId, [item], context);
+        return new PublishedEvent(stream.ProviderName, stream.StreamId, value);
+    }
+
+    private ReminderEntry ReminderOf(string name, TimeSpan dueTime, TimeSpan period)
     {
         IServiceProvider services = _grain.ActivationServices;
         ArgumentException.ThrowIfNullOrEmpty(name);
@@ -73,31 +83,13 @@ public sealed class StateOutbox<TState>
             period,
             services.GetRequiredService<IOptions<ReminderOptions>>().Value.MinimumReminderPeriod
         );
-        if (services.GetService<IReminderTable>() is not LatticeReminderTable table || _grain.GrainInstance is not (null or IRemindable))
-        {
-            throw new InvalidOperationException("A reminder in a write needs UseLatticeReminderService, and a grain that is IRemindable.");
-        }
-
         DateTime now = (services.GetService<TimeProvider>() ?? TimeProvider.System).GetUtcNow().UtcDateTime;
-        var entry = new ReminderEntry
+        return new ReminderEntry
         {
             GrainId = _grain.GrainId,
             ReminderName = name,
             StartAt = now + dueTime,
             Period = period,
         };
-        Items.RemoveAll(item => item is OutboxReminder other && other.Entry.ReminderName == name);
-        Add(new OutboxReminder(entry, table.Put(entry)), table.Options);
     }
-
-    private void Add(OutboxItem item, LatticeProviderOptions provider) =>
-        Items.Add(
-            !provider.SharesClusterWith(_storage)
-                ? throw new InvalidOperationException(
-                    "One commit needs one cluster. Give the storage, streams and reminders the same client."
-                )
-            : Items.Count == MaxItems
-                ? throw new InvalidOperationException($"A write has at most {MaxItems} events and reminders. Write the state first.")
-            : item
-        );
 }

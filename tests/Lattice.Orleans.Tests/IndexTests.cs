@@ -115,6 +115,40 @@ public sealed class IndexTests(LatticeFixture lattice)
         }
     }
 
+    [Theory]
+    [InlineData(null)]
+    [InlineData(2000)]
+    public async Task A_grain_whose_old_state_cannot_be_indexed_can_be_read_corrected_and_cleared(int? length)
+    {
+        await using OrderApplication shop = await StartAsync(lattice.Client, version: _ => { });
+        var old = new Order { Code = length is null ? null : new string('x', length.Value), Amount = 1 };
+        await Task.WhenAll(shop["a"].SetAsync(old), shop["b"].SetAsync(old));
+        shop.Version = options => options.Index<Order>("upper", order => order.Code!.ToUpperInvariant(), unique: true);
+        await shop.Cluster.StopSiloAsync(shop.Cluster.Silos[0]);
+        await shop.Cluster.StartAdditionalSiloAsync();
+        await shop.Cluster.InitializeClientAsync();
+        await shop.StatusAsync("upper", status => status.Obstacle?.Contains("order/a", StringComparison.Ordinal) == true);
+
+        Assert.Equal(old, await shop["a"].GetAsync());
+        await shop["a"].SetAsync(new Order { Code = "new" });
+        await shop["b"].ClearAsync();
+
+        Assert.Equal("a", await shop.FindAsync("upper", "NEW"));
+    }
+
+    [Fact]
+    public async Task A_list_names_an_unreadable_state_and_where_to_continue()
+    {
+        await using OrderApplication shop = await StartAsync(lattice.Client);
+        await shop["z"].SetAsync(new Order());
+        await lattice.Client.PutAsync($"{shop.Service}/state/order/order/broken", """{"Amount":"many"}""");
+
+        Exception failure = await Assert.ThrowsAsync<InvalidOperationException>(() => KeysAsync(shop.States.ListAsync<Order>()));
+
+        Assert.Matches("the grain order/broken .* after the position 'order/order/broken'", failure.Message);
+        Assert.Equal("z", await KeysAsync(shop.States.ListAsync<Order>(after: "order/order/broken")));
+    }
+
     [Fact]
     public async Task A_check_finds_and_corrects_what_another_program_has_changed()
     {
