@@ -13,6 +13,12 @@ if (args is ["start", ..] && !args.Any(a => a is "--help" or "-h" or "-?"))
 
 TerminalModes.Preserve();
 var shell = Shell.OfProcess();
+if (OperatingSystem.IsWindows() && !shell.IsTerminal)
+{
+    // A node's log would otherwise have the code page of the console, and its other output UTF-8.
+    Console.SetOut(shell.Out);
+}
+
 using var signals = new TerminationSignals();
 try
 {

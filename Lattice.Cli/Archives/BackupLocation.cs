@@ -32,6 +32,11 @@ internal sealed class BackupLocation : IDisposable
             throw new CommandFailedException(ExitCodes.Usage, $"A backup cannot be at this address: {mistake}");
         }
 
+        if (!IsInBucket && Path.GetDirectoryName(Address) is null)
+        {
+            throw new CommandFailedException(ExitCodes.Usage, $"'{given}' is a device or the root of a volume. Give the name of a file.");
+        }
+
         _store = IsInBucket ? new SealedObjects(TargetAddress.Open(Address), cancellation) : new SealedFile(Address);
     }
 

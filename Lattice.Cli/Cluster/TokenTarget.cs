@@ -154,7 +154,7 @@ internal sealed class TokenTarget
                 ExitCodes.Negative,
                 $"The configuration '{path}' has no tokens file, so clients need no token. Nothing was changed. "
                     + "Set tokens_file and cluster_secret_file in [security] of all nodes, for example tokens_file = "
-                    + $"\"{Path.Combine(paths.ConfigurationDirectory, "tokens.json")}\", and restart them."
+                    + $"{SettingsTemplate.Quote(Path.Combine(paths.ConfigurationDirectory, "tokens.json"))}, and restart them."
             );
     }
 }

@@ -122,6 +122,7 @@ internal static class RestoreCommand
             PrintMembers(shell, settings, report.Members);
         }
 
+        shell.Out.WriteLine($"Its data directory is {settings.Storage.DataDirectory}.");
         if (report.Aside is { } aside)
         {
             shell.Out.WriteLine($"Its former data is kept in {aside}. Delete it when you no longer need it.");

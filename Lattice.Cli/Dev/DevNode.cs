@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text;
 
 namespace Lattice.Cli.Dev;
 
@@ -40,6 +41,8 @@ internal sealed class DevNode(int id, string configuration, string root, string 
         start.RedirectStandardInput = true;
         start.RedirectStandardOutput = true;
         start.RedirectStandardError = true;
+        start.StandardOutputEncoding = Encoding.UTF8;
+        start.StandardErrorEncoding = Encoding.UTF8;
         start.Environment["LATTICE_ROOT"] = root;
         start.Environment[ParentProcessMonitor.Variable] = "1";
         _process = Process.Start(start)!;

@@ -17,13 +17,13 @@ public sealed record LatticePaths(string Root)
         new(Environment.GetEnvironmentVariable(RootVariable) is { Length: > 0 } root ? Path.GetFullPath(root) : "/");
 
     /// <summary>Directory of the configuration files.</summary>
-    public string ConfigurationDirectory => Path.Combine(Root, "etc/lattice");
+    public string ConfigurationDirectory => Path.Combine(Root, "etc", "lattice");
 
     /// <summary>Parent of the nodes' data directories.</summary>
-    public string DataRoot => Path.Combine(Root, "var/lib/lattice");
+    public string DataRoot => Path.Combine(Root, "var", "lib", "lattice");
 
     /// <summary>Directory of log files.</summary>
-    public string LogDirectory => Path.Combine(Root, "var/log/lattice");
+    public string LogDirectory => Path.Combine(Root, "var", "log", "lattice");
 
     /// <summary>The SQLite membership database that the nodes of one host share by default.</summary>
     public string MembershipFile => Path.Combine(DataRoot, "membership.db");

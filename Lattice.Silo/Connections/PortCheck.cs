@@ -8,6 +8,12 @@ namespace Lattice.Silo.Connections;
 /// <summary>Checks that the node can listen on its addresses before any file is opened or changed.</summary>
 internal static class PortCheck
 {
+    /// <summary>The command that lists the listening processes on this system.</summary>
+    public static string ListCommand =>
+        OperatingSystem.IsWindows() ? "netstat -ano"
+        : OperatingSystem.IsMacOS() ? "lsof -iTCP -sTCP:LISTEN"
+        : "ss -ltnp";
+
     /// <summary>Resolves every address and binds it once.</summary>
     /// <param name="settings">Settings of the node.</param>
     /// <param name="errors">Receives a message if a name cannot be resolved yet.</param>
@@ -79,7 +85,7 @@ internal static class PortCheck
         {
             string why =
                 e.SocketErrorCode == SocketError.AddressAlreadyInUse
-                    ? "another process uses the port. 'lattice status' shows whether the node already runs, and 'ss -ltnp' "
+                    ? $"another process uses the port. 'lattice status' shows whether the node already runs, and '{ListCommand}' "
                         + "which process has the port. Stop that process or choose another port in the files of all nodes"
                     : $"{e.Message}. Check that it is an address of this host";
             throw new NodeStartException(

@@ -9,6 +9,7 @@ using Lattice.Core.Upgrade;
 using Lattice.Core.Wire;
 using Lattice.Grains.Access;
 using Lattice.Silo.Configuration;
+using Lattice.Silo.Connections;
 using Lattice.Silo.Membership;
 using Lattice.Silo.Security;
 using Microsoft.AspNetCore.Connections;
@@ -66,7 +67,8 @@ internal static class NodeFailure
             _ when WithRemedy.Contains(failure.GetType()) => failure.Message,
             AddressInUseException or { InnerException: AddressInUseException } =>
                 $"Node {settings.Node} cannot listen: {failure.Message.TrimEnd('.')}. Another process took the address while "
-                    + "the node started ('ss -ltnp' shows it). Stop that process or choose another port in the files of all nodes.",
+                    + $"the node started ('{PortCheck.ListCommand}' shows it). "
+                    + "Stop that process or choose another port in the files of all nodes.",
             UnauthorizedAccessException or IOException =>
                 $"Node {settings.Node} could not use its files: {failure.Message.TrimEnd('.')}. Check that the volume with "
                     + $"{settings.Storage.DataDirectory} and the membership database works and has free space, and that the "

@@ -46,6 +46,20 @@ public sealed class CommandLineTests : IDisposable
     }
 
     [Fact]
+    public async Task A_node_of_lattice_dev_is_not_restored_into_another_root()
+    {
+        var paths = new LatticePaths(_root.File("my cluster"));
+        await using Dev.DevCluster cluster = Dev.DevCluster.Create(paths.Root, nodes: 1, usualPorts: false);
+        Directory.CreateDirectory(paths.DataOf(1));
+
+        CommandFailedException refused = await Assert.ThrowsAsync<CommandFailedException>(() =>
+            RunAsync("restore", "1", "backup.tar.gz", "--config", paths.ConfigurationOf(1))
+        );
+
+        Assert.Contains($"LATTICE_ROOT to {paths.Root},", refused.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task An_existing_file_is_overwritten_only_with_force()
     {
         string file = Path.Combine(_root.Path, "node1.toml");

@@ -195,7 +195,7 @@ public sealed class ServerTests
         string error = await RefusedAsync(settings);
 
         Assert.Contains($"cannot listen on {settings.Self.Gateway} (cluster.peers.gateway", error, StringComparison.Ordinal);
-        Assert.Contains("ss -ltnp", error, StringComparison.Ordinal);
+        Assert.Contains(PortCheck.ListCommand, error, StringComparison.Ordinal);
         Assert.False(Directory.Exists(settings.Storage.DataDirectory));
         Assert.False(File.Exists(cluster.MembershipFile));
     }

@@ -45,6 +45,7 @@ public sealed class WindowsTests(Wine wine) : IClassFixture<Wine>, IDisposable
         {
             string[] log = File.ReadAllLines(Path.Combine(Root, $"var/log/lattice/node{node}.log"));
             Assert.Contains(log, line => line.Contains(StoppedGracefully, StringComparison.Ordinal));
+            Assert.Contains(log, line => line.Contains(Wine.PathOf(Root), StringComparison.Ordinal));
             Assert.Single(log, line => line.Contains("rejects the socket option TCP_KEEPCNT", StringComparison.Ordinal));
         }
     }
