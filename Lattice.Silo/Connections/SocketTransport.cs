@@ -92,19 +92,17 @@ internal sealed partial class SocketTransport(IOptions<SocketConnectionOptions> 
     private void SetOptions(Socket socket)
     {
         SocketConnectionOptions wanted = options.Value;
-        OptionalSocketOption.Set("TCP_NODELAY", logger, () => socket.NoDelay = wanted.NoDelay);
+        Set("TCP_NODELAY", SocketOptionLevel.Tcp, SocketOptionName.NoDelay, wanted.NoDelay ? 1 : 0);
         if (wanted.KeepAlive)
         {
-            OptionalSocketOption.Set("SO_KEEPALIVE", logger, () =>
-                socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true)
-            );
-            SetTcp("TCP_KEEPIDLE", SocketOptionName.TcpKeepAliveTime, wanted.KeepAliveTimeSeconds);
-            SetTcp("TCP_KEEPINTVL", SocketOptionName.TcpKeepAliveInterval, wanted.KeepAliveIntervalSeconds);
-            SetTcp("TCP_KEEPCNT", SocketOptionName.TcpKeepAliveRetryCount, wanted.KeepAliveRetryCount);
+            Set("SO_KEEPALIVE", SocketOptionLevel.Socket, SocketOptionName.KeepAlive, 1);
+            Set("TCP_KEEPIDLE", SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, wanted.KeepAliveTimeSeconds);
+            Set("TCP_KEEPINTVL", SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, wanted.KeepAliveIntervalSeconds);
+            Set("TCP_KEEPCNT", SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, wanted.KeepAliveRetryCount);
         }
 
-        void SetTcp(string name, SocketOptionName option, int value) =>
-            OptionalSocketOption.Set(name, logger, () => socket.SetSocketOption(SocketOptionLevel.Tcp, option, value));
+        void Set(string name, SocketOptionLevel level, SocketOptionName option, int value) =>
+            OptionalSocketOption.Set(socket, name, value, logger, target => target.SetSocketOption(level, option, value));
     }
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Listening at {Address}")]

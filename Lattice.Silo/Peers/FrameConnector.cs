@@ -129,12 +129,12 @@ internal sealed partial class FrameConnector : IPeerConnector
                 : new Socket(SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            OptionalSocketOption.Set("TCP_NODELAY", _logger, () => socket.NoDelay = _noDelay);
+            OptionalSocketOption.Set(socket, "TCP_NODELAY", _noDelay ? 1 : 0, _logger, target => target.NoDelay = _noDelay);
             if (OperatingSystem.IsLinux())
             {
                 byte[] timeout = BitConverter.GetBytes(UnconfirmedMs);
-                OptionalSocketOption.Set("TCP_USER_TIMEOUT", _logger, () =>
-                    socket.SetRawSocketOption((int)ProtocolType.Tcp, TcpUserTimeout, timeout)
+                OptionalSocketOption.Set(socket, "TCP_USER_TIMEOUT", UnconfirmedMs, _logger, target =>
+                    target.SetRawSocketOption((int)ProtocolType.Tcp, TcpUserTimeout, timeout)
                 );
             }
 
