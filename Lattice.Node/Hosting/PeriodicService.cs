@@ -15,7 +15,7 @@ internal abstract partial class PeriodicService(TimeSpan interval, BackgroundTim
     /// <inheritdoc/>
     protected sealed override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        using var timer = new PeriodicTimer(interval, time);
+        using PeriodicTimer timer = ServiceTimer.Start(interval, time);
         try
         {
             while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))

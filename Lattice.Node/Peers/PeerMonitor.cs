@@ -27,7 +27,7 @@ internal sealed partial class PeerMonitor(
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        using var timer = new PeriodicTimer(Interval, time);
+        using PeriodicTimer timer = ServiceTimer.Start(Interval, time);
         try
         {
             long last = time.GetTimestamp();

@@ -1,4 +1,5 @@
 using Lattice.Core.Telemetry;
+using Lattice.Node.Hosting;
 using Microsoft.Extensions.Hosting;
 
 namespace Lattice.Node.Telemetry;
@@ -16,7 +17,7 @@ internal sealed class LoadSampler(LoadHistory history, TimeProvider time) : Back
             await Task.Delay(TimeSpan.FromMilliseconds(step - (time.GetUtcNow().ToUnixTimeMilliseconds() % step)), time, stoppingToken)
                 .ConfigureAwait(false);
             history.Sample();
-            using var timer = new PeriodicTimer(LoadHistory.Interval, time);
+            using PeriodicTimer timer = ServiceTimer.Start(LoadHistory.Interval, time);
             while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
             {
                 history.Sample();
