@@ -49,7 +49,8 @@ internal static class DevCommand
                     parsed.GetValue(root),
                     parsed.GetValue(nodes),
                     usualPorts: !failsOver && !restores,
-                    restores ? RestoreDemo.CreateArchive : null
+                    restores ? RestoreDemo.CreateArchive : null,
+                    shell.TokenFile
                 );
                 return await (
                     failsOver ? new FailoverDemo(cluster, shell.Out).RunAsync(cancellation)

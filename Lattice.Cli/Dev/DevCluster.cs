@@ -35,7 +35,14 @@ internal sealed class DevCluster : IAsyncDisposable
     /// <param name="nodes">Number of nodes; null for those with a configuration file, else three.</param>
     /// <param name="usualPorts">Whether to use the default ports if they are free.</param>
     /// <param name="settings">Gets the folder of a new cluster, and returns further settings of its nodes.</param>
-    public static DevCluster Create(string? root, int? nodes, bool usualPorts, Func<string, Dictionary<string, object>>? settings = null)
+    /// <param name="tokenFile">Value of <c>--token-file</c>, for a cluster that requires tokens.</param>
+    public static DevCluster Create(
+        string? root,
+        int? nodes,
+        bool usualPorts,
+        Func<string, Dictionary<string, object>>? settings = null,
+        string? tokenFile = null
+    )
     {
         string folder = root is null ? Directory.CreateTempSubdirectory("lattice-dev-").FullName : Path.GetFullPath(root);
         var paths = new LatticePaths(folder);
@@ -53,7 +60,7 @@ internal sealed class DevCluster : IAsyncDisposable
             );
         }
 
-        ClusterLocation location = new ClusterLocator(paths, configVariable: null, DevRuntimeFile.OfUser()).Locate(
+        ClusterLocation location = new ClusterLocator(paths, configVariable: null, DevRuntimeFile.OfUser(), tokenFile).Locate(
             paths.ConfigurationOf(present[0])
         );
         return new DevCluster(
