@@ -51,6 +51,7 @@ public sealed class OperationTests
     {
         await using var cluster = new InProcessCluster(nodes: 1);
         await cluster.StartAsync();
+        await cluster.WaitUntilLedAsync();
         await using LatticeClient client = await cluster.ConnectAsync();
         var id = Guid.NewGuid();
         Assert.Null((await client.Administration.OpenBackupAsync(1, id, "anna")).Refusal);
