@@ -64,7 +64,7 @@ internal sealed record HistoryReport(DateTimeOffset At, int Timeline, Output.Rec
 /// <param name="Missing">The cluster does not have them.</param>
 /// <param name="Changed">The cluster has another value or expiry.</param>
 /// <param name="Unchanged">The cluster has the same.</param>
-/// <param name="Newer">Only the cluster has them. They stay.</param>
+/// <param name="Newer">Only the cluster has them. They stay, unless the restore is exact.</param>
 internal sealed record PrefixDifference(long Missing, long Changed, long Unchanged, long Newer)
 {
     public string Describe() =>

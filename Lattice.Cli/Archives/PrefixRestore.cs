@@ -1,6 +1,8 @@
 using System.Globalization;
+using System.IO.Hashing;
 using Lattice.Archive.Format;
 using Lattice.Archive.Replay;
+using Lattice.Cli.Applications;
 using Lattice.Cli.Import;
 using Lattice.Client;
 using Lattice.Core.Snapshots;
@@ -12,45 +14,62 @@ namespace Lattice.Cli.Archives;
 /// <param name="client">A client of the cluster.</param>
 /// <param name="prefix">The prefix of all records.</param>
 /// <param name="read">Returns the records that have not expired at a time.</param>
-internal sealed class PrefixRestore(LatticeClient client, byte[] prefix, Func<DateTimeOffset, IEnumerable<ScannedRecord>> read)
+internal sealed class PrefixRestore(ILatticeClient client, byte[] prefix, Func<DateTimeOffset, IEnumerable<ScannedRecord>> read)
 {
-    public static PrefixRestore Of(LatticeClient client, byte[] prefix, RestoredState state) =>
-        new(client, prefix, now => state.Records(prefix).Where(found => found.Record.VisibleAt(Moment.Of(now)).Exists).Select(Scanned));
+    // One time for all passes, so that they have the same records.
+    private readonly DateTimeOffset _now = Moment.ToTime(Moment.Of(TimeProvider.System.GetUtcNow()));
+
+    /// <summary>Whether records that the source does not have are deleted.</summary>
+    public bool IsExact { get; init; }
+
+    /// <summary>Limits the restore to one grain; null: all records with the prefix.</summary>
+    public GrainRecords? Grain { get; init; }
+
+    /// <summary>Whether the source has any record with the prefix, also of another grain.</summary>
+    public bool HasPrefix => read(_now).Any();
+
+    private IEnumerable<ScannedRecord> Source => read(_now).Where(record => IsSelected(record.Key.Span));
+
+    public static Func<DateTimeOffset, IEnumerable<ScannedRecord>> RecordsOf(RestoredState state, byte[] prefix) =>
+        now => state.Records(prefix).Where(found => found.Record.VisibleAt(Moment.Of(now)).Exists).Select(Scanned);
 
     public async Task<PrefixDifference> CompareAsync(CancellationToken cancellation)
     {
         (long missing, long changed, long unchanged) = (0, 0, 0);
         await ForEachAsync(
-            async (record, now) =>
+            Source.Where(IsData),
+            async record =>
             {
                 LatticeRecord? current = await client.GetAsync(record.Key, cancellation: cancellation);
-                Interlocked.Increment(ref current is null ? ref missing : ref IsSame(current, record, now) ? ref unchanged : ref changed);
+                Interlocked.Increment(ref current is null ? ref missing : ref IsSame(current, record) ? ref unchanged : ref changed);
             },
             cancellation
         );
-        KeyRange range = KeyRange.Prefix(prefix);
-        long all = await client.ScanAsync(range.From, range.To, keysOnly: true, cancellation: cancellation).LongCountAsync(cancellation);
+        long all = await ScanAsync(cancellation).LongCountAsync(cancellation);
         return new PrefixDifference(missing, changed, unchanged, Math.Max(0, all - changed - unchanged));
     }
 
-    /// <summary>Returns the number of written records. Skipped ones keep their revisions, and a repetition writes only the rest.</summary>
-    public async Task<long> WriteAsync(bool skipsUnchanged, CancellationToken cancellation)
+    /// <summary>Whether the source has stream queues. Their positions are not among the differences, and are written last.</summary>
+    public bool HasQueues() =>
+        Source.Any(found => ApplicationRecords.RoleOf(found.Key.Span, found.Record.Value.Span) == RecordRole.QueuePosition);
+
+    /// <summary>Skipped records keep their revisions, and a repetition writes only the rest.</summary>
+    public async Task<(long Written, long Deleted)> WriteAsync(bool skipsUnchanged, TextWriter notices, CancellationToken cancellation)
     {
-        long written = 0;
+        var target = new ApplicationWriter(client, notices);
+        (long written, long live) = (0, 0);
         try
         {
-            await ForEachAsync(
-                async (record, now) =>
-                {
-                    if (!skipsUnchanged || !IsSame(await client.GetAsync(record.Key, cancellation: CancellationToken.None), record, now))
-                    {
-                        await client.PutAsync(record.Key, record.Value, record.TimeToLive, CancellationToken.None);
-                        Interlocked.Increment(ref written);
-                    }
-                },
-                cancellation
-            );
-            return written;
+            // Deleted afterwards, a record could be one that a running application has built on the restored ones.
+            long deleted = IsExact ? await DeleteNewerAsync(target, cancellation) : 0;
+            await ForEachAsync(Source, WriteOneAsync, cancellation);
+            await target.FinishAsync();
+            if (live > 0)
+            {
+                await notices.WriteLineAsync($"lattice: {ApplicationRecords.LiveNotice}: {live}.");
+            }
+
+            return (written, deleted);
         }
         catch (LatticeException e) when (e is not LatticeAccessException)
         {
@@ -63,22 +82,77 @@ internal sealed class PrefixRestore(LatticeClient client, byte[] prefix, Func<Da
                 e
             );
         }
+
+        async Task WriteOneAsync(ImportRecord record)
+        {
+            RecordRole role = record.Role;
+            if (role == RecordRole.Live)
+            {
+                Interlocked.Increment(ref live);
+            }
+            else if (role == RecordRole.QueuePosition)
+            {
+                await target.PutAsync(record.Key, record.Value, timeToLive: null);
+            }
+            else if (!skipsUnchanged || !IsSame(await client.GetAsync(record.Key, cancellation: CancellationToken.None), record))
+            {
+                await target.PutAsync(record.Key, record.Value, RestOf(record.TimeToLive));
+                Interlocked.Increment(ref written);
+            }
+        }
     }
 
     private static ScannedRecord Scanned(SnapshotRecord found) =>
         new(found.Key, new LatticeRecord(found.Record.Value, 0, found.Record.ExpiryMs == 0 ? null : Moment.ToTime(found.Record.ExpiryMs)));
 
-    private static bool IsSame(LatticeRecord? current, ImportRecord record, DateTimeOffset now) =>
-        current is not null && current.ExpiresAt - now == record.TimeToLive && current.Value.Span.SequenceEqual(record.Value);
+    private static bool IsData(ScannedRecord found) =>
+        ApplicationRecords.RoleOf(found.Key.Span, found.Record.Value.Span) is not (RecordRole.Live or RecordRole.QueuePosition);
 
-    private async Task ForEachAsync(Func<ImportRecord, DateTimeOffset, Task> handle, CancellationToken cancellation)
+    private bool IsSame(LatticeRecord? current, ImportRecord record) =>
+        current is not null && current.ExpiresAt - _now == record.TimeToLive && current.Value.Span.SequenceEqual(record.Value);
+
+    /// <summary>Returns what is left of a time to live. A record that has expired meanwhile still has to replace the present one.</summary>
+    private TimeSpan? RestOf(TimeSpan? timeToLive)
     {
-        DateTimeOffset now = Moment.ToTime(Moment.Of(TimeProvider.System.GetUtcNow()));
-        var writer = new RecordWriter(record => handle(record, now));
-        foreach (ScannedRecord record in read(now))
+        TimeSpan? rest = _now + timeToLive - TimeProvider.System.GetUtcNow();
+        return rest?.TotalMilliseconds < 1 ? TimeSpan.FromMilliseconds(1) : rest;
+    }
+
+    private bool IsSelected(ReadOnlySpan<byte> key) => !SystemKeys.IsReserved(key) && (Grain is null || Grain.Contains(key));
+
+    /// <summary>Reads the records of the cluster that a restore may change.</summary>
+    private IAsyncEnumerable<ScannedRecord> ScanAsync(CancellationToken cancellation)
+    {
+        // Only records of no grain need their values to be recognized.
+        KeyRange range = KeyRange.Prefix(prefix);
+        return client
+            .ScanAsync(range.From, range.To, keysOnly: Grain is not null, cancellation: cancellation)
+            .Where(found => IsSelected(found.Key.Span) && IsData(found));
+    }
+
+    private async Task<long> DeleteNewerAsync(ApplicationWriter target, CancellationToken cancellation)
+    {
+        // The source is not in the order of the keys, so it cannot be merged with the scan.
+        HashSet<UInt128> kept = [.. Source.Select(record => XxHash128.HashToUInt128(record.Key.Span))];
+        var writer = new RecordWriter(record => target.DeleteAsync(record.Key));
+        await foreach (
+            ScannedRecord found in ScanAsync(cancellation).Where(found => !kept.Contains(XxHash128.HashToUInt128(found.Key.Span)))
+        )
+        {
+            await writer.AddAsync(new ImportRecord(0, found.Key.ToArray(), Value: [], TimeToLive: null));
+        }
+
+        await writer.FinishAsync();
+        return writer.Written;
+    }
+
+    private async Task ForEachAsync(IEnumerable<ScannedRecord> records, Func<ImportRecord, Task> handle, CancellationToken cancellation)
+    {
+        var writer = new RecordWriter(handle);
+        foreach (ScannedRecord record in records)
         {
             cancellation.ThrowIfCancellationRequested();
-            await writer.AddAsync(new ImportRecord(0, record.Key.ToArray(), record.Record.Value.ToArray(), record.Record.ExpiresAt - now));
+            await writer.AddAsync(new ImportRecord(0, record.Key.ToArray(), record.Record.Value.ToArray(), record.Record.ExpiresAt - _now));
         }
 
         await writer.FinishAsync();

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
+using Lattice.Cli.Applications;
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Import;
 using Lattice.Client;
@@ -66,22 +67,51 @@ internal static class ImportCommand
                     cancellation
                 );
                 var run = new ImportRun(name, parsed.GetValue(from), new ImportProgress(shell, name));
-                var writer = new RecordWriter(record =>
-                    record.IsExpired
-                        ? connection.Client.DeleteAsync(record.Key, CancellationToken.None)
-                        : connection.Client.PutAsync(record.Key, record.Value, record.TimeToLive, CancellationToken.None)
-                );
-                ImportReport report = await run.RunAsync(reader, writer, cancellation);
-                if (run.Reserved > 0)
-                {
-                    await shell.Error.WriteLineAsync($"lattice: {run.Reserved} {ReservedNotice}");
-                }
-
+                ImportReport report = await ImportAsync(shell, connection.Client, run, reader, cancellation);
                 await PrintAsync(shell, report, parsed.GetValue(json), "imported");
                 return run.Failure is { } failure ? throw await ExplainAsync(shell, failure, report) : ExitCodes.Success;
             }
         );
         return command;
+    }
+
+    private static async Task<ImportReport> ImportAsync(
+        Shell shell,
+        ILatticeClient client,
+        ImportRun run,
+        IRecordReader reader,
+        CancellationToken cancellation
+    )
+    {
+        var target = new ApplicationWriter(client, shell.Error);
+        var writer = new RecordWriter(record =>
+            record.IsExpired ? target.DeleteAsync(record.Key) : target.PutAsync(record.Key, record.Value, record.TimeToLive)
+        );
+        ImportReport report = await run.RunAsync(reader, writer, cancellation);
+        try
+        {
+            await target.FinishAsync();
+        }
+        catch (LatticeException e) when (e is not LatticeAccessException)
+        {
+            throw new CommandFailedException(
+                ExitCodes.Unavailable,
+                $"The stream queues and indexes of Orleans applications could not be updated: {e.Message} Repeat the whole import.",
+                e
+            );
+        }
+
+        if (run.Reserved > 0)
+        {
+            await shell.Error.WriteLineAsync($"lattice: {run.Reserved} {ReservedNotice}");
+        }
+
+        if (run.Live > 0)
+        {
+            await shell.Error.WriteLineAsync($"lattice: {ApplicationRecords.LiveNotice}: {run.Live}.");
+        }
+
+        return report;
     }
 
     private static Task<IRecordReader> OpenAsync(Shell shell, string file, CancellationToken cancellation)

@@ -6,6 +6,9 @@ namespace Lattice.Cli.Commands;
 /// <summary>JSON output with the number of records that a command counted, deleted or restored. Documented in <c>docs/cli.md</c>.</summary>
 internal sealed record PrefixReport(string? Prefix, string? PrefixBase64, long Records)
 {
+    /// <summary>Number of the records that an exact restore has deleted.</summary>
+    public long? Deleted { get; init; }
+
     /// <summary>What a restore found before it wrote.</summary>
     public PrefixDifference? Difference { get; init; }
 

@@ -2,11 +2,13 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
 using Lattice.Archive.Replay;
+using Lattice.Cli.Applications;
 using Lattice.Cli.Archives;
 using Lattice.Cli.Backup;
 using Lattice.Cli.Operations;
 using Lattice.Cli.Output;
 using Lattice.Grains;
+using ScannedRecord = Lattice.Grains.Requests.ScannedRecord;
 
 namespace Lattice.Cli.Commands;
 
@@ -19,35 +21,52 @@ internal static class RestorePrefixCommand
         var file = new Argument<string?>("FILE") { Description = "Backup of the cluster or of a node", Arity = ArgumentArity.ZeroOrOne };
         var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation" };
         var dryRun = new Option<bool>("--dry-run") { Description = "Only count the differences" };
+        var exact = new Option<bool>("--exact") { Description = "Also delete the records that did not exist then" };
+        var grain = new Option<string?>("--grain")
+        {
+            Description = "Only the states, journal and reminders of this Orleans grain. PREFIX is SERVICE/",
+            HelpName = "TYPE/KEY",
+        };
         var archive = new ArchiveArguments();
         Command command = DataCommand.Create(
             shell,
             "prefix",
             "Writes the records with a prefix from a backup, or from a moment of the archive, into the running cluster.",
-            [prefix, file, yes, dryRun, archive.At, .. archive.All],
+            [prefix, file, yes, dryRun, exact, grain, archive.At, .. archive.All],
             async (call, cancellation) =>
             {
                 byte[] wanted = call.Key(call.Parsed.GetRequiredValue(prefix));
-                var run = new Run(call, wanted, call.Parsed.GetValue(dryRun), call.Parsed.GetValue(yes));
+                var run = new Run(call, wanted, call.Parsed.GetValue(dryRun), call.Parsed.GetValue(yes))
+                {
+                    IsExact = call.Parsed.GetValue(exact),
+                    Grain = call.Parsed.GetValue(grain) is { } id ? new GrainRecords(wanted, id) : null,
+                };
                 if (call.Parsed.GetValue(file) is { } path)
                 {
                     using var location = new BackupLocation(shell, call.Parsed, path, cancellation);
                     using var backup = new BackupRecords(await location.FetchAsync(), shell.Error);
-                    var records = new PrefixRestore(call.Client, wanted, now => backup.Read(wanted, now));
-                    return await run.RestoreAsync(records, backup.Manifest.Cluster, backup.Manifest.TakenAt, replay: null, cancellation);
+                    if (run.IsExact && backup.Manifest.PartialNotice is not null)
+                    {
+                        throw new CommandFailedException(
+                            ExitCodes.Negative,
+                            "--exact would delete the records of the groups that this backup lacks. Use a backup of the cluster."
+                        );
+                    }
+
+                    return await run.RestoreAsync(
+                        now => backup.Read(wanted, now),
+                        backup.Manifest.Cluster,
+                        backup.Manifest.TakenAt,
+                        replay: null,
+                        cancellation
+                    );
                 }
 
                 using OpenArchive source = archive.Open(shell, call.Parsed, settings: null, scratch: null, cancellation);
                 using RestoredState state = await source.RestoreAsync(call.Parsed.GetValue(archive.At)!.Value);
                 var replay = ReplayReport.Of(state);
                 await shell.Error.WriteLineAsync(replay.Describe());
-                return await run.RestoreAsync(
-                    PrefixRestore.Of(call.Client, wanted, state),
-                    replay.Cluster,
-                    replay.Reached,
-                    replay,
-                    cancellation
-                );
+                return await run.RestoreAsync(PrefixRestore.RecordsOf(state, wanted), replay.Cluster, replay.Reached, replay, cancellation);
             }
         );
         archive.RequireOneSource(command, file);
@@ -56,42 +75,74 @@ internal static class RestorePrefixCommand
 
     private sealed record Run(DataInvocation Call, byte[] Prefix, bool IsDry, bool IsAgreed)
     {
+        public bool IsExact { get; init; }
+
+        public GrainRecords? Grain { get; init; }
+
+        private string Selection =>
+            $"{(Grain is null ? "" : $"of the grain '{ByteText.Escape(Grain.Id)}' ")}whose keys begin with '{ByteText.Escape(Prefix)}'";
+
         /// <summary>A backup has no <paramref name="replay"/>.</summary>
         public async Task<int> RestoreAsync(
-            PrefixRestore records,
+            Func<DateTimeOffset, IEnumerable<ScannedRecord>> read,
             string cluster,
             DateTimeOffset at,
             ReplayReport? replay,
             CancellationToken cancellation
         )
         {
+            var records = new PrefixRestore(Call.Client, Prefix, read) { IsExact = IsExact, Grain = Grain };
             string source = replay is null ? "backup" : "archive";
-            string which = $"whose keys begin with '{ByteText.Escape(Prefix)}'";
-            PrefixDifference? difference = IsDry || replay is not null ? await records.CompareAsync(cancellation) : null;
-            long restored = 0;
-            if (!IsDry && difference is not { Missing: 0, Changed: 0 })
+            bool compares = IsDry || IsExact || replay is not null;
+            PrefixDifference? difference = compares ? await records.CompareAsync(cancellation) : null;
+
+            // A source without the prefix is more likely the wrong one than a wish to delete everything.
+            bool deletes = IsExact && difference is { Newer: > 0 } && records.HasPrefix;
+            (long written, long deleted) = (0, 0);
+            if (!IsDry && (deletes || difference is not { Missing: 0, Changed: 0 } || records.HasQueues()))
             {
                 string warning = string.Create(
                     CultureInfo.InvariantCulture,
-                    $"{(difference is null ? "" : $"{difference.Describe()}.\n")}This resets the records {which} to their values in "
+                    $"{(difference is null ? "" : $"{difference.Describe()}.\n")}This resets the records {Selection} to their values in "
                         + $"'{cluster}' at {at:yyyy-MM-dd HH:mm:ss} UTC. Later changes to them are lost. "
-                        + $"Records that are not in the {source} stay."
+                        + $"Records that are not in the {source} {(IsExact ? "are deleted" : "stay")}."
                 );
                 OperationConfirmation.Require(Call.Shell, new OperationPlan { Warning = warning, Confirmation = "yes" }, IsAgreed);
-                restored = await records.WriteAsync(skipsUnchanged: replay is not null, cancellation);
+                (written, deleted) = await records.WriteAsync(skipsUnchanged: compares, Call.Shell.Error, cancellation);
             }
 
-            bool hasRecords = restored > 0 || difference is not (null or { Missing: 0, Changed: 0, Unchanged: 0 });
-            PrefixReport report = PrefixReport.Of(Prefix, restored) with { Difference = difference, Archive = replay };
-            await (
-                Call.Json ? Call.Shell.Out.WriteLineAsync(JsonSerializer.Serialize(report, CliJson.Lines.PrefixReport))
-                : !hasRecords ? Call.Shell.Error.WriteLineAsync($"lattice: The {source} has no records {which}; nothing was changed.")
-                : restored == 0 ? Call.Shell.Out.WriteLineAsync($"{difference!.Describe()}; nothing was changed")
-                : Call.Shell.Out.WriteLineAsync(
-                    string.Create(CultureInfo.InvariantCulture, $"restored {restored} {(restored == 1 ? "record" : "records")}")
-                )
-            );
+            bool hasRecords = deletes || written > 0 || difference is not (null or { Missing: 0, Changed: 0, Unchanged: 0 });
+            PrefixReport report = PrefixReport.Of(Prefix, written) with
+            {
+                Deleted = IsExact ? deleted : null,
+                Difference = difference,
+                Archive = replay,
+            };
+            if (Call.Json)
+            {
+                await Call.Shell.Out.WriteLineAsync(JsonSerializer.Serialize(report, CliJson.Lines.PrefixReport));
+            }
+            else if (hasRecords)
+            {
+                await Call.Shell.Out.WriteLineAsync(Describe(report));
+            }
+            else
+            {
+                await Call.Shell.Error.WriteLineAsync($"lattice: The {source} has no records {Selection}; nothing was changed.");
+            }
+
             return hasRecords ? ExitCodes.Success : ExitCodes.Negative;
+        }
+
+        private static string Describe(PrefixReport report)
+        {
+            if (report is { Records: 0, Deleted: null or 0 })
+            {
+                return $"{report.Difference!.Describe()}; nothing was changed";
+            }
+
+            string restored = $"restored {report.Records} {(report.Records == 1 ? "record" : "records")}";
+            return report.Deleted is { } deleted ? $"{restored}, deleted {deleted}" : restored;
         }
     }
 }

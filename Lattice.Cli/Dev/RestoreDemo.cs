@@ -47,8 +47,10 @@ internal sealed class RestoreDemo(DevCluster cluster, Shell shell) : Demo(cluste
         using var archive = new OpenArchive(shell, TargetIn(Cluster.Root), KeyFileIn(Cluster.Root), cancellation);
         using RestoredState state = await archive.RestoreAsync(Moment.Of(before));
         Say(ReplayReport.Of(state).Describe());
-        var restore = PrefixRestore.Of(connection.Client, Encoding.UTF8.GetBytes(DemoLoad.Prefix), state);
-        Say($"Restored {await restore.WriteAsync(skipsUnchanged: true, cancellation):N0} records. Reading them back.");
+        byte[] prefix = Encoding.UTF8.GetBytes(DemoLoad.Prefix);
+        var restore = new PrefixRestore(connection.Client, prefix, PrefixRestore.RecordsOf(state, prefix));
+        (long restored, _) = await restore.WriteAsync(skipsUnchanged: true, shell.Error, cancellation);
+        Say($"Restored {restored:N0} records. Reading them back.");
         Require(await load.CountMissingAsync(cancellation) == 0, "Some records are missing or differ after the restore.");
         return $"all {Records:N0} records are back.";
     }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Lattice.Cli.Applications;
 using Lattice.Cli.Output;
 using Lattice.Core.Commands;
 using Lattice.Silo.Configuration;
@@ -36,7 +37,7 @@ internal static class ImportCheck
             {
                 ImportRecord? record = await reader.ReadAsync(cancellation);
                 isMore = record is not null;
-                if (record is { IsReserved: false } && record.Line >= from)
+                if (record is { IsReserved: false, Role: not RecordRole.Live } && record.Line >= from)
                 {
                     hasWarned |= await CheckSizeAsync(record, hasWarned ? TextWriter.Null : shell.Error, file);
                     records += record.IsExpired ? 0 : 1;

@@ -1,3 +1,5 @@
+using Lattice.Cli.Applications;
+
 namespace Lattice.Cli.Import;
 
 /// <summary>A record of an imported file.</summary>
@@ -11,4 +13,6 @@ internal sealed record ImportRecord(long Line, byte[] Key, byte[] Value, TimeSpa
 
     /// <summary>Exports of version 0.3.0 have the journal of the etcd endpoint. Writing it would take etcd's keys back in time.</summary>
     public bool IsReserved => Grains.Requests.SystemKeys.IsOfEtcd(Key);
+
+    public RecordRole Role => ApplicationRecords.RoleOf(Key, Value);
 }

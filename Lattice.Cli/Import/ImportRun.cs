@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.IO.Hashing;
+using Lattice.Cli.Applications;
 
 namespace Lattice.Cli.Import;
 
@@ -22,6 +23,9 @@ internal sealed class ImportRun(string file, long from, ImportProgress progress)
     /// <summary>Number of skipped records of the etcd endpoint.</summary>
     public long Reserved { get; private set; }
 
+    /// <summary>Number of skipped records with the role <see cref="RecordRole.Live"/>.</summary>
+    public long Live { get; private set; }
+
     /// <summary>Imports records until the end of the file, the first invalid line, the first failed write, or a cancellation.</summary>
     public async Task<ImportReport> RunAsync(IRecordReader reader, RecordWriter writer, CancellationToken cancellation)
     {
@@ -32,7 +36,11 @@ internal sealed class ImportRun(string file, long from, ImportProgress progress)
                 _nextLine = record.Line;
                 _expired += record.IsExpired ? 1 : 0;
                 Reserved += record.IsReserved ? 1 : 0;
-                if (!record.IsReserved && (!record.IsExpired || _keys.Contains(XxHash3.HashToUInt64(record.Key))))
+                if (record.Role == RecordRole.Live)
+                {
+                    Live++;
+                }
+                else if (!record.IsReserved && (!record.IsExpired || _keys.Contains(XxHash3.HashToUInt64(record.Key))))
                 {
                     await writer.AddAsync(record);
                 }

@@ -11,7 +11,7 @@ using Orleans.GrainDirectory;
 namespace Lattice.Orleans.Directories;
 
 /// <summary>Stores the address of each activation in one record, <c>SERVICE/directory/CLUSTER/GRAIN</c>, as JSON.</summary>
-internal sealed partial class LatticeGrainDirectory(
+internal partial class LatticeGrainDirectory(
     LatticeGrainDirectoryOptions options,
     ProviderClients clients,
     IOptions<ClusterOptions> cluster,
@@ -26,13 +26,16 @@ internal sealed partial class LatticeGrainDirectory(
     private readonly byte[] _prefix = RecordKey.Prefix(cluster.Value.ServiceId, "directory", cluster.Value.ClusterId);
     private readonly byte[] _claims = RecordKey.Prefix(cluster.Value.ServiceId, "directory-cleanup", cluster.Value.ClusterId);
 
-    /// <inheritdoc/>
-    public Task<GrainAddress?> Register(GrainAddress address, CancellationToken cancellationToken) =>
+    public virtual Task<GrainAddress?> Register(GrainAddress address, CancellationToken cancellationToken) =>
         Register(address, previousAddress: null, cancellationToken);
 
     /// <summary>Registers an activation if the grain has none, or if its present one is the previous address.</summary>
     /// <returns>The address that is registered now.</returns>
-    public async Task<GrainAddress?> Register(GrainAddress address, GrainAddress? previousAddress, CancellationToken cancellationToken)
+    public virtual async Task<GrainAddress?> Register(
+        GrainAddress address,
+        GrainAddress? previousAddress,
+        CancellationToken cancellationToken
+    )
     {
         ILatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
         byte[] key = RecordKey.Of(_prefix, address.GrainId);
@@ -66,7 +69,7 @@ internal sealed partial class LatticeGrainDirectory(
     }
 
     /// <summary>Removes the address if it is still registered.</summary>
-    public async Task Unregister(GrainAddress address, CancellationToken cancellationToken)
+    public virtual async Task Unregister(GrainAddress address, CancellationToken cancellationToken)
     {
         ILatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
         byte[] key = RecordKey.Of(_prefix, address.GrainId);
@@ -78,8 +81,7 @@ internal sealed partial class LatticeGrainDirectory(
         }
     }
 
-    /// <inheritdoc/>
-    public async Task<GrainAddress?> Lookup(GrainId grainId, CancellationToken cancellationToken)
+    public virtual async Task<GrainAddress?> Lookup(GrainId grainId, CancellationToken cancellationToken)
     {
         ILatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
         LatticeRecord? present = await lattice
@@ -119,7 +121,7 @@ internal sealed partial class LatticeGrainDirectory(
         }
     }
 
-    // Overloads without cancellation.
+    // Orleans 10.2 has only these overloads. Later versions bind to those with a cancellation, because they are virtual.
     Task<GrainAddress?> IGrainDirectory.Register(GrainAddress address) => Register(address, CancellationToken.None);
 
     Task<GrainAddress?> IGrainDirectory.Register(GrainAddress address, GrainAddress? previousAddress) =>

@@ -104,6 +104,8 @@ public static class LatticeSiloBuilderExtensions
         silo.AddReminders();
         silo.Services.AddProviderOptions(Options.DefaultName, "The reminder table", configure);
         silo.Services.AddSingleton<IReminderTable, LatticeReminderTable>();
+        silo.Services.TryAddSingleton<FormerReminders>();
+        silo.Services.TryAddEnumerable(ServiceDescriptor.Singleton<ILifecycleParticipant<ISiloLifecycle>, FormerReminders>());
         return silo;
     }
 
@@ -189,12 +191,17 @@ public static class LatticeSiloBuilderExtensions
 
         services.AddKeyedSingleton(name, (provided, _) => new LatticeGrainStorage(name, provided));
         services.TryAddSingleton(StateKind.FindAll);
+        services.TryAddSingleton(provided => new LatticeMove(provided));
         services.TryAddScoped(typeof(StateOutbox<>));
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IIncomingGrainCallFilter, OutboxCallFilter>());
         services.AddKeyedSingleton(name, (provided, _) => new IndexBuilds(StorageOf(provided), provided));
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provided => provided.GetRequiredKeyedService<IndexBuilds>(name));
         services.AddKeyedSingleton(name, (provided, _) =>
-            new LatticeGrainStates(StorageOf(provided), provided.GetRequiredKeyedService<IndexBuilds>(name))
+            new LatticeGrainStates(
+                StorageOf(provided),
+                provided.GetRequiredKeyedService<IndexBuilds>(name),
+                provided.GetRequiredService<LatticeMove>()
+            )
         );
         if (name == ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME)
         {

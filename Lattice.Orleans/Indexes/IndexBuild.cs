@@ -1,228 +1,128 @@
-using System.Text;
-using Lattice.Client;
-using Lattice.Grains.Requests;
-using Lattice.Orleans.Connections;
+using System.Diagnostics;
 using Lattice.Orleans.States;
 using Microsoft.Extensions.Logging;
 
 namespace Lattice.Orleans.Indexes;
 
-/// <summary>
-/// Knows whether an index is complete, and completes it. Before it joins, each silo with the index notes that in a record. Any other
-/// silo in Orleans' membership may have written states without their entries, so the index is built again after that silo's end.
-/// </summary>
-internal sealed partial class IndexBuild(StateIndex index, ILocalSiloDetails self, IClusterMembershipService membership, ILogger logger)
+/// <summary>Completes an index while grains write. One silo builds it, and another one continues after that silo's end.</summary>
+internal sealed partial class IndexBuild(IndexMonitor monitor, ILogger logger)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan PauseIfComplete = TimeSpan.FromSeconds(10);
 
-    // A silo has joined long before.
-    private static readonly TimeSpan ForgetAfter = TimeSpan.FromDays(1);
+    private readonly StateIndex _index = monitor.Index;
+    private readonly IndexRepair _repair = new(monitor.Index);
+    private string? _loggedObstacle;
 
-    private readonly byte[] _progress = [.. index.Prefix, .. "progress"u8];
-    private readonly byte[] _silos = [.. index.Prefix, .. RecordKey.Prefix("silos", self.ClusterId)];
-    private readonly IndexRepair _repair = new(index);
-
-    // The membership in which the index was last found complete.
-    private volatile ClusterMembershipSnapshot? _completeIn;
-
-    public StateIndex Index => index;
-
-    public async Task AnnounceAsync(CancellationToken cancellation)
-    {
-        ILatticeClient lattice = await index.States.ConnectAsync().ConfigureAwait(false);
-        await lattice
-            .PutAsync((byte[])[.. _silos, .. Encoding.UTF8.GetBytes(NameOf(self.SiloAddress))], "1"u8.ToArray(), cancellation: cancellation)
-            .ConfigureAwait(false);
-    }
-
-    /// <summary>Reads nothing while the index is complete and the membership is unchanged.</summary>
-    /// <exception cref="IndexIncompleteException">The index is not complete.</exception>
-    public async ValueTask RequireCompleteAsync(CancellationToken cancellation)
-    {
-        if (
-            _completeIn?.Version != membership.CurrentSnapshot.Version
-            && await GetStatusAsync(cancellation).ConfigureAwait(false) is { IsComplete: false } status
-        )
-        {
-            throw new IndexIncompleteException(
-                $"The index {index} is not complete, so the lookup could miss states. "
-                    + (status.Obstacle ?? $"Its build has read {status.States} states. Repeat the lookup later.")
-            );
-        }
-    }
-
-    public async Task<IndexStatus> GetStatusAsync(CancellationToken cancellation)
-    {
-        IndexProgress progress = (await InspectAsync(cancellation).ConfigureAwait(false)).Progress;
-        return new IndexStatus(progress.IsComplete, progress.States, progress.Obstacle);
-    }
-
-    /// <summary>Runs until the cancellation. The first of the active silos builds.</summary>
+    /// <summary>Runs until the cancellation.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
         {
             try
             {
-                (IndexProgress progress, LatticeRecord? stored, bool builds) = await InspectAsync(stop).ConfigureAwait(false);
-                if (builds && !progress.IsComplete)
-                {
-                    await BuildAsync(progress, stored, stop).ConfigureAwait(false);
-                }
+                await AdvanceAsync(stop).ConfigureAwait(false);
             }
             catch (Exception e) when (!stop.IsCancellationRequested)
             {
-                LogFailed(index, e.Message);
+                Report(e.Message);
             }
 
-            await Task.Delay(_completeIn is null ? Pause : PauseIfComplete, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
-
-    private static string NameOf(SiloAddress silo) => silo.ToParsableString();
-
-    /// <summary>Reads the progress, and resets it if the index may lack entries.</summary>
-    private async Task<(IndexProgress Progress, LatticeRecord? Stored, bool Builds)> InspectAsync(CancellationToken cancellation)
-    {
-        ILatticeClient lattice = await index.States.ConnectAsync().ConfigureAwait(false);
-        string[] kinds = [.. index.States.KindsOf(index.Definition.State).Select(kind => kind.ToString())];
-        while (true)
-        {
-            ClusterMembershipSnapshot members = membership.CurrentSnapshot;
-            LatticeRecord? stored = await lattice.GetAsync(_progress, cancellation: cancellation).ConfigureAwait(false);
-            IndexProgress progress = IndexProgress.Decode(stored);
-            ClusterMember[] without = await FindSilosWithoutAsync(lattice, members, cancellation).ConfigureAwait(false);
-            ClusterMember[] unknown = [.. without.Where(silo => !progress.Outlived.Contains(NameOf(silo.SiloAddress)))];
-            ClusterMember? running = unknown.FirstOrDefault(silo => silo.Status != SiloStatus.Dead);
-            if (unknown.Length > 0 || kinds.Except(progress.Kinds).Any())
+            long began = Stopwatch.GetTimestamp();
+            do
             {
-                _completeIn = null;
-                progress = running is null
-                    ? new IndexProgress(kinds, [.. without.Select(silo => NameOf(silo.SiloAddress))])
-                    : IndexProgress.None with
-                    {
-                        Obstacle = $"The silo {running.SiloAddress} runs a version without it. It is built after that silo's end.",
-                    };
-                if ((stored = await StoreAsync(lattice, stored, progress, cancellation).ConfigureAwait(false)) is null)
-                {
-                    continue;
-                }
-            }
-
-            _completeIn = progress.IsComplete ? members : null;
-            SiloAddress? first = members.Members.Values.Where(silo => silo.Status == SiloStatus.Active).Min(silo => silo.SiloAddress);
-            return (progress, stored, running is null && self.SiloAddress.Equals(first));
+                await Task.Delay(Pause, stop).ConfigureAwait(false);
+            } while (monitor.WasComplete && Stopwatch.GetElapsedTime(began) < PauseIfComplete);
         }
     }
 
-    private async Task<ClusterMember[]> FindSilosWithoutAsync(
-        ILatticeClient lattice,
-        ClusterMembershipSnapshot members,
-        CancellationToken cancellation
-    )
+    private async Task AdvanceAsync(CancellationToken stop)
     {
-        HashSet<SiloAddress> announced = [];
-        KeyRange all = KeyRange.Prefix(_silos);
-        await foreach (ScannedRecord found in lattice.ScanAsync(all.From, all.To, cancellation: cancellation).ConfigureAwait(false))
+        IndexView view = await monitor.InspectAsync(stop).ConfigureAwait(false);
+        Report(view.Progress.Obstacle);
+        if (view is { Builds: true, Progress.IsComplete: false })
         {
-            SiloAddress silo = SiloAddress.FromUtf8String(found.Key.Span[_silos.Length..]);
-            announced.Add(silo);
-            if (!members.Members.ContainsKey(silo) && silo.Generation < self.SiloAddress.Generation - ForgetAfter.TotalSeconds)
-            {
-                await lattice.DeleteAsync(found.Key, cancellation).ConfigureAwait(false);
-            }
+            await BuildAsync(view, stop).ConfigureAwait(false);
         }
-
-        // A restore of the cluster may have taken the record back.
-        if (announced.Add(self.SiloAddress))
+        else if (view is { Builds: true, Progress.Function: null })
         {
-            await AnnounceAsync(cancellation).ConfigureAwait(false);
+            await AdoptAsync(view, stop).ConfigureAwait(false);
         }
-
-        return [.. members.Members.Values.Where(silo => !announced.Contains(silo.SiloAddress))];
     }
 
-    /// <summary>Ends early if another silo changes the progress, or a unique value has two states. The next call continues.</summary>
-    private async Task BuildAsync(IndexProgress progress, LatticeRecord? stored, CancellationToken stop)
+    /// <summary>Version 0.4.0 did not note its function. Lookups continue during this check, so an update stops none.</summary>
+    private async Task AdoptAsync(IndexView view, CancellationToken stop)
     {
-        ILatticeClient lattice = await index.States.ConnectAsync().ConfigureAwait(false);
-        MembershipVersion version = membership.CurrentSnapshot.Version;
+        IndexCheck check = await monitor.CheckAsync(stop).ConfigureAwait(false);
+        if (check.Missing + check.Duplicates > 0)
+        {
+            LogWasWrong(_index, check.Missing, check.Duplicates);
+        }
+
+        await StoreAsync(view, view.Progress with { Function = _index.Definition.Function }, stop).ConfigureAwait(false);
+    }
+
+    /// <summary>Ends early at an obstacle, or if the progress or the membership is changed. The next call continues.</summary>
+    private async Task BuildAsync(IndexView view, CancellationToken stop)
+    {
+        MembershipVersion version = monitor.Silos.Version;
+        if (!view.Progress.IsSwept)
+        {
+            await _repair.RemoveStaleAsync(stop).ConfigureAwait(false);
+            view = view with { Progress = view.Progress with { IsSwept = true } };
+        }
+
         await foreach (
-            ReadState[] page in index
-                .States.ScanAsync(index.Definition.State, progress.After, stop)
-                .Chunk(IndexRepair.PageSize)
-                .ConfigureAwait(false)
+            ReadState[] page in _index.ScanStatesAsync(view.Progress.After, stop).Chunk(IndexRepair.PageSize).ConfigureAwait(false)
         )
         {
-            string? obstacle = await AddAsync(page, stop).ConfigureAwait(false);
-            progress = obstacle is null
-                ? progress with
-                {
-                    After = StateRecords.PositionOf(page[^1].Id),
-                    States = progress.States + page.Length,
-                    Obstacle = null,
-                }
-                : progress with
-                {
-                    Obstacle = obstacle,
-                };
-            stored = await StoreAsync(lattice, stored, progress, stop).ConfigureAwait(false);
-            if (stored is null || obstacle is not null || version != membership.CurrentSnapshot.Version)
+            string?[] obstacles = await Task.WhenAll(page.Select(state => AddAsync(state, stop))).ConfigureAwait(false);
+            IndexProgress progress = view.Progress with { Obstacle = obstacles.FirstOrDefault(obstacle => obstacle is not null) };
+            if (progress.Obstacle is null)
+            {
+                progress = progress with { After = StateRecords.PositionOf(page[^1].Id), States = progress.States + page.Length };
+            }
+
+            view = await StoreAsync(view, progress, stop).ConfigureAwait(false);
+            if (view.Stored is null || progress.Obstacle is not null || version != monitor.Silos.Version)
             {
                 return;
             }
         }
 
-        if (await StoreAsync(lattice, stored, progress with { IsComplete = true, Obstacle = null }, stop).ConfigureAwait(false) is not null)
+        view = await StoreAsync(view, view.Progress with { IsComplete = true, Obstacle = null }, stop).ConfigureAwait(false);
+        if (view.Stored is not null)
         {
-            LogComplete(index, progress.States);
+            LogComplete(_index, view.Progress.States);
         }
     }
 
     /// <summary>Returns the obstacle; null if there is none.</summary>
-    private async Task<string?> AddAsync(ReadState[] page, CancellationToken stop)
+    private async Task<string?> AddAsync(ReadState state, CancellationToken stop)
     {
-        string?[] obstacles = await Task.WhenAll(page.Select(AddOneAsync)).ConfigureAwait(false);
-        return obstacles.FirstOrDefault(obstacle => obstacle is not null);
-
-        async Task<string?> AddOneAsync(ReadState state)
+        try
         {
-            try
-            {
-                return (await _repair.AddAsync(state, stop).ConfigureAwait(false)).Duplicate is { } duplicate
-                    ? $"The grains {state.Id.Grain} and {duplicate.Owner} have the same value. Change one of them."
-                    : null;
-            }
-            catch (Exception e) when (e is LatticeRequestException or not (LatticeException or OperationCanceledException))
-            {
-                return $"The state of the grain {state.Id.Grain} cannot be indexed: {e.Message}";
-            }
+            return (await _repair.AddAsync(state, stop).ConfigureAwait(false)).Duplicate is { } duplicate
+                ? $"The grains {state.Id.Grain} and {duplicate.Owner} have the same value. Change one of them."
+                : null;
+        }
+        catch (Exception e) when (IndexRepair.IsCausedByState(e))
+        {
+            return $"The state of the grain {state.Id.Grain} cannot be indexed: {e.Message}";
         }
     }
 
-    /// <summary>Returns the record; null if another silo has changed it.</summary>
-    private async Task<LatticeRecord?> StoreAsync(
-        ILatticeClient lattice,
-        LatticeRecord? stored,
-        IndexProgress progress,
-        CancellationToken cancellation
-    )
+    private async Task<IndexView> StoreAsync(IndexView view, IndexProgress progress, CancellationToken stop) =>
+        new(progress, await monitor.StoreAsync(view.Stored, progress, stop).ConfigureAwait(false));
+
+    private void Report(string? obstacle)
     {
-        byte[] value = progress.Encode();
-        if (stored?.Value.Span.SequenceEqual(value) == true)
+        if (obstacle is not null && obstacle != _loggedObstacle)
         {
-            return stored;
+            LogFailed(_index, obstacle);
         }
 
-        var write = new Command([StateETag.Of(stored).Matches(_progress)], [Operation.Put(_progress, value)]);
-        CommandResult result = await lattice.ExecuteAsync(write, cancellation).ConfigureAwait(false);
-        if (result.Status == CommandStatus.Done && progress.Obstacle is { } obstacle)
-        {
-            LogFailed(index, obstacle);
-        }
-
-        return result.Status == CommandStatus.Done ? new LatticeRecord(value, result.Revision, ExpiresAt: null) : null;
+        _loggedObstacle = obstacle;
     }
 
     [LoggerMessage(Level = LogLevel.Information, Message = "The index {Index} is complete, with {States} states")]
@@ -230,4 +130,10 @@ internal sealed partial class IndexBuild(StateIndex index, ILocalSiloDetails sel
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "The index {Index} cannot be checked or built now. {Reason}")]
     private partial void LogFailed(StateIndex index, string reason);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "The index {Index} was wrong: {Missing} states were missing and have been added, and {Duplicates} repeat a unique value"
+    )]
+    private partial void LogWasWrong(StateIndex index, long missing, long duplicates);
 }

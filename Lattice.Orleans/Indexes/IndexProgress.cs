@@ -7,7 +7,7 @@ namespace Lattice.Orleans.Indexes;
 
 /// <summary>The record <c>progress</c> of an index, as JSON.</summary>
 /// <param name="Kinds">The names and grain types of the states that the build reads.</param>
-/// <param name="Outlived">Silos without the index that were dead when the build began.</param>
+/// <param name="Outlived">Silos without the index that were dead when the build began, or that host none of these grains.</param>
 /// <param name="IsComplete">Whether the build has ended.</param>
 /// <param name="After">Position of the last state that it has read; null: none.</param>
 /// <param name="States">Number of the states that it has read.</param>
@@ -24,6 +24,20 @@ internal sealed record IndexProgress(
 )
 {
     public static IndexProgress None { get; } = new([], []);
+
+    /// <summary>Identifies the function that the build uses. Null: version 0.4.0 has written the record.</summary>
+    public string? Function { get; init; }
+
+    /// <summary>Whether the build has deleted the stale entries, which is its first step.</summary>
+    public bool IsSwept { get; init; }
+
+    /// <summary>Whether a program is writing states without their entries. It renews the record, which expires after its end.</summary>
+    public bool IsSuspended { get; init; }
+
+    [JsonIgnore]
+    public bool HasAdvanced => IsComplete || IsSwept || After is not null;
+
+    public static IndexProgress Suspended(string reason) => None with { IsSuspended = true, Obstacle = reason };
 
     public static IndexProgress Decode(LatticeRecord? record)
     {

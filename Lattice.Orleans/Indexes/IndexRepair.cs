@@ -10,6 +10,12 @@ internal sealed class IndexRepair(StateIndex index)
     /// <summary>Number of the states or entries that are compared concurrently.</summary>
     public const int PageSize = 256;
 
+    private const int SampleSize = 64;
+
+    /// <summary>Whether a failure means that a state cannot be read or indexed, so that a retry would not help.</summary>
+    public static bool IsCausedByState(Exception failure) =>
+        failure is LatticeRequestException or not (LatticeException or OperationCanceledException or ObjectDisposedException);
+
     /// <summary>Adds the entry of a state if it is missing.</summary>
     /// <returns>Whether it was missing; or why it cannot be added.</returns>
     public async Task<(bool WasMissing, UniqueIndexException? Duplicate)> AddAsync(ReadState state, CancellationToken cancellation)
@@ -41,23 +47,73 @@ internal sealed class IndexRepair(StateIndex index)
         return (false, null);
     }
 
-    public async Task<IndexCheck> CheckAsync(CancellationToken cancellation)
+    /// <summary>Whether the first states have their entries. Changes nothing.</summary>
+    public async Task<bool> HasSampleAsync(CancellationToken cancellation)
     {
         ILatticeClient lattice = await index.States.ConnectAsync().ConfigureAwait(false);
-        (long states, long missing, long stale, long duplicates) = (0, 0, 0, 0);
-        KeyRange all = index.RangeOf(default, default);
+        ReadState[] sample = await index
+            .ScanStatesAsync(null, cancellation)
+            .Take(SampleSize)
+            .ToArrayAsync(cancellation)
+            .ConfigureAwait(false);
+        return !(await Task.WhenAll(sample.Select(LacksEntryAsync)).ConfigureAwait(false)).Contains(true);
+
+        async Task<bool> LacksEntryAsync(ReadState state)
+        {
+            try
+            {
+                if (index.EntryOf(state) is not { } entry)
+                {
+                    return false;
+                }
+
+                LatticeRecord? present = await lattice.GetAsync(entry, cancellation: cancellation).ConfigureAwait(false);
+                return present?.Value.Span.SequenceEqual(state.Id.Encode()) != true
+                    && (await index.States.ReadAsync(state.Id, cancellation).ConfigureAwait(false)).Record?.Revision
+                        == state.Record!.Revision;
+            }
+            catch (Exception e) when (IsCausedByState(e))
+            {
+                // A newer version of the application may have written it, with its entry.
+                return false;
+            }
+        }
+    }
+
+    /// <summary>Deletes the entries whose states do not have their values, and returns their number.</summary>
+    public async Task<long> RemoveStaleAsync(CancellationToken cancellation)
+    {
+        ILatticeClient lattice = await index.States.ConnectAsync().ConfigureAwait(false);
+        long stale = 0;
+        KeyRange all = KeyRange.Prefix(index.Keys.Entries);
         await foreach (
             ScannedRecord[] page in lattice.ScanAsync(all.From, all.To, cancellation: cancellation).Chunk(PageSize).ConfigureAwait(false)
         )
         {
-            stale += (
-                await Task.WhenAll(page.Select(entry => RemoveIfStaleAsync(lattice, entry, cancellation))).ConfigureAwait(false)
-            ).Count(was => was);
+            stale += (await Task.WhenAll(page.Select(TryRemoveAsync)).ConfigureAwait(false)).Count(removed => removed);
         }
 
-        await foreach (
-            ReadState[] page in index.States.ScanAsync(index.Definition.State, null, cancellation).Chunk(PageSize).ConfigureAwait(false)
-        )
+        return stale;
+
+        async Task<bool> TryRemoveAsync(ScannedRecord entry)
+        {
+            try
+            {
+                return await RemoveIfStaleAsync(lattice, entry, cancellation).ConfigureAwait(false);
+            }
+            catch (Exception e) when (IsCausedByState(e))
+            {
+                // The entry may be right. The pass over the states names the grain.
+                return false;
+            }
+        }
+    }
+
+    public async Task<IndexCheck> CheckAsync(CancellationToken cancellation)
+    {
+        long stale = await RemoveStaleAsync(cancellation).ConfigureAwait(false);
+        (long states, long missing, long duplicates) = (0, 0, 0);
+        await foreach (ReadState[] page in index.ScanStatesAsync(null, cancellation).Chunk(PageSize).ConfigureAwait(false))
         {
             var results = await Task.WhenAll(page.Select(state => AddAsync(state, cancellation))).ConfigureAwait(false);
             states += page.Length;

@@ -5,58 +5,57 @@ using Lattice.Orleans.States;
 
 namespace Lattice.Orleans.Indexes;
 
-/// <summary>An index as the application has declared it.</summary>
-/// <param name="State">Type of the states.</param>
-/// <param name="Name">Name of the index.</param>
-/// <param name="IsUnique">Whether a value has at most one state.</param>
-/// <param name="ValueOf">Returns the value of a state, which is not null.</param>
-/// <param name="Deserialize">Returns the state of stored bytes.</param>
-internal sealed record IndexDefinition(
-    Type State,
-    string Name,
-    bool IsUnique,
-    Func<object, IndexValue> ValueOf,
-    Func<StateRecords, ReadState, object?> Deserialize
-);
-
 /// <summary>
 /// The records of an index, below <c>SERVICE/indexes/STORAGE/TYPE/NAME/</c>. An entry has the key <c>entries/{VALUE}STATE/GRAIN</c>, or
 /// only <c>entries/{VALUE}</c> in a unique index, and the value <c>STATE/GRAIN</c>. So the entries of one value share a slot.
 /// </summary>
 internal sealed class StateIndex
 {
-    private readonly byte[] _entries;
+    private readonly Lazy<StateSet[]> _localKinds;
+    private volatile StateSet[]? _covered;
 
     public StateIndex(IndexDefinition definition, string service, string storage, StateRecords states)
     {
         (Definition, States) = (definition, states);
-        Prefix = RecordKey.Prefix(
-            service,
-            definition.IsUnique ? "unique-indexes" : "indexes",
-            storage,
-            definition.State.Name,
-            definition.Name
-        );
-        _entries = [.. Prefix, .. "entries/{"u8];
+        string folder = definition.IsUnique ? IndexKeys.UniqueFolder : IndexKeys.PlainFolder;
+        Keys = new IndexKeys(RecordKey.Prefix(service, folder, storage, definition.State.Name, definition.Name));
+        _localKinds = new(() => [.. states.Kinds.Where(kind => kind.State == definition.State).Select(kind => kind.Set)]);
     }
 
     public IndexDefinition Definition { get; }
 
     public StateRecords States { get; }
 
-    public byte[] Prefix { get; }
+    public IndexKeys Keys { get; }
 
-    /// <summary>The keys of the entries from one value to another, exclusive. Null is no bound.</summary>
-    public KeyRange RangeOf(IndexValue from, IndexValue to) =>
-        new(from.Text is null ? _entries : StartOf(from), to.Text is null ? KeyRange.Prefix(_entries).To : StartOf(to));
+    /// <summary>The indexed states of this silo's grain classes.</summary>
+    public StateSet[] LocalKinds => _localKinds.Value;
 
-    public byte[] StartOf(IndexValue value) => [.. _entries, .. value.Encode(), (byte)'}'];
+    /// <summary>Sets the kinds of states in the index. Some may be hosted only by other silos.</summary>
+    public void Cover(string[] kinds) =>
+        _covered = [.. LocalKinds, .. kinds.Except(LocalKinds.Select(kind => kind.ToString())).Select(StateSet.Parse)];
+
+    public IAsyncEnumerable<ReadState> ScanStatesAsync(string? after, CancellationToken cancellation) =>
+        States.ScanAsync(_covered ?? LocalKinds, after, cancellation);
+
+    public KeyRange EntriesOf(byte[] value) => KeyRange.Prefix((byte[])[.. StartOf(value), (byte)'}']);
+
+    public KeyRange EntriesStartingWith(byte[] value) => KeyRange.Prefix(StartOf(value));
+
+    /// <summary>The keys of the entries from one value to a greater one, exclusive. Null is no bound.</summary>
+    public KeyRange EntriesBetween(byte[]? from, byte[]? to)
+    {
+        KeyRange all = KeyRange.Prefix(Keys.Entries);
+        return Definition.IsDescending
+            ? new KeyRange(to is null ? all.From : EntriesOf(to).To, from is null ? all.To : EntriesOf(from).To)
+            : new KeyRange(from is null ? all.From : EntriesOf(from).From, to is null ? all.To : EntriesOf(to).From);
+    }
 
     /// <summary>Returns the key of a state's entry; null if it has none.</summary>
     /// <exception cref="InvalidOperationException">The application's function has thrown.</exception>
     public byte[]? EntryOf(StateId id, object? state) =>
-        state is not null && ValueOf(id, state) is { Text: not null } value
-            ? [.. StartOf(value), .. Definition.IsUnique ? [] : id.Encode()]
+        state is not null && ValueOf(id, state) is { } value
+            ? [.. StartOf(value), (byte)'}', .. Definition.IsUnique ? [] : id.Encode()]
             : null;
 
     /// <inheritdoc cref="EntryOf(StateId, object?)"/>
@@ -85,9 +84,11 @@ internal sealed class StateIndex
     public static Operation Put(byte[] entry, StateId id, TimeSpan? timeToLive) =>
         Operation.Put(entry, id.Encode(), timeToLive + (timeToLive / 15) + TimeSpan.FromMinutes(1));
 
-    /// <summary>Reads the state that an entry names. Null if that is no state of this silo's grain classes.</summary>
+    /// <summary>Reads the state that an entry names. Null if that is of no grain class that the index covers.</summary>
     public async Task<ReadState?> ReadOwnerAsync(LatticeRecord entry, CancellationToken cancellation) =>
-        States.Decode(Definition.State, entry.Value.Span) is { } id ? await States.ReadAsync(id, cancellation).ConfigureAwait(false) : null;
+        StateSet.Decode(_covered ?? LocalKinds, entry.Value.Span) is { } id
+            ? await States.ReadAsync(id, cancellation).ConfigureAwait(false)
+            : null;
 
     /// <summary>Returns the conditions under which a state may write an entry that was read.</summary>
     /// <exception cref="UniqueIndexException">Another state has the value.</exception>
@@ -110,11 +111,14 @@ internal sealed class StateIndex
             );
     }
 
-    public override string ToString() => $"'{Definition.Name}' of {Definition.State.Name}";
+    public override string ToString() => Definition.ToString();
+
+    // Scans only go forward, so a descending index inverts the bytes.
+    private byte[] StartOf(byte[] value) => [.. Keys.Entries, .. Definition.IsDescending ? Array.ConvertAll(value, b => (byte)~b) : value];
 
     private object? StateOf(ReadState state) => state.Bytes is null ? null : Definition.Deserialize(States, state);
 
-    private IndexValue ValueOf(StateId id, object state)
+    private byte[]? ValueOf(StateId id, object state)
     {
         try
         {

@@ -112,6 +112,22 @@ internal sealed class GrainJournal(string service, GrainId grain, LatticeLogCons
             : null;
     }
 
+    /// <summary>Creates the journal unless it exists, and returns its head. That is written last, so all events count or none.</summary>
+    public async Task<JournalHead> BeginWithAsync(IEnumerable<JournalAppend> appends)
+    {
+        ILatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
+        Condition[] isNew = [Condition.IsAbsent(HeadKey)];
+        int version = 0;
+        foreach (JournalAppend append in appends)
+        {
+            await lattice.ExecuteAsync(new Command(isNew, append.Writes)).ConfigureAwait(false);
+            version += append.Events;
+        }
+
+        await lattice.ExecuteAsync(new Command(isNew, [Put(new JournalHead(0, version, Revision: null))])).ConfigureAwait(false);
+        return await ReadHeadAsync().ConfigureAwait(false);
+    }
+
     public async Task WriteSnapshotAsync(JournalHead head, JournalSnapshot snapshot)
     {
         ILatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);

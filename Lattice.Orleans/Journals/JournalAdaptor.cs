@@ -16,6 +16,7 @@ internal sealed class JournalAdaptor<TView, TEvent>(
     GrainJournal journal,
     JournalReader<TEvent> reader,
     JournalSnapshots<TView> snapshots,
+    FormerLog<TEvent> former,
     LatticeLogConsistencyOptions options
 ) : PrimaryBasedLogViewAdaptor<TView, TEvent, SubmissionEntry<TEvent>>(host, initialState, services), ILogViewUpdate<TEvent>
     where TView : class, new()
@@ -79,7 +80,7 @@ internal sealed class JournalAdaptor<TView, TEvent>(
         List<TEvent> events = [.. GetCurrentBatchOfUpdates().Select(submitted => submitted.Entry!)];
         for (int done = 0; done < events.Count; )
         {
-            (JournalAppend append, List<TEvent> stored) = await RepeatAsync(() => Task.FromResult(Prepare(events[done..])))
+            (JournalAppend append, List<TEvent> stored) = await RepeatAsync(() => Task.FromResult(Prepare(_head, events[done..])))
                 .ConfigureAwait(true);
             if (await RepeatAsync(() => journal.AppendAsync(append)).ConfigureAwait(true) is { } after)
             {
@@ -132,17 +133,32 @@ internal sealed class JournalAdaptor<TView, TEvent>(
     /// Returns the append of as many events as fit, and these events as a later activation will read them. The state is computed from
     /// those, so it cannot depend on anything that the serializer leaves out.
     /// </summary>
-    private (JournalAppend Append, List<TEvent> Stored) Prepare(List<TEvent> events)
+    private (JournalAppend Append, List<TEvent> Stored) Prepare(JournalHead head, List<TEvent> events)
     {
         BinaryData bytes = options.GrainStorageSerializer.Serialize(events);
         return bytes.Length > MaxAppendBytes && events.Count > 1
-            ? Prepare(events[..(events.Count / 2)])
-            : (journal.Prepare(_head, events.Count, bytes.ToMemory()), options.GrainStorageSerializer.Deserialize<List<TEvent>>(bytes)!);
+            ? Prepare(head, events[..(events.Count / 2)])
+            : (journal.Prepare(head, events.Count, bytes.ToMemory()), options.GrainStorageSerializer.Deserialize<List<TEvent>>(bytes)!);
+    }
+
+    private IEnumerable<JournalAppend> AppendsOf(List<TEvent> log)
+    {
+        for (int done = 0; done < log.Count; )
+        {
+            JournalAppend append = Prepare(new JournalHead(0, done, Revision: null), log[done..]).Append;
+            done += append.Events;
+            yield return append;
+        }
     }
 
     private async Task<bool> LoadAsync()
     {
         JournalHead head = await journal.ReadHeadAsync().ConfigureAwait(true);
+        if (head.Revision is null && await former.ReadAsync().ConfigureAwait(true) is [_, ..] events)
+        {
+            head = await journal.BeginWithAsync(AppendsOf(events)).ConfigureAwait(true);
+        }
+
         if (head != _head)
         {
             (TView view, AppendChain chain) = await FindStartAsync(head).ConfigureAwait(true);

@@ -1,14 +1,22 @@
 using System.Collections.Concurrent;
+using System.Reflection;
 using Lattice.Orleans.Connections;
+using Lattice.Orleans.States;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.EventSourcing;
+using Orleans.Providers;
 using Orleans.Storage;
 
 namespace Lattice.Orleans.Journals;
 
-internal sealed class JournalProvider(LatticeLogConsistencyOptions options, ProviderClients clients, IOptions<ClusterOptions> cluster)
-    : ILogViewAdaptorFactory
+internal sealed class JournalProvider(
+    LatticeLogConsistencyOptions options,
+    ProviderClients clients,
+    IOptions<ClusterOptions> cluster,
+    IServiceProvider silo
+) : ILogViewAdaptorFactory
 {
     private readonly ConcurrentDictionary<Type, string> _codes = new();
 
@@ -28,7 +36,10 @@ internal sealed class JournalProvider(LatticeLogConsistencyOptions options, Prov
         var journal = new GrainJournal(cluster.Value.ServiceId, services.GrainId, options, clients);
         var reader = new JournalReader<TEvent>(journal, options.GrainStorageSerializer, services.GrainId);
         var snapshots = new JournalSnapshots<TView>(journal, options.GrainStorageSerializer, code, services);
-        return new JournalAdaptor<TView, TEvent>(hostGrain, initialState, services, journal, reader, snapshots, options);
+        string storage = hostGrain.GetType().GetCustomAttribute<StorageProviderAttribute>()?.ProviderName
+            ?? ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME;
+        var former = new FormerLog<TEvent>(silo.GetKeyedService<IGrainStorage>(storage), grainTypeName, services.GrainId);
+        return new JournalAdaptor<TView, TEvent>(hostGrain, initialState, services, journal, reader, snapshots, former, options);
     }
 
     private static IEnumerable<Type> WithBaseClasses(Type type) =>

@@ -7,7 +7,7 @@ namespace Lattice.Orleans.Journals;
 /// <param name="Version">Number of the events in the state.</param>
 /// <param name="Append">Id of the write that stored the last of them. After a restore, other events may have that number.</param>
 /// <param name="Code">Identifies the code that computed the state.</param>
-/// <param name="Fingerprint">The <see cref="StateFingerprint"/> of the state before it was serialized.</param>
+/// <param name="Fingerprint">The <see cref="States.StateFingerprint"/> of the state before it was serialized.</param>
 /// <param name="State">The serialized state.</param>
 internal sealed record JournalSnapshot(int Version, string Append, string Code, string Fingerprint, ReadOnlyMemory<byte> State)
 {

@@ -1,4 +1,5 @@
 using Lattice.Client;
+using Lattice.Orleans.States;
 using Microsoft.Extensions.Logging;
 using Orleans.EventSourcing;
 using Orleans.Storage;

@@ -10,47 +10,45 @@ namespace Lattice.Orleans.Membership;
 /// Stores the membership of an Orleans cluster in one record, <c>SERVICE/members/CLUSTER</c>. So each read shows one moment, and
 /// a change of a row and of the table's version is atomic.
 /// </summary>
-internal sealed class LatticeMembershipTable(
-    IOptions<LatticeClusteringOptions> options,
-    ProviderClients clients,
-    IOptions<ClusterOptions> cluster
-) : IMembershipTable
+internal class LatticeMembershipTable(IOptions<LatticeClusteringOptions> options, ProviderClients clients, IOptions<ClusterOptions> cluster)
+    : IMembershipTable
 {
     // This silo, after it was added; and the last table that had it.
     private SiloAddress? _self;
     private SiloTable _known = SiloTable.Empty;
 
     /// <summary>Connects, and reads the table. Its record is created with the first silo.</summary>
-    public Task InitializeMembershipTableAsync(bool tryInitTableVersion, CancellationToken cancellationToken = default) =>
+    public virtual Task InitializeMembershipTableAsync(bool tryInitTableVersion, CancellationToken cancellationToken = default) =>
         ReadAllAsync(cancellationToken);
 
-    /// <inheritdoc/>
-    public async Task DeleteMembershipTableEntriesAsync(string clusterId, CancellationToken cancellationToken = default)
+    public virtual async Task DeleteMembershipTableEntriesAsync(string clusterId, CancellationToken cancellationToken = default)
     {
         ILatticeClient lattice = await clients.GetAsync(options.Value).ConfigureAwait(false);
         await lattice.DeleteAsync(KeyOf(clusterId), cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Removes the silos that are not active and gave no sign of life since the given time.</summary>
-    public Task CleanupDefunctSiloEntriesAsync(DateTimeOffset beforeDate, CancellationToken cancellationToken = default) =>
+    public virtual Task CleanupDefunctSiloEntriesAsync(DateTimeOffset beforeDate, CancellationToken cancellationToken = default) =>
         ChangeAsync(table => table.WithoutDefunct(beforeDate), cancellationToken);
 
-    /// <inheritdoc/>
-    public async Task<MembershipTableData> ReadRowAsync(SiloAddress key, CancellationToken cancellationToken = default)
+    public virtual async Task<MembershipTableData> ReadRowAsync(SiloAddress key, CancellationToken cancellationToken = default)
     {
         (SiloTable table, _) = await ReadAsync(cancellationToken).ConfigureAwait(false);
         return table.ToData(table.Find(key) is { } row ? [row] : []);
     }
 
-    /// <inheritdoc/>
-    public async Task<MembershipTableData> ReadAllAsync(CancellationToken cancellationToken = default)
+    public virtual async Task<MembershipTableData> ReadAllAsync(CancellationToken cancellationToken = default)
     {
         (SiloTable table, _) = await ReadAsync(cancellationToken).ConfigureAwait(false);
         return table.ToData(table.Silos);
     }
 
     /// <summary>Adds a silo if it is missing and the table still has the version that the caller has read.</summary>
-    public Task<bool> InsertRowAsync(MembershipEntry entry, TableVersion tableVersion, CancellationToken cancellationToken = default)
+    public virtual Task<bool> InsertRowAsync(
+        MembershipEntry entry,
+        TableVersion tableVersion,
+        CancellationToken cancellationToken = default
+    )
     {
         _self = entry.SiloAddress;
         return ChangeAsync(
@@ -60,7 +58,7 @@ internal sealed class LatticeMembershipTable(
     }
 
     /// <summary>Replaces a row if it and the table still have the versions that the caller has read.</summary>
-    public Task<bool> UpdateRowAsync(
+    public virtual Task<bool> UpdateRowAsync(
         MembershipEntry entry,
         string etag,
         TableVersion tableVersion,
@@ -78,7 +76,7 @@ internal sealed class LatticeMembershipTable(
     /// Sets the time of the silo's last heartbeat. The table keeps its version, and the row its ETag. If the table was lost, the silo
     /// registers again: without its row, new silos and clients would not find it.
     /// </summary>
-    public Task UpdateIAmAliveAsync(MembershipEntry entry, CancellationToken cancellationToken = default)
+    public virtual Task UpdateIAmAliveAsync(MembershipEntry entry, CancellationToken cancellationToken = default)
     {
         SiloTable known = _known;
         return ChangeAsync(
@@ -90,7 +88,7 @@ internal sealed class LatticeMembershipTable(
         );
     }
 
-    // Overloads without cancellation.
+    // Orleans 10.2 has only these overloads. Later versions bind to those with a cancellation, because they are virtual.
     Task IMembershipTable.InitializeMembershipTable(bool tryInitTableVersion) => InitializeMembershipTableAsync(tryInitTableVersion);
 
     Task IMembershipTable.DeleteMembershipTableEntries(string clusterId) => DeleteMembershipTableEntriesAsync(clusterId);

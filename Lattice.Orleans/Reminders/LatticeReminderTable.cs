@@ -12,7 +12,7 @@ namespace Lattice.Orleans.Reminders;
 /// Stores each reminder in one record, <c>SERVICE/reminders/HASH/NAME/GRAIN</c>. Keys are ordered by the grain's hash, so a silo
 /// reads only the reminders of its part of the ring.
 /// </summary>
-internal sealed class LatticeReminderTable : IReminderTable
+internal class LatticeReminderTable : IReminderTable
 {
     // A page of each group.
     private const int MaxSmallTable = 1000;
@@ -31,8 +31,7 @@ internal sealed class LatticeReminderTable : IReminderTable
         );
     }
 
-    /// <inheritdoc/>
-    public async Task<ReminderTableData> ReadRows(GrainId grainId, CancellationToken cancellationToken)
+    public virtual async Task<ReminderTableData> ReadRows(GrainId grainId, CancellationToken cancellationToken)
     {
         uint hash = grainId.GetUniformHashCode();
 
@@ -45,7 +44,7 @@ internal sealed class LatticeReminderTable : IReminderTable
     /// Reads the reminders of the grains whose hashes are in (begin, end]. The range wraps around unless begin &lt; end. A silo reads 30
     /// ranges at once. They share one read of a small table.
     /// </summary>
-    public async Task<ReminderTableData> ReadRows(uint begin, uint end, CancellationToken cancellationToken)
+    public virtual async Task<ReminderTableData> ReadRows(uint begin, uint end, CancellationToken cancellationToken)
     {
         List<ReminderEntry> beginning = await _beginning.ReadAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
         if (beginning.Count <= MaxSmallTable)
@@ -66,8 +65,7 @@ internal sealed class LatticeReminderTable : IReminderTable
         return new ReminderTableData(parts.SelectMany(part => part));
     }
 
-    /// <inheritdoc/>
-    public async Task<ReminderEntry?> ReadRow(GrainId grainId, string reminderName, CancellationToken cancellationToken)
+    public virtual async Task<ReminderEntry?> ReadRow(GrainId grainId, string reminderName, CancellationToken cancellationToken)
     {
         ILatticeClient lattice = await _clients.GetAsync(_options.Value).ConfigureAwait(false);
         LatticeRecord? record = await lattice.GetAsync(KeyOf(grainId, reminderName), cancellation: cancellationToken).ConfigureAwait(false);
@@ -76,7 +74,7 @@ internal sealed class LatticeReminderTable : IReminderTable
 
     /// <summary>Writes a reminder, whatever its ETag is.</summary>
     /// <returns>The new ETag.</returns>
-    public async Task<string?> UpsertRow(ReminderEntry entry, CancellationToken cancellationToken)
+    public virtual async Task<string?> UpsertRow(ReminderEntry entry, CancellationToken cancellationToken)
     {
         ILatticeClient lattice = await _clients.GetAsync(_options.Value).ConfigureAwait(false);
         ulong revision = await lattice
@@ -92,7 +90,7 @@ internal sealed class LatticeReminderTable : IReminderTable
 
     /// <summary>Removes a reminder if it has the ETag.</summary>
     /// <returns>Whether it was removed.</returns>
-    public async Task<bool> RemoveRow(GrainId grainId, string reminderName, string eTag, CancellationToken cancellationToken)
+    public virtual async Task<bool> RemoveRow(GrainId grainId, string reminderName, string eTag, CancellationToken cancellationToken)
     {
         ILatticeClient lattice = await _clients.GetAsync(_options.Value).ConfigureAwait(false);
         byte[] key = KeyOf(grainId, reminderName);
@@ -100,8 +98,7 @@ internal sealed class LatticeReminderTable : IReminderTable
         return (await lattice.ExecuteAsync(remove, cancellationToken).ConfigureAwait(false)).Status == CommandStatus.Done;
     }
 
-    /// <inheritdoc/>
-    public async Task TestOnlyClearTable(CancellationToken cancellationToken)
+    public virtual async Task TestOnlyClearTable(CancellationToken cancellationToken)
     {
         ILatticeClient lattice = await _clients.GetAsync(_options.Value).ConfigureAwait(false);
         await foreach (
@@ -114,7 +111,7 @@ internal sealed class LatticeReminderTable : IReminderTable
         }
     }
 
-    // Overloads without cancellation.
+    // Orleans 10.2 has only these overloads. Later versions bind to those with a cancellation, because they are virtual.
     Task<ReminderTableData> IReminderTable.ReadRows(GrainId grainId) => ReadRows(grainId, CancellationToken.None);
 
     Task<ReminderTableData> IReminderTable.ReadRows(uint begin, uint end) => ReadRows(begin, end, CancellationToken.None);

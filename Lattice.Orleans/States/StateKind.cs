@@ -10,8 +10,13 @@ namespace Lattice.Orleans.States;
 /// <summary>The states of one name that the grains of one class have.</summary>
 internal sealed record StateKind(string Storage, string Name, Type State, GrainType Grain, Type Class)
 {
+    public const string Requirements =
+        "Such a class is not generic, and has a constructor parameter with [PersistentState], or derives from Grain<T>.";
+
     // The name that Orleans gives the state of a Grain<T>.
     private const string OfBaseClass = "state";
+
+    public StateSet Set => new(Name, Grain);
 
     /// <summary>Finds the states of the silo's grain classes, except generic ones, in the order of their keys.</summary>
     public static StateKind[] FindAll(IServiceProvider services)
@@ -31,9 +36,10 @@ internal sealed record StateKind(string Storage, string Name, Type State, GrainT
         ];
     }
 
-    public override string ToString() => $"{Name}/{Grain}";
+    public override string ToString() => Set.ToString();
 
-    private static IEnumerable<(string? Storage, string Name, Type Type)> StatesOf(Type grain)
+    /// <summary>Returns the states that a class declares. A storage of null is the default one.</summary>
+    public static IEnumerable<(string? Storage, string Name, Type Type)> StatesOf(Type grain)
     {
         foreach (ParameterInfo parameter in grain.GetConstructors().SelectMany(constructor => constructor.GetParameters()))
         {

@@ -45,23 +45,12 @@ internal sealed class StateRecords(
         Array.FindAll(kinds.Value, kind => kind.State == state) is [_, ..] found
             ? found
             : throw new InvalidOperationException(
-                $"No grain class of this silo has a state of the type {state} in this storage. Such a class is not generic, and has a "
-                    + "constructor parameter with [PersistentState], or derives from Grain<T>."
+                $"No grain class of this silo has a state of the type {state} in this storage. {StateKind.Requirements}"
             );
 
-    /// <summary>Returns null if the bytes are not the <see cref="StateId.Encode"/> of a state of this type.</summary>
-    public StateId? Decode(Type state, ReadOnlySpan<byte> id)
-    {
-        foreach (StateKind kind in KindsOf(state))
-        {
-            if (StartOf(kind) is var start && id.StartsWith(start))
-            {
-                return new StateId(kind.Name, GrainId.Create(kind.Grain, new IdSpan(id[start.Length..].ToArray())));
-            }
-        }
-
-        return null;
-    }
+    /// <summary>Returns null if the state does not exist.</summary>
+    public StoredState<T>? ToStored<T>(ReadState state) =>
+        state.Bytes is null ? null : new(state.Id.Grain, Deserialize<T>(state), state.Record!.ExpiresAt, PositionOf(state.Id));
 
     public T Deserialize<T>(ReadOnlyMemory<byte> bytes) => serializer.Deserialize<T>(new BinaryData(bytes))!;
 
@@ -94,13 +83,18 @@ internal sealed class StateRecords(
         return new ReadState(id, record, bytes);
     }
 
-    /// <summary>Reads the states of a type that exist, page by page, after the <see cref="PositionOf"/> one of them.</summary>
-    public async IAsyncEnumerable<ReadState> ScanAsync(Type state, string? after, [EnumeratorCancellation] CancellationToken cancellation)
+    /// <summary>Reads the states that exist, page by page, after the <see cref="PositionOf"/> one of them.</summary>
+    public async IAsyncEnumerable<ReadState> ScanAsync(
+        IEnumerable<StateSet> sets,
+        string? after,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
     {
         ILatticeClient lattice = await connect().ConfigureAwait(false);
         byte[] first = after is null ? _prefix : [.. _prefix, .. Encoding.UTF8.GetBytes(after), 0];
-        foreach (KeyRange range in KindsOf(state).Select(kind => KeyRange.Prefix((byte[])[.. _prefix, .. StartOf(kind)])))
+        foreach (StateSet set in sets.OrderBy(set => Encoding.Latin1.GetString(set.Start), StringComparer.Ordinal))
         {
+            KeyRange range = KeyRange.Prefix((byte[])[.. _prefix, .. set.Start]);
             ReadOnlyMemory<byte> from = range.From.Span.SequenceCompareTo(first) > 0 ? range.From : first;
             if (from.Span.SequenceCompareTo(range.To.Span) >= 0)
             {
@@ -115,13 +109,11 @@ internal sealed class StateRecords(
                     .ConfigureAwait(false);
                 if (bytes is not null)
                 {
-                    yield return new ReadState(Decode(state, key.AsSpan(_prefix.Length))!.Value, record, bytes);
+                    yield return new ReadState(StateSet.Decode([set], key.AsSpan(_prefix.Length))!.Value, record, bytes);
                 }
             }
         }
     }
 
     public static string PositionOf(StateId id) => Encoding.UTF8.GetString(id.Encode());
-
-    private static byte[] StartOf(StateKind kind) => [.. RecordKey.Prefix(kind.Name), .. kind.Grain.AsSpan(), (byte)'/'];
 }

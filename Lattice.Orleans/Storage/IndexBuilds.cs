@@ -4,57 +4,63 @@ using Microsoft.Extensions.Logging;
 
 namespace Lattice.Orleans.Storage;
 
-/// <summary>Runs the builds of a storage's indexes while the silo is active.</summary>
+/// <summary>Runs the builds and the cleanup of a storage's indexes while the silo is active.</summary>
 internal sealed class IndexBuilds(LatticeGrainStorage storage, IServiceProvider services)
     : ILifecycleParticipant<ISiloLifecycle>,
         IDisposable
 {
     private readonly CancellationTokenSource _stop = new();
-    private readonly IndexBuild[] _builds =
+    private readonly IndexMonitor[] _monitors =
     [
-        .. storage.Indexes.Select(index => new IndexBuild(
+        .. storage.Indexes.Select(index => new IndexMonitor(
             index,
-            services.GetRequiredService<ILocalSiloDetails>(),
-            services.GetRequiredService<IClusterMembershipService>(),
-            services.GetRequiredService<ILogger<IndexBuild>>()
+            ActivatorUtilities.CreateInstance<IndexSilos>(services, index),
+            storage.IsMovingAsync
         )),
     ];
 
     private Task _running = Task.CompletedTask;
 
     /// <exception cref="ArgumentException">There is no such index.</exception>
-    public IndexBuild Find(Type state, string index) =>
-        Array.Find(_builds, build => build.Index.Definition.State == state && build.Index.Definition.Name == index)
+    public IndexMonitor Find(Type state, string index) =>
+        Array.Find(_monitors, monitor => monitor.Index.Definition.State == state && monitor.Index.Definition.Name == index)
         ?? throw new ArgumentException(
-            $"The storage has no index '{index}' of {state.Name}. Declare it with Index<{state.Name}>.",
+            $"The storage has no index '{index}' of {state.Name}. Add it to the options of the storage.",
             nameof(index)
         );
 
     /// <inheritdoc/>
     public void Participate(ISiloLifecycle lifecycle)
     {
-        if (_builds.Length > 0)
-        {
-            // Before the silo joins.
-            lifecycle.Subscribe(nameof(IndexBuilds), ServiceLifecycleStage.RuntimeInitialize, AnnounceAsync);
-            lifecycle.Subscribe(nameof(IndexBuilds), ServiceLifecycleStage.Active, StartAsync, StopAsync);
-        }
+        // Before the silo joins.
+        lifecycle.Subscribe(nameof(IndexBuilds), ServiceLifecycleStage.RuntimeInitialize, AnnounceAsync);
+        lifecycle.Subscribe(nameof(IndexBuilds), ServiceLifecycleStage.Active, StartAsync, StopAsync);
     }
 
-    public void Dispose() => _stop.Dispose();
+    /// <summary>A host may be disposed of without a stop.</summary>
+    public void Dispose() => _stop.Cancel();
 
-    private async Task AnnounceAsync(CancellationToken cancellation)
-    {
-        foreach (IndexBuild build in _builds)
-        {
-            _ = storage.States.KindsOf(build.Index.Definition.State);
-            await build.AnnounceAsync(cancellation).ConfigureAwait(false);
-        }
-    }
+    private Task AnnounceAsync(CancellationToken cancellation) =>
+        Task.WhenAll(_monitors.Select(monitor => monitor.Silos.AnnounceAsync(cancellation)));
 
     private Task StartAsync(CancellationToken cancellation)
     {
-        _running = Task.WhenAll(_builds.Select(build => Task.Run(() => build.RunAsync(_stop.Token), CancellationToken.None)));
+        ILogger logger = services.GetRequiredService<ILogger<IndexBuild>>();
+        IndexCleanup cleanup = ActivatorUtilities.CreateInstance<IndexCleanup>(
+            services,
+            storage.Name,
+            storage.States,
+            storage.Indexes,
+            logger
+        );
+        _running = Task.Run(
+            () =>
+                Task.WhenAll([
+                    cleanup.RunAsync(_stop.Token),
+                    .. _monitors.Select(monitor => new IndexBuild(monitor, logger).RunAsync(_stop.Token)),
+                ]),
+            CancellationToken.None
+        );
         return Task.CompletedTask;
     }
 

@@ -18,7 +18,7 @@ namespace Lattice.Orleans.Storage;
 /// Stores each grain state in a record, <c>SERVICE/state/STATE/GRAIN</c>, with the value of <see cref="StateValue"/>. The record's
 /// revision is the ETag. A state of more than 1 MB has further records (<see cref="StateParts"/>).
 /// </summary>
-internal sealed partial class LatticeGrainStorage : IGrainStorage
+internal partial class LatticeGrainStorage : IGrainStorage
 {
     // Orleans skips a first tick that is past when it has stored the reminder.
     private static readonly TimeSpan ShortestDueTime = TimeSpan.FromSeconds(1);
@@ -29,7 +29,6 @@ internal sealed partial class LatticeGrainStorage : IGrainStorage
     private readonly IActivatorProvider _activators;
     private readonly IGrainContextAccessor _contexts;
     private readonly ILogger _logger;
-    private readonly Lazy<IGrainStorage>? _former;
     private readonly KnownEntries _entries;
     private readonly SameClusterCheck _sameCluster;
     private readonly Dictionary<Type, StateIndex[]> _indexes;
@@ -42,7 +41,7 @@ internal sealed partial class LatticeGrainStorage : IGrainStorage
             services.GetRequiredService<IGrainContextAccessor>()
         );
         _logger = services.GetRequiredService<ILogger<LatticeGrainStorage>>();
-        _former = _options.MoveFrom is { } former ? new(() => services.GetRequiredKeyedService<IGrainStorage>(former)) : null;
+        Name = name;
         string service = services.GetRequiredService<IOptions<ClusterOptions>>().Value.ServiceId;
         ProviderClients clients = services.GetRequiredService<ProviderClients>();
         Lazy<StateKind[]> kinds = new(() => Array.FindAll(services.GetRequiredService<StateKind[]>(), kind => kind.Storage == name));
@@ -52,21 +51,37 @@ internal sealed partial class LatticeGrainStorage : IGrainStorage
         _indexes = _options
             .Indexes.GroupBy(index => index.State, index => new StateIndex(index, service, name, States))
             .ToDictionary(same => same.Key, same => same.ToArray());
+        if (_options.MoveFrom is { } former)
+        {
+            Lazy<IGrainStorage> provider = new(() => services.GetRequiredKeyedService<IGrainStorage>(former));
+            Former = new FormerStorage(name, provider, _options, States, Indexes, _activators);
+        }
     }
+
+    public string Name { get; }
 
     public StateRecords States { get; }
 
     public IEnumerable<StateIndex> Indexes => _indexes.Values.SelectMany(indexes => indexes);
 
-    public bool HasFormer => _former is not null;
+    /// <summary>Null without <see cref="LatticeGrainStorageOptions.MoveFrom"/>.</summary>
+    public FormerStorage? Former { get; }
 
-    /// <inheritdoc/>
-    public async Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
+    /// <summary>Whether a former storage may have states that are not in Lattice.</summary>
+    public async Task<bool> IsMovingAsync(CancellationToken cancellation) =>
+        Former is not null && !await Former.IsFinishedAsync(cancellation).ConfigureAwait(false);
+
+    public virtual async Task ReadStateAsync<T>(
+        string stateName,
+        GrainId grainId,
+        IGrainState<T> grainState,
+        CancellationToken cancellationToken
+    )
     {
         var id = new StateId(stateName, grainId);
         OutboxItems? outbox = OutboxOf<T>(grainId);
-        (_, LatticeRecord? record, ReadOnlyMemory<byte>? stored) = await ReadOrMoveAsync<T>(id, cancellationToken)
-            .ConfigureAwait(outbox is not null);
+        Task<ReadState> reading = Former?.ReadOrCopyAsync<T>(id, cancellationToken) ?? States.ReadAsync(id, cancellationToken);
+        (_, LatticeRecord? record, ReadOnlyMemory<byte>? stored) = await reading.ConfigureAwait(outbox is not null);
         grainState.State = stored is { } state ? States.Deserialize<T>(state) : NewState<T>();
         grainState.ETag = StateETag.Of(record).ToString();
         grainState.RecordExists = stored is not null;
@@ -83,8 +98,12 @@ internal sealed partial class LatticeGrainStorage : IGrainStorage
         }
     }
 
-    /// <inheritdoc/>
-    public async Task WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
+    public virtual async Task WriteStateAsync<T>(
+        string stateName,
+        GrainId grainId,
+        IGrainState<T> grainState,
+        CancellationToken cancellationToken
+    )
     {
         var id = new StateId(stateName, grainId);
         if (OutboxOf<T>(grainId) is not { } outbox)
@@ -97,13 +116,17 @@ internal sealed partial class LatticeGrainStorage : IGrainStorage
         await StartRemindersAsync(stored).ConfigureAwait(true);
     }
 
-    /// <inheritdoc/>
-    public async Task ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)
+    public virtual async Task ClearStateAsync<T>(
+        string stateName,
+        GrainId grainId,
+        IGrainState<T> grainState,
+        CancellationToken cancellationToken
+    )
     {
         var id = new StateId(stateName, grainId);
 
         // Without a record, the state would be read from the former storage again.
-        bool deletes = grainState.ETag is null || (_options.DeleteStateOnClear && _former is null);
+        bool deletes = grainState.ETag is null || (_options.DeleteStateOnClear && Former is null);
         if (OutboxOf<T>(grainId) is not { } outbox)
         {
             await ClearAsync(id, grainState, deletes, items: [], cancellationToken).ConfigureAwait(false);
@@ -125,7 +148,7 @@ internal sealed partial class LatticeGrainStorage : IGrainStorage
         }
     }
 
-    // Overloads without cancellation.
+    // Orleans 10.2 has only these overloads. Later versions bind to those with a cancellation, because they are virtual.
     Task IGrainStorage.ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
         ReadStateAsync(stateName, grainId, grainState, CancellationToken.None);
 
@@ -134,35 +157,6 @@ internal sealed partial class LatticeGrainStorage : IGrainStorage
 
     Task IGrainStorage.ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
         ClearStateAsync(stateName, grainId, grainState, CancellationToken.None);
-
-    /// <summary>Reads a state. If only the former storage has it, it is copied first.</summary>
-    private async Task<ReadState> ReadOrMoveAsync<T>(StateId id, CancellationToken cancellation)
-    {
-        ReadState stored = await States.ReadAsync(id, cancellation).ConfigureAwait(false);
-        if (stored.Record is not null || _former is null)
-        {
-            return stored;
-        }
-
-        var former = new GrainState<T>(NewState<T>());
-        await _former.Value.ReadStateAsync(id.Name, id.Grain, former, cancellation).ConfigureAwait(false);
-        if (!former.RecordExists)
-        {
-            return stored;
-        }
-
-        try
-        {
-            former.ETag = null;
-            await StoreAsync(id, former, items: [], cancellation).ConfigureAwait(false);
-        }
-        catch (InconsistentStateException)
-        {
-            // Another activation was faster.
-        }
-
-        return await States.ReadAsync(id, cancellation).ConfigureAwait(false);
-    }
 
     private async Task StoreAsync<T>(StateId id, IGrainState<T> grainState, OutboxItem[] items, CancellationToken cancellation)
     {
@@ -251,7 +245,7 @@ internal sealed partial class LatticeGrainStorage : IGrainStorage
     )
     {
         StateIndex[] indexes = _indexes.GetValueOrDefault(typeof(T), []);
-        if (indexes.Length > 0 && States.Decode(typeof(T), id.Encode()) is null)
+        if (indexes.Length > 0 && StateSet.Decode(indexes[0].LocalKinds, id.Encode()) is null)
         {
             throw new InvalidOperationException(
                 $"The state '{id.Name}' of the grain {id.Grain} has an indexed type, but its class is generic, or does not declare it with "

@@ -39,8 +39,8 @@ public sealed class LatticeGrainStorageOptions : LatticeProviderOptions, IStorag
         return this;
     }
 
-    /// <summary>Adds an index, for <see cref="LatticeGrainStates.FindAsync"/>. It changes in the same commit as a state.</summary>
-    /// <param name="name">Name of the index. Choose a new one if you change <paramref name="value"/>.</param>
+    /// <summary>Adds an index for lookups by its name. With <see cref="AddIndex"/>, the compiler checks the types of lookups.</summary>
+    /// <param name="name">Name of the index.</param>
     /// <param name="value">Returns the value of a state, from nothing else; null leaves the state out.</param>
     /// <param name="unique">Whether a write is rejected with <see cref="UniqueIndexException"/> if another state has its value.</param>
     /// <returns>The same options.</returns>
@@ -48,9 +48,16 @@ public sealed class LatticeGrainStorageOptions : LatticeProviderOptions, IStorag
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         ArgumentNullException.ThrowIfNull(value);
-        Indexes.Add(
-            new(typeof(TState), name, unique, state => value((TState)state), static (states, read) => states.Deserialize<TState>(read))
-        );
+        Indexes.Add(IndexDefinition.Of(name, value, unique));
+        return this;
+    }
+
+    /// <summary>Adds a typed index. It changes in the same commit as a state.</summary>
+    /// <returns>The same options.</returns>
+    public LatticeGrainStorageOptions AddIndex<TState, TValue>(GrainIndex<TState, TValue> index)
+    {
+        ArgumentNullException.ThrowIfNull(index);
+        Indexes.Add(IndexDefinition.Of(index));
         return this;
     }
 

@@ -20,6 +20,7 @@ internal sealed class StreamQueue
         _prefix = [.. RecordKey.Prefix(service, "streams"), (byte)'{', .. RecordKey.Prefix(provider), .. EncodeNumber(number), .. "}/"u8];
         Last = [.. _prefix, .. "last"u8];
         Delivered = [.. _prefix, .. "delivered"u8];
+        Events = [.. _prefix, .. "events/"u8];
         Base = [.. _prefix, .. "base"u8];
         DeadLetters = [.. _prefix, .. "dead/"u8];
         Unreadable = [.. DeadLetters, .. "unreadable/"u8];
@@ -33,6 +34,9 @@ internal sealed class StreamQueue
     public byte[] Delivered { get; }
 
     public byte[] Base { get; }
+
+    /// <summary>Prefix of the events. Their keys are not in the order of their numbers.</summary>
+    public byte[] Events { get; }
 
     /// <summary>Prefix of the events that could not be delivered.</summary>
     public byte[] DeadLetters { get; }
@@ -48,7 +52,7 @@ internal sealed class StreamQueue
         [.. isUnreadable ? Unreadable : DeadLetters, .. Encoding.ASCII.GetBytes(token.ToString("D19", CultureInfo.InvariantCulture))];
 
     /// <summary>Key of an event.</summary>
-    public byte[] KeyOf(long number) => [.. _prefix, .. "events/"u8, .. EncodeNumber(number)];
+    public byte[] KeyOf(long number) => [.. Events, .. EncodeNumber(number)];
 
     public static byte[] EncodeNumber(long number) => Encoding.ASCII.GetBytes(number.ToString(CultureInfo.InvariantCulture));
 

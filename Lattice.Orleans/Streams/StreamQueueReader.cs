@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using Lattice.Client;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
@@ -24,7 +25,7 @@ namespace Lattice.Orleans.Streams;
 /// <param name="clients">The clients.</param>
 /// <param name="serializer">Decodes events.</param>
 /// <param name="logger">Logs events that could not be delivered.</param>
-internal sealed partial class StreamQueueReader(
+internal partial class StreamQueueReader(
     StreamQueue queue,
     SimpleQueueCache cache,
     LatticeStreamOptions options,
@@ -65,7 +66,7 @@ internal sealed partial class StreamQueueReader(
     public Task Initialize(TimeSpan timeout) => Task.CompletedTask;
 
     /// <summary>Reads the next events.</summary>
-    public async Task<IList<IBatchContainer>> GetQueueMessagesAsync(int maxCount, CancellationToken cancellationToken)
+    public virtual async Task<IList<IBatchContainer>> GetQueueMessagesAsync(int maxCount, CancellationToken cancellationToken)
     {
         try
         {
@@ -81,7 +82,7 @@ internal sealed partial class StreamQueueReader(
     /// <summary>Deletes delivered events. Called after the cache has dropped its oldest events.</summary>
     /// <param name="messages">Those of the dropped events that all consumers have received.</param>
     /// <param name="cancellationToken">Not used.</param>
-    public async Task MessagesDeliveredAsync(IList<IBatchContainer> messages, CancellationToken cancellationToken)
+    public virtual async Task MessagesDeliveredAsync(IList<IBatchContainer> messages, CancellationToken cancellationToken)
     {
         Drop(messages);
         await SettleAsync(await clients.GetAsync(options).ConfigureAwait(false)).ConfigureAwait(false);
@@ -93,7 +94,7 @@ internal sealed partial class StreamQueueReader(
     /// </summary>
     public Task Shutdown(TimeSpan timeout) => Task.CompletedTask;
 
-    // Overloads without cancellation.
+    // Orleans 10.2 has only these overloads. Later versions bind to those with a cancellation, because they are virtual.
     Task<IList<IBatchContainer>> IQueueAdapterReceiver.GetQueueMessagesAsync(int maxCount) =>
         GetQueueMessagesAsync(maxCount, CancellationToken.None);
 
@@ -143,10 +144,23 @@ internal sealed partial class StreamQueueReader(
             }
 
             _largest = Math.Max(1, records.Max(record => record?.Value.Length ?? 0));
+            if (count == MaxEventsPerRead && _lastRead < last && records.All(record => record is null))
+            {
+                _lastRead = await FindEndOfGapAsync(lattice, last, cancellation).ConfigureAwait(false) - 1;
+            }
         }
 
         return read;
     }
+
+    /// <summary>Returns the number of the next stored event. Millions of delivered ones may follow an event that was restored.</summary>
+    private ValueTask<long> FindEndOfGapAsync(ILatticeClient lattice, long last, CancellationToken cancellation) =>
+        lattice
+            .ScanAsync(queue.Events, KeyRange.Prefix(queue.Events).To, keysOnly: true, cancellation: cancellation)
+            .Select(found => long.Parse(found.Key.Span[queue.Events.Length..], NumberStyles.None, CultureInfo.InvariantCulture))
+            .Where(number => number > _lastRead)
+            .Append(last)
+            .MinAsync(cancellationToken: cancellation);
 
     /// <summary>
     /// Returns the number of the last event. Mostly the nearest replica answers from its memory, so polling an idle queue is cheap.

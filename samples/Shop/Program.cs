@@ -8,9 +8,7 @@ builder.UseOrleans(silo =>
     silo.AddLatticeLogConsistencyProviderAsDefault();
     silo.AddLatticeGrainStorageAsDefault(o =>
     {
-        o.Index<Order>("customer", order => order.Customer);
-        o.Index<Order>("placed", order => order.Placed);
-        o.Index<Order>("coupon", order => order.Coupon, unique: true);
+        o.AddIndex(OrderIndexes.Coupon).AddIndex(OrderIndexes.Placed).AddIndex(OrderIndexes.Newest);
         o.Expire<Cart>(TimeSpan.FromDays(1));
         o.Compress = true;
     });

@@ -35,7 +35,7 @@ internal static class Routes
     private static async Task<IResult> CustomerAsync(string customer, IGrainFactory grains, LatticeGrainStates states)
     {
         StoredState<Cart>? cart = await states.ReadAsync<Cart>(grains.GetGrain<ICartGrain>(customer).GetGrainId());
-        List<StoredState<Order>> orders = await states.FindAsync<Order>("customer", customer).Take(PageSize).ToListAsync();
+        List<StoredState<Order>> orders = await states.By(OrderIndexes.Newest).FindByFirstAsync(customer).Take(PageSize).ToListAsync();
         int points = await grains.GetGrain<IPointsGrain>(customer).GetAsync();
         return Results.Ok(
             new
@@ -56,5 +56,5 @@ internal static class Routes
     }
 
     private static async Task<int> TodayAsync(LatticeGrainStates states) =>
-        await states.FindRangeAsync<Order>("placed", from: DateTime.UtcNow.Date).CountAsync();
+        await states.By(OrderIndexes.Placed).FindRangeAsync(from: DateTime.UtcNow.Date).CountAsync();
 }

@@ -47,9 +47,11 @@ public sealed class ArchitectureTests
             + "Embedding",
         ["Lattice.Client.Core"] = "Gateways Groups Watches Recipes Coordination InMemory",
         ["Lattice.Client"] = "Compatibility",
-        ["Lattice.Orleans"] = "Connections Membership Directories Streams Reminders States Indexes Storage Journals Transactions Hosting",
+        ["Lattice.Orleans"] =
+            "Connections Membership Directories Streams Reminders States Indexes Storage Journals Transactions Moves Hosting",
         ["Lattice.Cli"] =
-            "Output Cluster Configuration Operations Benchmark Import Status Transactions Backup Archives Dev Monitoring Commands",
+            "Output Cluster Configuration Operations Benchmark Applications Import Status Transactions Backup Archives Dev Monitoring "
+            + "Commands",
     };
 
     private static readonly TimeSpan RegexTimeout = TimeSpan.FromSeconds(10);

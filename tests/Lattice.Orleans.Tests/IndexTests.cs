@@ -92,12 +92,12 @@ public sealed class IndexTests(LatticeFixture lattice)
         Assert.Equal(("0", "599"), (await shop.FindAsync("code", "0"), await shop.FindAsync("code", "599")));
 
         // Only the former version runs for a while, and nobody sees it.
-        await ReplaceSiloAsync(_ => { });
+        await shop.ReplaceSiloAsync(_ => { });
         await shop[7].SetAsync(new Order { Customer = "changed" });
-        await ReplaceSiloAsync(Indexed);
+        await shop.ReplaceSiloAsync(Indexed);
         Assert.Equal(("7", "307"), (await shop.FindAsync("customer", "changed"), await shop.FindAsync("customer", "c7")));
         await shop["heir"].SetAsync(new Order { Code = "7" });
-        Assert.Equal(new IndexCheck(601, 0, 1, 0), await shop.States.CheckIndexAsync<Order>("customer"));
+        Assert.Equal(new IndexCheck(601, 0, 0, 0), await shop.States.CheckIndexAsync<Order>("customer"));
 
         async Task AssertIncompleteAsync(string index, string reason) =>
             Assert.Contains(
@@ -105,14 +105,6 @@ public sealed class IndexTests(LatticeFixture lattice)
                 (await Assert.ThrowsAsync<IndexIncompleteException>(() => KeysAsync(shop.States.FindAsync<Order>(index, "")))).Message,
                 StringComparison.Ordinal
             );
-
-        async Task ReplaceSiloAsync(Action<LatticeGrainStorageOptions> version)
-        {
-            shop.Version = version;
-            await shop.Cluster.StopSiloAsync(shop.Cluster.Silos[0]);
-            await shop.Cluster.StartAdditionalSiloAsync();
-            await shop.Cluster.InitializeClientAsync();
-        }
     }
 
     [Theory]

@@ -6,6 +6,7 @@ using Lattice.Grains.Requests;
 using Lattice.Silo;
 using Lattice.Silo.Configuration;
 using Microsoft.Extensions.Hosting;
+using Orleans.Core.Internal;
 using StackExchange.Redis;
 
 namespace Lattice.Orleans.Tests;
@@ -60,19 +61,35 @@ public sealed partial class ManualExamples
     {
         silo.AddRedisGrainStorage("former", o => o.ConfigurationOptions = ConfigurationOptions.Parse("redis:6379"));
         silo.AddLatticeGrainStorage("carts", o => o.MoveFrom = "former");
+        silo.AddLatticeGrainStorage("PubSubStore", o => o.MoveFrom = "former");
+        silo.UseLatticeReminderService(o => o.MoveFromFormerTable = true);
     }
 
-    internal static async Task<CopiedStates> CopyAsync(LatticeGrainStates states, DbConnection openConnection)
+    internal static async Task<MoveReport> CopyAsync(LatticeMove move, DbConnection openConnection)
     {
-        CopiedStates copied = await states.CopyFromAdoNetAsync(openConnection);
+        MoveReport copied = await move.CopyAsync(FormerStore.AdoNet(openConnection));
+        MoveReport report = await move.CompareAsync(FormerStore.AdoNet(openConnection));
+        Console.WriteLine(report);
         return copied;
     }
 
-    internal static async Task<CopiedStates> CopyAsync(LatticeGrainStates states, IServer server)
+    internal static async Task<MoveReport> CopyAsync(LatticeMove move, IServer server)
     {
-        CopiedStates copied = await states.CopyFromRedisAsync(server.KeysAsync().Select(key => key.ToString()));
+        MoveReport copied = await move.CopyAsync(FormerStore.Redis(server.KeysAsync().Select(key => key.ToString())));
         return copied;
     }
+
+    internal static FormerStore Identify(DbConnection openConnection)
+    {
+        FormerStore store = FormerStore.AdoNet(openConnection, identify: PostalCodeOf);
+
+        static GrainId? PostalCodeOf(AmbiguousState row) =>
+            row is { Name: "town", Candidates: [var town] } ? GrainId.Create(town.Type, town.Key.ToString().PadLeft(5, '0')) : null;
+
+        return store;
+    }
+
+    internal static async Task DeactivateAsync(IGrain grain) => await grain.Cast<IGrainManagementExtension>().DeactivateOnIdle();
 
     internal static void OwnClient(ISiloBuilder silo)
     {

@@ -1,5 +1,6 @@
 using Lattice.Client;
 using Microsoft.Extensions.DependencyInjection;
+using Orleans.Configuration;
 using Orleans.TestingHost;
 
 namespace Lattice.Orleans.Tests;
@@ -9,12 +10,15 @@ internal sealed class OrderApplication : IAsyncDisposable
 {
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
 
-    public string Service { get; } = LatticeFixture.NewService();
+    public string Service { get; private init; } = LatticeFixture.NewService();
 
     public TestCluster Cluster { get; private set; } = null!;
 
     /// <summary>Applies to the silos that start from now on.</summary>
     public Action<LatticeGrainStorageOptions> Version { get; set; } = Indexed;
+
+    /// <summary>Whether the silos that start from now on have the class of the grain.</summary>
+    public bool HostsOrders { get; set; } = true;
 
     public LatticeGrainStates States => StatesOf(Cluster.Silos[^1]);
 
@@ -29,10 +33,11 @@ internal sealed class OrderApplication : IAsyncDisposable
     public static async Task<OrderApplication> StartAsync(
         ILatticeClient lattice,
         Action<LatticeGrainStorageOptions>? version = null,
-        short silos = 1
+        short silos = 1,
+        string? service = null
     )
     {
-        var application = new OrderApplication { Version = version ?? Indexed };
+        var application = new OrderApplication { Version = version ?? Indexed, Service = service ?? LatticeFixture.NewService() };
         application.Cluster = await TestSilos.StartAsync(
             lattice,
             application.Service,
@@ -41,11 +46,34 @@ internal sealed class OrderApplication : IAsyncDisposable
                     .AddLatticeGrainStorage("PubSubStore")
                     .AddLatticeStreams("events")
                     .UseLatticeReminderService()
-                    .AddLatticeLogConsistencyProvider("ledgers"),
+                    .AddLatticeLogConsistencyProvider("ledgers")
+                    .Services.PostConfigure<GrainTypeOptions>(o =>
+                        o.Classes.RemoveWhere(type => type == typeof(OrderGrain) && !application.HostsOrders)
+                    ),
             client => client.AddLatticeStreams("events"),
             silos
         );
         return application;
+    }
+
+    public Task<SiloHandle> AddSiloAsync(Action<LatticeGrainStorageOptions> version)
+    {
+        Version = version;
+        return Cluster.StartAdditionalSiloAsync();
+    }
+
+    public async Task StopOldestSiloAsync()
+    {
+        await Cluster.StopSiloAsync(Cluster.Silos[0]);
+        await Cluster.InitializeClientAsync();
+    }
+
+    /// <summary>Stops the only silo, and starts one with another version.</summary>
+    public async Task ReplaceSiloAsync(Action<LatticeGrainStorageOptions> version)
+    {
+        await Cluster.StopSiloAsync(Cluster.Silos[0]);
+        await AddSiloAsync(version);
+        await Cluster.InitializeClientAsync();
     }
 
     public LatticeGrainStates StatesOf(SiloHandle silo) =>

@@ -37,6 +37,19 @@ public sealed class StreamQueueTests(LatticeFixture lattice) : IDisposable
     }
 
     [Fact]
+    public async Task A_billion_delivered_events_after_a_restored_one_are_skipped_at_once()
+    {
+        Provider publisher = Open(options => options.MaxQueueLength = int.MaxValue);
+        await PublishAsync(publisher, 1, 1);
+        await lattice.Client.PutAsync($"{_service}/streams/{{orders/0}}/last", "999999998");
+        await PublishAsync(publisher, 2, 3);
+        Owner owner = new(Open());
+
+        Assert.Equal([1], await owner.ReadAsync());
+        Assert.Equal([2, 3], await owner.ReadAsync().WaitAsync(Timeout));
+    }
+
+    [Fact]
     public async Task The_next_owner_of_a_queue_begins_with_the_first_event_that_was_not_delivered()
     {
         Provider publisher = Open();

@@ -42,6 +42,9 @@ public enum Part
     /// <summary>Orleans applications, embedded nodes and Aspire.</summary>
     Applications,
 
+    /// <summary>Two versions of an application through deployments and restores, with each supported minor version of Orleans.</summary>
+    Deployments,
+
     /// <summary>The planned procedures of the manual, and the files of <c>deploy</c>.</summary>
     Procedures,
 

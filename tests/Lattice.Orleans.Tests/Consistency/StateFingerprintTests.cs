@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using Lattice.Orleans.Journals;
+using Lattice.Orleans.States;
 
 namespace Lattice.Orleans.Tests.Consistency;
 

@@ -1,23 +1,14 @@
 using System.Data.Common;
-using System.Runtime.CompilerServices;
 using Lattice.Client;
-using Lattice.Grains.Requests;
 using Lattice.Orleans.Indexes;
 using Lattice.Orleans.States;
 using Lattice.Orleans.Storage;
 
 namespace Lattice.Orleans;
 
-/// <summary>A copy of a grain's stored state.</summary>
-/// <param name="Grain">The grain.</param>
-/// <param name="State">Its state.</param>
-/// <param name="ExpiresAt">When it is deleted; null: never.</param>
-/// <param name="Position">Continues <see cref="LatticeGrainStates.ListAsync"/> after this state.</param>
-public sealed record StoredState<TState>(GrainId Grain, TState State, DateTimeOffset? ExpiresAt, string Position);
-
 /// <summary>Result of copying the states of a former storage.</summary>
 /// <param name="States">Number of its states that Lattice has now, including those that grains had copied.</param>
-/// <param name="Unknown">Number of the states that were not copied, because no grain class has such a state in this storage.</param>
+/// <param name="Unknown">Number of the states that are of other storages, or could not be copied.</param>
 public sealed record CopiedStates(long States, long Unknown);
 
 /// <summary>
@@ -26,13 +17,12 @@ public sealed record CopiedStates(long States, long Unknown);
 /// </summary>
 public sealed class LatticeGrainStates
 {
-    // The states of this many entries are read concurrently.
-    private const int PageSize = 64;
-
     private readonly LatticeGrainStorage _storage;
     private readonly IndexBuilds _indexes;
+    private readonly LatticeMove _move;
 
-    internal LatticeGrainStates(LatticeGrainStorage storage, IndexBuilds indexes) => (_storage, _indexes) = (storage, indexes);
+    internal LatticeGrainStates(LatticeGrainStorage storage, IndexBuilds indexes, LatticeMove move) =>
+        (_storage, _indexes, _move) = (storage, indexes, move);
 
     private StateRecords States => _storage.States;
 
@@ -45,23 +35,43 @@ public sealed class LatticeGrainStates
                 $"The grain {grain} does not have exactly one state of the type {typeof(TState)}.",
                 nameof(grain)
             );
-        return Decode<TState>(await States.ReadAsync(new StateId(kind.Name, grain), cancellation).ConfigureAwait(false));
+        return States.ToStored<TState>(await States.ReadAsync(new StateId(kind.Name, grain), cancellation).ConfigureAwait(false));
     }
 
     /// <summary>Lists the stored states of a type, in the order of their grains' ids. It reads a page at a time.</summary>
     /// <param name="after">The <see cref="StoredState{TState}.Position"/> of an earlier result; null begins with the first.</param>
     /// <param name="cancellation">Ends the list.</param>
     public IAsyncEnumerable<StoredState<TState>> ListAsync<TState>(string? after = null, CancellationToken cancellation = default) =>
-        States.ScanAsync(typeof(TState), after, cancellation).Select(state => Decode<TState>(state)!);
+        States
+            .ScanAsync(States.KindsOf(typeof(TState)).Select(kind => kind.Set), after, cancellation)
+            .Select(state => States.ToStored<TState>(state)!);
+
+    /// <summary>Returns the lookups of a typed index.</summary>
+    /// <exception cref="ArgumentException">The index was not added to this storage.</exception>
+    public IndexLookup<TState, TValue> By<TState, TValue>(GrainIndex<TState, TValue> index)
+    {
+        ArgumentNullException.ThrowIfNull(index);
+        IndexMonitor monitor = _indexes.Find(typeof(TState), index.Name);
+        monitor.Index.Definition.RequireType(index.Encoding);
+        if (monitor.Index.Definition.IsDescending != index.IsDescending)
+        {
+            throw new ArgumentException(
+                $"The storage has the index {monitor.Index} in the opposite order. Add one index for each order.",
+                nameof(index)
+            );
+        }
+
+        return new IndexLookup<TState, TValue>(monitor, index.Encoding);
+    }
 
     /// <summary>Finds the states that have a value in an index.</summary>
+    /// <exception cref="ArgumentException">The index has values of another type.</exception>
     /// <exception cref="IndexIncompleteException">The index is not complete.</exception>
     public IAsyncEnumerable<StoredState<TState>> FindAsync<TState>(string index, IndexValue value, CancellationToken cancellation = default)
     {
-        IndexBuild build = _indexes.Find(typeof(TState), index);
-        return value.Text is null
-            ? throw new ArgumentNullException(nameof(value), "States without a value are not in the index.")
-            : ReadEntriesAsync<TState>(build, KeyRange.Prefix(build.Index.StartOf(value)), cancellation);
+        IndexMonitor monitor = _indexes.Find(typeof(TState), index);
+        byte[] wanted = IndexLookup<TState, IndexValue>.Require(monitor.Index.Definition.Encode(value));
+        return ReadEntriesAsync<TState>(monitor, monitor.Index.EntriesOf(wanted), cancellation);
     }
 
     /// <summary>Finds the states from one value of an index up to another, in the order of the values.</summary>
@@ -69,6 +79,7 @@ public sealed class LatticeGrainStates
     /// <param name="from">The first value; the default is no bound.</param>
     /// <param name="to">The end, which is excluded; the default is no bound.</param>
     /// <param name="cancellation">Ends the lookup.</param>
+    /// <exception cref="ArgumentException">The index has values of another type.</exception>
     /// <exception cref="IndexIncompleteException">The index is not complete.</exception>
     public IAsyncEnumerable<StoredState<TState>> FindRangeAsync<TState>(
         string index,
@@ -77,8 +88,13 @@ public sealed class LatticeGrainStates
         CancellationToken cancellation = default
     )
     {
-        IndexBuild build = _indexes.Find(typeof(TState), index);
-        return ReadEntriesAsync<TState>(build, build.Index.RangeOf(from, to), cancellation);
+        IndexMonitor monitor = _indexes.Find(typeof(TState), index);
+        IndexDefinition definition = monitor.Index.Definition;
+        return ReadEntriesAsync<TState>(
+            monitor,
+            monitor.Index.EntriesBetween(definition.Encode(from), definition.Encode(to)),
+            cancellation
+        );
     }
 
     /// <summary>Returns whether an index is complete, and the progress of its build.</summary>
@@ -87,54 +103,23 @@ public sealed class LatticeGrainStates
 
     /// <summary>Compares an index with all states and corrects it, while grains write.</summary>
     public Task<IndexCheck> CheckIndexAsync<TState>(string index, CancellationToken cancellation = default) =>
-        new IndexRepair(_indexes.Find(typeof(TState), index).Index).CheckAsync(cancellation);
+        _indexes.Find(typeof(TState), index).CheckAsync(cancellation);
 
     /// <summary>Copies all states from the ADO.NET storage of <see cref="LatticeGrainStorageOptions.MoveFrom"/>.</summary>
     /// <param name="database">An open connection to its database, from which the grains' keys are read.</param>
     /// <param name="cancellation">Ends the copy.</param>
     public Task<CopiedStates> CopyFromAdoNetAsync(DbConnection database, CancellationToken cancellation = default) =>
-        new FormerStates(_storage).CopyAsync(database, cancellation);
+        _move.CopyIntoAsync(_storage, FormerStore.AdoNet(database), cancellation);
 
     /// <summary>Copies all states from the Redis storage of <see cref="LatticeGrainStorageOptions.MoveFrom"/>.</summary>
     /// <param name="keys">The keys <c>SERVICE/state/*</c> of its database. Others are ignored.</param>
     /// <param name="cancellation">Ends the copy.</param>
     public Task<CopiedStates> CopyFromRedisAsync(IAsyncEnumerable<string> keys, CancellationToken cancellation = default) =>
-        new FormerStates(_storage).CopyAsync(keys, cancellation);
+        _move.CopyIntoAsync(_storage, FormerStore.Redis(keys), cancellation);
 
-    private StoredState<TState>? Decode<TState>(ReadState state) =>
-        state.Bytes is not null
-            ? new(state.Id.Grain, States.Deserialize<TState>(state), state.Record!.ExpiresAt, StateRecords.PositionOf(state.Id))
-            : null;
-
-    private async IAsyncEnumerable<StoredState<TState>> ReadEntriesAsync<TState>(
-        IndexBuild build,
+    private static IAsyncEnumerable<StoredState<TState>> ReadEntriesAsync<TState>(
+        IndexMonitor monitor,
         KeyRange range,
-        [EnumeratorCancellation] CancellationToken cancellation
-    )
-    {
-        await build.RequireCompleteAsync(cancellation).ConfigureAwait(false);
-        ILatticeClient lattice = await States.ConnectAsync().ConfigureAwait(false);
-        await foreach (
-            ScannedRecord[] page in lattice
-                .ScanAsync(range.From, range.To, cancellation: cancellation)
-                .Chunk(PageSize)
-                .ConfigureAwait(false)
-        )
-        {
-            ReadState?[] owners = await Task.WhenAll(page.Select(entry => build.Index.ReadOwnerAsync(entry.Record, cancellation)))
-                .ConfigureAwait(false);
-            foreach ((ScannedRecord entry, ReadState? owner) in page.Zip(owners))
-            {
-                // The state may have changed or expired since its entry was read.
-                if (
-                    owner is { } read
-                    && Decode<TState>(read) is { } found
-                    && build.Index.StoredEntryOf(read.Id, found.State).AsSpan().SequenceEqual(entry.Key.Span)
-                )
-                {
-                    yield return found;
-                }
-            }
-        }
-    }
+        CancellationToken cancellation
+    ) => new IndexReader<TState>(monitor).ReadAsync(range, cancellation).Select(found => found.State);
 }

@@ -6,7 +6,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 
-namespace Lattice.Orleans.Journals;
+namespace Lattice.Orleans.States;
 
 /// <summary>
 /// A hash of everything in a state: types, fields of any visibility, and which objects are shared. It uses no serializer, so it shows

@@ -1,0 +1,75 @@
+using System.Collections.Concurrent;
+using System.Text;
+using Lattice.Cli.Output;
+using Lattice.Client;
+
+namespace Lattice.Cli.Applications;
+
+/// <summary>
+/// Writes the records of a restore or an import, and keeps the indexes and stream queues of Orleans applications right. Its writes cannot
+/// be cancelled, so the caller knows which have been applied.
+/// </summary>
+internal sealed class ApplicationWriter(ILatticeClient client, TextWriter notices)
+{
+    private const int Concurrency = 256;
+
+    private readonly ConcurrentDictionary<string, IndexSuspension> _suspensions = new(StringComparer.Ordinal);
+    private readonly QueuePositions _positions = new(client);
+
+    public async Task PutAsync(byte[] key, byte[] value, TimeSpan? timeToLive)
+    {
+        RecordRole role = ApplicationRecords.RoleOf(key, value);
+        if (role == RecordRole.QueuePosition)
+        {
+            _positions.Add(key, value);
+            return;
+        }
+
+        await SuspendIndexesAsync(key, role);
+        await client.PutAsync(key, value, timeToLive);
+    }
+
+    public async Task DeleteAsync(byte[] key)
+    {
+        await SuspendIndexesAsync(key, ApplicationRecords.RoleOf(key, value: []));
+        await client.DeleteAsync(key);
+    }
+
+    /// <summary>Call it when all writes have ended.</summary>
+    public async Task FinishAsync()
+    {
+        await _positions.WriteAsync();
+        foreach (KeyValuePair<string, IndexSuspension>[] page in _suspensions.Chunk(Concurrency))
+        {
+            foreach (string notice in (await Task.WhenAll(page.Select(next => EndAsync(next.Key, next.Value)))).OfType<string>())
+            {
+                await notices.WriteLineAsync($"lattice: {notice}");
+            }
+        }
+    }
+
+    private static async Task<string?> EndAsync(string service, IndexSuspension suspension)
+    {
+        int indexes = await suspension.EndAsync();
+        string name = ByteText.Escape(Encoding.UTF8.GetBytes(service));
+        if (suspension.IsDenied)
+        {
+            return $"The token may not write all of '{name}/'. If that is an Orleans application with indexes, check each index.";
+        }
+
+        return indexes > 0
+            ? $"The indexes of '{name}' answer no lookups until its silos have checked them. They do that by themselves."
+            : null;
+    }
+
+    private Task SuspendIndexesAsync(byte[] key, RecordRole role)
+    {
+        if (role != RecordRole.Indexed)
+        {
+            return Task.CompletedTask;
+        }
+
+        string service = Uri.UnescapeDataString(Encoding.UTF8.GetString(key, 0, Array.IndexOf(key, (byte)'/')));
+        return _suspensions.GetOrAdd(service, static (name, lattice) => new IndexSuspension(lattice, name), client).RenewIfDueAsync();
+    }
+}

@@ -1,0 +1,130 @@
+using System.Globalization;
+using System.Reflection;
+using System.Reflection.Emit;
+using System.Security.Cryptography;
+using System.Text;
+
+namespace Lattice.Orleans.Indexes;
+
+/// <summary>
+/// Reads the compiled code of an index's function, and of the application's methods that it calls. A build of the application in which
+/// these are unchanged has the same hash. The hash is stored, so a change of this class makes applications rebuild their indexes.
+/// </summary>
+internal sealed class FunctionCode
+{
+    private const int MaxMethods = 200;
+
+    private static readonly Dictionary<short, OpCode> Instructions = typeof(OpCodes)
+        .GetFields()
+        .Select(field => (OpCode)field.GetValue(null)!)
+        .ToDictionary(code => code.Value);
+
+    private readonly List<(MethodBase Method, object? Target)> _methods = [];
+    private readonly StringBuilder _text = new();
+
+    public FunctionCode(Delegate function)
+    {
+        _methods.Add((function.Method, function.Target));
+        for (int next = 0; next < Math.Min(_methods.Count, MaxMethods); next++)
+        {
+            Read(_methods[next].Method, _methods[next].Target);
+        }
+
+        Hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(_text.ToString())), 0, 8);
+    }
+
+    public string Hash { get; }
+
+    /// <summary>The types that the function converts to an <see cref="IndexValue"/>.</summary>
+    public HashSet<Type> ConvertedTypes { get; } = [];
+
+    private static int SizeOf(OperandType operand, ReadOnlySpan<byte> rest) =>
+        operand switch
+        {
+            OperandType.InlineNone => 0,
+            OperandType.ShortInlineBrTarget or OperandType.ShortInlineI or OperandType.ShortInlineVar => 1,
+            OperandType.InlineVar => 2,
+            OperandType.InlineI8 or OperandType.InlineR => 8,
+            OperandType.InlineSwitch => 4 + (4 * BitConverter.ToInt32(rest)),
+            _ => 4,
+        };
+
+    // Updates of .NET and Orleans change their code, and keep its results.
+    private static bool IsOfPlatform(MethodBase method) =>
+        method.DeclaringType?.Namespace?.Split('.')[0] is "System" or "Microsoft" || method.Module == typeof(GrainId).Module;
+
+    // The compiler numbers the members that it generates, so a new lambda elsewhere renames them.
+    private static string NameOf(MemberInfo member) => member.Name.StartsWith("<>", StringComparison.Ordinal) ? "" : member.Name;
+
+    private void Read(MethodBase method, object? target)
+    {
+        ReadOnlySpan<byte> rest = method is DynamicMethod ? [] : method.GetMethodBody()?.GetILAsByteArray();
+        while (!rest.IsEmpty)
+        {
+            OpCode code = Instructions[rest[0] == OpCodes.Prefix1.Value ? (short)((rest[0] << 8) | rest[1]) : rest[0]];
+            ReadOnlySpan<byte> operand = rest.Slice(code.Size, SizeOf(code.OperandType, rest[code.Size..]));
+            rest = rest[(code.Size + operand.Length)..];
+            object resolved = Resolve(method, code.OperandType, operand);
+            if (resolved is MethodInfo { Name: "op_Implicit" } conversion && conversion.DeclaringType == typeof(IndexValue))
+            {
+                ConvertedTypes.Add(conversion.GetParameters()[0].ParameterType);
+            }
+            else if (!OnlyWrapsValue(code, resolved))
+            {
+                _text.Append(code.Name).Append(' ').Append(Describe(resolved, target)).Append('\n');
+            }
+        }
+    }
+
+    /// <summary>Without these instructions, a function has the same hash in a typed and an untyped declaration.</summary>
+    private static bool OnlyWrapsValue(OpCode code, object operand) =>
+        code == OpCodes.Nop || code == OpCodes.Conv_I8 || operand is ConstructorInfo { DeclaringType.Name: "Nullable`1" };
+
+    /// <summary>Replaces a token, which differs between builds, with the text or member that it stands for.</summary>
+    private static object Resolve(MethodBase method, OperandType type, ReadOnlySpan<byte> operand) =>
+        type switch
+        {
+            OperandType.InlineString => method.Module.ResolveString(BitConverter.ToInt32(operand)),
+            OperandType.InlineField or OperandType.InlineMethod or OperandType.InlineType or OperandType.InlineTok =>
+                method.Module.ResolveMember(
+                    BitConverter.ToInt32(operand),
+                    method.DeclaringType?.GetGenericArguments(),
+                    method.IsGenericMethod ? method.GetGenericArguments() : null
+                )!,
+            OperandType.InlineSig => "",
+            _ => Convert.ToHexString(operand),
+        };
+
+    private string Describe(object operand, object? target) =>
+        operand switch
+        {
+            MethodBase method when IsOfPlatform(method) || method.IsAbstract => $"{method.DeclaringType?.Name}.{method.Name}",
+            MethodBase method => Include(method, target),
+            FieldInfo field => $"{NameOf(field)}={DescribeValue(field, target)}",
+            MemberInfo member => NameOf(member),
+            _ => (string)operand,
+        };
+
+    /// <summary>Describes a captured variable or a static read-only field, if it is a simple value or another function.</summary>
+    private string DescribeValue(FieldInfo field, object? target)
+    {
+        bool isKnown = field.IsStatic ? field.IsInitOnly : field.DeclaringType!.IsInstanceOfType(target);
+        return (isKnown && NameOf(field).Length > 0 ? field.GetValue(target) : null) switch
+        {
+            Delegate function => Describe(function.Method, function.Target),
+            IConvertible value => value.ToString(CultureInfo.InvariantCulture),
+            _ => "",
+        };
+    }
+
+    /// <summary>Returns the number of a method among those that are read. Its name does not matter.</summary>
+    private string Include(MethodBase method, object? target)
+    {
+        if (!_methods.Contains((method, target)))
+        {
+            _methods.Add((method, target));
+        }
+
+        return _methods.IndexOf((method, target)).ToString(CultureInfo.InvariantCulture);
+    }
+}

@@ -1,0 +1,69 @@
+using System.Buffers.Text;
+using System.IO.Hashing;
+using System.Runtime.CompilerServices;
+using System.Text;
+using Lattice.Client;
+using Lattice.Grains.Requests;
+using Lattice.Orleans.States;
+
+namespace Lattice.Orleans.Indexes;
+
+/// <summary>Reads the states that a range of entries names.</summary>
+internal sealed class IndexReader<TState>(IndexMonitor monitor)
+{
+    // The states of this many entries are read concurrently.
+    private const int PageSize = 64;
+
+    private readonly StateIndex _index = monitor.Index;
+
+    /// <summary>A position has a checksum of the index and its function, and then the end of an entry's key.</summary>
+    /// <exception cref="ArgumentException">The position is not of this index.</exception>
+    public IAsyncEnumerable<StoredState<TState>> ReadAfterAsync(KeyRange range, string? after, CancellationToken cancellation)
+    {
+        byte[] prefix = _index.Keys.Entries;
+        byte[] checksum = Crc32.Hash([.. prefix, .. Encoding.UTF8.GetBytes(_index.Definition.Function)]);
+        if (!string.IsNullOrEmpty(after))
+        {
+            byte[] position = Base64Url.IsValid(after) ? Base64Url.DecodeFromChars(after) : [];
+            if (!position.AsSpan().StartsWith(checksum))
+            {
+                throw new ArgumentException($"The position is not from a result of the index {_index}. Begin with null.", nameof(after));
+            }
+
+            // A position may come from a browser. It must not lead out of the range.
+            byte[] next = [.. prefix, .. position.AsSpan(checksum.Length), 0];
+            range = range.From.Span.SequenceCompareTo(next) < 0 ? new KeyRange(next, range.To) : range;
+        }
+
+        return ReadAsync(range, cancellation)
+            .Select(found => found.State with { Position = Base64Url.EncodeToString([.. checksum, .. found.Entry.Span[prefix.Length..]]) });
+    }
+
+    /// <exception cref="IndexIncompleteException">The index is not complete.</exception>
+    public async IAsyncEnumerable<(ReadOnlyMemory<byte> Entry, StoredState<TState> State)> ReadAsync(
+        KeyRange range,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
+    {
+        await monitor.RequireCompleteAsync(cancellation).ConfigureAwait(false);
+        ILatticeClient lattice = await _index.States.ConnectAsync().ConfigureAwait(false);
+        IAsyncEnumerable<ScannedRecord> entries = lattice.ScanAsync(range.From, range.To, cancellation: cancellation);
+        await foreach (ScannedRecord[] page in entries.Chunk(PageSize).ConfigureAwait(false))
+        {
+            ReadState?[] owners = await Task.WhenAll(page.Select(entry => _index.ReadOwnerAsync(entry.Record, cancellation)))
+                .ConfigureAwait(false);
+            foreach ((ScannedRecord entry, ReadState? owner) in page.Zip(owners))
+            {
+                // The state may have changed or expired since its entry was read.
+                if (
+                    owner is { } read
+                    && _index.States.ToStored<TState>(read) is { } found
+                    && _index.StoredEntryOf(read.Id, found.State).AsSpan().SequenceEqual(entry.Key.Span)
+                )
+                {
+                    yield return (entry.Key, found);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,165 @@
+using System.Data.Common;
+using System.Reflection;
+using System.Text;
+using Lattice.Orleans.Indexes;
+using Lattice.Orleans.States;
+using Lattice.Orleans.Storage;
+
+namespace Lattice.Orleans.Moves;
+
+/// <summary>One pass over the states of a former store.</summary>
+/// <param name="storages">The storages with <c>MoveFrom</c> that take part.</param>
+/// <param name="kinds">The states of the silo's grain classes.</param>
+/// <param name="copies">Whether missing states are copied, or only reported.</param>
+internal sealed class MoveRun(LatticeGrainStorage[] storages, MovedKinds kinds, bool copies)
+{
+    private const int Concurrency = 32;
+
+    private static readonly MethodInfo Compare = typeof(FormerStorage).GetMethod(nameof(FormerStorage.CompareAsync))!;
+
+    private readonly Lock _gate = new();
+
+    // For each storage of which the store has states: whether Lattice has a record for all of them.
+    private readonly Dictionary<string, bool> _hasAll = new(StringComparer.Ordinal);
+
+    public MoveReport Report { get; } = new();
+
+    public bool FoundReminders { get; private set; }
+
+    public async Task RunAsync(FormerStore store, string service, CancellationToken cancellation)
+    {
+        var parallel = new ParallelOptions { MaxDegreeOfParallelism = Concurrency, CancellationToken = cancellation };
+        await Parallel.ForEachAsync(store.ListAsync(service, kinds, cancellation), parallel, HandleAsync).ConfigureAwait(false);
+        foreach (LatticeGrainStorage storage in storages.Where(storage => copies && _hasAll.ContainsKey(storage.Name)))
+        {
+            await storage.Former!.SetFinishedAsync(_hasAll[storage.Name], cancellation).ConfigureAwait(false);
+        }
+    }
+
+    private static string? Describe(CopyStatus status, string key) =>
+        status switch
+        {
+            CopyStatus.Copied => null,
+            CopyStatus.NotCopied => "is not in Lattice. Run the copy.",
+            CopyStatus.NotInFormer => "is not found by the provider in MoveFrom. Check that it uses this database.",
+            CopyStatus.ChangedInFormer =>
+                $"has changed in the former store since it was copied. Stop the old silos. To copy it again, delete the record '{key}'.",
+            CopyStatus.Unfaithful =>
+                $"has lost fields in the copy. Give the storage the former one's GrainStorageSerializer, and delete the record '{key}'.",
+            _ => $"differs, and it is unknown which is newer. Delete it in the former store, or delete the record '{key}' to copy it.",
+        };
+
+    private async ValueTask HandleAsync(FormerItem item, CancellationToken cancellation)
+    {
+        switch (item)
+        {
+            case FormerItem.State state:
+                await CompareAsync(state, cancellation).ConfigureAwait(false);
+                break;
+            case FormerItem.Row row:
+                await CompareAsync(row, cancellation).ConfigureAwait(false);
+                break;
+            case FormerItem.Unknown unknown:
+                Note(storage: [], isInLattice: false, NoClassHas($"'{unknown.Key}'"));
+                break;
+            case FormerItem.Reminders:
+                FoundReminders = true;
+                break;
+            default:
+                lock (_gate)
+                {
+                    Report.OfOtherServices++;
+                }
+
+                break;
+        }
+    }
+
+    private static string NoClassHas(string state) =>
+        $"No grain class of this silo keeps the state {state} in a grain storage. If its class is generic, call the grain once. "
+        + "If it is obsolete, delete it in the former store.";
+
+    private async Task CompareAsync(FormerItem.Row row, CancellationToken cancellation)
+    {
+        HashSet<GrainId> owners = [];
+        foreach (LatticeGrainStorage storage in storages)
+        {
+            owners.UnionWith(await storage.Former!.Receipts.FindGrainsAsync(row.Name, row.Key, cancellation).ConfigureAwait(false));
+        }
+
+        foreach (GrainId owner in owners)
+        {
+            await CompareAsync(new FormerItem.State(new StateId(row.Name, owner), row.IsCleared), cancellation).ConfigureAwait(false);
+        }
+
+        if (owners.Count == 0 && !row.IsCleared)
+        {
+            string difference =
+                row.Candidates.Count == 0
+                    ? NoClassHas($"'{row.Name}' with the key {row.Key}")
+                    : $"The state '{row.Name}' of {string.Join(" or ", row.Candidates)} is ambiguous: its row lacks the grain's class, "
+                        + "or the case and leading zeros of its key. Name the grain with 'identify', or call it once.";
+            Note([.. row.Candidates.Select(grain => kinds.Of(new StateId(row.Name, grain))!.Storage)], isInLattice: false, difference);
+        }
+    }
+
+    private async Task CompareAsync(FormerItem.State state, CancellationToken cancellation)
+    {
+        string name = $"'{state.Id.Name}' of the grain {state.Id.Grain}";
+        if (kinds.Of(state.Id) is not { } kind)
+        {
+            Note(storage: [], isInLattice: false, NoClassHas(name));
+            return;
+        }
+
+        if (Array.Find(storages, storage => storage.Name == kind.Storage) is not { } target)
+        {
+            Note(
+                storage: [],
+                isInLattice: false,
+                $"The state {name} is in the storage '{kind.Storage}'. Make that a Lattice storage with MoveFrom."
+            );
+            return;
+        }
+
+        try
+        {
+            var comparing =
+                (Task<CopyStatus>)Compare.MakeGenericMethod(kind.State).Invoke(target.Former, [state.Id, copies, cancellation])!;
+            CopyStatus status = await comparing.ConfigureAwait(false);
+            if (status != CopyStatus.NotInFormer || !state.MayBeCleared)
+            {
+                string? difference = Describe(status, Encoding.UTF8.GetString(target.States.KeyOf(state.Id)));
+                bool isInLattice = status is not (CopyStatus.NotCopied or CopyStatus.NotInFormer);
+                Note([kind.Storage], isInLattice, difference is null ? null : $"The state {name} {difference}");
+            }
+        }
+        catch (Exception e) when (e is not (DbException or TimeoutException) && IndexRepair.IsCausedByState(e))
+        {
+            Note([kind.Storage], isInLattice: false, $"The state {name} cannot be copied: {e.Message}");
+        }
+    }
+
+    /// <param name="storage">The storages that the state may belong to.</param>
+    /// <param name="isInLattice">Whether Lattice has a record for it.</param>
+    /// <param name="difference">Null if there is none.</param>
+    private void Note(string[] storage, bool isInLattice, string? difference)
+    {
+        lock (_gate)
+        {
+            foreach (string name in storage)
+            {
+                _hasAll[name] = isInLattice && _hasAll.GetValueOrDefault(name, true);
+            }
+
+            if (difference is null)
+            {
+                Report.States++;
+            }
+            else
+            {
+                Report.AddDifference(difference);
+            }
+        }
+    }
+}

@@ -1,0 +1,162 @@
+using Lattice.Client;
+using Lattice.Grains.Requests;
+using Lattice.Orleans.Connections;
+using Lattice.Orleans.Indexes;
+using Lattice.Orleans.States;
+using Orleans.Serialization.Serializers;
+using Orleans.Storage;
+
+namespace Lattice.Orleans.Storage;
+
+/// <summary>How a state in Lattice relates to that in the former storage.</summary>
+internal enum CopyStatus
+{
+    NotInFormer,
+    Copied,
+    NotCopied,
+    ChangedInFormer,
+    Unfaithful,
+
+    /// <summary>The states differ, and there is no receipt.</summary>
+    Unrelated,
+}
+
+/// <summary>Copies single states from the storage of <see cref="LatticeGrainStorageOptions.MoveFrom"/>, and compares them.</summary>
+internal sealed class FormerStorage(
+    string storage,
+    Lazy<IGrainStorage> provider,
+    LatticeGrainStorageOptions options,
+    StateRecords states,
+    IEnumerable<StateIndex> indexes,
+    IActivatorProvider activators
+)
+{
+    // Exists if the last copy of all states has left none of this storage behind.
+    private readonly byte[] _finished = RecordKey.Prefix(states.Service, "moved", "storages", storage)[..^1];
+
+    public CopyReceipts Receipts { get; } = new(states);
+
+    /// <summary>Reads a state from Lattice. If only the former storage has it, it is copied first.</summary>
+    public async Task<ReadState> ReadOrCopyAsync<T>(StateId id, CancellationToken cancellation)
+    {
+        ReadState stored = await states.ReadAsync(id, cancellation).ConfigureAwait(false);
+        if (stored.Record is not null || await ReadAsync<T>(id, cancellation).ConfigureAwait(false) is not { RecordExists: true } former)
+        {
+            return stored;
+        }
+
+        await CopyAsync(id, former, cancellation).ConfigureAwait(false);
+        return await states.ReadAsync(id, cancellation).ConfigureAwait(false);
+    }
+
+    /// <param name="id">The state.</param>
+    /// <param name="copies">Whether to copy the state first if Lattice does not have it.</param>
+    /// <param name="cancellation">Ends the comparison.</param>
+    public async Task<CopyStatus> CompareAsync<T>(StateId id, bool copies, CancellationToken cancellation)
+    {
+        GrainState<T> former = await ReadAsync<T>(id, cancellation).ConfigureAwait(false);
+        ReadState stored = await states.ReadAsync(id, cancellation).ConfigureAwait(false);
+        if (copies && former.RecordExists && stored.Record is null)
+        {
+            await CopyAsync(id, former, cancellation).ConfigureAwait(false);
+            stored = await states.ReadAsync(id, cancellation).ConfigureAwait(false);
+        }
+
+        if (stored.Record is null)
+        {
+            return former.RecordExists ? CopyStatus.NotCopied : CopyStatus.NotInFormer;
+        }
+
+        CopyReceipt? receipt = await Receipts.ReadAsync(id, cancellation).ConfigureAwait(false);
+        if (!former.RecordExists)
+        {
+            return receipt is null || stored.Bytes is null ? CopyStatus.NotInFormer : CopyStatus.ChangedInFormer;
+        }
+
+        if (receipt is not null && receipt.ETag == former.ETag)
+        {
+            return receipt.IsFaithful ? CopyStatus.Copied : CopyStatus.Unfaithful;
+        }
+
+        if (stored.Bytes is { } bytes && IsSame(former.State, bytes))
+        {
+            return CopyStatus.Copied;
+        }
+
+        return receipt is null ? CopyStatus.Unrelated : CopyStatus.ChangedInFormer;
+    }
+
+    public async Task<bool> IsFinishedAsync(CancellationToken cancellation)
+    {
+        ILatticeClient lattice = await states.ConnectAsync().ConfigureAwait(false);
+        return await lattice.GetAsync(_finished, cancellation: cancellation).ConfigureAwait(false) is not null;
+    }
+
+    public async Task SetFinishedAsync(bool isFinished, CancellationToken cancellation)
+    {
+        ILatticeClient lattice = await states.ConnectAsync().ConfigureAwait(false);
+        Operation write = isFinished ? Operation.Put(_finished, "1"u8.ToArray()) : Operation.Delete(_finished);
+        await lattice.ExecuteAsync(new Command([], [write]), cancellation).ConfigureAwait(false);
+    }
+
+    private async Task<GrainState<T>> ReadAsync<T>(StateId id, CancellationToken cancellation)
+    {
+        var former = new GrainState<T>(activators.GetActivator<T>().Create());
+        await provider.Value.ReadStateAsync(id.Name, id.Grain, former).WaitAsync(cancellation).ConfigureAwait(false);
+        return former;
+    }
+
+    /// <summary>Does nothing if another activation was faster.</summary>
+    private async Task CopyAsync<T>(StateId id, GrainState<T> former, CancellationToken cancellation)
+    {
+        ReadOnlyMemory<byte> bytes = options.GrainStorageSerializer.Serialize(former.State).ToMemory();
+        byte[] key = states.KeyOf(id);
+        Operation receipt = Receipts.Put(id, new CopyReceipt(id.Grain.ToString(), former.ETag, IsSame(former.State, bytes)));
+        var copy = new Command([Condition.IsAbsent(key)], [.. states.Parts.Write(key, bytes, options.Compress).Writes, receipt]);
+        StateIndex[] own = [.. indexes.Where(index => index.Definition.State == typeof(T))];
+        ILatticeClient lattice = await states.ConnectAsync().ConfigureAwait(false);
+        try
+        {
+            EntryChange[] entries =
+            [
+                .. own.SelectMany(index =>
+                    EntryChange.Between(index, id, before: null, index.EntryOf(id, former.State), timeToLive: null, renews: false)
+                ),
+            ];
+            await StateCommit.ExecuteAsync(lattice, copy, entries, items: [], cancellation).ConfigureAwait(false);
+        }
+        catch (Exception e) when (own.Length > 0 && (e is UniqueIndexException || IndexRepair.IsCausedByState(e)))
+        {
+            // An index must not keep a grain from its state. The next build names the state as its obstacle.
+            Operation[] resets = [.. own.Select(index => Operation.Delete(index.Keys.Progress))];
+            await lattice.ExecuteAsync(new Command(copy.Conditions, [.. copy.Operations, .. resets]), cancellation).ConfigureAwait(false);
+        }
+    }
+
+    private bool IsSame<T>(T former, ReadOnlyMemory<byte> copy)
+    {
+        T read = states.Deserialize<T>(copy);
+        if (Fingerprint(former) is { } expected && expected == Fingerprint(read))
+        {
+            return true;
+        }
+
+        // Fields that get a new value with each read, or cannot be compared, leave only the serialized states to compare.
+        bool isComparable = Fingerprint(read) is { } first && first == Fingerprint(states.Deserialize<T>(copy));
+        return !isComparable && Serialize(former).SequenceEqual(Serialize(read));
+
+        ReadOnlySpan<byte> Serialize(T state) => options.GrainStorageSerializer.Serialize(state).ToMemory().Span;
+    }
+
+    private static string? Fingerprint(object? state)
+    {
+        try
+        {
+            return StateFingerprint.Of(state);
+        }
+        catch (NotSupportedException)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,134 @@
+using Lattice.Client;
+using Orleans.TestingHost;
+using static Lattice.Orleans.Tests.OrderApplication;
+
+namespace Lattice.Orleans.Tests.Indexes;
+
+/// <summary>An index is right or says that it is not, whichever silos run.</summary>
+[Full(Part.Applications)]
+public sealed class IndexDeploymentTests
+{
+    private readonly ManualTime _time = new();
+    private readonly InMemoryLatticeClient _lattice;
+
+    public IndexDeploymentTests() => _lattice = new InMemoryLatticeClient(_time);
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_silo_with_other_grain_classes_comes_and_goes_without_a_rebuild(bool hasIndex)
+    {
+        await using OrderApplication shop = await StartWithOrderAsync(ByCode);
+        LatticeGrainStates host = shop.States;
+        shop.HostsOrders = false;
+
+        SiloHandle other = await shop.AddSiloAsync(hasIndex ? ByCode : _ => { });
+
+        Assert.Equal("first", await KeysAsync(host.FindAsync<Order>("code", "a")));
+        Assert.Equal("first", await KeysAsync((hasIndex ? shop.States : host).FindAsync<Order>("code", "a")));
+        await shop.Cluster.StopSiloAsync(other);
+        Assert.Equal(new IndexStatus(IsComplete: true, States: 0, Obstacle: null), await host.GetIndexStatusAsync<Order>("code"));
+    }
+
+    [Fact]
+    public async Task A_changed_function_under_the_old_name_makes_the_index_incomplete_until_it_is_rebuilt()
+    {
+        await using OrderApplication shop = await StartWithOrderAsync(ByCode);
+
+        await shop.AddSiloAsync(options => options.Index<Order>("code", order => order.Code?.ToUpperInvariant(), unique: true));
+
+        foreach (LatticeGrainStates states in shop.Cluster.Silos.Select(shop.StatesOf))
+        {
+            Assert.Matches("has another function", (await states.GetIndexStatusAsync<Order>("code")).Obstacle);
+        }
+
+        await shop.StopOldestSiloAsync();
+        Assert.Equal("first", await shop.FindAsync("code", "A"));
+        Assert.Equal(new IndexCheck(1, 0, 0, 0), await shop.States.CheckIndexAsync<Order>("code"));
+    }
+
+    [Fact]
+    public async Task A_function_that_changes_with_a_setting_is_noticed_by_its_results()
+    {
+        await using OrderApplication shop = await StartWithOrderAsync(WithPrefix(["x"]));
+
+        await shop.ReplaceSiloAsync(WithPrefix(["y"]));
+
+        Assert.Equal("first", await shop.FindAsync("code", "ya"));
+
+        static Action<LatticeGrainStorageOptions> WithPrefix(string[] settings) =>
+            o => o.Index<Order>("code", order => settings[0] + order.Code);
+    }
+
+    [Fact]
+    public async Task An_index_is_replaced_in_steps_while_lookups_continue_and_then_its_records_are_deleted()
+    {
+        await using OrderApplication shop = await StartWithOrderAsync(ByCode);
+
+        await RollAsync((Action<LatticeGrainStorageOptions>)ByCode + ByUpperCode, "code", "a");
+        await shop.StatusAsync("upper", status => status.IsComplete);
+        await RollAsync(ByUpperCode, "upper", "A");
+
+        await Eventually.HoldsAsync(
+            () => _lattice.ScanPrefixAsync($"{shop.Service}/unique-indexes/orders/Order/code/").CountAsync().AsTask(),
+            records => records == 0,
+            OrderApplication.Timeout,
+            "the old index is deleted"
+        );
+
+        async Task RollAsync(Action<LatticeGrainStorageOptions> version, string index, string value)
+        {
+            await shop.AddSiloAsync(version);
+            foreach (LatticeGrainStates states in shop.Cluster.Silos.Select(shop.StatesOf))
+            {
+                Assert.Equal("first", await KeysAsync(states.FindAsync<Order>(index, value)));
+            }
+
+            await Assert.AllAsync(Enumerable.Range(0, 10), n =>
+                Assert.ThrowsAsync<OrleansException>(() => shop[$"{index}{n}"].SetAsync(new Order { Code = "a" }))
+            );
+            await shop.StopOldestSiloAsync();
+            Assert.Equal("first", await KeysAsync(shop.States.FindAsync<Order>(index, value)));
+        }
+    }
+
+    [Fact]
+    public async Task An_index_is_incomplete_while_another_Orleans_cluster_writes_without_it()
+    {
+        await using OrderApplication green = await StartWithOrderAsync(ByCode);
+        await using (OrderApplication blue = await StartAsync(_lattice, _ => { }, service: green.Service))
+        {
+            await green.StatusAsync("code", status => !status.IsComplete);
+            await blue["second"].SetAsync(new Order { Code = "b" });
+            await Assert.ThrowsAsync<IndexIncompleteException>(() => KeysAsync(green.States.FindAsync<Order>("code", "b")));
+        }
+
+        _time.Pass(TimeSpan.FromMinutes(1));
+
+        Assert.Equal("second", await green.FindAsync("code", "b"));
+    }
+
+    [Fact]
+    public async Task An_index_is_incomplete_after_a_check_has_found_two_owners()
+    {
+        await using OrderApplication shop = await StartWithOrderAsync(ByCode);
+        await _lattice.PutAsync($"{shop.Service}/state/order/order/second", """{"Code":"a"}""");
+
+        Assert.Equal(1, (await shop.States.CheckIndexAsync<Order>("code")).Duplicates);
+
+        await Assert.ThrowsAsync<IndexIncompleteException>(() => KeysAsync(shop.States.FindAsync<Order>("code", "a")));
+    }
+
+    private static void ByCode(LatticeGrainStorageOptions options) => options.Index<Order>("code", order => order.Code, unique: true);
+
+    private static void ByUpperCode(LatticeGrainStorageOptions options) =>
+        options.Index<Order>("upper", order => order.Code?.ToUpperInvariant(), unique: true);
+
+    private async Task<OrderApplication> StartWithOrderAsync(Action<LatticeGrainStorageOptions> version)
+    {
+        OrderApplication shop = await StartAsync(_lattice, version);
+        await shop.StatusAsync("code", status => status.IsComplete);
+        await shop["first"].SetAsync(new Order { Code = "a" });
+        return shop;
+    }
+}
