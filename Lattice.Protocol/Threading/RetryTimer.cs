@@ -6,8 +6,6 @@ namespace Lattice.Protocol.Threading;
 /// </summary>
 internal readonly struct RetryTimer(TimeProvider time, TimeSpan timeout, CancellationToken cancellation = default)
 {
-    private static readonly Task Never = new TaskCompletionSource().Task;
-
     private readonly long _began = time.GetTimestamp();
 
     public TimeSpan Elapsed => time.GetElapsedTime(_began);
@@ -25,7 +23,9 @@ internal readonly struct RetryTimer(TimeProvider time, TimeSpan timeout, Cancell
     public async ValueTask<bool> NextAsync(Task? wake = null)
     {
         TimeSpan pause = TimeSpan.FromMilliseconds(Math.Clamp((long)Elapsed.TotalMilliseconds / 16, 20, 250));
-        await WaitAsync(wake ?? Never, pause < Left ? pause : Left).ConfigureAwait(false);
+
+        // A shared task that never ends would keep its waiters in memory if their clock is abandoned, as in a simulation.
+        await WaitAsync(wake ?? new TaskCompletionSource().Task, pause < Left ? pause : Left).ConfigureAwait(false);
         return !IsOver;
     }
 

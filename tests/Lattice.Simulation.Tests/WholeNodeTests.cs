@@ -12,6 +12,9 @@ public sealed class WholeNodeTests
     private const int SeedsPerBlock = 60;
     private const int SeedsOfCommit = 20;
 
+    // 512 MiB. A block of seeds exceeds that if the nodes of earlier seeds stay in memory.
+    private const string HeapLimit = "0x20000000";
+
     // A simulation without them would pass as well.
     private static readonly string[] Exercised =
     [
@@ -110,7 +113,11 @@ public sealed class WholeNodeTests
             "Lattice.NodeSimulation.dll"
         );
         using Process process = Process.Start(
-            new ProcessStartInfo("dotnet", $"\"{program}\" {arguments}") { RedirectStandardOutput = true }
+            new ProcessStartInfo("dotnet", $"\"{program}\" {arguments}")
+            {
+                RedirectStandardOutput = true,
+                Environment = { ["DOTNET_GCHeapHardLimit"] = HeapLimit },
+            }
         )!;
         string output = await process.StandardOutput.ReadToEndAsync();
         await process.WaitForExitAsync();
