@@ -17,7 +17,7 @@
         - { name: Transactions of grains, href: orleans/transactions.md }
         - { name: Streams, href: orleans/streams.md }
         - { name: Move from another storage, href: orleans/move.md }
-        - { name: Put an application or a grain back, href: orleans/restore.md }
+        - { name: Restore an application or a grain, href: orleans/restore.md }
         - { name: Configure the providers, href: orleans/configuration.md }
         - { name: Test grains, href: orleans/testing.md }
         - { name: Run a node inside an application, href: orleans/embedding.md }

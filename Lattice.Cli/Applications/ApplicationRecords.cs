@@ -4,7 +4,7 @@ using Lattice.Orleans.Indexes;
 
 namespace Lattice.Cli.Applications;
 
-/// <summary>What a record means to an Orleans application, as far as a restore or an import has to know.</summary>
+/// <summary>The role of a record in a restore or an import.</summary>
 internal enum RecordRole
 {
     Other,
@@ -37,7 +37,7 @@ internal static class ApplicationRecords
                 ["silos", _, var silo] when IsSilo(silo) => RecordRole.Live,
                 _ => RecordRole.Indexed,
             },
-            [_, "state" or "state-parts", _, _, _, ..] => RecordRole.Indexed,
+            [_, "state", _, _, _, ..] => RecordRole.Indexed,
             [_, "streams", ['{', ..], [.., '}'], "last" or "delivered" or "base"]
                 when long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out _) => RecordRole.QueuePosition,
             _ => RecordRole.Other,

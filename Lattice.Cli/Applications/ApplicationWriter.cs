@@ -13,7 +13,7 @@ internal sealed class ApplicationWriter(ILatticeClient client, TextWriter notice
 {
     private const int Concurrency = 256;
 
-    private readonly ConcurrentDictionary<string, IndexSuspension> _suspensions = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<IndexedRecords, IndexSuspension> _suspensions = new();
     private readonly QueuePositions _positions = new(client);
 
     public async Task PutAsync(byte[] key, byte[] value, TimeSpan? timeToLive)
@@ -39,9 +39,10 @@ internal sealed class ApplicationWriter(ILatticeClient client, TextWriter notice
     public async Task FinishAsync()
     {
         await _positions.WriteAsync();
-        foreach (KeyValuePair<string, IndexSuspension>[] page in _suspensions.Chunk(Concurrency))
+        foreach (KeyValuePair<IndexedRecords, IndexSuspension>[] page in _suspensions.Chunk(Concurrency))
         {
-            foreach (string notice in (await Task.WhenAll(page.Select(next => EndAsync(next.Key, next.Value)))).OfType<string>())
+            string?[] results = await Task.WhenAll(page.Select(next => EndAsync(next.Key.Service, next.Value)));
+            foreach (string notice in results.OfType<string>().Distinct())
             {
                 await notices.WriteLineAsync($"lattice: {notice}");
             }
@@ -58,7 +59,7 @@ internal sealed class ApplicationWriter(ILatticeClient client, TextWriter notice
         }
 
         return indexes > 0
-            ? $"The indexes of '{name}' answer no lookups until its silos have checked them. They do that by themselves."
+            ? $"The affected indexes of '{name}' answer no lookups until its silos have checked them. They do that by themselves."
             : null;
     }
 
@@ -69,7 +70,8 @@ internal sealed class ApplicationWriter(ILatticeClient client, TextWriter notice
             return Task.CompletedTask;
         }
 
-        string service = Uri.UnescapeDataString(Encoding.UTF8.GetString(key, 0, Array.IndexOf(key, (byte)'/')));
-        return _suspensions.GetOrAdd(service, static (name, lattice) => new IndexSuspension(lattice, name), client).RenewIfDueAsync();
+        return _suspensions
+            .GetOrAdd(IndexedRecords.Of(key), static (written, lattice) => new IndexSuspension(lattice, written), client)
+            .RenewIfDueAsync();
     }
 }

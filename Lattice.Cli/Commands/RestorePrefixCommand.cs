@@ -105,7 +105,7 @@ internal static class RestorePrefixCommand
                     CultureInfo.InvariantCulture,
                     $"{(difference is null ? "" : $"{difference.Describe()}.\n")}This resets the records {Selection} to their values in "
                         + $"'{cluster}' at {at:yyyy-MM-dd HH:mm:ss} UTC. Later changes to them are lost. "
-                        + $"Records that are not in the {source} {(IsExact ? "are deleted" : "stay")}."
+                        + $"Records that are not in the {source}{(IsExact ? ", or have expired there, are deleted" : " stay")}."
                 );
                 OperationConfirmation.Require(Call.Shell, new OperationPlan { Warning = warning, Confirmation = "yes" }, IsAgreed);
                 (written, deleted) = await records.WriteAsync(skipsUnchanged: compares, Call.Shell.Error, cancellation);

@@ -1,8 +1,10 @@
 using System.Globalization;
 using System.Reflection;
 using System.Reflection.Emit;
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.RegularExpressions;
 
 namespace Lattice.Orleans.Indexes;
 
@@ -58,7 +60,18 @@ internal sealed class FunctionCode
 
     private void Read(MethodBase method, object? target)
     {
-        ReadOnlySpan<byte> rest = method is DynamicMethod ? [] : method.GetMethodBody()?.GetILAsByteArray();
+        if (method is DynamicMethod)
+        {
+            return;
+        }
+
+        // The compiler moves the body of an iterator to a class of its own.
+        if (method.GetCustomAttribute<StateMachineAttribute>()?.StateMachineType is { IsGenericType: false } iterator)
+        {
+            Include(iterator.GetMethod("MoveNext", BindingFlags.Instance | BindingFlags.NonPublic | BindingFlags.Public)!, target);
+        }
+
+        ReadOnlySpan<byte> rest = method.GetMethodBody()?.GetILAsByteArray();
         while (!rest.IsEmpty)
         {
             OpCode code = Instructions[rest[0] == OpCodes.Prefix1.Value ? (short)((rest[0] << 8) | rest[1]) : rest[0]];
@@ -105,13 +118,14 @@ internal sealed class FunctionCode
             _ => (string)operand,
         };
 
-    /// <summary>Describes a captured variable or a static read-only field, if it is a simple value or another function.</summary>
+    /// <summary>Describes a captured variable or a static read-only field, if it is a simple value, a pattern or a function.</summary>
     private string DescribeValue(FieldInfo field, object? target)
     {
         bool isKnown = field.IsStatic ? field.IsInitOnly : field.DeclaringType!.IsInstanceOfType(target);
         return (isKnown && NameOf(field).Length > 0 ? field.GetValue(target) : null) switch
         {
             Delegate function => Describe(function.Method, function.Target),
+            Regex pattern => $"{pattern} {pattern.Options}",
             IConvertible value => value.ToString(CultureInfo.InvariantCulture),
             _ => "",
         };

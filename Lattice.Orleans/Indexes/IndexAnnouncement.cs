@@ -9,6 +9,9 @@ namespace Lattice.Orleans.Indexes;
 /// <param name="Kinds">The names and grain types of the indexed states that the silo hosts; null: unknown.</param>
 internal sealed record IndexAnnouncement(string? Function, string[]? Kinds)
 {
+    /// <summary>A silo that gets other values from the same function; null if none is known.</summary>
+    public string? DisagreesWith { get; init; }
+
     [JsonIgnore]
     public bool WritesStates => Kinds is not [];
 

@@ -17,10 +17,11 @@ internal sealed partial class IndexCleanup(
     IEnumerable<StateIndex> declared,
     ILocalSiloDetails self,
     IClusterMembershipService membership,
-    ILogger logger
+    ILogger<IndexCleanup> logger
 )
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan MembershipPolling = TimeSpan.FromSeconds(1);
 
     /// <summary>Runs until the cancellation.</summary>
@@ -31,11 +32,7 @@ internal sealed partial class IndexCleanup(
             MembershipVersion version = membership.CurrentSnapshot.Version;
             try
             {
-                ILatticeClient lattice = await states.ConnectAsync().AsTask().WaitAsync(stop).ConfigureAwait(false);
-                await foreach (IndexKeys index in IndexKeys.FindAsync(lattice, states.Service, storage, stop).ConfigureAwait(false))
-                {
-                    await ExamineAsync(lattice, index, stop).ConfigureAwait(false);
-                }
+                await ExamineAllAsync(deletes: true, stop).ConfigureAwait(false);
             }
             catch (LatticeAccessException e) when (!declared.Any())
             {
@@ -56,7 +53,33 @@ internal sealed partial class IndexCleanup(
         }
     }
 
-    private async Task ExamineAsync(ILatticeClient lattice, IndexKeys index, CancellationToken stop)
+    /// <summary>Another cluster may have built an index since the last pass. Call this when the silo stops.</summary>
+    public async Task FinishAsync()
+    {
+        using var timeout = new CancellationTokenSource(StopTimeout);
+        try
+        {
+            if (states.Kinds.Any())
+            {
+                await ExamineAllAsync(deletes: false, timeout.Token).ConfigureAwait(false);
+            }
+        }
+        catch (Exception e)
+        {
+            LogFailed(LogLevel.Information, storage, e.Message);
+        }
+    }
+
+    private async Task ExamineAllAsync(bool deletes, CancellationToken stop)
+    {
+        ILatticeClient lattice = await states.ConnectAsync().AsTask().WaitAsync(stop).ConfigureAwait(false);
+        await foreach (IndexKeys index in IndexKeys.FindAsync(lattice, states.Service, storage, stop).ConfigureAwait(false))
+        {
+            await ExamineAsync(lattice, index, deletes, stop).ConfigureAwait(false);
+        }
+    }
+
+    private async Task ExamineAsync(ILatticeClient lattice, IndexKeys index, bool deletes, CancellationToken stop)
     {
         var progress = IndexProgress.Decode(await lattice.GetAsync(index.Progress, cancellation: stop).ConfigureAwait(false));
         if (
@@ -76,7 +99,7 @@ internal sealed partial class IndexCleanup(
         {
             await SuspendAsync(lattice, index, others, stop).ConfigureAwait(false);
         }
-        else if (function is null && !progress.IsSuspended && !silos.Any(IsRunning))
+        else if (deletes && function is null && !progress.IsSuspended && !silos.Any(IsRunning))
         {
             await DeleteAsync(lattice, index, progress.Kinds, stop).ConfigureAwait(false);
         }

@@ -19,9 +19,11 @@ internal sealed record IndexView(IndexProgress Progress, LatticeRecord? Stored, 
 /// <param name="isMoving">Returns whether a former storage may have states that are not in Lattice.</param>
 internal sealed class IndexMonitor(StateIndex index, IndexSilos silos, Func<CancellationToken, Task<bool>> isMoving)
 {
+    private const string OtherFunction = "The silos that host its grains have another function for it.";
+
     private readonly IndexRepair _repair = new(index);
+    private readonly IndexSample _sample = new(index);
     private volatile Completion? _completion;
-    private volatile bool _isSampled;
 
     public StateIndex Index => index;
 
@@ -100,6 +102,17 @@ internal sealed class IndexMonitor(StateIndex index, IndexSilos silos, Func<Canc
             }
 
             (IndexProgress progress, string? obstacle) = await UpdateAsync(before, members, cancellation).ConfigureAwait(false);
+            if (progress.IsComplete && !await _sample.PassesAsync(stored!.Revision, cancellation).ConfigureAwait(false))
+            {
+                if (!silos.Own.WritesStates)
+                {
+                    return new IndexView(IndexProgress.None with { Obstacle = OtherFunction }, stored);
+                }
+
+                await RejectBuildAsync(stored, members, cancellation).ConfigureAwait(false);
+                continue;
+            }
+
             if (progress != before && (stored = await StoreAsync(stored, progress, cancellation).ConfigureAwait(false)) is null)
             {
                 continue;
@@ -107,8 +120,11 @@ internal sealed class IndexMonitor(StateIndex index, IndexSilos silos, Func<Canc
 
             bool isSettled = progress.IsComplete && !members.Any(silo => silo.IsJoining && LacksIndex(silo));
             _completion = isSettled ? new Completion(version, stored!.Revision) : null;
+
+            // A complete index of an unknown function is checked when all silos announce theirs.
+            bool builds = silos.Self.Equals(BuilderOf(members)) && !(progress.IsComplete && HasUnknownFunction(members));
             return obstacle is null
-                ? new IndexView(progress, stored, IsBuilder(members))
+                ? new IndexView(progress, stored, builds)
                 : new IndexView(progress with { Obstacle = obstacle }, stored);
         }
     }
@@ -142,9 +158,7 @@ internal sealed class IndexMonitor(StateIndex index, IndexSilos silos, Func<Canc
                 + StateKind.Requirements;
         }
 
-        return !silos.Own.WritesStates && HasOtherFunction(progress)
-            ? "The silos that host its grains have another function for it."
-            : null;
+        return !silos.Own.WritesStates && HasOtherFunction(progress) ? OtherFunction : null;
     }
 
     /// <summary>Returns the progress that is true with these members, and what keeps the index from being built.</summary>
@@ -156,26 +170,28 @@ internal sealed class IndexMonitor(StateIndex index, IndexSilos silos, Func<Canc
     {
         string[] hosted = HostedKinds(members);
         bool isOfOtherVersion = hosted.Except(progress.Kinds).Any() || HasOtherFunction(progress);
-        string[] kinds = isOfOtherVersion ? hosted : progress.Kinds;
+        string[] kinds = isOfOtherVersion ? KindsOfNewBuild(progress, members) : progress.Kinds;
         index.Cover(kinds);
 
         IndexSilo[] without = [.. members.Where(silo => LacksIndex(silo) && !silo.IsJoining)];
         IndexSilo[] unknown = [.. without.Where(silo => isOfOtherVersion || !progress.Outlived.Contains(silo.Name))];
-        var restart = new IndexProgress(kinds, Outlived: []) { Function = index.Definition.Function };
-        if (await FindRunningWriterAsync(unknown, kinds, cancellation).ConfigureAwait(false) is { } obstacle)
+        var restart = new IndexProgress(kinds, Outlived: []) { Function = HasUnknownFunction(members) ? null : index.Definition.Function };
+        string? obstacle = FindDisagreement(members) ?? await FindRunningWriterAsync(unknown, kinds, cancellation).ConfigureAwait(false);
+        if (obstacle is not null)
         {
             // Silos with different functions would otherwise replace each other's record all the time.
             return (progress.HasAdvanced ? restart : progress, obstacle);
         }
 
         string[] outlived = [.. without.Select(silo => silo.Name)];
-        if (
-            isOfOtherVersion
-            || unknown.Any(silo => !silo.IsRunning)
-            || await FailsSampleAsync(progress, cancellation).ConfigureAwait(false)
-        )
+        if (isOfOtherVersion || unknown.Any(silo => !silo.IsRunning))
         {
             return (restart with { Outlived = outlived }, null);
+        }
+
+        if (HasUnknownFunction(members))
+        {
+            progress = progress with { Function = null };
         }
 
         // Orleans forgets the classes of a silo when it ends, so the record has to say that it hosted none of the grains.
@@ -200,20 +216,20 @@ internal sealed class IndexMonitor(StateIndex index, IndexSilos silos, Func<Canc
         }
 
         return await isMoving(cancellation).ConfigureAwait(false)
-            ? "The storage has MoveFrom. The index is built when a copy has left no state behind, or MoveFrom is removed."
+            ? "The storage has MoveFrom. The index is built when all states have been copied, or MoveFrom is removed."
             : null;
     }
 
-    /// <summary>A function can change without its code, for example with a setting. So each silo tries its own on some states.</summary>
-    private async Task<bool> FailsSampleAsync(IndexProgress progress, CancellationToken cancellation)
+    /// <summary>Resets an index that has failed the sample. If that does not help, the silos have to stop building it.</summary>
+    private async Task RejectBuildAsync(LatticeRecord stored, IndexSilo[] members, CancellationToken cancellation)
     {
-        if (_isSampled || !progress.IsComplete)
+        if (_sample.KeepsFailing)
         {
-            return false;
+            silos.DisagreesWith = BuilderOf(members)?.ToParsableString();
+            await silos.AnnounceAsync(cancellation).ConfigureAwait(false);
         }
 
-        _isSampled = await _repair.HasSampleAsync(cancellation).ConfigureAwait(false);
-        return !_isSampled;
+        await StoreAsync(stored, IndexProgress.None, cancellation).ConfigureAwait(false);
     }
 
     private async Task ResetIfCompleteAsync(CancellationToken cancellation)
@@ -237,10 +253,28 @@ internal sealed class IndexMonitor(StateIndex index, IndexSilos silos, Func<Canc
 
     private bool LacksIndex(IndexSilo silo) => silo.Announced is null || silo.Announced.ConflictsWith(index.Definition.Function);
 
-    private bool IsBuilder(IndexSilo[] members) =>
-        silos.Self.Equals(
-            members.Where(silo => silo is { Status: SiloStatus.Active, Announced.WritesStates: true }).Min(silo => silo.Address)
-        );
+    /// <summary>Includes the states of silos that have stopped, and of those that do not announce theirs.</summary>
+    private string[] KindsOfNewBuild(IndexProgress progress, IndexSilo[] members) =>
+        [
+            .. HostedKinds(members)
+                .Union(members.SelectMany(silo => silo.Announced is { } announced ? announced.Kinds ?? progress.Kinds : [])),
+        ];
+
+    /// <summary>Whether a silo of version 0.4.0 maintains the index.</summary>
+    private static bool HasUnknownFunction(IndexSilo[] members) =>
+        members.Any(silo => silo is { IsRunning: true, Announced.Function: null });
+
+    private static string? FindDisagreement(IndexSilo[] members) =>
+        (
+            from silo in members
+            from other in members
+            where silo.IsRunning && other.IsRunning && silo.Announced?.DisagreesWith == other.Name
+            select $"Its function gives other values on the silo {silo.Address} than in the build by {other.Address}. "
+                + "Let it depend only on the state, or restart the silos with the same settings."
+        ).FirstOrDefault();
+
+    private static SiloAddress? BuilderOf(IndexSilo[] members) =>
+        members.Where(silo => silo is { Status: SiloStatus.Active, Announced.WritesStates: true }).Min(silo => silo.Address);
 
     /// <summary>The membership and the revision of the progress with which the index was found complete.</summary>
     private sealed record Completion(MembershipVersion Membership, ulong Revision);

@@ -23,9 +23,12 @@ internal sealed record IndexProgress(
     int Format = RecordFormat.Current
 )
 {
+    // Version 0.4.0 rejects this format. It would otherwise replace a suspension, and build the index.
+    private const int SuspendedFormat = 2;
+
     public static IndexProgress None { get; } = new([], []);
 
-    /// <summary>Identifies the function that the build uses. Null: version 0.4.0 has written the record.</summary>
+    /// <summary>Identifies the function that the build uses. Null: silos of version 0.4.0 have maintained the index.</summary>
     public string? Function { get; init; }
 
     /// <summary>Whether the build has deleted the stale entries, which is its first step.</summary>
@@ -37,12 +40,12 @@ internal sealed record IndexProgress(
     [JsonIgnore]
     public bool HasAdvanced => IsComplete || IsSwept || After is not null;
 
-    public static IndexProgress Suspended(string reason) => None with { IsSuspended = true, Obstacle = reason };
+    public static IndexProgress Suspended(string reason) => None with { IsSuspended = true, Obstacle = reason, Format = SuspendedFormat };
 
     public static IndexProgress Decode(LatticeRecord? record)
     {
         IndexProgress progress = record is null ? None : JsonSerializer.Deserialize(record.Value.Span, IndexJson.Default.IndexProgress)!;
-        RecordFormat.Check(progress.Format, "The index");
+        RecordFormat.Check(progress.Format, "The index", newest: SuspendedFormat);
         return progress;
     }
 

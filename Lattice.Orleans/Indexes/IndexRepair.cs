@@ -10,8 +10,6 @@ internal sealed class IndexRepair(StateIndex index)
     /// <summary>Number of the states or entries that are compared concurrently.</summary>
     public const int PageSize = 256;
 
-    private const int SampleSize = 64;
-
     /// <summary>Whether a failure means that a state cannot be read or indexed, so that a retry would not help.</summary>
     public static bool IsCausedByState(Exception failure) =>
         failure is LatticeRequestException or not (LatticeException or OperationCanceledException or ObjectDisposedException);
@@ -45,39 +43,6 @@ internal sealed class IndexRepair(StateIndex index)
         }
 
         return (false, null);
-    }
-
-    /// <summary>Whether the first states have their entries. Changes nothing.</summary>
-    public async Task<bool> HasSampleAsync(CancellationToken cancellation)
-    {
-        ILatticeClient lattice = await index.States.ConnectAsync().ConfigureAwait(false);
-        ReadState[] sample = await index
-            .ScanStatesAsync(null, cancellation)
-            .Take(SampleSize)
-            .ToArrayAsync(cancellation)
-            .ConfigureAwait(false);
-        return !(await Task.WhenAll(sample.Select(LacksEntryAsync)).ConfigureAwait(false)).Contains(true);
-
-        async Task<bool> LacksEntryAsync(ReadState state)
-        {
-            try
-            {
-                if (index.EntryOf(state) is not { } entry)
-                {
-                    return false;
-                }
-
-                LatticeRecord? present = await lattice.GetAsync(entry, cancellation: cancellation).ConfigureAwait(false);
-                return present?.Value.Span.SequenceEqual(state.Id.Encode()) != true
-                    && (await index.States.ReadAsync(state.Id, cancellation).ConfigureAwait(false)).Record?.Revision
-                        == state.Record!.Revision;
-            }
-            catch (Exception e) when (IsCausedByState(e))
-            {
-                // A newer version of the application may have written it, with its entry.
-                return false;
-            }
-        }
     }
 
     /// <summary>Deletes the entries whose states do not have their values, and returns their number.</summary>

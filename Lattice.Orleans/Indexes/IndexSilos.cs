@@ -36,7 +36,11 @@ internal sealed class IndexSilos(
 
     public MembershipVersion Version => membership.CurrentSnapshot.Version;
 
-    public IndexAnnouncement Own => new(index.Definition.Function, [.. index.LocalKinds.Select(kind => kind.ToString())]);
+    public IndexAnnouncement Own =>
+        new(index.Definition.Function, [.. index.LocalKinds.Select(kind => kind.ToString())]) { DisagreesWith = DisagreesWith };
+
+    /// <inheritdoc cref="IndexAnnouncement.DisagreesWith"/>
+    public string? DisagreesWith { get; set; }
 
     public async Task AnnounceAsync(CancellationToken cancellation)
     {

@@ -84,9 +84,9 @@ internal sealed class StateIndex
     public static Operation Put(byte[] entry, StateId id, TimeSpan? timeToLive) =>
         Operation.Put(entry, id.Encode(), timeToLive + (timeToLive / 15) + TimeSpan.FromMinutes(1));
 
-    /// <summary>Reads the state that an entry names. Null if that is of no grain class that the index covers.</summary>
+    /// <summary>Reads the state that an entry names. Its grain class may have been removed. Null if the entry is damaged.</summary>
     public async Task<ReadState?> ReadOwnerAsync(LatticeRecord entry, CancellationToken cancellation) =>
-        StateSet.Decode(_covered ?? LocalKinds, entry.Value.Span) is { } id
+        (StateSet.Decode(LocalKinds, entry.Value.Span) ?? StateId.Parse(entry.Text)) is { } id
             ? await States.ReadAsync(id, cancellation).ConfigureAwait(false)
             : null;
 

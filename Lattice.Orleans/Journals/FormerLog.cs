@@ -28,7 +28,8 @@ internal sealed class FormerLog<TEvent>(IGrainStorage? storage, string name, Gra
         {
             throw new InvalidOperationException(
                 $"The grain {grain} has no journal, and its grain storage cannot read '{name}' as a log of LogStorage. "
-                    + $"A grain of StateStorage has no events, and has to keep that provider. {e.Message}",
+                    + "A grain of StateStorage has no events, and has to keep that provider. "
+                    + $"To begin empty, set ContinueLogStorage to false. {e.Message}",
                 e
             );
         }

@@ -36,6 +36,9 @@ internal sealed class GrainJournal(string service, GrainId grain, LatticeLogCons
 
     private byte[] HeadKey => [.. _prefix, .. "head"u8];
 
+    // Has the number of the events that came from a log of LogStorage.
+    private byte[] InitialKey => [.. _prefix, .. "initial"u8];
+
     public async Task<JournalHead> ReadHeadAsync()
     {
         ILatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
@@ -124,8 +127,15 @@ internal sealed class GrainJournal(string service, GrainId grain, LatticeLogCons
             version += append.Events;
         }
 
-        await lattice.ExecuteAsync(new Command(isNew, [Put(new JournalHead(0, version, Revision: null))])).ConfigureAwait(false);
+        Operation initial = Operation.Put(InitialKey, Encoding.ASCII.GetBytes(version.ToString(CultureInfo.InvariantCulture)));
+        await lattice.ExecuteAsync(new Command(isNew, [Put(new JournalHead(0, version, Revision: null)), initial])).ConfigureAwait(false);
         return await ReadHeadAsync().ConfigureAwait(false);
+    }
+
+    public async Task<int> CountInitialEventsAsync()
+    {
+        ILatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
+        return await lattice.GetAsync(InitialKey).ConfigureAwait(false) is { } record ? Parse(record.Text) : 0;
     }
 
     public async Task WriteSnapshotAsync(JournalHead head, JournalSnapshot snapshot)

@@ -36,10 +36,31 @@ internal sealed class JournalProvider(
         var journal = new GrainJournal(cluster.Value.ServiceId, services.GrainId, options, clients);
         var reader = new JournalReader<TEvent>(journal, options.GrainStorageSerializer, services.GrainId);
         var snapshots = new JournalSnapshots<TView>(journal, options.GrainStorageSerializer, code, services);
-        string storage = hostGrain.GetType().GetCustomAttribute<StorageProviderAttribute>()?.ProviderName
-            ?? ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME;
-        var former = new FormerLog<TEvent>(silo.GetKeyedService<IGrainStorage>(storage), grainTypeName, services.GrainId);
+        FormerLog<TEvent> former = LogOf<TEvent>(hostGrain.GetType(), services.GrainId);
         return new JournalAdaptor<TView, TEvent>(hostGrain, initialState, services, journal, reader, snapshots, former, options);
+    }
+
+    /// <summary>Whether the journal of a grain has begun with all events of its log of LogStorage, or will do so.</summary>
+    public async Task<bool> IncludesLogAsync<TEvent>(Type grainClass, GrainId grain)
+        where TEvent : class
+    {
+        if (!options.ContinueLogStorage)
+        {
+            return false;
+        }
+
+        var journal = new GrainJournal(cluster.Value.ServiceId, grain, options, clients);
+        JournalHead head = await journal.ReadHeadAsync().ConfigureAwait(false);
+        List<TEvent> log = await LogOf<TEvent>(grainClass, grain).ReadAsync().ConfigureAwait(false);
+        return head.Revision is null || log.Count == await journal.CountInitialEventsAsync().ConfigureAwait(false);
+    }
+
+    private FormerLog<TEvent> LogOf<TEvent>(Type grainClass, GrainId grain)
+        where TEvent : class
+    {
+        string name = grainClass.GetCustomAttribute<StorageProviderAttribute>()?.ProviderName
+            ?? ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME;
+        return new(options.ContinueLogStorage ? silo.GetKeyedService<IGrainStorage>(name) : null, grainClass.FullName!, grain);
     }
 
     private static IEnumerable<Type> WithBaseClasses(Type type) =>

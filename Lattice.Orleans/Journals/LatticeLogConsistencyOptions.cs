@@ -14,6 +14,9 @@ public sealed class LatticeLogConsistencyOptions : LatticeProviderOptions, IStor
     /// </summary>
     public string? SnapshotVersion { get; set; }
 
+    /// <summary>Whether a grain without a journal looks for a log of Orleans' LogStorage in its grain storage to begin with.</summary>
+    public bool ContinueLogStorage { get; set; } = true;
+
     /// <summary>Whether events and snapshots of 1 KiB and more are compressed.</summary>
     public bool Compress { get; set; }
 

@@ -37,7 +37,7 @@ internal sealed class AdoNetStore(DbConnection database, Func<AmbiguousState, Gr
             }
             else if (payload is not null)
             {
-                yield return new FormerItem.OfOtherService();
+                yield return new FormerItem.Other();
             }
         }
 
@@ -89,7 +89,7 @@ internal sealed class AdoNetStore(DbConnection database, Func<AmbiguousState, Gr
         ];
         if (found is [(var only, IsOnlySpelling: true)])
         {
-            return new FormerItem.State(new StateId(name, only), MayBeCleared: false);
+            return new FormerItem.State(new StateId(name, only));
         }
 
         GrainId[] candidates = [.. found.Select(candidate => candidate.Grain)];
@@ -106,7 +106,7 @@ internal sealed class AdoNetStore(DbConnection database, Func<AmbiguousState, Gr
             );
         }
 
-        return new FormerItem.State(new StateId(name, chosen), MayBeCleared: false);
+        return new FormerItem.State(new StateId(name, chosen));
     }
 
     [SuppressMessage("Security", "CA2100", Justification = "All queries are constants.")]

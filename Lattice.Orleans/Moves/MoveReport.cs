@@ -20,14 +20,14 @@ public sealed class MoveReport
     /// <summary>Number of the states and reminders that Lattice lacks, or may have in another version.</summary>
     public long Differences { get; private set; }
 
-    /// <summary>Number of its states with another service id. They are not compared.</summary>
-    public long OfOtherServices { get; internal set; }
+    /// <summary>Number of its states with another service id, and of keys of unknown meaning. They are not compared.</summary>
+    public long OtherRecords { get; internal set; }
 
     /// <summary>The first 1,000 differences, each with what to do.</summary>
     public IReadOnlyList<string> Details => _details;
 
     /// <summary>Whether the store has states or reminders, and all of them are in Lattice.</summary>
-    public bool CanBeSwitchedOff => Differences == 0 && OfOtherServices == 0 && States + Reminders > 0;
+    public bool CanBeSwitchedOff => Differences == 0 && OtherRecords == 0 && States + Reminders > 0;
 
     /// <summary>Returns the counts, the verdict, and a line for each detail.</summary>
     public override string ToString()
@@ -36,12 +36,12 @@ public sealed class MoveReport
         {
             { CanBeSwitchedOff: true } => "The former store can be switched off.",
             { Differences: > 0 } => "The former store is still needed.",
-            { OfOtherServices: > 0 } => "The former store has states of other services. Check the ServiceId, or move those too.",
+            { OtherRecords: > 0 } => "The former store has records of other services or programs, which were not compared.",
             _ => "The former store has no states or reminders. Check that it is the right database.",
         };
         string counts = string.Create(
             CultureInfo.InvariantCulture,
-            $"In Lattice: {States} states, {Reminders} reminders. Differences: {Differences}. Of other services: {OfOtherServices}."
+            $"In Lattice: {States} states, {Reminders} reminders. Differences: {Differences}. Other records: {OtherRecords}."
         );
         return string.Join('\n', [$"{counts} {verdict}", .. _details]);
     }

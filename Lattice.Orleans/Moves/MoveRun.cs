@@ -2,6 +2,7 @@ using System.Data.Common;
 using System.Reflection;
 using System.Text;
 using Lattice.Orleans.Indexes;
+using Lattice.Orleans.Journals;
 using Lattice.Orleans.States;
 using Lattice.Orleans.Storage;
 
@@ -16,6 +17,7 @@ internal sealed class MoveRun(LatticeGrainStorage[] storages, MovedKinds kinds, 
     private const int Concurrency = 32;
 
     private static readonly MethodInfo Compare = typeof(FormerStorage).GetMethod(nameof(FormerStorage.CompareAsync))!;
+    private static readonly MethodInfo IncludesLog = typeof(JournalProvider).GetMethod(nameof(JournalProvider.IncludesLogAsync))!;
 
     private readonly Lock _gate = new();
 
@@ -30,9 +32,12 @@ internal sealed class MoveRun(LatticeGrainStorage[] storages, MovedKinds kinds, 
     {
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = Concurrency, CancellationToken = cancellation };
         await Parallel.ForEachAsync(store.ListAsync(service, kinds, cancellation), parallel, HandleAsync).ConfigureAwait(false);
-        foreach (LatticeGrainStorage storage in storages.Where(storage => copies && _hasAll.ContainsKey(storage.Name)))
+
+        // Storages with another former provider may move from another store.
+        string[] providers = [.. storages.Where(storage => _hasAll.ContainsKey(storage.Name)).Select(storage => storage.Former!.Name)];
+        foreach (LatticeGrainStorage storage in storages.Where(storage => copies && providers.Contains(storage.Former!.Name)))
         {
-            await storage.Former!.SetFinishedAsync(_hasAll[storage.Name], cancellation).ConfigureAwait(false);
+            await storage.Former!.SetFinishedAsync(_hasAll.GetValueOrDefault(storage.Name, true), cancellation).ConfigureAwait(false);
         }
     }
 
@@ -46,7 +51,7 @@ internal sealed class MoveRun(LatticeGrainStorage[] storages, MovedKinds kinds, 
                 $"has changed in the former store since it was copied. Stop the old silos. To copy it again, delete the record '{key}'.",
             CopyStatus.Unfaithful =>
                 $"has lost fields in the copy. Give the storage the former one's GrainStorageSerializer, and delete the record '{key}'.",
-            _ => $"differs, and it is unknown which is newer. Delete it in the former store, or delete the record '{key}' to copy it.",
+            _ => "differs, and has no receipt of a copy. If the one in Lattice is newer, delete the state in the former store.",
         };
 
     private async ValueTask HandleAsync(FormerItem item, CancellationToken cancellation)
@@ -60,7 +65,7 @@ internal sealed class MoveRun(LatticeGrainStorage[] storages, MovedKinds kinds, 
                 await CompareAsync(row, cancellation).ConfigureAwait(false);
                 break;
             case FormerItem.Unknown unknown:
-                Note(storage: [], isInLattice: false, NoClassHas($"'{unknown.Key}'"));
+                NoteUnknown($"'{unknown.Key}'");
                 break;
             case FormerItem.Reminders:
                 FoundReminders = true;
@@ -68,19 +73,36 @@ internal sealed class MoveRun(LatticeGrainStorage[] storages, MovedKinds kinds, 
             default:
                 lock (_gate)
                 {
-                    Report.OfOtherServices++;
+                    Report.OtherRecords++;
                 }
 
                 break;
         }
     }
 
-    private static string NoClassHas(string state) =>
-        $"No grain class of this silo keeps the state {state} in a grain storage. If its class is generic, call the grain once. "
-        + "If it is obsolete, delete it in the former store.";
+    /// <summary>Such a state may belong to any storage.</summary>
+    private void NoteUnknown(string state) =>
+        Note(
+            [.. storages.Select(storage => storage.Name)],
+            isInLattice: false,
+            $"No grain class of this silo keeps the state {state} in a grain storage. If its class is generic, call the grain once. "
+                + "If it is obsolete, delete it in the former store."
+        );
 
     private async Task CompareAsync(FormerItem.Row row, CancellationToken cancellation)
     {
+        // A receipt does not settle this: a call with any of the spellings copies the row.
+        if (row.Candidates.Count > 0)
+        {
+            Note(
+                [.. row.Candidates.Select(grain => kinds.Of(new StateId(row.Name, grain))!.Storage)],
+                isInLattice: false,
+                $"The state '{row.Name}' of a grain like {string.Join(" or ", row.Candidates)} is ambiguous: its row lacks the class, "
+                    + "or the case and leading zeros of the key. Pass FormerStore.AdoNet a function 'identify' that returns its grain."
+            );
+            return;
+        }
+
         HashSet<GrainId> owners = [];
         foreach (LatticeGrainStorage storage in storages)
         {
@@ -89,17 +111,12 @@ internal sealed class MoveRun(LatticeGrainStorage[] storages, MovedKinds kinds, 
 
         foreach (GrainId owner in owners)
         {
-            await CompareAsync(new FormerItem.State(new StateId(row.Name, owner), row.IsCleared), cancellation).ConfigureAwait(false);
+            await CompareAsync(new FormerItem.State(new StateId(row.Name, owner)), cancellation).ConfigureAwait(false);
         }
 
         if (owners.Count == 0 && !row.IsCleared)
         {
-            string difference =
-                row.Candidates.Count == 0
-                    ? NoClassHas($"'{row.Name}' with the key {row.Key}")
-                    : $"The state '{row.Name}' of {string.Join(" or ", row.Candidates)} is ambiguous: its row lacks the grain's class, "
-                        + "or the case and leading zeros of its key. Name the grain with 'identify', or call it once.";
-            Note([.. row.Candidates.Select(grain => kinds.Of(new StateId(row.Name, grain))!.Storage)], isInLattice: false, difference);
+            NoteUnknown($"'{row.Name}' with the key {row.Key}");
         }
     }
 
@@ -108,7 +125,7 @@ internal sealed class MoveRun(LatticeGrainStorage[] storages, MovedKinds kinds, 
         string name = $"'{state.Id.Name}' of the grain {state.Id.Grain}";
         if (kinds.Of(state.Id) is not { } kind)
         {
-            Note(storage: [], isInLattice: false, NoClassHas(name));
+            NoteUnknown(name);
             return;
         }
 
@@ -127,9 +144,10 @@ internal sealed class MoveRun(LatticeGrainStorage[] storages, MovedKinds kinds, 
             var comparing =
                 (Task<CopyStatus>)Compare.MakeGenericMethod(kind.State).Invoke(target.Former, [state.Id, copies, cancellation])!;
             CopyStatus status = await comparing.ConfigureAwait(false);
-            if (status != CopyStatus.NotInFormer || !state.MayBeCleared)
+            if (status != CopyStatus.ClearedInFormer)
             {
-                string? difference = Describe(status, Encoding.UTF8.GetString(target.States.KeyOf(state.Id)));
+                string? difference = Describe(status, Encoding.UTF8.GetString(target.States.KeyOf(state.Id)))
+                    ?? await CompareJournalAsync(kind, state.Id.Grain).ConfigureAwait(false);
                 bool isInLattice = status is not (CopyStatus.NotCopied or CopyStatus.NotInFormer);
                 Note([kind.Storage], isInLattice, difference is null ? null : $"The state {name} {difference}");
             }
@@ -138,6 +156,20 @@ internal sealed class MoveRun(LatticeGrainStorage[] storages, MovedKinds kinds, 
         {
             Note([kind.Storage], isInLattice: false, $"The state {name} cannot be copied: {e.Message}");
         }
+    }
+
+    /// <summary>A journal reads the copy of a log only once, when it begins.</summary>
+    private async Task<string?> CompareJournalAsync(StateKind kind, GrainId grain)
+    {
+        if (kinds.JournalProviderOf(kind) is not { } provider)
+        {
+            return null;
+        }
+
+        var includes = (Task<bool>)IncludesLog.MakeGenericMethod(kind.State.GenericTypeArguments).Invoke(provider, [kind.Class, grain])!;
+        return await includes.ConfigureAwait(false)
+            ? null
+            : "is a log with events that the grain's journal lacks. Raise them again, and delete the log in the former store.";
     }
 
     /// <param name="storage">The storages that the state may belong to.</param>

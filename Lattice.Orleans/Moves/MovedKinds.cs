@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Reflection;
+using Lattice.Orleans.Journals;
 using Lattice.Orleans.States;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
@@ -53,6 +54,15 @@ internal sealed class MovedKinds(IServiceProvider services)
         return services.GetKeyedService<IGrainStorage>(provider) is null ? kind : kind with { Storage = provider };
     }
 
+    /// <summary>Returns the provider that continues the logs of this kind; null for other states.</summary>
+    public JournalProvider? JournalProviderOf(StateKind kind) =>
+        kind.State.IsGenericType && kind.State.GetGenericTypeDefinition() == typeof(LogStateWithMetaData<>)
+            ? LogProviderOf(kind.Class) as JournalProvider
+            : null;
+
+    private ILogViewAdaptorFactory? LogProviderOf(Type grain) =>
+        services.GetKeyedService<ILogViewAdaptorFactory>(NameOf(grain.GetCustomAttribute<LogConsistencyProviderAttribute>()?.ProviderName));
+
     private static string NameOf(string? storage) => string.IsNullOrWhiteSpace(storage) ? Default : storage;
 
     private StateKind[] Find(GrainType type) =>
@@ -79,8 +89,7 @@ internal sealed class MovedKinds(IServiceProvider services)
         {
             if (above.IsGenericType && above.GetGenericTypeDefinition() == typeof(JournaledGrain<,>))
             {
-                string provider = NameOf(grain.GetCustomAttribute<LogConsistencyProviderAttribute>()?.ProviderName);
-                Type stored = services.GetKeyedService<ILogViewAdaptorFactory>(provider) is null or StateStorageProvider
+                Type stored = LogProviderOf(grain) is null or StateStorageProvider
                     ? typeof(GrainStateWithMetaData<>).MakeGenericType(above.GenericTypeArguments[0])
                     : typeof(LogStateWithMetaData<>).MakeGenericType(above.GenericTypeArguments[1]);
                 yield return (grain.GetCustomAttribute<StorageProviderAttribute>()?.ProviderName, grain.FullName!, stored);

@@ -18,7 +18,10 @@ internal sealed class RedisStore(IAsyncEnumerable<string> keys) : FormerStore
         string prefix = $"{service}/state/";
         if (!key.StartsWith(prefix, StringComparison.Ordinal))
         {
-            return key.Split('/') is [_, "state", _, _, _, ..] ? new FormerItem.OfOtherService() : null;
+            // Orleans' membership and grain directory need no copy.
+            bool isOfSilos =
+                key.StartsWith($"{service}/members/", StringComparison.Ordinal) || key.Split('/') is [_, "directory", _, _, ..];
+            return isOfSilos ? null : new FormerItem.Other();
         }
 
         string rest = key[prefix.Length..];
@@ -27,7 +30,7 @@ internal sealed class RedisStore(IAsyncEnumerable<string> keys) : FormerStore
             .Where(kind => rest.EndsWith($"/{kind.Name}", StringComparison.Ordinal))
             .MaxBy(kind => kind.Name.Length);
         return kind is not null && GrainId.TryParse(rest[..^(kind.Name.Length + 1)], out GrainId grain)
-            ? new FormerItem.State(new StateId(kind.Name, grain), MayBeCleared: true)
+            ? new FormerItem.State(new StateId(kind.Name, grain))
             : new FormerItem.Unknown(key);
     }
 }

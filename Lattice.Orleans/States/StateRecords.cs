@@ -12,6 +12,12 @@ internal readonly record struct StateId(string Name, GrainId Grain)
 {
     /// <summary><c>STATE/TYPE/KEY</c>, as in the state's key unless that is too long.</summary>
     public byte[] Encode() => [.. RecordKey.Prefix(Name), .. Grain.Type.AsSpan(), (byte)'/', .. Grain.Key.AsSpan()];
+
+    /// <summary>Reverses <see cref="Encode"/> for a grain type without a slash. Returns null for other texts.</summary>
+    public static StateId? Parse(string text) =>
+        text.Split('/', 2) is [var name, var rest] && GrainId.TryParse(rest, out GrainId grain)
+            ? new(Uri.UnescapeDataString(name), grain)
+            : null;
 }
 
 /// <summary>A state as it was read.</summary>

@@ -12,6 +12,7 @@ namespace Lattice.Orleans.Storage;
 internal enum CopyStatus
 {
     NotInFormer,
+    ClearedInFormer,
     Copied,
     NotCopied,
     ChangedInFormer,
@@ -33,6 +34,8 @@ internal sealed class FormerStorage(
 {
     // Exists if the last copy of all states has left none of this storage behind.
     private readonly byte[] _finished = RecordKey.Prefix(states.Service, "moved", "storages", storage)[..^1];
+
+    public string Name => options.MoveFrom!;
 
     public CopyReceipts Receipts { get; } = new(states);
 
@@ -62,15 +65,17 @@ internal sealed class FormerStorage(
             stored = await states.ReadAsync(id, cancellation).ConfigureAwait(false);
         }
 
+        // A cleared state keeps an ETag.
+        CopyStatus absent = former.ETag is null ? CopyStatus.NotInFormer : CopyStatus.ClearedInFormer;
         if (stored.Record is null)
         {
-            return former.RecordExists ? CopyStatus.NotCopied : CopyStatus.NotInFormer;
+            return former.RecordExists ? CopyStatus.NotCopied : absent;
         }
 
         CopyReceipt? receipt = await Receipts.ReadAsync(id, cancellation).ConfigureAwait(false);
         if (!former.RecordExists)
         {
-            return receipt is null || stored.Bytes is null ? CopyStatus.NotInFormer : CopyStatus.ChangedInFormer;
+            return receipt is null || stored.Bytes is null ? absent : CopyStatus.ChangedInFormer;
         }
 
         if (receipt is not null && receipt.ETag == former.ETag)

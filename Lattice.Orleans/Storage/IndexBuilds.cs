@@ -10,6 +10,13 @@ internal sealed class IndexBuilds(LatticeGrainStorage storage, IServiceProvider 
         IDisposable
 {
     private readonly CancellationTokenSource _stop = new();
+    private readonly ILogger _logger = services.GetRequiredService<ILogger<IndexBuild>>();
+    private readonly IndexCleanup _cleanup = ActivatorUtilities.CreateInstance<IndexCleanup>(
+        services,
+        storage.Name,
+        storage.States,
+        storage.Indexes
+    );
     private readonly IndexMonitor[] _monitors =
     [
         .. storage.Indexes.Select(index => new IndexMonitor(
@@ -45,23 +52,16 @@ internal sealed class IndexBuilds(LatticeGrainStorage storage, IServiceProvider 
 
     private Task StartAsync(CancellationToken cancellation)
     {
-        ILogger logger = services.GetRequiredService<ILogger<IndexBuild>>();
-        IndexCleanup cleanup = ActivatorUtilities.CreateInstance<IndexCleanup>(
-            services,
-            storage.Name,
-            storage.States,
-            storage.Indexes,
-            logger
-        );
-        _running = Task.Run(
-            () =>
-                Task.WhenAll([
-                    cleanup.RunAsync(_stop.Token),
-                    .. _monitors.Select(monitor => new IndexBuild(monitor, logger).RunAsync(_stop.Token)),
-                ]),
-            CancellationToken.None
-        );
+        _running = Task.Run(RunAsync, CancellationToken.None);
         return Task.CompletedTask;
+    }
+
+    /// <summary>The loops log their failures, and end only with the cancellation.</summary>
+    private async Task RunAsync()
+    {
+        IEnumerable<Task> builds = _monitors.Select(monitor => new IndexBuild(monitor, _logger).RunAsync(_stop.Token));
+        await Task.WhenAll([_cleanup.RunAsync(_stop.Token), .. builds]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _cleanup.FinishAsync().ConfigureAwait(false);
     }
 
     private async Task StopAsync(CancellationToken cancellation)

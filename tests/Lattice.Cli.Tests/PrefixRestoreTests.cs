@@ -56,11 +56,13 @@ public sealed class PrefixRestoreTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Indexes_are_suspended_by_the_first_state_and_lose_their_progress_afterwards(bool isKilled)
+    public async Task Indexes_are_suspended_by_their_first_state_and_lose_their_progress_afterwards(bool isKilled)
     {
         await PutAsync(_cluster, Complete, Progress, $"other-{Progress}");
         var writer = new ApplicationWriter(_cluster, TextWriter.Null);
 
+        await writer.PutAsync("shop/state/user/us/7"u8.ToArray(), "{}"u8.ToArray(), timeToLive: null);
+        Assert.Equal(Complete, await TextAsync(Progress));
         await writer.PutAsync("shop/state/user/user/7"u8.ToArray(), "{}"u8.ToArray(), timeToLive: null);
 
         Assert.Matches("\"isComplete\":false.*\"isSuspended\":true", await TextAsync(Progress));

@@ -52,8 +52,10 @@ public sealed class IndexDeploymentTests
     {
         await using OrderApplication shop = await StartWithOrderAsync(WithPrefix(["x"]));
 
-        await shop.ReplaceSiloAsync(WithPrefix(["y"]));
+        await shop.AddSiloAsync(WithPrefix(["y"]));
 
+        await shop.StatusAsync("code", status => status.Obstacle?.Contains("gives other values", StringComparison.Ordinal) == true);
+        await shop.StopOldestSiloAsync();
         Assert.Equal("first", await shop.FindAsync("code", "ya"));
 
         static Action<LatticeGrainStorageOptions> WithPrefix(string[] settings) =>
@@ -117,6 +119,30 @@ public sealed class IndexDeploymentTests
         Assert.Equal(1, (await shop.States.CheckIndexAsync<Order>("code")).Duplicates);
 
         await Assert.ThrowsAsync<IndexIncompleteException>(() => KeysAsync(shop.States.FindAsync<Order>("code", "a")));
+    }
+
+    [Fact]
+    public async Task A_cluster_without_the_index_notices_it_at_the_latest_when_it_stops()
+    {
+        await using OrderApplication blue = await StartAsync(_lattice, _ => { });
+        await using OrderApplication green = await StartAsync(_lattice, ByCode, service: blue.Service);
+        await green.StatusAsync("code", status => status.IsComplete || status.Obstacle is not null);
+        await blue["late"].SetAsync(new Order { Code = "b" });
+
+        await blue.Cluster.StopAllSilosAsync();
+
+        await Assert.ThrowsAsync<IndexIncompleteException>(() => KeysAsync(green.States.FindAsync<Order>("code", "b")));
+    }
+
+    [Fact]
+    public async Task A_unique_value_of_a_removed_grain_class_is_free_when_its_state_is_deleted()
+    {
+        await using OrderApplication shop = await StartWithOrderAsync(ByCode);
+        await _lattice.PutAsync($"{shop.Service}/unique-indexes/orders/Order/code/entries/{{b\0}}", "order/removed/1");
+
+        await shop["heir"].SetAsync(new Order { Code = "b" });
+
+        Assert.Equal("heir", await shop.FindAsync("code", "b"));
     }
 
     private static void ByCode(LatticeGrainStorageOptions options) => options.Index<Order>("code", order => order.Code, unique: true);

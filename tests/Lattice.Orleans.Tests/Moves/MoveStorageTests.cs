@@ -49,7 +49,7 @@ public sealed class MoveStorageTests(LatticeFixture lattice) : IAsyncLifetime
         // The former storage still has the old states.
         await DeployMovingAsync();
         Assert.Equal(["coffee", ""], await ItemsAsync("1", "2"));
-        AssertCanBeSwitchedOff(await Move.CompareAsync(_former.Store()), states: 2);
+        AssertCanBeSwitchedOff(await Move.CompareAsync(_former.Store(row => row.Candidates[0])), states: 2);
     }
 
     [Theory]
@@ -65,13 +65,15 @@ public sealed class MoveStorageTests(LatticeFixture lattice) : IAsyncLifetime
         await Cart("cleared").ClearAsync();
         await DeployMovingAsync();
         await Cart("alice").PutAsync("newer");
+        await Cart("ada").GetAsync();
 
         int ambiguous = kind == FormerDatabase.Redis ? 0 : numbers.Length;
         Assert.Equal(new CopiedStates(keys.Length - ambiguous, ambiguous), await _former.CopyAsync(Carts));
         IGrainStorageSerializer json = Silo.GetRequiredService<IGrainStorageSerializer>();
-        await Move.CopyAsync(_former.Store(row => Cart(json.Deserialize<Cart>(row.Payload)!.Item).GetGrainId()));
+        FormerStore store = _former.Store(row => Cart(json.Deserialize<Cart>(row.Payload)!.Item).GetGrainId());
+        await Move.CopyAsync(store);
 
-        AssertCanBeSwitchedOff(await Move.CompareAsync(_former.Store()), keys.Length);
+        AssertCanBeSwitchedOff(await Move.CompareAsync(store), keys.Length);
         Assert.Equal(
             keys.Order(StringComparer.Ordinal).Select(key => (key, key == "alice" ? "newer" : key)),
             await Carts.ListAsync<Cart>().Select(cart => (cart.Grain.Key.ToString(), cart.State.Item)).ToListAsync()
@@ -178,6 +180,34 @@ public sealed class MoveStorageTests(LatticeFixture lattice) : IAsyncLifetime
                 );
             return _former.AddStorage(silo.AddLatticeGrainStorage("PubSubStore"), name);
         }
+    }
+
+    [Fact]
+    public async Task The_comparison_names_a_state_that_the_former_provider_does_not_find()
+    {
+        await BeginAsync(FormerDatabase.Redis);
+        await DeployMovingAsync();
+        string[] ofOtherDatabase = [$"{_service}/state/cart/ann/cart", "session:7"];
+
+        MoveReport report = await Move.CopyAsync(FormerStore.Redis(ofOtherDatabase.ToAsyncEnumerable()));
+
+        Assert.Matches("cart/ann is not found by the provider", Assert.Single(report.Details));
+        Assert.Equal(1, report.OtherRecords);
+    }
+
+    [Fact]
+    public async Task The_comparison_names_a_journal_that_began_without_its_log()
+    {
+        await BeginAsync(FormerDatabase.Redis);
+        await Task.WhenAll(RaiseAsync("early"), RaiseAsync("late"));
+        await DeployAsync(silo => AddLattice(silo, _ => { }));
+        await RaiseAsync("early");
+        await DeployMovingAsync();
+        await RaiseAsync("late");
+
+        Assert.Matches("ledger/early is a log with events", Assert.Single((await Move.CopyAsync(_former.Store())).Details));
+
+        Task RaiseAsync(string key) => Grains.GetGrain<ILedgerGrain>(key).AddAsync(new Cart());
     }
 
     [Fact]
