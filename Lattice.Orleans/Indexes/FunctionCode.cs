@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Globalization;
 using System.Reflection;
 using System.Reflection.Emit;
@@ -111,14 +112,18 @@ internal sealed class FunctionCode
     private string Describe(object operand, object? target) =>
         operand switch
         {
-            MethodBase method when IsOfPlatform(method) || method.IsAbstract => $"{method.DeclaringType?.Name}.{method.Name}",
+            MethodBase method when IsOfPlatform(method) => $"{method.DeclaringType?.Name}.{method.Name}",
+            MethodBase { IsVirtual: true, IsFinal: false } method => string.Join(
+                ' ',
+                OverridesOf(method).Select(one => Include(one, target))
+            ),
             MethodBase method => Include(method, target),
             FieldInfo field => $"{NameOf(field)}={DescribeValue(field, target)}",
             MemberInfo member => NameOf(member),
             _ => (string)operand,
         };
 
-    /// <summary>Describes a captured variable or a static read-only field, if it is a simple value, a pattern or a function.</summary>
+    /// <summary>Describes a captured variable or a static read-only field, as far as it consists of simple values or code.</summary>
     private string DescribeValue(FieldInfo field, object? target)
     {
         bool isKnown = field.IsStatic ? field.IsInitOnly : field.DeclaringType!.IsInstanceOfType(target);
@@ -127,9 +132,38 @@ internal sealed class FunctionCode
             Delegate function => Describe(function.Method, function.Target),
             Regex pattern => $"{pattern} {pattern.Options}",
             IConvertible value => value.ToString(CultureInfo.InvariantCulture),
+            IEnumerable items when field.IsStatic && IsFixedCollection(items.GetType()) => DescribeItems(items),
             _ => "",
         };
     }
+
+    // A function runs on many threads, so only a concurrent collection can be a cache that it fills.
+    private static bool IsFixedCollection(Type type) =>
+        type.IsArray
+        || type.Namespace is "System.Collections.Generic" or "System.Collections.Frozen" or "System.Collections.Immutable"
+        || type.Name.StartsWith("<>z__ReadOnly", StringComparison.Ordinal);
+
+    private static string DescribeItems(IEnumerable collection)
+    {
+        // The order in sets and dictionaries may differ from process to process.
+        IEnumerable<string> items = collection.Cast<object?>().Select(DescribeItem);
+        return string.Join('\0', collection is IList ? items : items.Order(StringComparer.Ordinal));
+    }
+
+    private static string DescribeItem(object? item) =>
+        item?.GetType() is { Name: "KeyValuePair`2" } pair
+            ? $"{DescribeItem(pair.GetProperty("Key")!.GetValue(item))}={DescribeItem(pair.GetProperty("Value")!.GetValue(item))}"
+            : (item as IConvertible)?.ToString(CultureInfo.InvariantCulture) ?? "";
+
+    /// <summary>Returns a virtual method, and those of the same assembly that may run in its place.</summary>
+    private static IEnumerable<MethodBase> OverridesOf(MethodBase method) =>
+        method
+            .Module.GetTypes()
+            .Where(type => type != method.DeclaringType && type.IsAssignableTo(method.DeclaringType))
+            .OrderBy(type => type.FullName, StringComparer.Ordinal)
+            .SelectMany(type => type.GetTypeInfo().DeclaredMethods)
+            .Where(other => other.IsVirtual && other.Name.Split('.')[^1] == method.Name)
+            .Prepend(method);
 
     /// <summary>Returns the number of a method among those that are read. Its name does not matter.</summary>
     private string Include(MethodBase method, object? target)

@@ -107,7 +107,8 @@ internal sealed class StateIndex
             : throw new UniqueIndexException(
                 Definition.Name,
                 owner?.Id.Grain ?? default,
-                $"The grain {id.Grain} has the same value in the unique index '{Definition.Name}' as {present.Text}. Nothing was written."
+                $"The grain {id.Grain} has the same value in the unique index '{Definition.Name}' as "
+                    + $"{owner?.Id.Grain.ToString() ?? present.Text}. Nothing was written."
             );
     }
 

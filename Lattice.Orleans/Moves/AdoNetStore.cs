@@ -33,7 +33,7 @@ internal sealed class AdoNetStore(DbConnection database, Func<AmbiguousState, Gr
             {
                 yield return payload is null
                     ? new FormerItem.Row(name, key, [], IsCleared: true)
-                    : Identify(name, key, payload, [.. byName[name]]);
+                    : Identify(name, key, payload, [.. byName[name].Where(kind => kinds.CanHave(kind, key))]);
             }
             else if (payload is not null)
             {

@@ -59,6 +59,7 @@ public sealed class LatticeMove
             );
         }
 
+        run.Report.HasListed = run.Report.States > 0 || run.FoundReminders;
         return run.Report;
     }
 }

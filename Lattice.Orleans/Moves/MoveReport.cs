@@ -27,7 +27,10 @@ public sealed class MoveReport
     public IReadOnlyList<string> Details => _details;
 
     /// <summary>Whether the store has states or reminders, and all of them are in Lattice.</summary>
-    public bool CanBeSwitchedOff => Differences == 0 && OtherRecords == 0 && States + Reminders > 0;
+    public bool CanBeSwitchedOff => Differences == 0 && OtherRecords == 0 && HasListed;
+
+    /// <summary>Reminders are read through their provider, so their number does not show that the right store was listed.</summary>
+    internal bool HasListed { get; set; }
 
     /// <summary>Returns the counts, the verdict, and a line for each detail.</summary>
     public override string ToString()

@@ -26,6 +26,8 @@ internal sealed class MovedKinds(IServiceProvider services)
     private const string SubscriptionsGrain = "Orleans.Streams.PubSubRendezvousGrain";
     private const string SubscriptionsState = "Orleans.Streams.PubSubGrainState";
 
+    private const string VersionStoreGrain = "Orleans.Runtime.Versions.VersionStoreGrain";
+
     private readonly GrainClassMap _classes = services.GetRequiredService<GrainClassMap>();
     private readonly ConcurrentDictionary<GrainType, StateKind[]> _byType = new();
 
@@ -37,6 +39,11 @@ internal sealed class MovedKinds(IServiceProvider services)
             .Select(services.GetRequiredService<GrainTypeResolver>().GetGrainType)
             .SelectMany(Of)
             .ToLookup(kind => kind.Name);
+
+    /// <summary>Orleans' store of version strategies has the state name of every <c>Grain&lt;T&gt;</c>, but only one key.</summary>
+    public bool CanHave(StateKind kind, AdoNetKey key) =>
+        kind.Class.FullName != VersionStoreGrain
+        || key == AdoNetKey.Of(GrainId.Create(kind.Grain, services.GetRequiredService<IOptions<ClusterOptions>>().Value.ClusterId));
 
     public StateKind[] Of(GrainType type) => _byType.GetOrAdd(type, Find);
 

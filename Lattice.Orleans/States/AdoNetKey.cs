@@ -35,15 +35,12 @@ internal readonly record struct AdoNetKey(long First, long Second, string Text)
         IdSpan id = GrainIdKeyExtensions.CreateGuidKey(new Guid(bytes), Text);
         IdSpan number = GrainIdKeyExtensions.CreateIntegerKey(Second, Text);
 
-        if (grain.IsAssignableTo(typeof(IGrainWithGuidCompoundKey)) || (Text is "" && grain.IsAssignableTo(typeof(IGrainWithGuidKey))))
+        if (grain.IsAssignableTo(Text is "" ? typeof(IGrainWithGuidKey) : typeof(IGrainWithGuidCompoundKey)))
         {
             yield return (id, true);
         }
 
-        bool takesNumber =
-            grain.IsAssignableTo(typeof(IGrainWithIntegerCompoundKey))
-            || (Text is "" && grain.IsAssignableTo(typeof(IGrainWithIntegerKey)));
-        if (takesNumber && First == 0)
+        if (First == 0 && grain.IsAssignableTo(Text is "" ? typeof(IGrainWithIntegerKey) : typeof(IGrainWithIntegerCompoundKey)))
         {
             yield return (number, true);
         }

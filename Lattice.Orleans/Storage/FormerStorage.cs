@@ -125,7 +125,14 @@ internal sealed class FormerStorage(
             EntryChange[] entries =
             [
                 .. own.SelectMany(index =>
-                    EntryChange.Between(index, id, before: null, index.EntryOf(id, former.State), timeToLive: null, renews: false)
+                    EntryChange.Between(
+                        index,
+                        id,
+                        before: null,
+                        index.EntryOf(new ReadState(id, Record: null, bytes)),
+                        timeToLive: null,
+                        renews: false
+                    )
                 ),
             ];
             await StateCommit.ExecuteAsync(lattice, copy, entries, items: [], cancellation).ConfigureAwait(false);

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Lattice.Client;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.Connections;
@@ -24,7 +23,7 @@ internal partial class LatticeGrainStorage : IGrainStorage
     private static readonly TimeSpan ShortestDueTime = TimeSpan.FromSeconds(1);
 
     private readonly UnconfirmedWrites _unconfirmed = new();
-    private readonly ConcurrentDictionary<Type, bool> _readable = new();
+    private readonly StateReadBack _readBack;
     private readonly LatticeGrainStorageOptions _options;
     private readonly IActivatorProvider _activators;
     private readonly IGrainContextAccessor _contexts;
@@ -47,6 +46,7 @@ internal partial class LatticeGrainStorage : IGrainStorage
         Lazy<StateKind[]> kinds = new(() => Array.FindAll(services.GetRequiredService<StateKind[]>(), kind => kind.Storage == name));
         States = new StateRecords(service, () => clients.GetAsync(_options), _options.GrainStorageSerializer, kinds);
         _sameCluster = new SameClusterCheck(service, _options, clients);
+        _readBack = new StateReadBack(States, _logger);
         _entries = new KnownEntries(States);
         _indexes = _options
             .Indexes.GroupBy(index => index.State, index => new StateIndex(index, service, name, States))
@@ -71,16 +71,43 @@ internal partial class LatticeGrainStorage : IGrainStorage
     public async Task<bool> IsMovingAsync(CancellationToken cancellation) =>
         Former is not null && !await Former.IsFinishedAsync(cancellation).ConfigureAwait(false);
 
-    public virtual async Task ReadStateAsync<T>(
+    public virtual Task ReadStateAsync<T>(
         string stateName,
         GrainId grainId,
         IGrainState<T> grainState,
         CancellationToken cancellationToken
-    )
+    ) => InTurnAsync<T>(grainId, outbox => LoadAsync(new StateId(stateName, grainId), grainState, outbox, cancellationToken));
+
+    public virtual Task WriteStateAsync<T>(
+        string stateName,
+        GrainId grainId,
+        IGrainState<T> grainState,
+        CancellationToken cancellationToken
+    ) => InTurnAsync<T>(grainId, outbox => SaveAsync(new StateId(stateName, grainId), grainState, outbox, cancellationToken));
+
+    public virtual Task ClearStateAsync<T>(
+        string stateName,
+        GrainId grainId,
+        IGrainState<T> grainState,
+        CancellationToken cancellationToken
+    ) => InTurnAsync<T>(grainId, outbox => RemoveAsync(new StateId(stateName, grainId), grainState, outbox, cancellationToken));
+
+    // Orleans 10.2 has only these overloads. Later versions bind to those with a cancellation, because they are virtual.
+    Task IGrainStorage.ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
+        ReadStateAsync(stateName, grainId, grainState, CancellationToken.None);
+
+    Task IGrainStorage.WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
+        WriteStateAsync(stateName, grainId, grainState, CancellationToken.None);
+
+    Task IGrainStorage.ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
+        ClearStateAsync(stateName, grainId, grainState, CancellationToken.None);
+
+    private Task InTurnAsync<T>(GrainId grain, Func<OutboxItems?, Task> operation) =>
+        OutboxOf<T>(grain) is { } outbox ? outbox.InTurnAsync(() => operation(outbox)) : operation(null);
+
+    private async Task LoadAsync<T>(StateId id, IGrainState<T> grainState, OutboxItems? outbox, CancellationToken cancellation)
     {
-        var id = new StateId(stateName, grainId);
-        OutboxItems? outbox = OutboxOf<T>(grainId);
-        Task<ReadState> reading = Former?.ReadOrCopyAsync<T>(id, cancellationToken) ?? States.ReadAsync(id, cancellationToken);
+        Task<ReadState> reading = Former?.ReadOrCopyAsync<T>(id, cancellation) ?? States.ReadAsync(id, cancellation);
         (_, LatticeRecord? record, ReadOnlyMemory<byte>? stored) = await reading.ConfigureAwait(outbox is not null);
         grainState.State = stored is { } state ? States.Deserialize<T>(state) : NewState<T>();
         grainState.ETag = StateETag.Of(record).ToString();
@@ -98,38 +125,25 @@ internal partial class LatticeGrainStorage : IGrainStorage
         }
     }
 
-    public virtual async Task WriteStateAsync<T>(
-        string stateName,
-        GrainId grainId,
-        IGrainState<T> grainState,
-        CancellationToken cancellationToken
-    )
+    private async Task SaveAsync<T>(StateId id, IGrainState<T> grainState, OutboxItems? outbox, CancellationToken cancellation)
     {
-        var id = new StateId(stateName, grainId);
-        if (OutboxOf<T>(grainId) is not { } outbox)
+        if (outbox is null)
         {
-            await StoreAsync(id, grainState, items: [], cancellationToken).ConfigureAwait(false);
+            await StoreAsync(id, grainState, items: [], cancellation).ConfigureAwait(false);
             return;
         }
 
-        OutboxItem[] stored = await outbox.CommitAsync(items => StoreAsync(id, grainState, items, cancellationToken)).ConfigureAwait(true);
+        OutboxItem[] stored = await outbox.CommitAsync(items => StoreAsync(id, grainState, items, cancellation)).ConfigureAwait(true);
         await StartRemindersAsync(stored).ConfigureAwait(true);
     }
 
-    public virtual async Task ClearStateAsync<T>(
-        string stateName,
-        GrainId grainId,
-        IGrainState<T> grainState,
-        CancellationToken cancellationToken
-    )
+    private async Task RemoveAsync<T>(StateId id, IGrainState<T> grainState, OutboxItems? outbox, CancellationToken cancellation)
     {
-        var id = new StateId(stateName, grainId);
-
         // Without a record, the state would be read from the former storage again.
         bool deletes = grainState.ETag is null || (_options.DeleteStateOnClear && Former is null);
-        if (OutboxOf<T>(grainId) is not { } outbox)
+        if (outbox is null)
         {
-            await ClearAsync(id, grainState, deletes, items: [], cancellationToken).ConfigureAwait(false);
+            await ClearAsync(id, grainState, deletes, items: [], cancellation).ConfigureAwait(false);
             grainState.State = NewState<T>();
             return;
         }
@@ -137,31 +151,21 @@ internal partial class LatticeGrainStorage : IGrainStorage
         // After a lost answer, only a record can tell whether the items were stored. So it is deleted in a second step.
         bool deletesAtOnce = deletes && outbox.Waiting.Count == 0;
         OutboxItem[] stored = await outbox
-            .CommitAsync(items => ClearAsync(id, grainState, deletesAtOnce, items, cancellationToken))
+            .CommitAsync(items => ClearAsync(id, grainState, deletesAtOnce, items, cancellation))
             .ConfigureAwait(true);
         grainState.State = NewState<T>();
         outbox.Discard();
         await StartRemindersAsync(stored).ConfigureAwait(true);
         if (deletes && !deletesAtOnce)
         {
-            await ClearAsync(id, grainState, deletes: true, items: [], cancellationToken).ConfigureAwait(true);
+            await ClearAsync(id, grainState, deletes: true, items: [], cancellation).ConfigureAwait(true);
         }
     }
-
-    // Orleans 10.2 has only these overloads. Later versions bind to those with a cancellation, because they are virtual.
-    Task IGrainStorage.ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
-        ReadStateAsync(stateName, grainId, grainState, CancellationToken.None);
-
-    Task IGrainStorage.WriteStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
-        WriteStateAsync(stateName, grainId, grainState, CancellationToken.None);
-
-    Task IGrainStorage.ClearStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState) =>
-        ClearStateAsync(stateName, grainId, grainState, CancellationToken.None);
 
     private async Task StoreAsync<T>(StateId id, IGrainState<T> grainState, OutboxItem[] items, CancellationToken cancellation)
     {
         BinaryData state = _options.GrainStorageSerializer.Serialize(grainState.State);
-        CheckReadable<T>(state);
+        object? indexed = _readBack.Check(id, grainState.State, state, _indexes.GetValueOrDefault(typeof(T), []));
         (IReadOnlyList<Operation> writes, int parts) = States.Parts.Write(
             States.KeyOf(id),
             state.ToMemory(),
@@ -171,7 +175,7 @@ internal partial class LatticeGrainStorage : IGrainStorage
         ulong revision;
         try
         {
-            revision = await CommitAsync(id, grainState, grainState.State, writes, items, cancellation).ConfigureAwait(false);
+            revision = await CommitAsync(id, grainState, indexed, writes, items, cancellation).ConfigureAwait(false);
         }
         catch (LatticeRequestException e) when (state.ToMemory().Length > StateParts.MaxBytes)
         {
@@ -200,32 +204,6 @@ internal partial class LatticeGrainStorage : IGrainStorage
         ulong revision = await CommitAsync(id, grainState, stored: null, [clear], items, cancellation).ConfigureAwait(false);
         grainState.ETag = deletes ? null : new StateETag(revision, Parts: 0).ToString();
         grainState.RecordExists = false;
-    }
-
-    /// <summary>
-    /// Reads the first written state of each type. Orleans' JSON serializer writes types that it refuses to read, which would be noticed
-    /// only after a restart.
-    /// </summary>
-    private void CheckReadable<T>(BinaryData state)
-    {
-        if (_readable.ContainsKey(typeof(T)))
-        {
-            return;
-        }
-
-        try
-        {
-            _options.GrainStorageSerializer.Deserialize<T>(state);
-            _readable.TryAdd(typeof(T), true);
-        }
-        catch (Exception e)
-        {
-            throw new InvalidOperationException(
-                $"The state type {typeof(T)} could not be read again, so nothing was written. Add [GenerateSerializer] to it and to the "
-                    + $"types in it, or set another GrainStorageSerializer. {e.Message}",
-                e
-            );
-        }
     }
 
     private T NewState<T>() => _activators.GetActivator<T>().Create();
@@ -360,11 +338,11 @@ internal partial class LatticeGrainStorage : IGrainStorage
                         + (
                             present is null && timeToLive is not null
                                 ? "has expired, or was deleted."
-                                : "was changed by another activation."
+                                : "was changed by another activation, an overlapping write or a restore."
                         )
                         + " Nothing was written.",
                     StateETag.Of(present).ToString(),
-                    state.ETag
+                    known.ToString()
                 );
             }
 

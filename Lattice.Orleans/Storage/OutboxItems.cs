@@ -20,6 +20,7 @@ internal sealed class OutboxItems(IGrainContext grain, Type state)
     private const int MaxItems = 96;
 
     private readonly List<OutboxItem> _items = [];
+    private Task _lastTurn = Task.CompletedTask;
 
     /// <summary>A write has ended, or the items were discarded.</summary>
     public event Action? Settled;
@@ -64,6 +65,26 @@ internal sealed class OutboxItems(IGrainContext grain, Type state)
         Rejection = null;
         Settled?.Invoke();
         return hadItems;
+    }
+
+    /// <summary>
+    /// Runs a read, write or clear of the state after the earlier ones. Orleans 10.2 lets those of a reentrant grain overlap, and two
+    /// writes would then take the same items.
+    /// </summary>
+    public async Task InTurnAsync(Func<Task> operation)
+    {
+        Task previous = _lastTurn;
+        var turn = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _lastTurn = turn.Task;
+        try
+        {
+            await previous.ConfigureAwait(true);
+            await operation().ConfigureAwait(true);
+        }
+        finally
+        {
+            turn.SetResult();
+        }
     }
 
     /// <summary>Runs a write with the waiting items, and returns them.</summary>

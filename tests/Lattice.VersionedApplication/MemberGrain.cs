@@ -1,4 +1,5 @@
 using Lattice.Orleans;
+using Orleans.Concurrency;
 using Orleans.Streams;
 
 namespace Lattice.VersionedApplication;
@@ -26,6 +27,7 @@ public interface IMemberGrain : IGrainWithStringKey
     Task ChangeAsync(int number, string email);
 }
 
+[Reentrant]
 internal sealed class MemberGrain([PersistentState("member")] IPersistentState<Member> member, StateOutbox<Member> outbox)
     : Grain,
         IMemberGrain

@@ -47,6 +47,8 @@ public sealed class TwoVersionTests(ITestOutputHelper output) : IDisposable
         await Newest.CallAsync("clock/start");
         await Eventually.HoldsAsync(() => Newest.ReadAsync<int>("clock"), ticks => ticks > 0, VersionedSilo.Timeout, "a reminder ticks");
 
+        await AssertConcurrentWritesSucceedAsync();
+
         (int[] beforeBackup, int lastOfBackup) = ([], 0);
         await UnderLoadAsync(async () =>
         {
@@ -68,6 +70,23 @@ public sealed class TwoVersionTests(ITestOutputHelper output) : IDisposable
 
         await AssertGrainIsRestoredAsync();
         await AssertImportKeepsMembershipAsync();
+    }
+
+    /// <summary>Only later versions of Orleans keep the writes of a reentrant grain from overlapping.</summary>
+    private async Task AssertConcurrentWritesSucceedAsync()
+    {
+        int[] numbers = [.. Enumerable.Range(1, ChangesPerStep)];
+        _changes = numbers.Length;
+
+        Assert.All(await Task.WhenAll(numbers.Select(number => Newest.TryAsync($"change/1?number={number}&email=busy"))), Assert.NotNull);
+
+        StoredMember[] members = await Eventually.HoldsAsync(
+            () => Newest.ReadAsync<StoredMember[]>("members"),
+            all => !numbers.Except(all.Single().Journal).Any(),
+            VersionedSilo.Timeout,
+            "each event arrives"
+        );
+        Assert.Equal(members[0].Changes, members[0].Journal);
     }
 
     private async Task AssertGrainIsRestoredAsync()

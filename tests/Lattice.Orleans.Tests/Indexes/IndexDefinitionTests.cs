@@ -4,6 +4,14 @@ namespace Lattice.Orleans.Tests.Indexes;
 
 public sealed class IndexDefinitionTests
 {
+    private static readonly HashSet<string> North = ["Oslo"];
+
+    // The same name, as in a later version of the application.
+    private static class Later
+    {
+        public static readonly HashSet<string> North = ["Oslo", "Riga"];
+    }
+
     [Fact]
     public void Encoded_values_have_the_order_of_their_type()
     {
@@ -43,6 +51,10 @@ public sealed class IndexDefinitionTests
             FunctionOf(order => Third(order)),
             FunctionOf(order => order.Note.Count(letter => letter == 'a')),
             FunctionOf(order => order.Note.Count(letter => letter == 'b')),
+            FunctionOf(order => North.Contains(order.Note) ? 1 : 0),
+            FunctionOf(order => Later.North.Contains(order.Note) ? 1 : 0),
+            FunctionOf(order => Notes(order).First()),
+            FunctionOf(order => Codes(order).First()),
             Above(1),
             Above(2),
             IndexDefinition.Of(new GrainIndex<Order, string>("any", order => order.Code) { IsDescending = true }).Function,
@@ -50,6 +62,14 @@ public sealed class IndexDefinitionTests
 
         Assert.Distinct(functions);
 
+        static IEnumerable<string?> Notes(Order order)
+        {
+            yield return order.Note;
+        }
+        static IEnumerable<string?> Codes(Order order)
+        {
+            yield return order.Code;
+        }
         static int Half(Order order) => order.Amount / 2;
         static int Third(Order order) => order.Amount / 3;
         static string Above(int limit) => FunctionOf(order => order.Amount > limit ? order.Code : null);

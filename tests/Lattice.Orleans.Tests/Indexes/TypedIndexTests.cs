@@ -1,3 +1,6 @@
+using Lattice.Orleans.Tests.Moves;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.TestingHost;
 using static Lattice.Orleans.Tests.OrderApplication;
 
 namespace Lattice.Orleans.Tests.Indexes;
@@ -43,6 +46,21 @@ public sealed class TypedIndexTests(LatticeFixture lattice)
         Assert.Equal("d a b", await KeysAsync(largest.FindByFirstAsync("ann", ofOtherCustomer)));
         Assert.Throws<ArgumentException>(() => byPrice.FindRangeAsync(after: ofOtherCustomer));
         Assert.Throws<ArgumentException>(() => shop.States.FindAsync<Order>(Price.Name, 9));
+    }
+
+    [Fact]
+    public async Task A_state_is_indexed_as_it_is_stored_if_the_serializer_loses_the_member()
+    {
+        GrainIndex<Secret, string> text = new("text", secret => secret.Text);
+        await using TestCluster silos = await TestSilos.StartAsync(lattice.Client, LatticeFixture.NewService(), silo =>
+            silo.AddLatticeGrainStorageAsDefault(options => options.AddIndex(text))
+        );
+        IndexLookup<Secret, string> byText = silos.GetSiloServiceProvider().GetRequiredService<LatticeGrainStates>().By(text);
+        await Eventually.HoldsAsync(() => byText.GetStatusAsync(), status => status.IsComplete, OrderApplication.Timeout, "the index");
+
+        await silos.Client.GetGrain<ISecretGrain>("ann").SetAsync("lost");
+
+        Assert.Single(await byText.FindAsync("").ToListAsync());
     }
 
     private static async Task<string> PagesAsync(Func<string?, IAsyncEnumerable<StoredState<Order>>> find)

@@ -140,6 +140,7 @@ public sealed class MoveStorageTests(LatticeFixture lattice) : IAsyncLifetime
         await DeployMovingAsync();
         Assert.Null(await Reminders.ReadRow(grain, "renew"));
         AssertCanBeSwitchedOff(await Move.CompareAsync(_former.Store()), states: 0);
+        Assert.False((await Move.CompareAsync(FormerStore.Redis(AsyncEnumerable.Empty<string>()))).CanBeSwitchedOff);
     }
 
     [Theory]
