@@ -1,4 +1,5 @@
 using System.Data.Common;
+using System.IO.Hashing;
 using System.Reflection;
 using System.Text;
 using Lattice.Orleans.Indexes;
@@ -24,6 +25,9 @@ internal sealed class MoveRun(LatticeGrainStorage[] storages, MovedKinds kinds, 
     // For each storage of which the store has states: whether Lattice has a record for all of them.
     private readonly Dictionary<string, bool> _hasAll = new(StringComparer.Ordinal);
 
+    // Hashes of the states that the store has listed.
+    private readonly HashSet<UInt128> _listed = [];
+
     public MoveReport Report { get; } = new();
 
     public bool FoundReminders { get; private set; }
@@ -32,6 +36,13 @@ internal sealed class MoveRun(LatticeGrainStorage[] storages, MovedKinds kinds, 
     {
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = Concurrency, CancellationToken = cancellation };
         await Parallel.ForEachAsync(store.ListAsync(service, kinds, cancellation), parallel, HandleAsync).ConfigureAwait(false);
+        foreach (LatticeGrainStorage storage in storages)
+        {
+            IAsyncEnumerable<StateId> unlisted = storage
+                .Former!.Receipts.ListAsync(cancellation)
+                .Where(id => !_listed.Contains(HashOf(id)));
+            await Parallel.ForEachAsync(unlisted, parallel, (id, token) => ReportIfDeletedAsync(storage, id, token)).ConfigureAwait(false);
+        }
 
         // Storages with another former provider may move from another store.
         string[] providers = [.. storages.Where(storage => _hasAll.ContainsKey(storage.Name)).Select(storage => storage.Former!.Name)];
@@ -40,6 +51,16 @@ internal sealed class MoveRun(LatticeGrainStorage[] storages, MovedKinds kinds, 
             await storage.Former!.SetFinishedAsync(_hasAll.GetValueOrDefault(storage.Name, true), cancellation).ConfigureAwait(false);
         }
     }
+
+    private static UInt128 HashOf(StateId id) => XxHash128.HashToUInt128(id.Encode());
+
+    private static Task<CopyStatus> StatusAsync(
+        LatticeGrainStorage storage,
+        StateKind kind,
+        StateId id,
+        bool copies,
+        CancellationToken cancellation
+    ) => (Task<CopyStatus>)Compare.MakeGenericMethod(kind.State).Invoke(storage.Former, [id, copies, cancellation])!;
 
     private static string? Describe(CopyStatus status, string key) =>
         status switch
@@ -122,6 +143,11 @@ internal sealed class MoveRun(LatticeGrainStorage[] storages, MovedKinds kinds, 
 
     private async Task CompareAsync(FormerItem.State state, CancellationToken cancellation)
     {
+        lock (_gate)
+        {
+            _listed.Add(HashOf(state.Id));
+        }
+
         string name = $"'{state.Id.Name}' of the grain {state.Id.Grain}";
         if (kinds.Of(state.Id) is not { } kind)
         {
@@ -141,9 +167,7 @@ internal sealed class MoveRun(LatticeGrainStorage[] storages, MovedKinds kinds, 
 
         try
         {
-            var comparing =
-                (Task<CopyStatus>)Compare.MakeGenericMethod(kind.State).Invoke(target.Former, [state.Id, copies, cancellation])!;
-            CopyStatus status = await comparing.ConfigureAwait(false);
+            CopyStatus status = await StatusAsync(target, kind, state.Id, copies, cancellation).ConfigureAwait(false);
             if (status != CopyStatus.ClearedInFormer)
             {
                 string? difference = Describe(status, Encoding.UTF8.GetString(target.States.KeyOf(state.Id)))
@@ -155,6 +179,20 @@ internal sealed class MoveRun(LatticeGrainStorage[] storages, MovedKinds kinds, 
         catch (Exception e) when (e is not (DbException or TimeoutException) && IndexRepair.IsCausedByState(e))
         {
             Note([kind.Storage], isInLattice: false, $"The state {name} cannot be copied: {e.Message}");
+        }
+    }
+
+    /// <summary>A copied state that the store does not list may have been deleted there, or may be from another store.</summary>
+    private async ValueTask ReportIfDeletedAsync(LatticeGrainStorage storage, StateId id, CancellationToken cancellation)
+    {
+        if (
+            kinds.Of(id) is { } kind
+            && kind.Storage == storage.Name
+            && await StatusAsync(storage, kind, id, copies: false, cancellation).ConfigureAwait(false) == CopyStatus.ChangedInFormer
+        )
+        {
+            string difference = Describe(CopyStatus.ChangedInFormer, Encoding.UTF8.GetString(storage.States.KeyOf(id)))!;
+            Note(storage: [], isInLattice: true, $"The state '{id.Name}' of the grain {id.Grain} {difference}");
         }
     }
 

@@ -66,6 +66,7 @@ internal sealed partial class FormerReminders(
             }
         }
 
+        await ReportUnregisteredAsync(lattice, all, report, cancellation).ConfigureAwait(false);
         return copied;
 
         async Task<string?> CompareOneAsync(ReminderEntry reminder)
@@ -103,6 +104,28 @@ internal sealed partial class FormerReminders(
         {
             // The grain has registered a newer one, or another silo was faster.
             await lattice.ExecuteAsync(new Command([isFirst], [receipt]), cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Reports the unchanged copies of reminders that the former table no longer has.</summary>
+    private async Task ReportUnregisteredAsync(
+        ILatticeClient lattice,
+        ReminderTableData former,
+        Action<string> report,
+        CancellationToken cancellation
+    )
+    {
+        HashSet<(GrainId, string)> present = [.. former.Reminders.Select(reminder => (reminder.GrainId, reminder.ReminderName))];
+        IAsyncEnumerable<ReminderEntry> unregistered = lattice
+            .ScanAsync(_receipts, KeyRange.Prefix(_receipts).To, cancellation: cancellation)
+            .Select(receipt => ReminderRow.Decode(receipt.Record))
+            .Where(reminder => !present.Contains((reminder.GrainId, reminder.ReminderName)));
+        await foreach (ReminderEntry gone in unregistered.ConfigureAwait(false))
+        {
+            if ((await Tables.Own.ReadRow(gone.GrainId, gone.ReminderName, cancellation).ConfigureAwait(false))?.StartAt == gone.StartAt)
+            {
+                report($"The reminder '{gone.ReminderName}' of the grain {gone.GrainId} was removed from the former table. Unregister it.");
+            }
         }
     }
 

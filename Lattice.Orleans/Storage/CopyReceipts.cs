@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
@@ -10,10 +11,11 @@ using Lattice.Orleans.States;
 namespace Lattice.Orleans.Storage;
 
 /// <summary>Says which version of a state was copied from the former storage.</summary>
+/// <param name="Name">Name of the state.</param>
 /// <param name="Grain">The grain that got it.</param>
 /// <param name="ETag">Its ETag in the former storage.</param>
 /// <param name="IsFaithful">Whether the copy was read back with the same fields.</param>
-internal sealed record CopyReceipt(string Grain, string? ETag, bool IsFaithful);
+internal sealed record CopyReceipt(string Name, string Grain, string? ETag, bool IsFaithful);
 
 /// <summary>
 /// The records <c>SERVICE/moved/states/{ROW}/GRAIN</c>, each written in one commit with a copied state. Without them, a comparison could
@@ -42,6 +44,19 @@ internal sealed class CopyReceipts(StateRecords states)
             .Select(found => GrainId.Parse(Decode(found.Record).Grain))
             .ToArrayAsync(cancellation)
             .ConfigureAwait(false);
+    }
+
+    /// <summary>Lists the copied states of all storages that use this cluster.</summary>
+    public async IAsyncEnumerable<StateId> ListAsync([EnumeratorCancellation] CancellationToken cancellation)
+    {
+        ILatticeClient lattice = await states.ConnectAsync().ConfigureAwait(false);
+        await foreach (
+            ScannedRecord found in lattice.ScanAsync(_prefix, KeyRange.Prefix(_prefix).To, cancellation: cancellation).ConfigureAwait(false)
+        )
+        {
+            CopyReceipt receipt = Decode(found.Record);
+            yield return new StateId(receipt.Name, GrainId.Parse(receipt.Grain));
+        }
     }
 
     private static CopyReceipt Decode(LatticeRecord record) =>

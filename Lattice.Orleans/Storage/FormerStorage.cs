@@ -116,7 +116,7 @@ internal sealed class FormerStorage(
     {
         ReadOnlyMemory<byte> bytes = options.GrainStorageSerializer.Serialize(former.State).ToMemory();
         byte[] key = states.KeyOf(id);
-        Operation receipt = Receipts.Put(id, new CopyReceipt(id.Grain.ToString(), former.ETag, IsSame(former.State, bytes)));
+        Operation receipt = Receipts.Put(id, new CopyReceipt(id.Name, id.Grain.ToString(), former.ETag, IsSame(former.State, bytes)));
         var copy = new Command([Condition.IsAbsent(key)], [.. states.Parts.Write(key, bytes, options.Compress).Writes, receipt]);
         StateIndex[] own = [.. indexes.Where(index => index.Definition.State == typeof(T))];
         ILatticeClient lattice = await states.ConnectAsync().ConfigureAwait(false);

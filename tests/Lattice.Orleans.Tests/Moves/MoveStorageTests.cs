@@ -1,4 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
+using Orleans.Persistence;
+using Orleans.Serialization;
 using Orleans.Storage;
 using Orleans.Streams;
 using Orleans.TestingHost;
@@ -175,10 +177,8 @@ public sealed class MoveStorageTests(LatticeFixture lattice) : IAsyncLifetime
 
         ISiloBuilder AddBinaryStorage(ISiloBuilder silo, string name)
         {
-            silo.Services.AddOptions<global::Orleans.Persistence.RedisStorageOptions>(name)
-                .Configure<global::Orleans.Serialization.Serializer>(
-                    (o, binary) => o.GrainStorageSerializer = new OrleansGrainStorageSerializer(binary)
-                );
+            silo.Services.AddOptions<RedisStorageOptions>(name)
+                .Configure<Serializer>((o, binary) => o.GrainStorageSerializer = new OrleansGrainStorageSerializer(binary));
             return _former.AddStorage(silo.AddLatticeGrainStorage("PubSubStore"), name);
         }
     }
@@ -209,6 +209,34 @@ public sealed class MoveStorageTests(LatticeFixture lattice) : IAsyncLifetime
         Assert.Matches("ledger/early is a log with events", Assert.Single((await Move.CopyAsync(_former.Store())).Details));
 
         Task RaiseAsync(string key) => Grains.GetGrain<ILedgerGrain>(key).AddAsync(new Cart());
+    }
+
+    [Fact]
+    public async Task The_comparison_names_what_the_old_version_has_deleted_after_the_copy()
+    {
+        await BeginAsync(FormerDatabase.Redis);
+        await Cart("ann").PutAsync("milk");
+        var reminder = new ReminderEntry
+        {
+            GrainId = Cart("ann").GetGrainId(),
+            ReminderName = "renew",
+            StartAt = DateTime.UtcNow.AddDays(2),
+            Period = TimeSpan.FromDays(1),
+        };
+        string etag = (await Reminders.UpsertRow(reminder))!;
+        await DeployMovingAsync();
+        await Move.CopyAsync(_former.Store());
+
+        await DeployAsync(silo =>
+            _former
+                .AddStorage(_former.AddReminders(silo), "carts")
+                .AddLatticeGrainStorage("PubSubStore")
+                .Services.Configure<RedisStorageOptions>("carts", o => o.DeleteStateOnClear = true)
+        );
+        await Task.WhenAll(Cart("ann").ClearAsync(), Reminders.RemoveRow(reminder.GrainId, reminder.ReminderName, etag));
+        await DeployMovingAsync();
+
+        Assert.Matches("cart/ann has changed.*\n.*cart/ann was removed", $"{await Move.CompareAsync(_former.Store())}");
     }
 
     [Fact]
