@@ -128,7 +128,9 @@ internal static class RestorePrefixCommand
             }
             else
             {
-                await Call.Shell.Error.WriteLineAsync($"lattice: The {source} has no records {Selection}; nothing was changed.");
+                await Call.Shell.Error.WriteLineAsync(
+                    $"lattice: The {source} has no records {Selection}; nothing was changed. Expired records do not count."
+                );
             }
 
             return hasRecords ? ExitCodes.Success : ExitCodes.Negative;

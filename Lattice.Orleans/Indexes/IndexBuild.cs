@@ -90,6 +90,15 @@ internal sealed partial class IndexBuild(IndexMonitor monitor, ILogger logger)
             }
         }
 
+        if (await new HashedStates(_index).FindMissingAsync(stop).ConfigureAwait(false) is { } key)
+        {
+            string obstacle =
+                $"The state in the record '{key}' cannot be indexed, because the id of its grain is too long. "
+                + "Move it to a grain with a shorter key.";
+            await StoreAsync(view, view.Progress with { Obstacle = obstacle }, stop).ConfigureAwait(false);
+            return;
+        }
+
         view = await StoreAsync(view, view.Progress with { IsComplete = true, Obstacle = null }, stop).ConfigureAwait(false);
         if (view.Stored is not null)
         {

@@ -95,5 +95,5 @@ internal sealed class JournalReader<TEvent>(GrainJournal journal, IGrainStorageS
         serializer.Deserialize<List<TEvent>>(new BinaryData(await journal.ReadEventsAsync(append).ConfigureAwait(true)))!;
 
     private InvalidOperationException Missing(int version) =>
-        new($"The event {version} of the grain {grain} is missing. Restore its records.");
+        new($"The event {version} of the grain {grain} is missing. Restore its records, or deactivate it if it was just restored.");
 }

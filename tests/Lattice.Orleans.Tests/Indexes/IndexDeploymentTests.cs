@@ -145,6 +145,20 @@ public sealed class IndexDeploymentTests
         Assert.Equal("heir", await shop.FindAsync("code", "b"));
     }
 
+    [Fact]
+    public async Task A_state_whose_key_has_a_hash_in_place_of_its_grain_is_an_obstacle_until_it_has_an_entry()
+    {
+        await using OrderApplication shop = await StartAsync(_lattice, _ => { });
+        string key = new('k', 1100);
+        await shop[key].SetAsync(new Order { Code = "a" });
+
+        await shop.ReplaceSiloAsync(ByCode);
+
+        await shop.StatusAsync("code", status => status.Obstacle?.Contains("is too long", StringComparison.Ordinal) == true);
+        await shop[key].SetAsync(new Order { Code = "b" });
+        Assert.Equal(key, await shop.FindAsync("code", "b"));
+    }
+
     private static void ByCode(LatticeGrainStorageOptions options) => options.Index<Order>("code", order => order.Code, unique: true);
 
     private static void ByUpperCode(LatticeGrainStorageOptions options) =>
