@@ -71,6 +71,11 @@ internal sealed class PrefixRestore(ILatticeClient client, byte[] prefix, Func<D
 
             return (written, deleted);
         }
+        catch (OperationCanceledException)
+        {
+            await notices.WriteLineAsync("lattice: The records may be restored in part. Repeat the command to restore the rest.");
+            throw;
+        }
         catch (LatticeException e) when (e is not LatticeAccessException)
         {
             throw new CommandFailedException(

@@ -13,8 +13,9 @@ internal sealed partial class FailedEvents(StreamQueue queue, LatticeStreamOptio
     // Keeps a reader from pausing for long.
     private const int MaxExamined = 256;
 
-    // The unreadable events before this key are unreadable for this process too.
+    // The waiting events before this key cannot be delivered by this process either, as long as the subscribers stay the same.
     private byte[] _examined = queue.Unreadable;
+    private object? _examinedWith;
 
     /// <summary>Moves an event, unless it has expired or another reader has moved it.</summary>
     public async Task MoveAsync(ILatticeClient lattice, ReadEvent failed)
@@ -59,9 +60,19 @@ internal sealed partial class FailedEvents(StreamQueue queue, LatticeStreamOptio
         return count;
     }
 
-    /// <summary>Appends the next of the events that another version of the application could not read, and this one can.</summary>
-    public async Task RedeliverReadableAsync(ILatticeClient lattice, Func<LatticeRecord, bool> isReadable, CancellationToken cancellation)
+    /// <summary>Appends the next of the events that have waited for a subscriber, or for a version that can read them.</summary>
+    public async Task RedeliverWaitingAsync(
+        ILatticeClient lattice,
+        Func<LatticeRecord, bool> canDeliver,
+        object subscribers,
+        CancellationToken cancellation
+    )
     {
+        if (subscribers != _examinedWith)
+        {
+            (_examined, _examinedWith) = (queue.Unreadable, subscribers);
+        }
+
         IAsyncEnumerable<ScannedRecord> waiting = lattice.ScanAsync(
             _examined,
             KeyRange.Prefix(queue.Unreadable).To,
@@ -69,7 +80,7 @@ internal sealed partial class FailedEvents(StreamQueue queue, LatticeStreamOptio
         );
         await foreach (ScannedRecord found in waiting.Take(MaxExamined).ConfigureAwait(false))
         {
-            if (isReadable(found.Record))
+            if (canDeliver(found.Record))
             {
                 await RedeliverAsync(lattice, found.Key, cancellation).ConfigureAwait(false);
             }

@@ -17,7 +17,8 @@ internal sealed class LatticeStreamAdapter(
     ProviderClients clients,
     IOptions<ClusterOptions> cluster,
     Serializer<StreamEvents> serializer,
-    ILoggerFactory loggers
+    ILoggerFactory loggers,
+    IServiceProvider services
 ) : IQueueAdapterFactory, IQueueAdapter, IQueueAdapterCache
 {
     private readonly HashRingBasedStreamQueueMapper _queues = new(
@@ -26,6 +27,11 @@ internal sealed class LatticeStreamAdapter(
     );
     private readonly ConcurrentDictionary<QueueId, StreamQueueWriter> _writers = new();
     private readonly ConcurrentDictionary<QueueId, SimpleQueueCache> _caches = new();
+
+    // Only silos read queues.
+    private readonly Lazy<ImplicitSubscribers> _subscribers = new(() =>
+        ActivatorUtilities.CreateInstance<ImplicitSubscribers>(services, options)
+    );
 
     /// <inheritdoc/>
     public string Name => name;
@@ -73,7 +79,15 @@ internal sealed class LatticeStreamAdapter(
 
     /// <inheritdoc/>
     public IQueueAdapterReceiver CreateReceiver(QueueId queueId) =>
-        new StreamQueueReader(QueueOf(queueId), _caches[queueId], options, clients, serializer, loggers.CreateLogger<StreamQueueReader>());
+        new StreamQueueReader(
+            QueueOf(queueId),
+            _caches[queueId],
+            options,
+            clients,
+            serializer,
+            _subscribers.Value,
+            loggers.CreateLogger<StreamQueueReader>()
+        );
 
     /// <summary>Appends the dead letters of all queues to these again, and returns their number.</summary>
     public async Task<int> RedeliverAsync(CancellationToken cancellation)

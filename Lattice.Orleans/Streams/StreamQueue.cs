@@ -41,7 +41,7 @@ internal sealed class StreamQueue
     /// <summary>Prefix of the events that could not be delivered.</summary>
     public byte[] DeadLetters { get; }
 
-    /// <summary>Prefix of those dead letters that wait for a version of the application that can read them.</summary>
+    /// <summary>Prefix of those dead letters that wait for their subscriber, or for a version that can read them.</summary>
     public byte[] Unreadable { get; }
 
     /// <summary>Key of the number of an event's failed deliveries.</summary>

@@ -24,6 +24,7 @@ namespace Lattice.Orleans.Streams;
 /// <param name="options">Options of the provider.</param>
 /// <param name="clients">The clients.</param>
 /// <param name="serializer">Decodes events.</param>
+/// <param name="subscribers">Knows the streams whose events have to wait.</param>
 /// <param name="logger">Logs events that could not be delivered.</param>
 internal partial class StreamQueueReader(
     StreamQueue queue,
@@ -31,6 +32,7 @@ internal partial class StreamQueueReader(
     LatticeStreamOptions options,
     ProviderClients clients,
     Serializer<StreamEvents> serializer,
+    ImplicitSubscribers subscribers,
     ILogger<StreamQueueReader> logger
 ) : IQueueAdapterReceiver
 {
@@ -171,7 +173,8 @@ internal partial class StreamQueueReader(
         if (asksLeader)
         {
             await SynchronizeAsync(lattice).ConfigureAwait(false);
-            await _failures.RedeliverReadableAsync(lattice, IsReadable, cancellation).ConfigureAwait(false);
+            await subscribers.RefreshIfDueAsync(lattice, cancellation).ConfigureAwait(false);
+            await _failures.RedeliverWaitingAsync(lattice, CanDeliver, subscribers.Version, cancellation).ConfigureAwait(false);
             _polledLeader = Stopwatch.GetTimestamp();
         }
 
@@ -240,12 +243,11 @@ internal partial class StreamQueueReader(
         return result;
     }
 
-    private bool IsReadable(LatticeRecord record)
+    private bool CanDeliver(LatticeRecord record)
     {
         try
         {
-            StreamEvents.Decode(record.Value, number: 0, serializer);
-            return true;
+            return !subscribers.AreAbsent(StreamEvents.Decode(record.Value, number: 0, serializer).StreamId);
         }
         catch (Exception)
         {
@@ -258,15 +260,20 @@ internal partial class StreamQueueReader(
     {
         try
         {
-            return StreamEvents.Decode(record.Value, _lastRead + _base, serializer);
+            StreamEvents events = StreamEvents.Decode(record.Value, _lastRead + _base, serializer);
+            if (!subscribers.AreAbsent(events.StreamId))
+            {
+                return events;
+            }
         }
         catch (Exception e)
         {
-            // It must not block the queue. Failed events are moved before the record 'delivered' passes them.
-            _failed.Enqueue(new ReadEvent(_lastRead, _lastRead + _base, record.Revision, record.Value.Length, IsUnreadable: true));
             LogUnreadable(_lastRead, queue.Name, options.Retention, e);
-            return null;
         }
+
+        // It must not block the queue. Failed events are moved before the record 'delivered' passes them.
+        _failed.Enqueue(new ReadEvent(_lastRead, _lastRead + _base, record.Revision, record.Value.Length, IsUnreadable: true));
+        return null;
     }
 
     private void Drop(IList<IBatchContainer> delivered)
@@ -320,5 +327,5 @@ internal partial class StreamQueueReader(
 /// <param name="Token">Number of its sequence token.</param>
 /// <param name="Revision">Revision of its record.</param>
 /// <param name="Bytes">Size of its record.</param>
-/// <param name="IsUnreadable">Whether it could not be decoded, and so was not passed to Orleans.</param>
+/// <param name="IsUnreadable">Whether it could not be decoded or its subscribers are absent, and so was not passed to Orleans.</param>
 internal sealed record ReadEvent(long Number, long Token, ulong Revision, int Bytes, bool IsUnreadable = false);
