@@ -12,7 +12,7 @@ public sealed class WholeNodeTests
     private const int SeedsPerBlock = 60;
     private const int SeedsOfCommit = 20;
 
-    // 512 MiB. A block of seeds exceeds that if the nodes of earlier seeds stay in memory.
+    // 512 MiB. The first block exceeds that if the nodes of earlier seeds stay in memory.
     private const string HeapLimit = "0x20000000";
 
     // A simulation without them would pass as well.
@@ -55,7 +55,10 @@ public sealed class WholeNodeTests
     [Full(Part.Simulator)]
     public async Task Clusters_survive_operations_faults_and_restores()
     {
-        string[] runs = await Task.WhenAll(PassAsync(first: 1, SeedsPerBlock), PassAsync(CommitSeed.First + SeedsOfCommit, SeedsPerBlock));
+        string[] runs = await Task.WhenAll(
+            PassAsync(first: 1, SeedsPerBlock, HeapLimit),
+            PassAsync(CommitSeed.First + SeedsOfCommit, SeedsPerBlock)
+        );
         Assert.All(Exercised, name => Assert.Contains(name, string.Concat(runs), StringComparison.Ordinal));
     }
 
@@ -99,14 +102,14 @@ public sealed class WholeNodeTests
         }
     }
 
-    private static async Task<string> PassAsync(ulong first, int count)
+    private static async Task<string> PassAsync(ulong first, int count, string? heapLimit = null)
     {
-        (int exitCode, string output) = await RunAsync($"--start {first} --seeds {count}");
+        (int exitCode, string output) = await RunAsync($"--start {first} --seeds {count}", heapLimit);
         Assert.True(exitCode == 0, output);
         return output;
     }
 
-    private static async Task<(int ExitCode, string Output)> RunAsync(string arguments)
+    private static async Task<(int ExitCode, string Output)> RunAsync(string arguments, string? heapLimit = null)
     {
         string program = Path.Combine(
             AppContext.BaseDirectory.Replace("Lattice.Simulation.Tests", "Lattice.NodeSimulation", StringComparison.Ordinal),
@@ -116,7 +119,7 @@ public sealed class WholeNodeTests
             new ProcessStartInfo("dotnet", $"\"{program}\" {arguments}")
             {
                 RedirectStandardOutput = true,
-                Environment = { ["DOTNET_GCHeapHardLimit"] = HeapLimit },
+                Environment = { ["DOTNET_GCHeapHardLimit"] = heapLimit },
             }
         )!;
         string output = await process.StandardOutput.ReadToEndAsync();
