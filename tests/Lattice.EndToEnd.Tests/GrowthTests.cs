@@ -168,9 +168,10 @@ public sealed class GrowthTests(ITestOutputHelper output)
 
     [Fact]
     [Full(Part.Scaling)]
-    public async Task A_group_whose_leader_keeps_a_core_busy_is_split()
+    public async Task A_group_whose_leader_keeps_a_core_busy_is_split_if_the_operator_allows_splits()
     {
         using var cluster = new TestCluster(nodes: 1, extra: "[performance]\nworker_threads = 2\n");
+        cluster.Set(1, "[cluster]\n", "[cluster]\nsplit_mb = 4096\n");
         cluster.StartAll();
         cluster.WaitUntilHealthy();
         await using var store = await TestStore.ConnectAsync(cluster);
