@@ -50,6 +50,8 @@ internal sealed partial class StaleSiloCleanup(
 
     private async Task<bool> AnyIsUndecidedAsync(Dictionary<SiloAddress, Absence> absent, CancellationToken cancellation)
     {
+        // The table shows no heartbeat after this moment, however long this node takes to look at it.
+        long readAt = time.GetTimestamp();
         MembershipTableData read;
         try
         {
@@ -92,7 +94,8 @@ internal sealed partial class StaleSiloCleanup(
 
             // If the port accepts connections again, a new silo of the node has started and removes the old entry.
             isUndecided = true;
-            if (port != PortState.Listens && await IsGoneAsync(entry, absence, read).ConfigureAwait(false))
+            TimeSpan silence = time.GetElapsedTime(absence.Since, readAt);
+            if (port != PortState.Listens && await IsGoneAsync(entry, silence, read).ConfigureAwait(false))
             {
                 LogGone(entry.SiloName, silo.Endpoint);
                 await membership.TryKill(silo).ConfigureAwait(false);
@@ -102,14 +105,14 @@ internal sealed partial class StaleSiloCleanup(
         return isUndecided;
     }
 
-    private async Task<bool> IsGoneAsync(MembershipEntry entry, Absence absence, MembershipTableData read)
+    private async Task<bool> IsGoneAsync(MembershipEntry entry, TimeSpan silence, MembershipTableData read)
     {
         // True also for the old entry of this node if its address has changed.
         bool isSucceeded = read.Members.Any(m =>
             m.Item1.SiloName == entry.SiloName && m.Item1.SiloAddress.Generation > entry.SiloAddress.Generation
         );
         return isSucceeded
-            || time.GetElapsedTime(absence.Since) > detector.HeartbeatTimeout
+            || silence > detector.HeartbeatTimeout
             || await detector.IsGoneForMajorityAsync(SiloDirectory.ProcessOf(entry.SiloAddress)).ConfigureAwait(false);
     }
 

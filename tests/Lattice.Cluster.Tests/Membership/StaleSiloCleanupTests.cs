@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Membership;
@@ -8,10 +9,8 @@ namespace Lattice.Cluster.Tests.Membership;
 /// <summary>Silos that the membership table lists as active when a node starts.</summary>
 public sealed class StaleSiloCleanupTests
 {
-    private const int Signatures = 20;
-
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan SignInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan SignInterval = TimeSpan.FromMilliseconds(750);
 
     [Fact]
     public async Task A_silo_with_I_am_alive_updates_counts_as_alive_even_if_it_refuses_connections()
@@ -38,12 +37,15 @@ public sealed class StaleSiloCleanupTests
         );
 
         // The silo keeps updating its entry while the other one watches, for longer than the timeout of a silent silo.
-        int signed = 0;
-        await Eventually.HoldsAsync(
-            SignAsync,
-            isEnough => isEnough,
-            Timeout,
-            "the node that starts is in the table, and the silo signed often after that"
+        // It runs on the thread pool, as the node does. The threads of the test runner may be busy with other tests.
+        var watched = new Stopwatch();
+        await Task.Run(() =>
+            Eventually.HoldsAsync(
+                SignAsync,
+                signedFor => signedFor > 6 * SignInterval,
+                Timeout,
+                "the node that starts is in the table, and the silo signed often after that"
+            )
         );
         Assert.Equal(SiloStatus.Active, await StatusAsync());
 
@@ -55,12 +57,16 @@ public sealed class StaleSiloCleanupTests
         );
         await (await starting).DisposeAsync();
 
-        async Task<bool> SignAsync()
+        async Task<TimeSpan> SignAsync()
         {
             refusing.IAmAliveTime = DateTime.UtcNow;
             await table.UpdateIAmAliveAsync(refusing);
-            signed += (await table.ReadAllAsync()).Members.Count > 1 ? 1 : 0;
-            return signed > Signatures;
+            if ((await table.ReadAllAsync()).Members.Count > 1)
+            {
+                watched.Start();
+            }
+
+            return watched.Elapsed;
         }
 
         async Task<SiloStatus> StatusAsync() => (await table.ReadRowAsync(refusing.SiloAddress)).Members.Single().Item1.Status;
