@@ -31,7 +31,7 @@ public sealed class PlacementTests
         OperationRequest move = Request(OperationKind.MoveGroup) with
         {
             Group = 1,
-            Node = cluster[nodes[0]].Host.LeaderOf(1),
+            Node = (await SettledAsync(client)).Groups[0].Leader,
             ToNode = free,
         };
         await AssertRefusedAsync(client, move with { Group = 2 }, "no data group 2");
@@ -125,7 +125,7 @@ public sealed class PlacementTests
     private static async Task<PlacementReport> SettledAsync(LatticeClient client)
     {
         static bool IsSettled(ClusterView view) =>
-            view.Health == ClusterHealth.Healthy && view.Placement!.Groups.All(g => g is { Nodes.Count: 3, MovesTo: [] });
+            view.Health == ClusterHealth.Healthy && view.Placement!.Groups.All(g => g is { Nodes.Count: 3, MovesTo: [], Leader: > 0 });
         ClusterStatus status = await InProcessCluster.WaitForStatusAsync(
             client,
             s => IsSettled(ClusterView.Of(s)),

@@ -103,7 +103,12 @@ public sealed class StateAndEventsTests(MemberApplication club) : IClassFixture<
         Exception failure = await Assert.ThrowsAnyAsync<Exception>(() => silos.Client.GetGrain<IMemberGrain>("a").ChangeAsync(1));
 
         Assert.Contains("One commit needs one cluster", failure.Message, StringComparison.Ordinal);
-        Assert.Empty(await ofStorage.ScanPrefixAsync("club/state/").Concat(ofStreams.ScanAsync()).ToListAsync());
+        Assert.Empty(await ofStorage.ScanPrefixAsync("club/state/").ToListAsync());
+
+        // Each silo records its implicit subscribers when it starts.
+        Assert.All(await ofStreams.ScanAsync().ToListAsync(), record =>
+            Assert.StartsWith("club/streams/subscribers/", record.KeyText, StringComparison.Ordinal)
+        );
     }
 
     private async Task FailAsync(WriteFault fault, Func<Task> write)
