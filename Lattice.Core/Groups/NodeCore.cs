@@ -52,6 +52,7 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
         Space = new DiskSpace(devices.Disk, options.DataDirectory, options.ReserveBytes);
         Space.Look();
         Hold = new LogHold(options.MaxHeldLogBytes, wal, Space);
+        Sizes = new GroupSizes(this, _engine);
         Checkpoints = new StateCheckpoints(this, options, _engine);
         _bootstrap = new CatalogBootstrap(options);
         _levels = new FeatureLevelController(options, devices.Time);
@@ -80,6 +81,8 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
     public WriteAheadLog Log { get; }
 
     public StateCheckpoints Checkpoints { get; }
+
+    public GroupSizes Sizes { get; }
 
     public LogHold Hold { get; }
 

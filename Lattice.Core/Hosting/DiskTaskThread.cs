@@ -11,9 +11,10 @@ internal sealed class DiskTaskThread(string name, Action<Exception> fatal) : IDi
     private volatile bool _stopping;
 
     /// <param name="task">Returns false if it has to be repeated.</param>
-    public void Start(Func<bool> task)
+    /// <param name="interval">Pause after which it runs without a request; null: it never does.</param>
+    public void Start(Func<bool> task, TimeSpan? interval = null)
     {
-        _thread = new Thread(() => Work(task)) { Name = name, IsBackground = true };
+        _thread = new Thread(() => Work(task, interval ?? Timeout.InfiniteTimeSpan)) { Name = name, IsBackground = true };
         _thread.Start();
     }
 
@@ -34,11 +35,11 @@ internal sealed class DiskTaskThread(string name, Action<Exception> fatal) : IDi
         _thread?.Join();
     }
 
-    private void Work(Func<bool> task)
+    private void Work(Func<bool> task, TimeSpan interval)
     {
         try
         {
-            TimeSpan timeout = Timeout.InfiniteTimeSpan;
+            TimeSpan timeout = interval;
             while (true)
             {
                 _due.WaitOne(timeout);
@@ -47,7 +48,7 @@ internal sealed class DiskTaskThread(string name, Action<Exception> fatal) : IDi
                     return;
                 }
 
-                timeout = task() ? Timeout.InfiniteTimeSpan : PauseWhenFull;
+                timeout = task() ? interval : PauseWhenFull;
             }
         }
         catch (Exception e)

@@ -13,21 +13,26 @@ namespace Lattice.Core.Hosting;
 /// <summary>The groups that are on this node: their size and load, and the threads that create and delete them. Thread-safe.</summary>
 public sealed class NodePlacement : IDisposable
 {
+    private static readonly TimeSpan SizeInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ReclaimInterval = TimeSpan.FromSeconds(5);
+
     private readonly NodeCore _core;
     private readonly SpaceReclaimer _reclaimer;
     private readonly GroupUsageMeter _usage;
     private readonly DiskTaskThread _updates;
     private readonly DiskTaskThread _compactions;
+    private readonly DiskTaskThread _sizes;
     private readonly CancellationTokenSource _stop = new();
 
-    internal NodePlacement(NodeCore core, ReplicaHostDevices devices, Action<Exception> fatal)
+    internal NodePlacement(NodeCore core, ReplicaHostDevices devices, ScrubThread scrub, Action<Exception> fatal)
     {
         IStateEngine engine = devices.Engine.Value;
         _core = core;
-        _reclaimer = new SpaceReclaimer(core, engine);
-        _usage = new GroupUsageMeter(core, engine, _reclaimer, devices.Time);
+        _reclaimer = new SpaceReclaimer(core, engine, scrub);
+        _usage = new GroupUsageMeter(core, _reclaimer, devices.Time);
         _updates = new DiskTaskThread("lattice-placement", fatal);
         _compactions = new DiskTaskThread("lattice-reclaim", fatal);
+        _sizes = new DiskTaskThread("lattice-sizes", fatal);
     }
 
     /// <summary>
@@ -82,12 +87,15 @@ public sealed class NodePlacement : IDisposable
         _stop.Cancel();
         _updates.Dispose();
         _compactions.Dispose();
+        _sizes.Dispose();
         _stop.Dispose();
     }
 
     internal void Start()
     {
-        _compactions.Start(() => _reclaimer.Run(_stop.Token));
+        _compactions.Start(() => _reclaimer.Run(_stop.Token), ReclaimInterval);
+        _sizes.Start(MeasureSizes, SizeInterval);
+        _sizes.Wake();
         _updates.Start(Update);
         Wake();
     }
@@ -130,6 +138,12 @@ public sealed class NodePlacement : IDisposable
             "By",
             "Estimated size of the group's state on this node's disk."
         );
+    }
+
+    private bool MeasureSizes()
+    {
+        _core.Sizes.Refresh();
+        return true;
     }
 
     private bool Update()

@@ -2,12 +2,11 @@ using System.Runtime.CompilerServices;
 using Lattice.Core.Balancing;
 using Lattice.Core.Groups;
 using Lattice.Core.Replication;
-using Lattice.Core.Storage;
 
 namespace Lattice.Core.Maintenance;
 
-/// <summary>Measures size and load of a node's replicas on request, at most every few seconds. Thread-safe.</summary>
-internal sealed class GroupUsageMeter(NodeCore core, IStateEngine engine, SpaceReclaimer reclaimer, TimeProvider time)
+/// <summary>Size and load of a node's replicas. Measures the load on request, at most every few seconds. Thread-safe.</summary>
+internal sealed class GroupUsageMeter(NodeCore core, SpaceReclaimer reclaimer, TimeProvider time)
 {
     private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan LoadWindow = TimeSpan.FromMinutes(1);
@@ -24,11 +23,11 @@ internal sealed class GroupUsageMeter(NodeCore core, IStateEngine engine, SpaceR
         bool isShrinking = reclaimer.IsShrinking(group);
         if (_samples.TryGetValue(replica, out Sample? last) && time.GetElapsedTime(last.At) < MaxAge)
         {
-            return last.Usage with { IsShrinking = last.Usage.IsShrinking || isShrinking };
+            return last.Usage with { Bytes = replica.Counters.StateBytes, IsShrinking = isShrinking };
         }
 
         var now = new Sample(time.GetTimestamp(), replica.Counters.Busy, Environment.CpuUsage.TotalTime, default);
-        now = now with { Usage = new GroupUsage(engine.ApproximateSize(group), last is null ? 0 : MeanLoad(last, now), isShrinking) };
+        now = now with { Usage = new GroupUsage(replica.Counters.StateBytes, last is null ? 0 : MeanLoad(last, now), isShrinking) };
         _samples.AddOrUpdate(replica, now);
         return now.Usage;
     }

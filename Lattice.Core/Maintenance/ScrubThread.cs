@@ -73,6 +73,9 @@ internal sealed class ScrubThread : IDisposable
         _thread.Start();
     }
 
+    /// <summary>Lets the group that is being checked finish at full speed, so that its snapshot is released.</summary>
+    public void Hurry() => _throttle.IsHurried = true;
+
     /// <summary>Requests a round that starts from now on, at full speed.</summary>
     /// <returns>Number of completed rounds when the requested one is complete. Requests share a round that is already
     /// requested.</returns>
@@ -166,9 +169,11 @@ internal sealed class ScrubThread : IDisposable
         for (int i = 0; i < replicas.Length; i++)
         {
             Begin($"group {replicas[i].Group}", i, parts);
+            _throttle.IsHurried = false;
             Scrub(replicas[i]);
         }
 
+        _throttle.IsHurried = false;
         if (_core.Layer?.Verify() is { } finding)
         {
             Found(finding);

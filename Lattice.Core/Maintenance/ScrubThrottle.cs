@@ -11,11 +11,18 @@ internal sealed class ScrubThrottle(long bytesPerSecond, TimeProvider time, Canc
     private long _sliceBytes;
     private long _bytes;
     private volatile bool _isHeld = true;
+    private volatile bool _isHurried;
 
     /// <summary>Whether the limit applies.</summary>
     public bool IsHeld
     {
         set => _isHeld = value;
+    }
+
+    /// <summary>Whether the limit is lifted for the present part of the round.</summary>
+    public bool IsHurried
+    {
+        set => _isHurried = value;
     }
 
     /// <summary>Bytes read in this round.</summary>
@@ -36,7 +43,7 @@ internal sealed class ScrubThrottle(long bytesPerSecond, TimeProvider time, Canc
         }
 
         stop.ThrowIfCancellationRequested();
-        while (_isHeld && bytesPerSecond > 0 && Due() is var due && due > TimeSpan.Zero)
+        while (_isHeld && !_isHurried && bytesPerSecond > 0 && Due() is var due && due > TimeSpan.Zero)
         {
             // In steps, because the limit may be lifted meanwhile.
             stop.WaitHandle.WaitOne(due < Slice ? due : Slice);

@@ -1,17 +1,31 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Lattice.Core.Catalog;
 using Lattice.Core.Disk;
 using Lattice.Core.Groups;
+using Lattice.Core.Replication;
 using Lattice.Core.Storage;
 
 namespace Lattice.Core.Maintenance;
 
 /// <summary>
-/// Compacts the rows of groups that have lost slots, or have moved away. Without further writes, the engine would keep deleted rows on
-/// disk, and count them in the group's size.
+/// Compacts the rows of groups that have lost slots or many records, were replaced by a snapshot, or have moved away. Without further
+/// writes, the engine would keep deleted rows on disk, and count them in the group's size.
 /// </summary>
-internal sealed class SpaceReclaimer(NodeCore core, IStateEngine engine)
+internal sealed class SpaceReclaimer(NodeCore core, IStateEngine engine, ScrubThread scrub)
 {
+    // Deletions are worth a compaction from this size and this share of their group on.
+    private const long FewestRemovedBytes = 16 << 20;
+    private const double SmallestRemovedShare = 0.25;
+
+    // With more deletions than this between two runs, the compaction waits for the rest of them.
+    private const long OngoingRemovalBytes = 1 << 20;
+
+    // Small, since the values of large records do not count here.
+    private const long FewestReplacedBytes = 16 << 10;
+
+    private readonly ConditionalWeakTable<Replica, Garbage> _garbage = [];
+
     // Number of slots whose records may be on disk, by group.
     private readonly ConcurrentDictionary<uint, int> _onDisk = new();
     private volatile int[] _slots = [];
@@ -45,20 +59,64 @@ internal sealed class SpaceReclaimer(NodeCore core, IStateEngine engine)
             isDone &=
                 !cancellation.IsCancellationRequested
                 && !IsDeleting(group)
-                && TryCompact(group, cancellation)
+                && TryCompact(group, beforeEpoch: uint.MaxValue, cancellation)
                 && _onDisk.TryUpdate(group, slots[group], onDisk);
+        }
+
+        foreach (Replica replica in core.Replicas.Where(r => !cancellation.IsCancellationRequested && !IsShrinking(r.Group)))
+        {
+            FreeReplacedState(replica, cancellation);
+            FreeRemovedRecords(replica, cancellation);
         }
 
         return isDone;
     }
 
+    private void FreeReplacedState(Replica replica, CancellationToken cancellation)
+    {
+        Garbage garbage = GarbageOf(replica);
+        uint epoch = replica.Loop.State.Keys.Epoch;
+        bool hasEarlierEpochs = epoch > garbage.FirstEpoch;
+        if (
+            hasEarlierEpochs
+            && (engine.ApproximateStoredBytes(StateKeys.EpochStart(replica.Group, 1), StateKeys.EpochStart(replica.Group, epoch)) < FewestReplacedBytes
+                || TryCompact(replica.Group, epoch, cancellation))
+        )
+        {
+            garbage.FirstEpoch = epoch;
+        }
+    }
+
+    private void FreeRemovedRecords(Replica replica, CancellationToken cancellation)
+    {
+        Garbage garbage = GarbageOf(replica);
+        long removed = replica.Loop.State.RemovedBytes;
+        bool isOngoing = removed - garbage.RemovedAtLastRun > OngoingRemovalBytes;
+        garbage.RemovedAtLastRun = removed;
+
+        // A full volume needs whatever can be freed, at once.
+        long unfreed = removed - garbage.RemovedAtCompaction;
+        bool isWorthIt = core.DiskFull || (!isOngoing && unfreed >= SmallestRemovedShare * replica.Counters.StateBytes);
+        if (isWorthIt && unfreed >= FewestRemovedBytes)
+        {
+            TryCompact(replica.Group, beforeEpoch: uint.MaxValue, cancellation);
+        }
+    }
+
+    private Garbage GarbageOf(Replica replica) => _garbage.GetValue(replica, static _ => new Garbage());
+
     private bool IsDeleting(uint group) => core.Find(group)?.Status.Slots is { HasLeftovers: true } or { Move: not null };
 
-    private bool TryCompact(uint group, CancellationToken cancellation)
+    /// <summary>Rows that remain are written again before their files are deleted. That may use most of the reserve.</summary>
+    private long SpareBytes() => core.Space.Latest.FreeBytes - (core.Space.Latest.ReserveBytes / 4);
+
+    private bool TryCompact(uint group, uint beforeEpoch, CancellationToken cancellation)
     {
-        // A compaction writes the remaining rows before it deletes their files.
-        VolumeSpace space = core.Space.Latest;
-        if (core.Find(group) is not null && space.FreeBytes - engine.ApproximateSize(group) < space.ReserveBytes)
+        Replica? rewritten = beforeEpoch == uint.MaxValue ? core.Find(group) : null;
+        long removed = rewritten?.Loop.State.RemovedBytes ?? 0;
+
+        (byte[] from, byte[] to) = (StateKeys.EpochStart(group, 0), StateKeys.EpochStart(group, beforeEpoch));
+        if (rewritten is not null && SpareBytes() < Math.Min(engine.ApproximateStoredBytes(from, to), RocksDbOptions.FileBytes))
         {
             return false;
         }
@@ -66,12 +124,32 @@ internal sealed class SpaceReclaimer(NodeCore core, IStateEngine engine)
         try
         {
             core.Checkpoints.Flush();
-            engine.Compact(group, cancellation);
-            return true;
         }
         catch (DiskFullException)
         {
             return false;
         }
+
+        // The scrub's snapshot sees the deleted rows, and a round may take hours.
+        scrub.Hurry();
+        engine.Compact(from, to, SpareBytes, cancellation);
+        if (rewritten is not null)
+        {
+            GarbageOf(rewritten).RemovedAtCompaction = removed;
+            core.Sizes.Measure(rewritten);
+        }
+
+        return true;
+    }
+
+    /// <summary>What is known about the deleted rows of a replica.</summary>
+    private sealed class Garbage
+    {
+        /// <summary>Earlier epochs take no space.</summary>
+        public uint FirstEpoch { get; set; } = 1;
+
+        public long RemovedAtLastRun { get; set; }
+
+        public long RemovedAtCompaction { get; set; }
     }
 }

@@ -13,6 +13,7 @@ internal sealed class ReplicaCounters
     private long _busy;
     private long _watchers;
     private long _historyBytes;
+    private long _stateBytes;
     private IReadOnlyList<PeerProgress> _followers = [];
 
     /// <summary>Elections that this replica started.</summary>
@@ -40,6 +41,13 @@ internal sealed class ReplicaCounters
 
     /// <summary>Size of the changes that the group keeps for watches.</summary>
     public long HistoryBytes => Volatile.Read(ref _historyBytes);
+
+    /// <summary>Estimated size of the state. Unlike the counters, it is measured outside the loop.</summary>
+    public long StateBytes
+    {
+        get => Volatile.Read(ref _stateBytes);
+        set => Volatile.Write(ref _stateBytes, value);
+    }
 
     public void Watched(long watchers, long historyBytes)
     {

@@ -142,14 +142,14 @@ internal sealed class PrefixUsage(SlotOwnership slots)
     private long Scan(Counter counter, RecordStore records, long budget)
     {
         long scanned = StateLimits.CostOfScannedRecord;
-        using IStateCursor cursor = records.Cursor(counter.Next, KeyRanges.OfPrefix(counter.Prefix).To);
+        using IStateCursor cursor = records.Cursor(counter.Next, KeyRanges.OfPrefix(counter.Prefix).To, isBounded: true);
         for (bool isFirst = true; cursor.Next(); isFirst = false)
         {
             ReadOnlySpan<byte> key = cursor.Key[StateKeys.PrefixSize..];
-            if (scanned >= budget && !isFirst)
+            if (cursor.HasGivenUp || (scanned >= budget && !isFirst))
             {
                 counter.Next = key.ToArray();
-                return scanned;
+                return Math.Max(scanned, budget);
             }
 
             scanned += StateLimits.CostOfScannedRecord + cursor.Value.Length;

@@ -265,7 +265,8 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
         byte[]? next = null;
         if (to.IsEmpty || from.SequenceCompareTo(to) < 0)
         {
-            using IStateCursor cursor = store.Cursor(from, to);
+            // Callers rely on a page of records with one tag to show one moment, so deleted records must not shorten it.
+            using IStateCursor cursor = store.Cursor(from, to, isBounded: SlotHash.OfRange(from, to) is null);
             while (cursor.Next())
             {
                 ReadOnlySpan<byte> key = cursor.Key[StateKeys.PrefixSize..];
@@ -275,8 +276,9 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
                     break;
                 }
 
-                if (_scanned - before > limits.MaxScannedBytes)
+                if (cursor.HasGivenUp || _scanned - before > limits.MaxScannedBytes)
                 {
+                    _scanned = Math.Max(_scanned, before + limits.MaxScannedBytes);
                     next = key.ToArray();
                     break;
                 }

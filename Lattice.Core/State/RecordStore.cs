@@ -125,11 +125,12 @@ internal sealed class RecordStore(IStateEngine engine, StateKeys keys, RecordCac
     public (byte[] Key, byte[] Row)? FindDamagedInCache() => cache.Find(_scope, (key, row) => !StateRecord.IsSound(keys.Group, key, row));
 
     /// <summary>A cursor over the records from a key (inclusive) to a key (exclusive; empty for no end).</summary>
-    public IStateCursor Cursor(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
+    /// <param name="isBounded">See <see cref="IStateReader.BoundedCursor"/>.</param>
+    public IStateCursor Cursor(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool isBounded = false)
     {
         byte[] first = keys.Record(from).ToArray();
         byte[] end = to.IsEmpty ? keys.End(RowKind.Record) : keys.Record(to).ToArray();
-        return RecordRows.Cursor(Reader, first, end);
+        return isBounded ? RecordRows.BoundedCursor(Reader, first, end) : RecordRows.Cursor(Reader, first, end);
     }
 
     /// <summary>

@@ -73,11 +73,11 @@ internal static class SlotReader
         var operations = new List<Operation>();
         long bytes = 0;
         long scanned = 0;
-        using IStateCursor cursor = state.Records.Cursor(from, default);
+        using IStateCursor cursor = state.Records.Cursor(from, default, isBounded: true);
         while (cursor.Next())
         {
             ReadOnlySpan<byte> key = cursor.Key[StateKeys.PrefixSize..];
-            if (operations.Count == MaxOperations || bytes > MaxBytes || scanned > MaxScannedBytes)
+            if (cursor.HasGivenUp || operations.Count == MaxOperations || bytes > MaxBytes || scanned > MaxScannedBytes)
             {
                 return new SlotPage(operations, key.ToArray());
             }

@@ -128,7 +128,12 @@ internal sealed class BufferedStateEngine : IStateEngine
     }
 
     /// <inheritdoc/>
-    public IStateCursor Cursor(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to)
+    public IStateCursor Cursor(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) => Cursor(from, to, isBounded: false);
+
+    /// <inheritdoc/>
+    public IStateCursor BoundedCursor(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) => Cursor(from, to, isBounded: true);
+
+    private MergingCursor Cursor(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to, bool isBounded)
     {
         // Never flushes: reads have to work even while the inner engine accepts no writes.
         MemTableRange rows;
@@ -136,7 +141,7 @@ internal sealed class BufferedStateEngine : IStateEngine
         IStateCursor below;
         lock (_gate)
         {
-            below = _inner.Cursor(from, to);
+            below = isBounded ? _inner.BoundedCursor(from, to) : _inner.Cursor(from, to);
             MemTable newest = _memTables[0];
             rows = new MemTableRange(newest, from.Span, to.Span, isExclusive: !newest.IsInUse);
             newest.Retain();
@@ -192,7 +197,7 @@ internal sealed class BufferedStateEngine : IStateEngine
     }
 
     /// <inheritdoc/>
-    public long ApproximateSize(uint group) => _inner.ApproximateSize(group);
+    public long ApproximateSize(uint group, uint epoch) => _inner.ApproximateSize(group, epoch);
 
     /// <summary>Discards everything that is not flushed, as a crash does.</summary>
     public void Dispose()
@@ -383,14 +388,18 @@ internal sealed class BufferedStateEngine : IStateEngine
             return below.Get(key);
         }
 
-        public IStateCursor Cursor(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to)
+        public IStateCursor Cursor(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) => Merge(from, to, below.Cursor(from, to));
+
+        public IStateCursor BoundedCursor(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) => Merge(from, to, below.BoundedCursor(from, to));
+
+        private MergingCursor Merge(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to, IStateCursor stored)
         {
             foreach (MemTable layer in layers)
             {
                 layer.Retain();
             }
 
-            return new MergingCursor(RangesOf(layers, from, to), below.Cursor(from, to));
+            return new MergingCursor(RangesOf(layers, from, to), stored);
         }
 
         // The memtables are not released: another thread may still read from here, and their memory must not be reused.

@@ -10,23 +10,11 @@ internal sealed unsafe class GroupSizeEstimator(RocksDbEngine engine, RocksDbHan
     private const int MaxCounted = 4096;
     private const int MaxSampled = 64;
 
-    public long Estimate(uint group)
+    public long Estimate(uint group, uint epoch)
     {
-        long bytes = 0;
-        for (uint? next = FindEpoch(group, 0); next is { } epoch; next = FindEpoch(group, epoch + 1))
-        {
-            byte[] large = StateKeys.Prefix(group, epoch, RowKind.LargeRecord);
-            bytes += SizeOfRange(StateKeys.EpochStart(group, epoch), large, includeMemTables: true);
-            bytes += SizeOfLargeRecords(large, StateKeys.Prefix(group, epoch, RowKind.LargeRecord + 1));
-        }
-
-        return bytes;
-    }
-
-    private uint? FindEpoch(uint group, uint from)
-    {
-        using RocksDbCursor rows = Keys(StateKeys.EpochStart(group, from), StateKeys.EpochStart(group, uint.MaxValue));
-        return rows.Next() ? StateKeys.EpochOf(rows.Key) : null;
+        byte[] large = StateKeys.Prefix(group, epoch, RowKind.LargeRecord);
+        return SizeOfRange(StateKeys.EpochStart(group, epoch), large, includeMemTables: true)
+            + SizeOfLargeRecords(large, StateKeys.Prefix(group, epoch, RowKind.LargeRecord + 1));
     }
 
     private long SizeOfLargeRecords(byte[] from, byte[] to)
@@ -62,7 +50,8 @@ internal sealed unsafe class GroupSizeEstimator(RocksDbEngine engine, RocksDbHan
 
     private RocksDbCursor Keys(byte[] from, byte[] to) => new(handle, snapshot: 0, from, to, keysOnly: true);
 
-    private long SizeOfRange(byte[] from, byte[] to, bool includeMemTables)
+    /// <summary>Size of the rows in a range, including deleted ones, and without the values in blob files.</summary>
+    public long SizeOfRange(byte[] from, byte[] to, bool includeMemTables)
     {
         nint options = RocksDbLibrary.CreateSizeOptions();
         RocksDbLibrary.IncludeMemTables(options, includeMemTables ? (byte)1 : (byte)0);

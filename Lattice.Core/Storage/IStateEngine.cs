@@ -20,16 +20,24 @@ public interface IStateEngine : IStateReader, IDisposable
     void Flush();
 
     /// <summary>
-    /// Estimates the size of a group's rows in bytes; 0 if the engine cannot tell or is closed. Large values count uncompressed. Other
-    /// rows count as stored, and deleted ones until their compaction. The latest megabytes may be missing. May read a few blocks.
+    /// Estimates the size of a group's rows in one epoch, in bytes; 0 if the engine cannot tell or is closed. Large values count
+    /// uncompressed. Other rows count as stored, and deleted ones until their compaction. The latest megabytes may be missing. Reads the
+    /// disk, so no thread that answers requests may call it.
     /// </summary>
-    long ApproximateSize(uint group) => 0;
+    long ApproximateSize(uint group, uint epoch) => 0;
+
+    /// <summary>Estimates the space of the flushed rows in a range, including deleted ones, and without large values.</summary>
+    long ApproximateStoredBytes(byte[] from, byte[] to) => 0;
 
     /// <summary>
-    /// Frees the space of a group's deleted rows that are flushed. Waits for the snapshots that see them, and rewrites the other rows.
+    /// Frees the space of the deleted rows in a range that are flushed. Waits for the snapshots that see them, and rewrites the other rows.
     /// After a cancellation, which is meant for the end of the process, no call frees any space.
     /// </summary>
-    void Compact(uint group, CancellationToken cancellation) { }
+    /// <param name="from">First key, inclusive.</param>
+    /// <param name="to">Last key, exclusive.</param>
+    /// <param name="spareBytes">Returns the free space that rewritten rows may take until their former files are deleted.</param>
+    /// <param name="cancellation">Ends the compaction.</param>
+    void Compact(byte[] from, byte[] to, Func<long> spareBytes, CancellationToken cancellation) { }
 }
 
 /// <summary>Reads from an <see cref="IStateEngine"/> or from a snapshot of it.</summary>
@@ -42,6 +50,12 @@ public interface IStateReader
     /// A cursor over the keys from <paramref name="from"/> (inclusive) to <paramref name="to"/> (exclusive), in byte order.
     /// </summary>
     IStateCursor Cursor(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to);
+
+    /// <summary>
+    /// Like <see cref="Cursor"/>, for threads that must not wait long. Deleted rows stay until their compaction, and a cursor has to read
+    /// past each of them. This one gives up after some thousands in a row (<see cref="IStateCursor.HasGivenUp"/>).
+    /// </summary>
+    IStateCursor BoundedCursor(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) => Cursor(from, to);
 }
 
 /// <summary>A view that does not change. Dispose it soon: it keeps old versions from being deleted.</summary>
@@ -56,6 +70,12 @@ public interface IStateCursor : IDisposable
     ReadOnlySpan<byte> Key { get; }
 
     ReadOnlySpan<byte> Value { get; }
+
+    /// <summary>
+    /// Whether the last move of a bounded cursor ended among deleted rows. There is no value then, and the cursor must not move again.
+    /// It has returned all rows before <see cref="Key"/>, where another cursor can continue.
+    /// </summary>
+    bool HasGivenUp => false;
 }
 
 /// <summary>

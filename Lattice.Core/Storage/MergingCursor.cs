@@ -26,6 +26,8 @@ internal sealed class MergingCursor : IStateCursor
 
     public ReadOnlySpan<byte> Value => _current == Below ? _below.Value : _layers[_current].Value;
 
+    public bool HasGivenUp => _current == Below && _below.HasGivenUp;
+
     public bool Next()
     {
         do
@@ -66,7 +68,8 @@ internal sealed class MergingCursor : IStateCursor
             }
         }
 
-        return first;
+        // A row of a memtable must not hide the place at which the engine's cursor has given up.
+        return first >= 0 && _below.HasGivenUp && _layers[first].Key.SequenceEqual(_below.Key) ? Below : first;
     }
 
     /// <summary>

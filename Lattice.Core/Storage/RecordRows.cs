@@ -102,6 +102,9 @@ internal static class RecordRows
     /// <param name="end">Last key, exclusive.</param>
     public static IStateCursor Cursor(IStateReader from, byte[] start, byte[] end) => new WholeRows(from, from.Cursor(start, end));
 
+    /// <summary>Like <see cref="Cursor"/>, with a <see cref="IStateReader.BoundedCursor"/>.</summary>
+    public static IStateCursor BoundedCursor(IStateReader from, byte[] start, byte[] end) => new WholeRows(from, from.BoundedCursor(start, end));
+
     private static void DeleteApart(StateBatch batch, StateKeys keys, ReadOnlySpan<byte> key, bool wasLarge)
     {
         if (wasLarge)
@@ -144,6 +147,8 @@ internal static class RecordRows
         private byte[]? _large;
 
         public ReadOnlySpan<byte> Key => rows.Key;
+
+        public bool HasGivenUp => rows.HasGivenUp;
 
         public ReadOnlySpan<byte> Value =>
             _large ?? (IsMarked(rows.Value) ? _large = Whole(from, rows.Key, rows.Value.ToArray()) : rows.Value);

@@ -5,19 +5,28 @@ namespace Lattice.Core.Storage;
 /// <summary>A RocksDB cursor. RocksDB gets the end of the range, too, so that it does not read past it.</summary>
 internal sealed unsafe class RocksDbCursor : IStateCursor
 {
+    // Deleted rows and their tombstones that one move of a bounded cursor reads.
+    private const int MaxSkippedKeys = 10_000;
+
+    // An iterator keeps all files that existed when it was created, also after their compaction. A reader of a whole snapshot may take
+    // hours, so it gets a new iterator after this many rows.
+    private const int RowsPerIterator = 4096;
+
     private readonly RocksDbHandle _handle;
-    private readonly ReadOnlyMemory<byte> _from;
+    private readonly nint _db;
+    private readonly bool _isOfSnapshot;
     private readonly nint _options;
-    private readonly nint _iterator;
     private readonly byte* _upperBound;
-    private bool _started;
+    private ReadOnlyMemory<byte> _from;
+    private nint _iterator;
+    private long _moves;
     private bool _ended;
     private bool _disposed;
 
-    public RocksDbCursor(RocksDbHandle handle, nint snapshot, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to, bool keysOnly = false)
+    public RocksDbCursor(RocksDbHandle handle, nint snapshot, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to, bool isBounded = false, bool keysOnly = false)
     {
-        (_handle, _from) = (handle, from);
-        nint db = handle.Use();
+        (_handle, _from, _isOfSnapshot) = (handle, from, snapshot != 0);
+        _db = handle.Use();
 
         // RocksDB keeps the address, not the bytes.
         _upperBound = (byte*)NativeMemory.Alloc((nuint)Math.Max(1, to.Length));
@@ -37,8 +46,18 @@ internal sealed unsafe class RocksDbCursor : IStateCursor
             RocksDbLibrary.AllowUnpreparedValue(_options, 1);
         }
 
-        _iterator = RocksDbLibrary.CreateIterator(db, _options);
+        if (isBounded)
+        {
+            RocksDbLibrary.SetMaxSkippedKeys(_options, MaxSkippedKeys);
+        }
+
+        _iterator = RocksDbLibrary.CreateIterator(_db, _options);
     }
+
+    /// <remarks>
+    /// The key is then the last one that RocksDB has skipped. That is its iterator property <c>internal-key</c>, which the C API lacks.
+    /// </remarks>
+    public bool HasGivenUp { get; private set; }
 
     public ReadOnlySpan<byte> Key
     {
@@ -67,20 +86,7 @@ internal sealed unsafe class RocksDbCursor : IStateCursor
             return false;
         }
 
-        if (_started)
-        {
-            RocksDbLibrary.Next(_iterator);
-        }
-        else
-        {
-            fixed (byte* start = _from.Span)
-            {
-                RocksDbLibrary.Seek(_iterator, RocksDbLibrary.AddressOf(start), (nuint)_from.Length);
-            }
-
-            _started = true;
-        }
-
+        Move();
         if (RocksDbLibrary.IsValid(_iterator) != 0)
         {
             return true;
@@ -90,6 +96,13 @@ internal sealed unsafe class RocksDbCursor : IStateCursor
 
         // Either the end, or a file that cannot be read. Taking an error for the end would lose records silently.
         RocksDbLibrary.IteratorError(_iterator, out byte* error);
+        HasGivenUp = MemoryMarshal.CreateReadOnlySpanFromNullTerminated(error).StartsWith("Result incomplete: Too many internal keys"u8);
+        if (HasGivenUp)
+        {
+            RocksDbLibrary.Free(error);
+            return true;
+        }
+
         RocksDbEngine.CheckRead(error);
         return false;
     }
@@ -106,5 +119,34 @@ internal sealed unsafe class RocksDbCursor : IStateCursor
         RocksDbLibrary.DestroyReadOptions(_options);
         NativeMemory.Free(_upperBound);
         _handle.EndUse();
+    }
+
+    private void Move()
+    {
+        if (_moves == 0)
+        {
+            Seek();
+        }
+        else if (_isOfSnapshot && _moves % RowsPerIterator == 0)
+        {
+            _from = (byte[])[.. Key, 0];
+            RocksDbLibrary.DestroyIterator(_iterator);
+            _iterator = RocksDbLibrary.CreateIterator(_db, _options);
+            Seek();
+        }
+        else
+        {
+            RocksDbLibrary.Next(_iterator);
+        }
+
+        _moves++;
+    }
+
+    private void Seek()
+    {
+        fixed (byte* start = _from.Span)
+        {
+            RocksDbLibrary.Seek(_iterator, RocksDbLibrary.AddressOf(start), (nuint)_from.Length);
+        }
     }
 }

@@ -18,6 +18,9 @@ public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
     private readonly nint _readOptions = RocksDbLibrary.CreateReadOptions();
     private readonly nint _flushOptions = RocksDbLibrary.CreateFlushOptions();
     private readonly Lock _disposing = new();
+
+    // Not the lock of the statistics, which requests for metrics wait for.
+    private readonly Lock _estimating = new();
     private bool _disposed;
     private double _blobCutoff = RocksDbOptions.SmallestBlobCutoff;
 
@@ -26,6 +29,9 @@ public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
         _db = db;
         _handle = new RocksDbHandle(db);
         RocksDbLibrary.DisableWal(_writeOptions, disable: 1);
+
+        // Otherwise a flush waits until compaction has caught up, and with it a checkpoint or a stop.
+        RocksDbLibrary.AllowWriteStall(_flushOptions, 1);
     }
 
     /// <summary>Completes when RocksDB has released its directory; see <see cref="Dispose"/>.</summary>
@@ -96,6 +102,9 @@ public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
     public IStateCursor Cursor(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) => new RocksDbCursor(_handle, snapshot: 0, from, to);
 
     /// <inheritdoc/>
+    public IStateCursor BoundedCursor(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) => new RocksDbCursor(_handle, snapshot: 0, from, to, isBounded: true);
+
+    /// <inheritdoc/>
     public IStateSnapshot Snapshot() => new RocksDbSnapshot(this, _handle);
 
     /// <inheritdoc/>
@@ -125,37 +134,21 @@ public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
     }
 
     /// <inheritdoc/>
-    public long ApproximateSize(uint group)
+    public long ApproximateSize(uint group, uint epoch)
     {
-        lock (_disposing)
+        lock (_estimating)
         {
-            return _disposed ? 0 : new GroupSizeEstimator(this, _handle, _db).Estimate(group);
+            return _disposed ? 0 : new GroupSizeEstimator(this, _handle, _db).Estimate(group, epoch);
         }
     }
 
     /// <inheritdoc/>
-    public void Compact(uint group, CancellationToken cancellation)
-    {
-        // A compaction keeps the rows that an open snapshot can see, such as that of a scrub or a backup.
-        long deleted = RocksDbLibrary.LatestSequence(_db);
-        while (((IEngineStatistics)this).GetStatistic("rocksdb.oldest-snapshot-sequence") is > 0 and var oldest && oldest < deleted)
-        {
-            if (cancellation.WaitHandle.WaitOne(TimeSpan.FromSeconds(1)))
-            {
-                return;
-            }
-        }
+    public long ApproximateStoredBytes(byte[] from, byte[] to) =>
+        new GroupSizeEstimator(this, _handle, _db).SizeOfRange(from, to, includeMemTables: false);
 
-        // This call reports no errors. One of the disk fails the next write or flush.
-        using CancellationTokenRegistration stop = cancellation.Register(() => RocksDbLibrary.DisableManualCompaction(_db));
-        (byte[] from, byte[] to) = (StateKeys.EpochStart(group, 0), StateKeys.EpochStart(group, uint.MaxValue));
-        nint options = RocksDbLibrary.CreateCompactOptions();
-
-        // kForceOptimized: an earlier compaction may have kept deleted rows in the last level for a snapshot.
-        RocksDbLibrary.CompactLastLevel(options, mode: 3);
-        RocksDbLibrary.CompactRange(_db, options, from, (nuint)from.Length, to, (nuint)to.Length);
-        RocksDbLibrary.DestroyCompactOptions(options);
-    }
+    /// <inheritdoc/>
+    public void Compact(byte[] from, byte[] to, Func<long> spareBytes, CancellationToken cancellation) =>
+        new RocksDbCompaction(this, _db, from, to).Run(spareBytes, cancellation);
 
     /// <inheritdoc/>
     long IEngineStatistics.GetStatistic(string name)
@@ -184,6 +177,7 @@ public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
     /// </summary>
     public void Dispose()
     {
+        lock (_estimating)
         lock (_disposing)
         {
             if (_disposed)
@@ -207,27 +201,18 @@ public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
             figures.GetStatistic("rocksdb.live-blob-file-size"),
             figures.GetStatistic("rocksdb.live-blob-file-garbage-size")
         );
-        if (wanted == _blobCutoff)
-        {
-            return;
-        }
-
-        RocksDbLibrary.SetOptions(
-            _db,
-            1,
-            [RocksDbOptions.BlobCutoffOption],
-            [wanted.ToString(CultureInfo.InvariantCulture)],
-            out byte* error
-        );
-        if (error == null)
+        if (wanted != _blobCutoff && TrySetOption(RocksDbOptions.BlobCutoffOption, wanted.ToString(CultureInfo.InvariantCulture)))
         {
             _blobCutoff = wanted;
         }
-        else
-        {
-            // The disk may be full. The next flush tries again.
-            RocksDbLibrary.Free(error);
-        }
+    }
+
+    /// <returns>False: RocksDB could not record the change, for example on a full disk.</returns>
+    internal bool TrySetOption(string name, string value)
+    {
+        RocksDbLibrary.SetOptions(_db, 1, [name], [value], out byte* error);
+        RocksDbLibrary.Free(error);
+        return error == null;
     }
 
     /// <summary>Reads a value. Copies it only once, from RocksDB's pinned memory into an array of the right size.</summary>

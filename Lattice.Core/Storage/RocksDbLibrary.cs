@@ -65,6 +65,12 @@ internal static unsafe partial class RocksDbLibrary
     [LibraryImport(Name, EntryPoint = "rocksdb_compactoptions_set_bottommost_level_compaction")]
     public static partial void CompactLastLevel(nint options, byte mode);
 
+    [LibraryImport(Name, EntryPoint = "rocksdb_compactoptions_set_blob_garbage_collection_policy")]
+    public static partial void SetBlobPolicy(nint options, int policy);
+
+    [LibraryImport(Name, EntryPoint = "rocksdb_compactoptions_set_blob_garbage_collection_age_cutoff")]
+    public static partial void SetBlobCutoff(nint options, double cutoff);
+
     [LibraryImport(Name, EntryPoint = "rocksdb_compactoptions_destroy")]
     public static partial void DestroyCompactOptions(nint options);
 
@@ -98,6 +104,9 @@ internal static unsafe partial class RocksDbLibrary
 
     [LibraryImport(Name, EntryPoint = "rocksdb_flushoptions_create")]
     public static partial nint CreateFlushOptions();
+
+    [LibraryImport(Name, EntryPoint = "rocksdb_flushoptions_set_allow_write_stall")]
+    public static partial void AllowWriteStall(nint options, byte allow);
 
     [LibraryImport(Name, EntryPoint = "rocksdb_flushoptions_destroy")]
     public static partial void DestroyFlushOptions(nint options);
@@ -155,6 +164,9 @@ internal static unsafe partial class RocksDbLibrary
 
     [LibraryImport(Name, EntryPoint = "rocksdb_readoptions_set_allow_unprepared_value")]
     public static partial void AllowUnpreparedValue(nint options, byte allow);
+
+    [LibraryImport(Name, EntryPoint = "rocksdb_readoptions_set_max_skippable_internal_keys")]
+    public static partial void SetMaxSkippedKeys(nint options, ulong keys);
 
     [LibraryImport(Name, EntryPoint = "rocksdb_readoptions_destroy")]
     public static partial void DestroyReadOptions(nint options);

@@ -17,7 +17,13 @@ public sealed record RocksDbOptions
     public int MaxOpenFiles { get; init; } = 256;
 
     /// <summary>Number of threads for flushes and compaction.</summary>
-    public int BackgroundThreads { get; init; } = 2;
+    public int BackgroundThreads { get; init; } = Math.Clamp(Environment.ProcessorCount / 2, 2, 8);
+
+    /// <summary>Files that RocksDB tries to limit one compaction to. It deletes them only when it has written the new ones.</summary>
+    internal const long MaxCompactionBytes = 256 << 20;
+
+    /// <summary>Size of a full file of rows, RocksDB's default.</summary>
+    internal const long FileBytes = 64 << 20;
 
     /// <summary>
     /// Name of the option for the blob cutoff: the share of the blob files, the oldest ones, that is rewritten when most of it is
@@ -46,6 +52,7 @@ public sealed record RocksDbOptions
             max_open_files={MaxOpenFiles};
             max_file_opening_threads=1;
             max_background_jobs={BackgroundThreads};
+            max_compaction_bytes={MaxCompactionBytes};
             bytes_per_sync={1 << 20};
             enable_write_thread_adaptive_yield=false;
             compression=kLZ4Compression;

@@ -23,7 +23,7 @@ public sealed class GroupSizeTests
         for (uint group = 0; group < groups.Length; group++)
         {
             long bytes = groups[group].Records * groups[group].ValueBytes;
-            Assert.InRange(engine.ApproximateSize(group), 0.8 * bytes, 1.2 * bytes);
+            Assert.InRange(engine.ApproximateSize(group, epoch: 3), 0.8 * bytes, 1.2 * bytes);
         }
     }
 
@@ -35,7 +35,7 @@ public sealed class GroupSizeTests
         Write(engine, 1, 5_000, 1_000);
 
         // RocksDB estimates from the random levels of a skip list.
-        Assert.InRange(engine.ApproximateSize(1), 100_000, 6_000_000);
+        Assert.InRange(engine.ApproximateSize(1, epoch: 3), 100_000, 6_000_000);
     }
 
     [Fact]
@@ -47,7 +47,7 @@ public sealed class GroupSizeTests
         engine.Flush();
         DeleteMost(engine);
 
-        Assert.True(SpinWait.SpinUntil(() => engine.ApproximateSize(1) < 200_000, Timeout), "The group stays large.");
+        Assert.True(SpinWait.SpinUntil(() => engine.ApproximateSize(1, epoch: 3) < 200_000, Timeout), "The group stays large.");
     }
 
     [Theory]
@@ -68,10 +68,10 @@ public sealed class GroupSizeTests
 
         if (isRequested)
         {
-            engine.Compact(1, CancellationToken.None);
+            engine.Compact(StateKeys.EpochStart(1, 0), StateKeys.EpochStart(2, 0), () => long.MaxValue, CancellationToken.None);
         }
 
-        Assert.True(SpinWait.SpinUntil(() => engine.ApproximateSize(1) < 200_000, isRequested ? TimeSpan.Zero : Timeout), "It is large.");
+        Assert.True(SpinWait.SpinUntil(() => engine.ApproximateSize(1, epoch: 3) < 200_000, isRequested ? TimeSpan.Zero : Timeout), "It is large.");
     }
 
     [Fact]
@@ -81,7 +81,7 @@ public sealed class GroupSizeTests
         var engine = RocksDbEngine.Open(folder.Path, new RocksDbOptions());
         Write(engine, 1, 100, 1_000);
         engine.Dispose();
-        Assert.Equal(0, engine.ApproximateSize(1));
+        Assert.Equal(0, engine.ApproximateSize(1, epoch: 3));
     }
 
     private static void DeleteMost(RocksDbEngine engine)

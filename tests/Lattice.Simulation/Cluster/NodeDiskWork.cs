@@ -89,6 +89,7 @@ internal sealed class NodeDiskWork(SimulatedCluster cluster, NodeProcess process
             ScheduleCheckpoint();
             try
             {
+                Core.Sizes.Refresh();
                 Core.Checkpoints.Run();
             }
             catch (DiskFullException)

@@ -46,6 +46,18 @@ internal sealed class SimulatedStateEngine(SimulatedStateStore store) : IStateEn
 
     public void Dispose() => _closed = true;
 
+    long IStateEngine.ApproximateSize(uint group, uint epoch)
+    {
+        long bytes = 0;
+        using var rows = new RowCursor(store.Rows, StateKeys.EpochStart(group, epoch), StateKeys.EpochStart(group, epoch + 1));
+        while (rows.Next())
+        {
+            bytes += rows.Key.Length + rows.Value.Length;
+        }
+
+        return bytes;
+    }
+
     private void Check()
     {
         if (_closed || _life != store.Life)

@@ -1,0 +1,65 @@
+using System.Globalization;
+
+namespace Lattice.Core.Storage;
+
+/// <summary>Frees the space of the deleted rows in a range of keys.</summary>
+internal sealed class RocksDbCompaction(RocksDbEngine engine, nint db, byte[] from, byte[] to)
+{
+    // kForceOptimized: an earlier compaction may have kept deleted rows in the last level for a snapshot.
+    private const byte IncludesLastLevel = 3;
+
+    // kForce: the cutoff of this compaction applies, and not that of the database.
+    private const int UsesOwnBlobCutoff = 0;
+
+    private IEngineStatistics Figures => engine;
+
+    /// <inheritdoc cref="IStateEngine.Compact"/>
+    public void Run(Func<long> spareBytes, CancellationToken cancellation)
+    {
+        using CancellationTokenRegistration stop = cancellation.Register(() => RocksDbLibrary.DisableManualCompaction(db));
+        WaitForOlderSnapshots(cancellation);
+
+        // On a volume that is nearly full, each step has to return its space before the next one needs it.
+        long stepBytes = Math.Clamp(spareBytes() / 2, RocksDbOptions.FileBytes, RocksDbOptions.MaxCompactionBytes);
+        LimitSteps(stepBytes);
+
+        // This frees the blob files that have only deleted values, and tells how much garbage the others have.
+        Compact(blobCutoff: 0);
+        long blobs = Figures.GetStatistic("rocksdb.live-blob-file-size");
+        long garbage = Figures.GetStatistic("rocksdb.live-blob-file-garbage-size");
+        if (garbage > blobs / 4)
+        {
+            Compact(blobCutoff: Math.Clamp((spareBytes() - stepBytes) / (blobs - garbage + 1.0), 0, 1));
+        }
+
+        LimitSteps(RocksDbOptions.MaxCompactionBytes);
+    }
+
+    private void LimitSteps(long bytes) => engine.TrySetOption("max_compaction_bytes", bytes.ToString(CultureInfo.InvariantCulture));
+
+    /// <summary>A compaction keeps the rows that an open snapshot can see, such as that of a scrub or a backup.</summary>
+    private void WaitForOlderSnapshots(CancellationToken cancellation)
+    {
+        long deleted = RocksDbLibrary.LatestSequence(db);
+        while (Figures.GetStatistic("rocksdb.oldest-snapshot-sequence") is > 0 and var oldest && oldest < deleted)
+        {
+            if (cancellation.WaitHandle.WaitOne(TimeSpan.FromSeconds(1)))
+            {
+                return;
+            }
+        }
+    }
+
+    /// <param name="blobCutoff">Share of the blob files, the oldest ones, whose values move to new files.</param>
+    private void Compact(double blobCutoff)
+    {
+        nint options = RocksDbLibrary.CreateCompactOptions();
+        RocksDbLibrary.CompactLastLevel(options, IncludesLastLevel);
+        RocksDbLibrary.SetBlobPolicy(options, UsesOwnBlobCutoff);
+        RocksDbLibrary.SetBlobCutoff(options, blobCutoff);
+
+        // This call reports no errors. One of the disk fails the next write or flush.
+        RocksDbLibrary.CompactRange(db, options, from, (nuint)from.Length, to, (nuint)to.Length);
+        RocksDbLibrary.DestroyCompactOptions(options);
+    }
+}
