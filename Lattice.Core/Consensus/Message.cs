@@ -101,7 +101,10 @@ public sealed record Message
     /// </summary>
     public ulong Index { get; init; }
 
-    /// <summary>Term of the entry at <see cref="Index"/>.</summary>
+    /// <summary>
+    /// Term of the entry at <see cref="Index"/>. Heartbeat: the last entry that every member has, or 0. The replica sets that, and Raft
+    /// ignores it.
+    /// </summary>
     public ulong LogTerm { get; init; }
 
     /// <summary>

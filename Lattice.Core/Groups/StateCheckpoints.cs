@@ -11,8 +11,8 @@ namespace Lattice.Core.Groups;
 /// </summary>
 internal sealed class StateCheckpoints(NodeCore core, NodeCoreOptions options, BufferedStateEngine engine)
 {
-    // The log may grow to so many times its usual length for members that are catching up.
-    private const int SegmentsForMembers = 4;
+    // For members that are catching up, the log may grow to so many times the length that it may have for absent ones.
+    private const int FactorForActiveMembers = 4;
 
     private volatile bool _diskFull;
 
@@ -26,26 +26,32 @@ internal sealed class StateCheckpoints(NodeCore core, NodeCoreOptions options, B
     /// <summary>Makes the state durable and drops the log that it replaces.</summary>
     public void Run()
     {
-        List<(Replica Replica, ReplicaStatus Status)> durable = Flush();
+        Flush();
+        TrimLog();
+    }
+
+    /// <summary>Drops the entries that the durable state replaces, unless a member or the archive lacks them.</summary>
+    public void TrimLog()
+    {
         HashSet<uint> pinning = core.Log.GroupsPinningMoreThan(options.MaxSegments);
-        bool keepForMembers = !core.DiskFull && core.Log.SegmentCount <= SegmentsForMembers * options.MaxSegments;
-        foreach ((Replica replica, ReplicaStatus status) in durable)
+        LogRoom room = RoomForMembers();
+        foreach (Replica replica in core.Replicas)
         {
+            ReplicaStatus status = replica.Status;
             ulong keep = pinning.Contains(replica.Group) ? 0 : (ulong)options.SnapshotInterval;
-            ulong upTo = Math.Min(status.Applied.Index, status.LastIndex > keep ? status.LastIndex - keep : 0);
+            ulong upTo = Math.Min(replica.DurableIndex, status.LastIndex > keep ? status.LastIndex - keep : 0);
             upTo = core.Hold.Limit(replica.Group, upTo);
             if (upTo >= status.FirstIndex)
             {
-                replica.Do(r => r.Compact(keepForMembers ? r.CompactionLimit(upTo) : upTo));
+                replica.Do(r => r.Compact(upTo, room));
             }
         }
 
         core.Log.RemoveObsoleteSegments();
     }
 
-    /// <summary>Makes the state durable.</summary>
-    /// <returns>The replicas with a status from before: what they had applied then is durable now.</returns>
-    public List<(Replica Replica, ReplicaStatus Status)> Flush()
+    /// <summary>Makes the state durable, and advances each <see cref="Replica.DurableIndex"/>.</summary>
+    public void Flush()
     {
         var reached = new List<(Replica Replica, ReplicaStatus Status)>();
         foreach (Replica replica in core.Replicas)
@@ -61,7 +67,6 @@ internal sealed class StateCheckpoints(NodeCore core, NodeCoreOptions options, B
 
         // There is free space. Entries that could not be applied for lack of it are tried again, and report if there still is none.
         _diskFull = false;
-        return reached;
     }
 
     /// <summary>Writes sealed memtables to the engine.</summary>
@@ -79,5 +84,26 @@ internal sealed class StateCheckpoints(NodeCore core, NodeCoreOptions options, B
             _diskFull = true;
             return false;
         }
+    }
+
+    /// <summary>The log may outgrow its usual length by the size of the state, as long as disk and memory allow it.</summary>
+    private LogRoom RoomForMembers()
+    {
+        VolumeSpace space = core.Space.Latest;
+        long usualBytes = options.MaxSegments * options.Log.SegmentBytes;
+        long bytes = core.Log.FileBytes;
+        if (core.DiskFull || bytes - usualBytes > space.FreeBytes - space.ReserveBytes)
+        {
+            return LogRoom.None;
+        }
+
+        double extraEntries = core.Replicas.Sum(replica => Math.Max(0L, replica.Loop.Log.Count - options.SnapshotInterval));
+        double used = Math.Max((double)bytes / (usualBytes + core.Sizes.TotalBytes), extraEntries / options.MaxHeldEntries);
+        return used switch
+        {
+            <= 1 => LogRoom.AllMembers,
+            <= FactorForActiveMembers => LogRoom.ActiveMembers,
+            _ => LogRoom.None,
+        };
     }
 }

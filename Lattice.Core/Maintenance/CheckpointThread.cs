@@ -82,6 +82,12 @@ internal sealed class CheckpointThread : IDisposable
                 {
                     TryCheckpoint();
                 }
+                else if (_core.Log.SegmentCount > _options.Node.MaxSegments || _core.DiskFull)
+                {
+                    // A member may have caught up, or the space that the log takes for it is needed.
+                    _core.Checkpoints.TrimLog();
+                    _segmentsAfterLast = Math.Min(_segmentsAfterLast, _core.Log.SegmentCount);
+                }
 
                 if (_pacer.TryTake(_options.CheckpointInterval))
                 {

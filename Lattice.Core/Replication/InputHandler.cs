@@ -9,6 +9,7 @@ internal sealed class InputHandler(
     IReplicaContext context,
     ReplicaTrace trace,
     ReplicaDiskSpace diskSpace,
+    LogRetention retention,
     LeaderBalancer balancer,
     MembershipController membership,
     ClientRequests requests,
@@ -50,6 +51,7 @@ internal sealed class InputHandler(
         if (raft.Role == RaftRole.Leader && !requests.IsStopped)
         {
             diskSpace.Tick(raft);
+            retention.TickAsLeader();
             membership.TickAsLeader(raft);
             balancer.Tick(raft);
             requests.ExpireRecords();
@@ -84,6 +86,10 @@ internal sealed class InputHandler(
                 break;
             case MessageKind.Digest:
                 OnDigest(message);
+                break;
+            case MessageKind.Heartbeat:
+                retention.OnHeartbeat(message);
+                raft.Step(message);
                 break;
             case MessageKind.HeartbeatReply:
                 diskSpace.OnHeartbeatReply(message);

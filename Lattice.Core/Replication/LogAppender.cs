@@ -36,15 +36,6 @@ internal sealed class LogAppender(ReplicaComponents components, TimeProvider tim
     /// <summary>Removes the first append if it is durable.</summary>
     public bool TryTakeDurable(out DurableAppend durable) => _waiting.TryTake(out durable);
 
-    /// <summary>Drops entries up to an index that is durable in the state.</summary>
-    public void Compact(ulong upTo)
-    {
-        if (upTo >= _log.FirstIndex)
-        {
-            _log.Compact(upTo);
-        }
-    }
-
     /// <summary>Resets the log to a position at which the state is durable.</summary>
     public void Reset(LogPosition position) => _waiting.Add(_log.Reset(position), default, []);
 

@@ -9,6 +9,7 @@ internal sealed class MessageSender : IDisposable
     private readonly ReplicaComponents _components;
     private readonly IReplicaTransport _transport;
     private readonly ReplicaDiskSpace _diskSpace;
+    private readonly LogRetention _retention;
     private readonly LeaderBalancer _balancer;
     private readonly MembershipController _membership;
     private readonly ReplicaTrace _trace;
@@ -20,6 +21,7 @@ internal sealed class MessageSender : IDisposable
         TimeProvider time,
         IReplicaTransport transport,
         ReplicaDiskSpace diskSpace,
+        LogRetention retention,
         LeaderBalancer balancer,
         MembershipController membership,
         ReplicaTrace trace
@@ -28,6 +30,7 @@ internal sealed class MessageSender : IDisposable
         _components = components;
         _transport = transport;
         _diskSpace = diskSpace;
+        _retention = retention;
         _balancer = balancer;
         _membership = membership;
         _trace = trace;
@@ -58,7 +61,7 @@ internal sealed class MessageSender : IDisposable
             if (messages[i].Kind != MessageKind.Snapshot)
             {
                 _trace.Sends(messages[i]);
-                _transport.Send(_components.Group, hibernation.Mark(_balancer.Mark(_diskSpace.Mark(messages[i]))));
+                _transport.Send(_components.Group, hibernation.Mark(_balancer.Mark(_diskSpace.Mark(_retention.Mark(messages[i])))));
             }
             else if (!applier.MayServe)
             {

@@ -23,22 +23,4 @@ internal static class ReplicaInspection
     /// <summary>The replica's digest after an entry, with what a comparison of replicas needs beside it.</summary>
     public static DigestSample Sample(this ReplicaLoop replica, ulong index) =>
         replica.GetStatus().Sample(replica.Node, replica.Incarnation, replica.Exchange?.Digests, index);
-
-    /// <summary>
-    /// The last entry up to an index that no catching-up member still needs, as the leader knows. A member whose next entry is gone
-    /// needs the
-    /// whole state.
-    /// </summary>
-    public static ulong CompactionLimit(this ReplicaLoop replica, ulong upTo)
-    {
-        foreach (PeerProgress member in replica.Raft.Progress)
-        {
-            if (member.RecentActive)
-            {
-                upTo = Math.Min(upTo, member.State == ProgressState.Snapshot ? member.Next - 1 : member.Match);
-            }
-        }
-
-        return upTo;
-    }
 }

@@ -22,6 +22,7 @@ internal sealed class ReplicaLoop : IDisposable
     private readonly ReplicaDiskSpace _diskSpace;
     private readonly ClientRequests _requests;
     private readonly LogAppender _appender;
+    private readonly LogRetention _retention;
     private readonly MessageSender _sender;
     private readonly EntryApplier _applier;
     private readonly SnapshotInstallation _installation;
@@ -50,9 +51,10 @@ internal sealed class ReplicaLoop : IDisposable
         (_inbox, _context, _time, _timings) = (inbox, context, time, components.Timings);
         _trace = new ReplicaTrace(components.Trace, components.Group);
         _diskSpace = new ReplicaDiskSpace(settings, context);
+        _retention = new LogRetention(components, _diskSpace, Counters);
         _membership = new MembershipController(Group, context);
         var balancer = new LeaderBalancer(components.Group, settings, context, _diskSpace);
-        _sender = new MessageSender(components, settings, time, transport, _diskSpace, balancer, _membership, _trace);
+        _sender = new MessageSender(components, settings, time, transport, _diskSpace, _retention, balancer, _membership, _trace);
         _appender = new LogAppender(components, time);
         _requests = new ClientRequests(components, settings, time, context, inbox, _diskSpace, _trace, Counters);
         _applier = new EntryApplier(components, settings, context, time, _trace, Counters, _sender.SendOutsideRaft, _requests);
@@ -65,6 +67,7 @@ internal sealed class ReplicaLoop : IDisposable
             context,
             _trace,
             _diskSpace,
+            _retention,
             balancer,
             _membership,
             _requests,
@@ -176,7 +179,7 @@ internal sealed class ReplicaLoop : IDisposable
     public void HoldWrites(int ticks) => _requests.HoldWrites(ticks);
 
     /// <summary>Drops log entries up to an index that the state has made durable.</summary>
-    public void Compact(ulong upTo) => _appender.Compact(Math.Min(upTo, State.Applied.Index));
+    public void Compact(ulong upTo, LogRoom room = LogRoom.None) => _retention.Compact(Math.Min(upTo, State.Applied.Index), room);
 
     /// <summary>Transfers leadership to a voter, unless that one reported too little free space.</summary>
     public void TransferLeadership(int to)

@@ -53,6 +53,9 @@ public sealed record NodeCoreOptions
     /// <summary>Size up to which the log keeps the entries that the archive lacks; 0: there is no archive.</summary>
     public long MaxHeldLogBytes { get; init; }
 
+    /// <summary>Entries that the log keeps for absent members at most. Each takes 32 bytes of memory.</summary>
+    public long MaxHeldEntries { get; init; } = 4_000_000;
+
     /// <summary>Free bytes that the data directory's volume needs for the node to accept writes (<c>reserve_mb</c>); 0: none.</summary>
     public long ReserveBytes { get; init; }
 

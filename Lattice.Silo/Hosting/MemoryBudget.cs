@@ -13,6 +13,9 @@ internal readonly record struct MemoryBudget(long Bytes)
 
     public long EntryCacheBytes => Math.Clamp(Bytes / 64, 4 * MiB, 32 * MiB);
 
+    /// <summary>The index of the log takes 32 bytes for each entry, so this is a sixteenth of the memory.</summary>
+    public long MaxHeldEntries => Bytes / 512;
+
     /// <summary>Without a setting, a node takes a small machine or container for itself, and a quarter of a large one.</summary>
     /// <param name="configured">The setting; 0 if there is none.</param>
     /// <param name="available">Memory of the machine, or the part of the container's limit that .NET may use.</param>

@@ -97,6 +97,7 @@ internal static class ReplicaHostFactory
                 FinalizeAfter = settings.Cluster.FinalizeUpgradeAfter,
                 CacheSize = settings.Performance.CacheSize,
                 MemTableBytes = memory.MemTableBytes,
+                MaxHeldEntries = memory.MaxHeldEntries,
                 SnapshotInterval = settings.Storage.SnapshotInterval,
                 KeepSnapshots = settings.Storage.KeepSnapshots,
                 ReserveBytes = settings.Storage.ReserveBytes,

@@ -260,6 +260,7 @@ public sealed class FullDiskTests
         }
 
         _clock.RunUntil(_clock.Now + Timeout);
+        _cluster.Do(leader, Group, loop => loop.Compact(loop.Log.LastIndex));
         behind.Store.FlushRefusal = flushRefusal;
         behind.KeptDown = false;
         _cluster.Start(behind);
