@@ -12,6 +12,9 @@ internal sealed class ReplicaDiskSpace(ReplicaSettings settings, IReplicaContext
 {
     private readonly HashSet<int> _full = [];
 
+    // A new leader knows nothing of the others' disks. If it guessed, full nodes would pass the leadership round forever.
+    private readonly HashSet<int> _heard = [];
+
     // Voters that did not become leader after a transfer. They are tried again after a while.
     private readonly HashSet<int> _tried = [];
     private int _ticks;
@@ -24,6 +27,7 @@ internal sealed class ReplicaDiskSpace(ReplicaSettings settings, IReplicaContext
 
     public void OnHeartbeatReply(Message reply)
     {
+        _heard.Add(reply.From);
         if (reply.IsDiskFull)
         {
             _full.Add(reply.From);
@@ -75,6 +79,7 @@ internal sealed class ReplicaDiskSpace(ReplicaSettings settings, IReplicaContext
     public void LeadershipLost()
     {
         _full.Clear();
+        _heard.Clear();
         _tried.Clear();
         _ticks = 0;
     }
@@ -102,6 +107,7 @@ internal sealed class ReplicaDiskSpace(ReplicaSettings settings, IReplicaContext
                 && peer.IsVoter
                 && peer.RecentActive
                 && peer.Match >= furthest
+                && _heard.Contains(peer.Node)
                 && !_full.Contains(peer.Node)
                 && !_tried.Contains(peer.Node)
             )
