@@ -86,6 +86,9 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
 
     public LogHold Hold { get; }
 
+    /// <inheritdoc/>
+    public CopyLimit Copies { get; } = new();
+
     public LogStall Stall { get; }
 
     public Strangers Strangers { get; }
@@ -274,6 +277,9 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
 
     /// <inheritdoc/>
     public void Schedule(Replica replica) => _scheduler.Schedule(replica);
+
+    /// <inheritdoc/>
+    public void RunCopyStep(Action step) => _scheduler.RunCopyStep(step);
 
     /// <inheritdoc/>
     public void JoinedCluster(ulong clusterId)

@@ -21,7 +21,7 @@ internal sealed class ReplicaFactory(
     NodeIdentityFile identity,
     ClusterRecords cluster,
     WriteAheadLog log,
-    IStateEngine engine,
+    BufferedStateEngine engine,
     CausalTrace trace,
     FeatureLevelController levels,
     ClusterWallClock wallClock

@@ -9,6 +9,7 @@ using Lattice.Core.Monitoring;
 using Lattice.Core.Replication;
 using Lattice.Core.Sharding;
 using Lattice.Core.Startup;
+using Lattice.Core.Threading;
 
 namespace Lattice.Core.Hosting;
 
@@ -19,12 +20,15 @@ namespace Lattice.Core.Hosting;
 [SuppressMessage("Design", "CA1001", Justification = "StopAsync disposes of the threads, in the order that they need.")]
 internal sealed class ReplicaRuntime
 {
+    private const int CopyThreads = 4;
+
     private readonly ReplicaHostOptions _options;
     private readonly TimeProvider _time;
     private readonly ReplicaHostLog _log;
     private readonly NodeMetrics _metrics;
     private readonly ReplicaWorkers _workers;
     private readonly DiskTaskThread _stateFlush;
+    private readonly WorkPool _copies;
     private readonly CheckpointThread _checkpoints;
     private readonly DiskSpaceLog _space;
     private readonly NodeConditionLog _conditions;
@@ -46,6 +50,7 @@ internal sealed class ReplicaRuntime
         OpenedAt = _time.GetUtcNow();
         _workers = new ReplicaWorkers(options.WorkerThreads, _time, devices.Transport, Fail);
         _stateFlush = new DiskTaskThread("lattice-state", FailDiverged);
+        _copies = new WorkPool("lattice-copies", CopyThreads, FailDiverged);
         var ballast = new BallastFile(devices.Disk, options.Node);
         ballast.DeleteIfNeeded();
         INodeScheduler scheduler = devices.Intercept(new Scheduler(host, this));
@@ -132,6 +137,7 @@ internal sealed class ReplicaRuntime
 
         _checkpoints.Dispose();
         _workers.Dispose();
+        _copies.Dispose();
         _stateFlush.Dispose();
         if (!Fatal.IsCompleted)
         {
@@ -238,6 +244,8 @@ internal sealed class ReplicaRuntime
         public void QuiescenceEnded() => runtime._ticks?.WakeEarly();
 
         public void StateGathered() => runtime._stateFlush.Wake();
+
+        public void RunCopyStep(Action step) => runtime._copies.Run(step);
 
         // Null while the node opens. The start updates the replicas then.
         public void ReplicasOutdated() => runtime.Placement?.Wake();

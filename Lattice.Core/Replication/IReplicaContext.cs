@@ -37,6 +37,8 @@ internal interface IReplicaContext
     /// <summary>Ticks by which data groups extend their election timeouts, because many groups have no leader.</summary>
     int ElectionBackoffTicks { get; }
 
+    CopyLimit Copies { get; }
+
     /// <summary>Milliseconds since 1970 by the clocks of most of these nodes.</summary>
     ulong CalendarMs(ImmutableSortedSet<int> voters);
 
@@ -48,6 +50,9 @@ internal interface IReplicaContext
 
     /// <summary>Has <see cref="Replica.Run"/> called soon.</summary>
     void Schedule(Replica replica);
+
+    /// <summary>Runs a step of a snapshot stream soon, on a thread that runs no replicas.</summary>
+    void RunCopyStep(Action step);
 
     /// <summary>Schedules the replica once the log is durable up to a sequence number.</summary>
     void ScheduleWhenDurable(Replica replica, long sequence);

@@ -22,10 +22,9 @@ internal sealed class InputHandler(
     /// <param name="isLast">Whether no further tick is due. Work that does not count ticks is done only then.</param>
     public void OnTick(bool isLast)
     {
+        installation.Tick();
         if (installation.IsUnfinished)
         {
-            installation.Tick();
-            reporter.ReportApplied();
             return;
         }
 
@@ -79,7 +78,6 @@ internal sealed class InputHandler(
         {
             case MessageKind.SnapshotChunk:
                 installation.Take(message);
-                reporter.ReportApplied();
                 break;
             case MessageKind.SnapshotChunkReply:
                 sender.Acknowledge(message);

@@ -41,7 +41,7 @@ internal sealed class LeaderBalancer(uint group, ReplicaSettings settings, IRepl
             return;
         }
 
-        if (++_settledTicks >= TicksBeforeMove)
+        if (++_settledTicks >= TicksBeforeMove && (preferred == context.PreferredLeader || !IsCopying(raft)))
         {
             _settledTicks = 0;
             raft.TransferLeadership(preferred);
@@ -64,6 +64,9 @@ internal sealed class LeaderBalancer(uint group, ReplicaSettings settings, IRepl
 
         return context.Catalog.NodesOf(group).IsEmpty ? LeaderDistribution.Of(group, configuration.Voters) : 0;
     }
+
+    /// <summary>Another leader would begin the copy again.</summary>
+    private bool IsCopying(RaftNode raft) => raft.Progress.Any(peer => peer is { State: ProgressState.Snapshot, RecentActive: true } && !diskSpace.IsFull(peer.Node));
 
     private bool MayLead(int node) => !diskSpace.IsFull(node) && !_declining.Contains(node);
 

@@ -14,6 +14,7 @@ internal sealed class MessageSender : IDisposable
     private readonly MembershipController _membership;
     private readonly ReplicaTrace _trace;
     private readonly SnapshotStreams _streams;
+    private readonly CopyWork _copies;
 
     public MessageSender(
         ReplicaComponents components,
@@ -24,7 +25,8 @@ internal sealed class MessageSender : IDisposable
         LogRetention retention,
         LeaderBalancer balancer,
         MembershipController membership,
-        ReplicaTrace trace
+        ReplicaTrace trace,
+        CopyWork copies
     )
     {
         _components = components;
@@ -34,10 +36,11 @@ internal sealed class MessageSender : IDisposable
         _balancer = balancer;
         _membership = membership;
         _trace = trace;
+        _copies = copies;
 
         // Stream numbers must be unique across restarts. Otherwise a receiver could mix the chunks of two snapshots.
         ulong firstStream = (ulong)time.GetUtcNow().ToUnixTimeMilliseconds() << 16;
-        _streams = new SnapshotStreams(settings, firstStream, SendOutsideRaft, StreamEnded);
+        _streams = new SnapshotStreams(settings, copies, firstStream, SendOutsideRaft, StreamEnded);
     }
 
     /// <summary>Whether a snapshot is being sent.</summary>
@@ -69,9 +72,9 @@ internal sealed class MessageSender : IDisposable
                 applier.Exchange?.NeedsSnapshot(messages[i].To);
                 _components.Raft.ReportSnapshot(messages[i].To, success: false);
             }
-            else if (BeginStream(messages[i].To))
+            else if (!_streams.IsSendingTo(messages[i].To))
             {
-                _trace.SnapshotStarted(messages[i].To, _components.State.Applied.Index);
+                BeginStream(messages[i].To);
             }
         }
     }
@@ -104,12 +107,19 @@ internal sealed class MessageSender : IDisposable
 
     public void Dispose() => _streams.Dispose();
 
-    private bool BeginStream(int to) =>
-        _streams.Begin(
-            new Member(to, _components.Raft.Configuration.IncarnationOf(to)),
-            _components.State,
-            canWait: _membership.IsCompleteWithout(_components.Raft, to)
-        );
+    private void BeginStream(int to)
+    {
+        if (!_copies.TryBeginStream(to, smallBytes: _components.Wal.Options.SegmentBytes))
+        {
+            // Raft requests the snapshot again with the member's next heartbeat reply.
+            _components.Raft.ReportSnapshot(to, success: false);
+            return;
+        }
+
+        var member = new Member(to, _components.Raft.Configuration.IncarnationOf(to));
+        _streams.Begin(member, _components.State, canWait: _membership.IsCompleteWithout(_components.Raft, to));
+        _trace.SnapshotStarted(to, _components.State.Applied.Index);
+    }
 
     private void StreamEnded(int to, bool delivered)
     {

@@ -15,7 +15,7 @@ internal sealed record ReplicaComponents(
     GroupLog Log,
     WriteAheadLog Wal,
     StateMachine State,
-    IStateEngine Engine,
+    BufferedStateEngine Engine,
     CausalTrace Trace,
     WriteTimings.Group? Timings
 );

@@ -34,7 +34,6 @@ internal sealed class ReplicaLoop : IDisposable
     private readonly ReplicaReporter _reporter;
 
     private RaftRole _lastRole;
-    private bool _fenced;
     private volatile bool _closed;
 
     public ReplicaLoop(
@@ -43,7 +42,8 @@ internal sealed class ReplicaLoop : IDisposable
         TimeProvider time,
         IReplicaTransport transport,
         IReplicaContext context,
-        ReplicaInbox inbox
+        ReplicaInbox inbox,
+        CopyWork copies
     )
     {
         (Group, Node, Incarnation) = (components.Group, components.Node, components.Incarnation);
@@ -54,13 +54,13 @@ internal sealed class ReplicaLoop : IDisposable
         _retention = new LogRetention(components, _diskSpace, Counters);
         _membership = new MembershipController(Group, context);
         var balancer = new LeaderBalancer(components.Group, settings, context, _diskSpace);
-        _sender = new MessageSender(components, settings, time, transport, _diskSpace, _retention, balancer, _membership, _trace);
+        _sender = new MessageSender(components, settings, time, transport, _diskSpace, _retention, balancer, _membership, _trace, copies);
         _appender = new LogAppender(components, time);
         _requests = new ClientRequests(components, settings, time, context, inbox, _diskSpace, _trace, Counters);
         _applier = new EntryApplier(components, settings, context, time, _trace, Counters, _sender.SendOutsideRaft, _requests);
-        _installation = new SnapshotInstallation(components, settings, context, _applier, _appender, _trace, _sender.SendOutsideRaft);
-        _trace.Opened(Raft);
         _reporter = new ReplicaReporter(components, context, time, inbox, Counters);
+        _installation = new SnapshotInstallation(components, settings, context, copies, _applier, _appender, _reporter, _trace, _sender.SendOutsideRaft);
+        _trace.Opened(Raft);
         _reporter.Publish(GetStatus());
         var handler = new InputHandler(
             Raft,
@@ -106,6 +106,9 @@ internal sealed class ReplicaLoop : IDisposable
     /// <summary>Whether <see cref="Shutdown"/> was called. Any thread.</summary>
     public bool IsClosed => _closed;
 
+    /// <summary>Whether a check has failed, so that the replica serves, persists and sends nothing.</summary>
+    public bool IsFenced { get; private set; }
+
     /// <summary>Whether the replica has ended for good. Its log and state may be deleted at any time.</summary>
     public bool IsRetired { get; private set; }
 
@@ -118,7 +121,7 @@ internal sealed class ReplicaLoop : IDisposable
     /// <summary>When the next turn is due at the latest, as a timestamp of the time provider.</summary>
     public long WakeAt => _applier.MayServe ? _requests.Deadline : long.MaxValue;
 
-    /// <summary>Whether the replica waits for free space to make an installed snapshot durable, and does nothing else meanwhile.</summary>
+    /// <summary>Whether the replica waits for an installed snapshot to become durable, and does nothing else meanwhile.</summary>
     public bool IsSuspended => _installation.IsUnfinished;
 
     /// <summary>The comparison with other replicas; null: it is switched off.</summary>
@@ -137,7 +140,7 @@ internal sealed class ReplicaLoop : IDisposable
     /// <returns>Whether another turn is due at once.</returns>
     public bool Run()
     {
-        if (_fenced || IsRetired)
+        if (IsFenced || IsRetired)
         {
             _inputs.RejectInputs(this);
             return false;
@@ -357,7 +360,7 @@ internal sealed class ReplicaLoop : IDisposable
     /// <summary>Stops using the state: it, or what led to it, is wrong. Nothing of it is served, persisted or sent from here on.</summary>
     private void Fence(Divergence divergence)
     {
-        _fenced = true;
+        IsFenced = true;
         _trace.Fenced(State.Applied);
         _requests.Stop();
         _sender.EndStreams();
@@ -367,5 +370,5 @@ internal sealed class ReplicaLoop : IDisposable
     }
 
     /// <summary>The status as it is now, in the loop.</summary>
-    public ReplicaStatus GetStatus() => _reporter.GetStatus(_applier, _requests, _fenced);
+    public ReplicaStatus GetStatus() => _reporter.GetStatus(_applier, _requests, IsFenced);
 }

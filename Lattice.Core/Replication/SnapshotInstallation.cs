@@ -7,32 +7,41 @@ namespace Lattice.Core.Replication;
 /// <summary>
 /// Installs a snapshot that the leader streams to a replica behind its log. The order is: persist the rows, make them the state,
 /// persist the state, reset the log, acknowledge. After a crash in between, the state is the old one, or ahead of the log, which
-/// <c>LogRecoveryRules</c> repairs. Resetting the log before the state is durable would lose entries.
+/// <c>LogRecoveryRules</c> repairs. Resetting the log before the state is durable would lose entries. Blocks are stored and flushed
+/// outside the loop, one step at a time.
 /// </summary>
 /// <remarks>
 /// The volume may be full at any step. Until the rows become the state, the replica continues with the old state: it votes, and
 /// its replies keep the leader in office. Afterwards a rollback is impossible, because an engine without free space accepts no
-/// rows either. If the space runs out between the two flushes, the installation <see cref="IsUnfinished"/>, and is retried until
-/// there is free space.
+/// rows either. Until the second flush succeeds, the installation <see cref="IsUnfinished"/>, and the flush is retried.
 /// </remarks>
 internal sealed class SnapshotInstallation(
     ReplicaComponents components,
     ReplicaSettings settings,
     IReplicaContext context,
+    CopyWork work,
     EntryApplier applier,
     LogAppender appender,
+    ReplicaReporter reporter,
     ReplicaTrace trace,
     Action<Message> send
 ) : IDisposable
 {
-    private readonly SnapshotReceiver _receiver = new();
+    // More than a sender's window, with its repetitions. Further chunks are dropped, and sent again.
+    private const int MaxWaitingChunks = 16;
+
+    private readonly SnapshotReceiver _receiver = new(components.Engine);
+    private readonly Queue<Message> _waiting = new();
     private readonly RaftNode _raft = components.Raft;
     private TakenSnapshot? _unfinished;
+
+    // The sender's answer while a step runs outside the loop; null: none runs.
+    private Message? _progress;
     private int _ticks;
     private bool _waits;
 
     // The reply acknowledges the durable snapshot. It is null if a chunk of another stream triggered the installation.
-    private sealed record TakenSnapshot(SnapshotMetadata Metadata, Message? Reply);
+    private sealed record TakenSnapshot(SnapshotMetadata Metadata, Message? Reply, Message Progress);
 
     /// <summary>
     /// Whether the state is ahead of the log, but not durable. State and log do not match, so the replica must not apply, append,
@@ -43,6 +52,45 @@ internal sealed class SnapshotInstallation(
 
     /// <summary>Handles a chunk of a snapshot stream.</summary>
     public void Take(Message chunk)
+    {
+        if (_waiting.Count < MaxWaitingChunks)
+        {
+            _waiting.Enqueue(chunk);
+        }
+
+        TakeWaiting();
+    }
+
+    /// <summary>Periodically tells the sender that a step is still running, or retries an unfinished installation.</summary>
+    public void Tick()
+    {
+        if (++_ticks % settings.ElectionTicks != 0)
+        {
+            return;
+        }
+
+        if (_progress is { } reply)
+        {
+            send(reply);
+        }
+        else if (_unfinished is { } snapshot)
+        {
+            Flush(snapshot);
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Dispose() => _receiver.Dispose();
+
+    private void TakeWaiting()
+    {
+        while (_progress is null && !IsUnfinished && _waiting.TryDequeue(out Message? chunk))
+        {
+            Begin(chunk);
+        }
+    }
+
+    private void Begin(Message chunk)
     {
         if (chunk.Term < _raft.Term)
         {
@@ -63,12 +111,31 @@ internal sealed class SnapshotInstallation(
             return;
         }
 
-        TakenChunk taken = _receiver.Take(chunk, components.State, _raft.WantsSnapshot);
-        if (taken.Installed is { } metadata)
+        Continue(chunk, _receiver.Take(chunk, components.State, _raft.WantsSnapshot));
+    }
+
+    private void Stored(Message chunk, StoreOutcome outcome)
+    {
+        if (chunk.Term < _raft.Term)
         {
-            _unfinished = new TakenSnapshot(metadata, taken.Reply);
-            _ticks = 0;
-            Finish(_unfinished);
+            // The sender no longer leads, and this replica may.
+            _receiver.Dispose();
+            return;
+        }
+
+        Continue(chunk, _receiver.Stored(chunk, outcome, _raft.WantsSnapshot));
+    }
+
+    private void Continue(Message chunk, TakenChunk taken)
+    {
+        if (taken.Store is { } store)
+        {
+            RunStep(_receiver.ProgressReply(chunk), store, outcome => Stored(chunk, outcome));
+        }
+        else if (taken.Installed is { } metadata)
+        {
+            _unfinished = new TakenSnapshot(metadata, taken.Reply, _receiver.ProgressReply(chunk));
+            Flush(_unfinished);
         }
         else if (taken.Waits)
         {
@@ -81,24 +148,35 @@ internal sealed class SnapshotInstallation(
         }
     }
 
-    /// <summary>Retries an unfinished installation periodically.</summary>
-    public void Tick()
+    private void RunStep<T>(Message progress, Func<T> step, Action<T> completed)
     {
-        if (_unfinished is { } snapshot && ++_ticks % settings.ElectionTicks == 0)
+        (_progress, _ticks) = (progress, 0);
+        work.Run(step, result =>
         {
-            Finish(snapshot);
-        }
+            _progress = null;
+            completed(result);
+            TakeWaiting();
+        });
     }
 
-    public void Dispose() => _receiver.Dispose();
+    private void Flush(TakenSnapshot snapshot) => RunStep(snapshot.Progress, TryFlush, isDurable => Finish(snapshot, isDurable));
 
-    private void Finish(TakenSnapshot snapshot)
+    private bool TryFlush()
     {
         try
         {
             components.Engine.Flush();
+            return true;
         }
         catch (DiskFullException)
+        {
+            return false;
+        }
+    }
+
+    private void Finish(TakenSnapshot snapshot, bool isDurable)
+    {
+        if (!isDurable)
         {
             Wait();
             return;
@@ -113,6 +191,7 @@ internal sealed class SnapshotInstallation(
         _raft.SnapshotInstalled(snapshot.Metadata);
         trace.Installed(position);
         context.Events.SnapshotInstalled(components.Group, position);
+        reporter.ReportApplied();
         if (snapshot.Reply is { } reply)
         {
             send(reply);

@@ -1,6 +1,7 @@
 using Lattice.Core.Consensus;
 using Lattice.Core.Disk;
 using Lattice.Core.State;
+using Lattice.Core.Storage;
 
 namespace Lattice.Core.Replication;
 
@@ -9,7 +10,7 @@ namespace Lattice.Core.Replication;
 /// chunks are durable. Replies to repeated or reordered chunks with the number of the expected chunk. Without free space it does
 /// not reply, so the sender retries after a while.
 /// </summary>
-internal sealed class SnapshotReceiver : IDisposable
+internal sealed class SnapshotReceiver(IStateEngine engine) : IDisposable
 {
     /// <summary>
     /// Reply to a stream whose position is already committed here: the log continues from there, and the stream can end. After a
@@ -17,6 +18,11 @@ internal sealed class SnapshotReceiver : IDisposable
     /// </summary>
     public const ulong AlreadyCommitted = ulong.MaxValue;
 
+    /// <summary>Hint of a reply: the receiver waits for its disk, so the sender should neither repeat chunks nor give up.</summary>
+    public const ulong StillWorking = 1;
+
+    // Keeps the installer from being disposed while another thread adds a block.
+    private readonly Lock _writing = new();
     private SnapshotInstaller? _installer;
     private SnapshotMetadata? _metadata;
     private ulong _stream;
@@ -27,8 +33,8 @@ internal sealed class SnapshotReceiver : IDisposable
     private ulong _completedChunks;
 
     /// <param name="wants">Whether the snapshot advances the replica. If the log already has its position, the log must stay:
-    /// later entries may be acknowledged, and a reset would lose them. Checked at the start and again before the end, since the
-    /// log continues to grow.</param>
+    /// later entries may be acknowledged, and a reset would lose them. <see cref="Stored"/> checks it again before the end,
+    /// since the log continues to grow.</param>
     public TakenChunk Take(Message chunk, StateMachine state, Func<LogPosition, bool> wants)
     {
         if (chunk.Context == _completedStream && _completedStream != 0)
@@ -40,9 +46,7 @@ internal sealed class SnapshotReceiver : IDisposable
         {
             // A complete snapshot that waits for free space takes precedence over a new stream, which would need space for all
             // its rows. The new stream's sender repeats its chunk.
-            bool isOfIt = chunk.Context == _stream;
-            TakenChunk finished = Finish(chunk, wants);
-            return isOfIt ? finished : finished with { Reply = null };
+            return Store(_installer, block: default);
         }
 
         if (chunk.Snapshot is { } begins && chunk.Index == 0 && chunk.Context != _stream)
@@ -65,43 +69,90 @@ internal sealed class SnapshotReceiver : IDisposable
             return new TakenChunk(Reply(chunk, 0) with { Reject = chunk.Index > 0 });
         }
 
-        return chunk.Index == _next ? TakeNext(chunk, _installer, wants) : new TakenChunk(Reply(chunk, _next));
+        return chunk.Index == _next ? Store(_installer, chunk.Data) : new TakenChunk(Reply(chunk, _next));
     }
 
     public void Dispose()
     {
-        _installer?.Dispose();
-        _installer = null;
+        lock (_writing)
+        {
+            _installer?.Dispose();
+            _installer = null;
+        }
+
         _metadata = null;
         _stream = 0;
         _next = 0;
     }
 
-    private TakenChunk TakeNext(Message chunk, SnapshotInstaller into, Func<LogPosition, bool> wants)
+    /// <summary>The reply while a chunk is being stored.</summary>
+    public Message ProgressReply(Message chunk) => Reply(chunk, chunk.Context == _stream ? _next : 0) with { HintIndex = StillWorking };
+
+    /// <summary>Continues after <see cref="TakenChunk.Store"/>. No other chunk may have been taken since.</summary>
+    public TakenChunk Stored(Message chunk, StoreOutcome outcome, Func<LogPosition, bool> wants)
     {
+        switch (outcome)
+        {
+            case StoreOutcome.Added:
+                return new TakenChunk(Reply(chunk, ++_next));
+            case StoreOutcome.Damaged:
+                // The chunk was corrupted in transit. Its rows are invisible; the sender restarts the stream.
+                Dispose();
+                return new TakenChunk(Reply(chunk, 0) with { Reject = true });
+            case StoreOutcome.NoRoomForBlock:
+                // A partial block cannot be undone, so the stream is lost. A rejection would make the sender restart immediately,
+                // again and again. Without a reply, it restarts only after it has repeated the chunk.
+                Dispose();
+                return TakenChunk.NoRoom;
+            case StoreOutcome.NoRoomForFlush:
+                // Any repeated chunk triggers another attempt.
+                return TakenChunk.NoRoom;
+            default:
+                bool isOfIt = chunk.Context == _stream;
+                TakenChunk finished = Finish(chunk, wants);
+                return isOfIt ? finished : finished with { Reply = null };
+        }
+    }
+
+    private TakenChunk Store(SnapshotInstaller into, ReadOnlyMemory<byte> block) => new(Reply: null) { Store = () => Write(into, block) };
+
+    /// <summary>Runs outside the loop. Adds a block unless all are there, and makes them durable after the last one.</summary>
+    private StoreOutcome Write(SnapshotInstaller into, ReadOnlyMemory<byte> block)
+    {
+        StoreOutcome withoutRoom = into.IsComplete ? StoreOutcome.NoRoomForFlush : StoreOutcome.NoRoomForBlock;
         try
         {
-            into.Add(chunk.Data);
+            lock (_writing)
+            {
+                // The replica may have ended meanwhile.
+                if (into == _installer && !into.IsComplete)
+                {
+                    into.Add(block);
+                }
+            }
+
+            if (!into.IsComplete)
+            {
+                engine.FlushIfBehind();
+                return StoreOutcome.Added;
+            }
+
+            // While the old state is still active, so that the switch needs little free space.
+            withoutRoom = StoreOutcome.NoRoomForFlush;
+            engine.Flush();
+            return StoreOutcome.AllDurable;
         }
         catch (SnapshotCorruptException)
         {
-            // The chunk was corrupted in transit. Its rows are invisible; the sender restarts the stream.
-            Dispose();
-            return new TakenChunk(Reply(chunk, 0) with { Reject = true });
+            return StoreOutcome.Damaged;
         }
         catch (DiskFullException)
         {
-            // A partial block cannot be undone, so the stream is lost. A rejection would make the sender restart immediately,
-            // again and again. Without a reply, it restarts only after it has repeated the chunk.
-            Dispose();
-            return TakenChunk.NoRoom;
+            return withoutRoom;
         }
-
-        _next++;
-        return into.IsComplete ? Finish(chunk, wants) : new TakenChunk(Reply(chunk, _next));
     }
 
-    /// <summary>Installs the complete snapshot. All rows are durable first, except the few that activate it.</summary>
+    /// <summary>Installs the complete snapshot. All rows are durable, except the few that activate it.</summary>
     private TakenChunk Finish(Message chunk, Func<LogPosition, bool> wants)
     {
         SnapshotMetadata installed = _metadata!;
@@ -114,8 +165,7 @@ internal sealed class SnapshotReceiver : IDisposable
 
         try
         {
-            _installer!.Flush();
-            _installer.Complete();
+            _installer!.Complete();
         }
         catch (DiskFullException)
         {
@@ -124,7 +174,7 @@ internal sealed class SnapshotReceiver : IDisposable
         }
 
         _completedStream = _stream;
-        _completedChunks = _next;
+        _completedChunks = _next + 1;
         Dispose();
         return new TakenChunk(Reply(chunk, _completedChunks), installed);
     }
@@ -146,4 +196,16 @@ internal sealed class SnapshotReceiver : IDisposable
 internal readonly record struct TakenChunk(Message? Reply, SnapshotMetadata? Installed = null, bool Waits = false)
 {
     public static TakenChunk NoRoom => new(Reply: null, Installed: null, Waits: true);
+
+    /// <summary>Has to run outside the loop before there is a reply; null: there is nothing to store.</summary>
+    public Func<StoreOutcome>? Store { get; init; }
+}
+
+internal enum StoreOutcome
+{
+    Added,
+    AllDurable,
+    Damaged,
+    NoRoomForBlock,
+    NoRoomForFlush,
 }

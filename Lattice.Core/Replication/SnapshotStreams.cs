@@ -7,7 +7,7 @@ namespace Lattice.Core.Replication;
 /// Snapshot streams of a leader to followers behind its log, at most one per follower. Chunks and replies bypass Raft, which only
 /// learns how a stream ended.
 /// </summary>
-internal sealed class SnapshotStreams(ReplicaSettings settings, ulong firstStream, Action<Message> send, Action<int, bool> ended)
+internal sealed class SnapshotStreams(ReplicaSettings settings, CopyWork work, ulong firstStream, Action<Message> send, Action<int, bool> ended)
     : IDisposable
 {
     private readonly Dictionary<int, SnapshotSender> _senders = [];
@@ -16,22 +16,18 @@ internal sealed class SnapshotStreams(ReplicaSettings settings, ulong firstStrea
 
     public int Count => _senders.Count;
 
-    /// <summary>Starts a stream of the current state; false: a stream to the node is already in progress.</summary>
+    public bool IsSendingTo(int node) => _senders.ContainsKey(node);
+
+    /// <summary>Starts a stream of the current state.</summary>
     /// <param name="to">The receiver, with its incarnation.</param>
     /// <param name="state">The state.</param>
     /// <param name="canWait">Whether the group has all its replicas without the receiver.</param>
-    public bool Begin(Member to, StateMachine state, bool canWait)
+    public void Begin(Member to, StateMachine state, bool canWait)
     {
-        if (_senders.ContainsKey(to.Node))
-        {
-            return false;
-        }
-
         // A second stream is not throttled: the first may have taken so long that the log no longer continues it.
         bool isThrottled = canWait && _lastReceiver != to;
         _lastReceiver = to;
-        _senders.Add(to.Node, new SnapshotSender(settings, state.OpenSnapshot(), to.Node, ++_lastStream, send, isThrottled));
-        return true;
+        _senders.Add(to.Node, new SnapshotSender(settings, work, state.OpenSnapshot(), to.Node, ++_lastStream, send, isThrottled));
     }
 
     /// <summary>Handles a follower's acknowledgement.</summary>
@@ -56,9 +52,10 @@ internal sealed class SnapshotStreams(ReplicaSettings settings, ulong firstStrea
     /// <summary>Ends all streams, because leadership is lost.</summary>
     public void EndSending()
     {
-        foreach (SnapshotSender sender in _senders.Values)
+        foreach ((int to, SnapshotSender sender) in _senders)
         {
             sender.Dispose();
+            work.EndStream(to);
         }
 
         _senders.Clear();
@@ -72,6 +69,7 @@ internal sealed class SnapshotStreams(ReplicaSettings settings, ulong firstStrea
         {
             _senders.Remove(to);
             sender.Dispose();
+            work.EndStream(to);
             ended(to, !sender.Failed);
         }
     }

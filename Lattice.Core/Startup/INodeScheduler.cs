@@ -14,6 +14,9 @@ internal interface INodeScheduler : IReplicaEvents
     /// <summary>Schedules calls of <c>NodeCore.UpdateReplicas</c> until one succeeds, on a thread that runs no replicas.</summary>
     void ReplicasOutdated();
 
+    /// <summary>Runs a step of a snapshot stream soon, on a thread that runs no replicas.</summary>
+    void RunCopyStep(Action step);
+
     /// <summary>Records of the system group changed.</summary>
     void SystemChanged() { }
 

@@ -7,8 +7,8 @@ namespace Lattice.Core.State;
 /// <summary>
 /// Installs the blocks of a <see cref="GroupSnapshot"/> into a new epoch of the group. Nothing reads that epoch before
 /// <see cref="Complete"/> activates it, in one batch with the deletion of the old one. An installation that a crash or
-/// <see cref="Dispose"/> interrupts has no effect. Memory use is that of a block and a batch, or of the longest row. Used by the
-/// group's loop.
+/// <see cref="Dispose"/> interrupts has no effect. Memory use is that of a block and a batch, or of the longest row. Any thread
+/// may add blocks, one at a time. Only the group's loop completes it.
 /// </summary>
 public sealed class SnapshotInstaller : ISnapshotRows, IDisposable
 {
@@ -80,17 +80,6 @@ public sealed class SnapshotInstaller : ISnapshotRows, IDisposable
             _batch.Clear();
             _batchBytes = 0;
         }
-    }
-
-    /// <summary>
-    /// Makes the installed rows durable while the old state is still active, so that <see cref="Complete"/> needs little free
-    /// space.
-    /// </summary>
-    /// <exception cref="DiskFullException">The volume is full; call again when there is space.</exception>
-    public void Flush()
-    {
-        ObjectDisposedException.ThrowIf(_disposed, this);
-        _engine.Flush();
     }
 
     /// <summary>Replaces the group's state with the new one atomically, and deletes the old one.</summary>

@@ -174,6 +174,16 @@ internal sealed class BufferedStateEngine : IStateEngine
         return view;
     }
 
+    /// <inheritdoc/>
+    /// <exception cref="DiskFullException">The inner engine accepts no more writes. Nothing is lost; call again later.</exception>
+    public void FlushIfBehind()
+    {
+        if (Volatile.Read(ref _sealedBytes) + Volatile.Read(ref _memTables)[0].Bytes >= 2 * _memTableBytes)
+        {
+            FlushMemTables();
+        }
+    }
+
     /// <summary>Flushes everything that was written before the call. Blocks.</summary>
     /// <exception cref="DiskFullException">The inner engine accepts no more writes. Nothing is lost; call again later.</exception>
     public void FlushMemTables()

@@ -19,6 +19,9 @@ public interface IStateEngine : IStateReader, IDisposable
     /// <summary>Makes all batches written before the call durable. Blocks, so it is usually called outside the groups' loops.</summary>
     void Flush();
 
+    /// <summary>For writers outside the groups' loops: waits before the engine's buffers are so full that the loops would have to.</summary>
+    void FlushIfBehind() { }
+
     /// <summary>
     /// Estimates the size of a group's rows in one epoch, in bytes; 0 if the engine cannot tell or is closed. Large values count
     /// uncompressed. Other rows count as stored, and deleted ones until their compaction. The latest megabytes may be missing. Reads the

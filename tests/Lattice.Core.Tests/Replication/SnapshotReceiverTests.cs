@@ -17,7 +17,7 @@ public sealed class SnapshotReceiverTests : IDisposable
     private readonly StateFixture _to = new();
     private readonly FullEngine _engine;
     private readonly StateMachine _state;
-    private readonly SnapshotReceiver _receiver = new();
+    private readonly SnapshotReceiver _receiver;
     private readonly GroupSnapshot _snapshot;
     private readonly List<Message> _chunks;
     private bool _wants = true;
@@ -26,6 +26,7 @@ public sealed class SnapshotReceiverTests : IDisposable
     {
         _to.Put("old", "1");
         _engine = new FullEngine(_to.Engine);
+        _receiver = new SnapshotReceiver(_engine);
         _state = new StateMachine(_engine, _to.Group, _to.Limits, _to.Cache);
         _snapshot = _from.Machine.OpenSnapshot();
         _chunks = [.. Chunks(Stream)];
@@ -112,7 +113,11 @@ public sealed class SnapshotReceiverTests : IDisposable
         AssertInstalled(Take(_chunks[^1]));
     }
 
-    private TakenChunk Take(Message chunk) => _receiver.Take(chunk, _state, _ => _wants);
+    private TakenChunk Take(Message chunk)
+    {
+        TakenChunk taken = _receiver.Take(chunk, _state, _ => _wants);
+        return taken.Store is { } store ? _receiver.Stored(chunk, store(), _ => _wants) : taken;
+    }
 
     private void TakeAllButLast()
     {

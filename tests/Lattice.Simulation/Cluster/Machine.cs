@@ -39,6 +39,9 @@ internal sealed class Machine
     /// <summary>Mean duration of a sync, in microseconds.</summary>
     public long SyncTime { get; set; } = 300;
 
+    /// <summary>Mean time to read, store or flush a part of a snapshot, in microseconds.</summary>
+    public long CopyStepTime { get; set; } = 3_000;
+
     /// <summary>Whether a fault prevents a restart.</summary>
     public bool KeptDown { get; set; }
 

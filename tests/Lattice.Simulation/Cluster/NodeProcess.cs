@@ -234,6 +234,8 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
 
     void INodeScheduler.StateGathered() => After(_machine.Random.Between(20L, 5_000L), _disk.FlushMemTables);
 
+    void INodeScheduler.RunCopyStep(Action step) => After(_machine.Random.Exponential(_machine.CopyStepTime), step);
+
     void INodeScheduler.ReplicasOutdated() => After(_machine.Random.Between(20L, 20_000L), _disk.UpdateReplicas);
 
     void IReplicaEvents.LeaderChanged(uint group, int leader)
