@@ -45,7 +45,8 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
     private NodeCore(NodeCoreOptions options, StartupIdentity startup, WriteAheadLog wal, NodeDevices devices)
     {
         (_options, _transport, _scheduler, Log) = (options, devices.Transport, devices.Scheduler, wal);
-        _engine = new BufferedStateEngine(devices.Engine.Value, options.MemTableBytes, _scheduler.StateGathered);
+        _engine = new BufferedStateEngine(devices.Engine.Value, options.MemTableBytes, _scheduler.StateGathered) { Reads = new ReadLatency(devices.ReadClock ?? devices.Time) };
+        Prefetcher = new Prefetcher(_engine, _scheduler.RunReads);
         _identity = new NodeIdentityFile(options, devices.Disk, startup.Identity);
         Trace = new CausalTrace(options.Node, devices.Lamport, devices.Time, options.TraceCapacity);
         Trace.Record(TraceKind.Boot, TraceEvent.NodeLevel, first: Identity.Incarnation, second: (ulong)wal.Recovery.Entries);
@@ -88,6 +89,9 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
 
     /// <inheritdoc/>
     public CopyLimit Copies { get; } = new();
+
+    /// <inheritdoc/>
+    public Prefetcher Prefetcher { get; }
 
     public LogStall Stall { get; }
 
@@ -280,6 +284,13 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
 
     /// <inheritdoc/>
     public void RunCopyStep(Action step) => _scheduler.RunCopyStep(step);
+
+    /// <inheritdoc/>
+    public void AfterStateFlush(Action flushed)
+    {
+        Checkpoints.AfterNextFlush(flushed);
+        _scheduler.StateGathered();
+    }
 
     /// <inheritdoc/>
     public void JoinedCluster(ulong clusterId)

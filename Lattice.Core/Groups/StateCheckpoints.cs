@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Lattice.Core.Disk;
 using Lattice.Core.Replication;
 using Lattice.Core.Startup;
@@ -14,6 +15,7 @@ internal sealed class StateCheckpoints(NodeCore core, NodeCoreOptions options, B
     // For members that are catching up, the log may grow to so many times the length that it may have for absent ones.
     private const int FactorForActiveMembers = 4;
 
+    private readonly ConcurrentQueue<Action> _afterFlush = new();
     private volatile bool _diskFull;
 
     /// <summary>Whether the state's volume was full when it was last written. The node takes no writes until there is free space.</summary>
@@ -69,6 +71,9 @@ internal sealed class StateCheckpoints(NodeCore core, NodeCoreOptions options, B
         _diskFull = false;
     }
 
+    /// <summary>Has an action called when the next <see cref="FlushMemTables"/> ends. Any thread.</summary>
+    public void AfterNextFlush(Action flushed) => _afterFlush.Enqueue(flushed);
+
     /// <summary>Writes sealed memtables to the engine.</summary>
     /// <returns>False: the volume is full, so this has to be tried again.</returns>
     public bool FlushMemTables()
@@ -83,6 +88,13 @@ internal sealed class StateCheckpoints(NodeCore core, NodeCoreOptions options, B
         {
             _diskFull = true;
             return false;
+        }
+        finally
+        {
+            for (int left = _afterFlush.Count; left > 0 && _afterFlush.TryDequeue(out Action? flushed); left--)
+            {
+                flushed();
+            }
         }
     }
 

@@ -29,6 +29,7 @@ internal sealed class ReplicaRuntime
     private readonly ReplicaWorkers _workers;
     private readonly DiskTaskThread _stateFlush;
     private readonly WorkPool _copies;
+    private readonly WorkPool _readers;
     private readonly CheckpointThread _checkpoints;
     private readonly DiskSpaceLog _space;
     private readonly NodeConditionLog _conditions;
@@ -51,6 +52,7 @@ internal sealed class ReplicaRuntime
         _workers = new ReplicaWorkers(options.WorkerThreads, _time, devices.Transport, Fail);
         _stateFlush = new DiskTaskThread("lattice-state", FailDiverged);
         _copies = new WorkPool("lattice-copies", CopyThreads, FailDiverged);
+        _readers = new WorkPool("lattice-prefetch", Prefetcher.Readers, FailDiverged);
         var ballast = new BallastFile(devices.Disk, options.Node);
         ballast.DeleteIfNeeded();
         INodeScheduler scheduler = devices.Intercept(new Scheduler(host, this));
@@ -138,6 +140,7 @@ internal sealed class ReplicaRuntime
         _checkpoints.Dispose();
         _workers.Dispose();
         _copies.Dispose();
+        _readers.Dispose();
         _stateFlush.Dispose();
         if (!Fatal.IsCompleted)
         {
@@ -246,6 +249,8 @@ internal sealed class ReplicaRuntime
         public void StateGathered() => runtime._stateFlush.Wake();
 
         public void RunCopyStep(Action step) => runtime._copies.Run(step);
+
+        public void RunReads(Action reads) => runtime._readers.Run(reads);
 
         // Null while the node opens. The start updates the replicas then.
         public void ReplicasOutdated() => runtime.Placement?.Wake();

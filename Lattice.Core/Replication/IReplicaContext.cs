@@ -39,6 +39,8 @@ internal interface IReplicaContext
 
     CopyLimit Copies { get; }
 
+    Prefetcher Prefetcher { get; }
+
     /// <summary>Milliseconds since 1970 by the clocks of most of these nodes.</summary>
     ulong CalendarMs(ImmutableSortedSet<int> voters);
 
@@ -53,6 +55,9 @@ internal interface IReplicaContext
 
     /// <summary>Runs a step of a snapshot stream soon, on a thread that runs no replicas.</summary>
     void RunCopyStep(Action step);
+
+    /// <summary>Has the memtables flushed to the engine soon, and then calls the action on the thread that did it.</summary>
+    void AfterStateFlush(Action flushed);
 
     /// <summary>Schedules the replica once the log is durable up to a sequence number.</summary>
     void ScheduleWhenDurable(Replica replica, long sequence);

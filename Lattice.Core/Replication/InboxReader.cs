@@ -6,7 +6,7 @@ namespace Lattice.Core.Replication;
 
 /// <summary>Dispatches the due ticks and the inputs of a replica at the beginning of a turn. Used by the replica's loop.</summary>
 internal sealed class InboxReader(
-    ReplicaInbox inbox,
+    InputGate gate,
     ReplicaSettings settings,
     TickClock clock,
     InputHandler handler,
@@ -22,7 +22,7 @@ internal sealed class InboxReader(
     {
         TakeTicks();
         int taken = 0;
-        for (; taken < MaxInputsPerTurn && inbox.TryTake(out ReplicaInput input); taken++)
+        for (; taken < MaxInputsPerTurn && gate.TryTake(out ReplicaInput input); taken++)
         {
             if (settings.LeaseReads)
             {
@@ -33,6 +33,11 @@ internal sealed class InboxReader(
             Take(loop, input);
         }
 
+        if (gate.IsHolding)
+        {
+            hibernation.Wake();
+        }
+
         hibernation.Update();
         return taken == MaxInputsPerTurn;
     }
@@ -41,7 +46,8 @@ internal sealed class InboxReader(
     public void RejectInputs(ReplicaLoop loop)
     {
         hibernation.Wake();
-        while (inbox.TryTake(out ReplicaInput input))
+        gate.Open();
+        while (gate.TryTake(out ReplicaInput input))
         {
             // Commands of the node still run: it has to stop in order, and to collect evidence.
             if (input.Kind is not ReplicaInputKind.Message)

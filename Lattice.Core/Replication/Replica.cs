@@ -32,7 +32,8 @@ internal sealed class Replica : IDisposable
         (Group, Node, _context) = (components.Group, components.Node, context);
         _durableIndex = components.State.Applied.Index;
         _inbox = new ReplicaInbox(settings);
-        Loop = new ReplicaLoop(components, settings, time, transport, context, _inbox, new CopyWork(this, context));
+        var gate = new InputGate(components, _inbox, context, time, Schedule);
+        Loop = new ReplicaLoop(components, settings, time, transport, context, _inbox, gate, new CopyWork(this, context));
     }
 
     /// <summary>Group; 0 is the system group.</summary>

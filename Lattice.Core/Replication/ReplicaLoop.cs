@@ -17,6 +17,7 @@ internal sealed class ReplicaLoop : IDisposable
     private const int MaxRoundsPerTurn = 64;
 
     private readonly ReplicaInbox _inbox;
+    private readonly InputGate _gate;
     private readonly IReplicaContext _context;
     private readonly ReplicaTrace _trace;
     private readonly ReplicaDiskSpace _diskSpace;
@@ -43,12 +44,13 @@ internal sealed class ReplicaLoop : IDisposable
         IReplicaTransport transport,
         IReplicaContext context,
         ReplicaInbox inbox,
+        InputGate gate,
         CopyWork copies
     )
     {
         (Group, Node, Incarnation) = (components.Group, components.Node, components.Incarnation);
         (Raft, Log, State) = (components.Raft, components.Log, components.State);
-        (_inbox, _context, _time, _timings) = (inbox, context, time, components.Timings);
+        (_inbox, _gate, _context, _time, _timings) = (inbox, gate, context, time, components.Timings);
         _trace = new ReplicaTrace(components.Trace, components.Group);
         _diskSpace = new ReplicaDiskSpace(settings, context);
         _retention = new LogRetention(components, _diskSpace, Counters);
@@ -79,7 +81,7 @@ internal sealed class ReplicaLoop : IDisposable
         var clock = new TickClock(settings, time);
         var idle = new IdleCheck(components, context, _requests, _applier, _sender, _reporter);
         _hibernation = new Hibernation(Raft, settings, time, clock, idle);
-        _inputs = new InboxReader(inbox, settings, clock, handler, _hibernation, _trace);
+        _inputs = new InboxReader(gate, settings, clock, handler, _hibernation, _trace);
     }
 
     public uint Group { get; }
@@ -197,6 +199,7 @@ internal sealed class ReplicaLoop : IDisposable
     public void Shutdown()
     {
         _closed = true;
+        _gate.Open();
         _requests.Stop();
         _appender.Close();
     }
@@ -220,7 +223,8 @@ internal sealed class ReplicaLoop : IDisposable
     /// <summary>Answers requests that came while the replica was shut down, after its last turn.</summary>
     public void RejectPending()
     {
-        while (_inbox.TryTake(out ReplicaInput input))
+        _gate.Open();
+        while (_gate.TryTake(out ReplicaInput input))
         {
             if (input.Completed is not null)
             {

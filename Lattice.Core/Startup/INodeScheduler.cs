@@ -17,6 +17,9 @@ internal interface INodeScheduler : IReplicaEvents
     /// <summary>Runs a step of a snapshot stream soon, on a thread that runs no replicas.</summary>
     void RunCopyStep(Action step);
 
+    /// <summary>Runs reads of the <see cref="Prefetcher"/> soon, on a thread that runs no replicas.</summary>
+    void RunReads(Action reads);
+
     /// <summary>Records of the system group changed.</summary>
     void SystemChanged() { }
 

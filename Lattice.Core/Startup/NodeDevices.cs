@@ -24,4 +24,7 @@ internal sealed record NodeDevices(
 
     /// <summary>Writes to groups that other nodes lead; null: this node moves no slots.</summary>
     public IGroupWriter? Writer { get; init; }
+
+    /// <summary>Measures the reads of the engine; null: <see cref="Time"/> does. A simulation's time stands still during a read.</summary>
+    public TimeProvider? ReadClock { get; init; }
 }

@@ -52,6 +52,11 @@ internal sealed class BufferedStateEngine : IStateEngine
     public BufferedStateEngine(IStateEngine inner, long memTableBytes, Action memTableFull) =>
         (_inner, _memTableBytes, _memTableFull, _memTables) = (inner, memTableBytes, memTableFull, [new MemTable(memTableBytes)]);
 
+    public ReadLatency Reads { get; init; } = new(TimeProvider.System);
+
+    /// <summary>Whether so many memtables wait for the inner engine that further writes would soon block.</summary>
+    public bool IsBehind => !_isDiskFull && Volatile.Read(ref _sealedBytes) >= (MaxSealed - 1) * _memTableBytes;
+
     /// <inheritdoc/>
     public StateBatch CreateBatch() => new RowBatch();
 
@@ -66,7 +71,7 @@ internal sealed class BufferedStateEngine : IStateEngine
             return;
         }
 
-        if (_isDiskFull || Volatile.Read(ref _sealedBytes) >= MaxSealed * _memTableBytes)
+        if (_isDiskFull || MustWait(rows))
         {
             FlushMemTables();
         }
@@ -124,7 +129,12 @@ internal sealed class BufferedStateEngine : IStateEngine
             }
         }
 
-        return isKnown ? value : _inner.Get(key);
+        if (isKnown && Reads.WaitsForDisk)
+        {
+            Reads.CountHit();
+        }
+
+        return isKnown ? value : Reads.Get(_inner, key);
     }
 
     /// <inheritdoc/>
@@ -246,6 +256,14 @@ internal sealed class BufferedStateEngine : IStateEngine
                 _flushed = [];
             }
         }
+    }
+
+    /// <summary>The system group writes little, and the cluster's membership must not wait for the writes of clients.</summary>
+    private bool MustWait(RowBatch rows)
+    {
+        long sealedTables = Volatile.Read(ref _sealedBytes) / _memTableBytes;
+        return sealedTables >= MaxSealed
+            && (sealedTables >= 4 * MaxSealed || !rows.Touches(StateKeys.EpochStart(0, 0), StateKeys.EpochStart(1, 0)));
     }
 
     private void FlushSealed()

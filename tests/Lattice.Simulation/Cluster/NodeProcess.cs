@@ -85,6 +85,7 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
             )
             {
                 Writer = this,
+                ReadClock = new ReadClock(_machine.Random.Fork()),
             }
         );
         ScheduleTick();
@@ -235,6 +236,12 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
     void INodeScheduler.StateGathered() => After(_machine.Random.Between(20L, 5_000L), _disk.FlushMemTables);
 
     void INodeScheduler.RunCopyStep(Action step) => After(_machine.Random.Exponential(_machine.CopyStepTime), step);
+
+    void INodeScheduler.RunReads(Action reads)
+    {
+        _cluster.Coverage.Count("node: prefetches");
+        After(_machine.Random.Exponential(500), reads);
+    }
 
     void INodeScheduler.ReplicasOutdated() => After(_machine.Random.Between(20L, 20_000L), _disk.UpdateReplicas);
 
