@@ -23,8 +23,11 @@ public sealed class NodeAdministration
     private readonly SnapshotFileStore _snapshots;
     private readonly LogCompaction _compaction;
     private readonly ScrubThread _scrub;
-    private readonly Lock _files = new();
-    private bool _isClosed;
+
+    // A snapshot may take hours, and a full volume needs the compaction of its log at once.
+    private readonly Lock _snapshotFiles = new();
+    private readonly Lock _logFiles = new();
+    private volatile bool _isClosed;
 
     internal NodeAdministration(
         ReplicaHost host,
@@ -96,12 +99,12 @@ public sealed class NodeAdministration
     /// <returns>What was written; null: a group did not show its state in time.</returns>
     /// <exception cref="DiskFullException">The volume is full; earlier snapshots are unchanged.</exception>
     /// <exception cref="StateDivergenceException">The state is damaged: pass it to <see cref="ReplicaHost.ReportFatal"/>.</exception>
-    public WrittenSnapshot? WriteSnapshot(Action<long> written) => WithFiles(() => _snapshots.Write(_host.LoggedBytes, written));
+    public WrittenSnapshot? WriteSnapshot(Action<long> written) => WithFiles(_snapshotFiles, () => _snapshots.Write(_host.LoggedBytes, bytes => written(_isClosed ? throw new OperationCanceledException() : bytes)));
 
     /// <summary>Makes the state durable and drops all of the log but the last entries of each group. Blocks.</summary>
     /// <param name="keep">Minimum number of entries to keep in each group.</param>
     /// <exception cref="DiskFullException">The state could not be made durable; nothing was dropped.</exception>
-    public CompactedLog CompactLog(ulong keep) => WithFiles(() => _compaction.Run(keep));
+    public CompactedLog CompactLog(ulong keep) => WithFiles(_logFiles, () => _compaction.Run(keep));
 
     /// <summary>Starts to read and check everything that the node holds, as fast as possible.</summary>
     /// <returns>The number of completed rounds (<see cref="ScrubStatus.Completed"/>) at which that is done.</returns>
@@ -120,18 +123,17 @@ public sealed class NodeAdministration
         );
     }
 
-    /// <summary>Waits for the action that uses the node's files, and rejects later ones.</summary>
+    /// <summary>Cancels a snapshot, waits for the actions that use the node's files, and rejects later ones.</summary>
     internal void Close()
     {
-        lock (_files)
-        {
-            _isClosed = true;
-        }
+        _isClosed = true;
+        _snapshotFiles.EnterScope().Dispose();
+        _logFiles.EnterScope().Dispose();
     }
 
-    private T WithFiles<T>(Func<T> action)
+    private T WithFiles<T>(Lock files, Func<T> action)
     {
-        lock (_files)
+        lock (files)
         {
             return _isClosed ? throw new IOException("The node rebuilds itself after a divergence. Try again when it is ready.") : action();
         }

@@ -7,6 +7,7 @@ using Lattice.Core.Replication;
 using Lattice.Core.State;
 using Lattice.Core.Storage;
 using Lattice.Core.Telemetry;
+using Lattice.Core.Threading;
 
 namespace Lattice.Core.Hosting;
 

@@ -31,6 +31,7 @@ internal sealed class ReplicaRuntime
     private readonly WorkPool _copies;
     private readonly WorkPool _readers;
     private readonly CheckpointThread _checkpoints;
+    private readonly SnapshotThread _snapshots;
     private readonly DiskSpaceLog _space;
     private readonly NodeConditionLog _conditions;
     private readonly TaskCompletionSource<Exception> _fatal = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -66,7 +67,8 @@ internal sealed class ReplicaRuntime
         );
         LogObserver = new HostLogObserver(Core, metrics, log, Fail);
         var snapshots = new SnapshotFileStore(Core, options.Node, devices.Disk, _time);
-        _checkpoints = new CheckpointThread(Core, options, snapshots, ballast, () => LogObserver.Bytes, FailDiverged);
+        _snapshots = new SnapshotThread(snapshots, options.CheckpointInterval, () => LogObserver.Bytes, FailDiverged);
+        _checkpoints = new CheckpointThread(Core, options, _snapshots, ballast, FailDiverged);
         _space = new DiskSpaceLog(Core.Space, devices.Logger);
         _conditions = new NodeConditionLog(Core, options.Node.DataDirectory, devices.Logger);
         Storage = new StorageParts(
@@ -109,6 +111,7 @@ internal sealed class ReplicaRuntime
         _stateFlush.Start(Core.Checkpoints.FlushMemTables);
         Placement.Start();
         _checkpoints.Start();
+        _snapshots.Start();
         Storage.Scrub.Start();
         _ticks = new TickThread(Tick, _options.Node.Replica.TickInterval, _time, Fail);
     }
@@ -138,6 +141,7 @@ internal sealed class ReplicaRuntime
         }
 
         _checkpoints.Dispose();
+        _snapshots.Dispose();
         _workers.Dispose();
         _copies.Dispose();
         _readers.Dispose();

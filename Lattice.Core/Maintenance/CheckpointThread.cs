@@ -6,8 +6,8 @@ using Lattice.Core.Startup;
 namespace Lattice.Core.Maintenance;
 
 /// <summary>
-/// Creates checkpoints after a number of entries, when the log has grown by some segments, or after many deletions. Afterwards writes a
-/// snapshot file if one is due.
+/// Creates checkpoints after a number of entries, when the log has grown by some segments, or after many deletions. Afterwards requests a
+/// snapshot file.
 /// </summary>
 internal sealed class CheckpointThread : IDisposable
 {
@@ -19,13 +19,11 @@ internal sealed class CheckpointThread : IDisposable
 
     private readonly NodeCore _core;
     private readonly ReplicaHostOptions _options;
-    private readonly SnapshotFileStore _snapshots;
+    private readonly SnapshotThread _snapshots;
     private readonly BallastFile _ballast;
-    private readonly Func<long> _loggedBytes;
     private readonly Action<Exception> _fatal;
     private readonly Dictionary<uint, ulong> _reached = [];
     private readonly ManualResetEventSlim _stop = new();
-    private readonly SnapshotPacer _pacer = new();
     private readonly Thread _thread;
     private int _segmentsAfterLast;
     private long _removedAtLast;
@@ -35,9 +33,8 @@ internal sealed class CheckpointThread : IDisposable
     public CheckpointThread(
         NodeCore core,
         ReplicaHostOptions options,
-        SnapshotFileStore snapshots,
+        SnapshotThread snapshots,
         BallastFile ballast,
-        Func<long> loggedBytes,
         Action<Exception> fatal
     )
     {
@@ -45,7 +42,6 @@ internal sealed class CheckpointThread : IDisposable
         _options = options;
         _snapshots = snapshots;
         _ballast = ballast;
-        _loggedBytes = loggedBytes;
         _fatal = fatal;
         _segmentsAfterLast = core.Log.SegmentCount;
         _thread = new Thread(Work) { Name = "lattice-checkpoints", IsBackground = true };
@@ -88,11 +84,6 @@ internal sealed class CheckpointThread : IDisposable
                     _core.Checkpoints.TrimLog();
                     _segmentsAfterLast = Math.Min(_segmentsAfterLast, _core.Log.SegmentCount);
                 }
-
-                if (_pacer.TryTake(_options.CheckpointInterval))
-                {
-                    WriteSnapshotIfDue();
-                }
             }
         }
         catch (Exception e)
@@ -110,22 +101,12 @@ internal sealed class CheckpointThread : IDisposable
             _core.Checkpoints.Run();
             (_removedAtLast, _sinceLast) = (removed, TimeSpan.Zero);
             Note();
-            _pacer.Request();
+            _snapshots.Request();
         }
         catch (DiskFullException)
         {
             // No log entry is dropped before the state is durable. The next interval retries; until then, writes are rejected.
             _core.Checkpoints.DiskFull = true;
-        }
-    }
-
-    private void WriteSnapshotIfDue()
-    {
-        long before = _snapshots.Written;
-        _snapshots.WriteIfDue(_loggedBytes());
-        if (_snapshots.Written > before && _snapshots.Latest is { } latest)
-        {
-            _pacer.Written(latest.Took);
         }
     }
 

@@ -9,17 +9,21 @@ namespace Lattice.Core.Maintenance;
 
 /// <summary>
 /// Writes the node's snapshot files: portable copies of all its groups, for backups and to seed another node. Recovery does not
-/// need them. So a new file is written only after at least its size has been written to the log. This limits the write
-/// amplification of large states. Operators can request a file at any time. Blocks on the disk, and writes one file at a time.
+/// need them. So a new file is written only after at least its size has been written to the log, and on a large node only
+/// once a day. Operators can request a file at any time. Blocks on the disk, and writes one file at a time.
 /// </summary>
 internal sealed class SnapshotFileStore
 {
+    private static readonly TimeSpan IntervalOfLargeNode = TimeSpan.FromDays(1);
+
     private readonly NodeCore _core;
     private readonly NodeCoreOptions _options;
     private readonly IDisk _disk;
     private readonly TimeProvider _time;
     private readonly string _directory;
     private readonly Lock _gate = new();
+    private readonly SnapshotRetention _retention;
+    private volatile bool _isOperatorWaiting;
     private ulong _lastNumber;
     private long _lastBytes;
     private long _loggedAtLast;
@@ -34,7 +38,9 @@ internal sealed class SnapshotFileStore
         (_core, _options, _disk, _time) = (core, options, disk, time);
         _directory = Path.Combine(options.DataDirectory, "snapshots");
         disk.CreateDirectory(_directory);
-        _lastNumber = Numbers().LastOrDefault();
+        SnapshotFile.RemoveUnfinished(disk, _directory);
+        _retention = new SnapshotRetention(disk, options, _directory);
+        _lastNumber = _retention.Numbers().LastOrDefault();
         _latest = _lastNumber == 0 ? null : Load(Path.Combine(_directory, SnapshotFile.NameOf(_lastNumber)));
     }
 
@@ -44,26 +50,43 @@ internal sealed class SnapshotFileStore
     /// <summary>Number of files written since the start. Thread-safe.</summary>
     public long Written => Interlocked.Read(ref _written);
 
+    private bool IsLarge => _core.Sizes.TotalBytes > _options.LargeStateBytes;
+
     /// <summary>Writes a snapshot file if one is due, none is being written, and there is enough free space.</summary>
     /// <param name="loggedBytes">Bytes written to the log since the start.</param>
-    public void WriteIfDue(long loggedBytes)
+    /// <param name="stop">Abandons the file, as a full volume and an operator's request do.</param>
+    /// <returns>The time that the file took; null: none was written.</returns>
+    public TimeSpan? WriteIfDue(long loggedBytes, CancellationToken stop)
     {
         if (!_gate.TryEnter())
         {
-            return;
+            return null;
         }
 
         try
         {
-            if (IsDue(loggedBytes) && TryWrite(progress: null) is not null)
+            if (IsDue(loggedBytes) && TryWrite(isAutomatic: true, _ => ThrowIfUnwanted(stop)) is not null)
             {
                 _loggedAtLast = loggedBytes;
+                return _latest!.Took;
             }
+
+            if (IsLarge)
+            {
+                _retention.RemoveEarlierAutomatic();
+            }
+
+            return null;
+        }
+        catch (OperationCanceledException)
+        {
+            return null;
         }
         catch (DiskFullException)
         {
             // Snapshot files are optional, so writes are not rejected. The next attempt needs more free space than there is now.
             _lastBytes = Math.Max(_lastBytes, _disk.FreeBytes(_directory));
+            return null;
         }
         finally
         {
@@ -71,30 +94,41 @@ internal sealed class SnapshotFileStore
         }
     }
 
-    /// <summary>Writes a snapshot file immediately, or after the current one.</summary>
+    /// <summary>Writes a snapshot file immediately, in place of an automatic one that is being written.</summary>
     /// <param name="loggedBytes">Bytes written to the log since the start.</param>
     /// <param name="progress">Called with the current size of the file.</param>
     /// <returns>The written file; null: a group did not respond in time.</returns>
     /// <exception cref="DiskFullException">Not enough free space. Existing snapshot files are unchanged.</exception>
     public WrittenSnapshot? Write(long loggedBytes, Action<long> progress)
     {
+        _isOperatorWaiting = true;
         lock (_gate)
         {
-            WrittenSnapshot? snapshot = TryWrite(progress);
+            _isOperatorWaiting = false;
+            WrittenSnapshot? snapshot = TryWrite(isAutomatic: false, progress);
             _loggedAtLast = snapshot is null ? _loggedAtLast : loggedBytes;
             return snapshot;
         }
     }
 
-    // On an almost full volume, the remaining space is reserved for operators' requests.
+    // An automatic file takes at most half of the space that is left for records.
     private bool IsDue(long loggedBytes) =>
         !_core.DiskFull
         && _core.Replicas.All(r => r.Status is { Applied.Index: 0 } or { Verification: VerificationState.Off or VerificationState.Agrees })
         && AppliedSinceLast() >= (ulong)_options.SnapshotInterval
         && loggedBytes - _loggedAtLast >= _lastBytes
-        && _disk.FreeBytes(_directory) > _lastBytes;
+        && !(IsLarge && (_time.GetUtcNow() - _latest?.At)?.Duration() < IntervalOfLargeNode)
+        && _disk.FreeBytes(_directory) - _options.ReserveBytes > 2 * Math.Max(_lastBytes, _core.Sizes.TotalBytes);
 
-    private WrittenSnapshot? TryWrite(Action<long>? progress)
+    private void ThrowIfUnwanted(CancellationToken stop)
+    {
+        if (stop.IsCancellationRequested || _isOperatorWaiting || _core.DiskFull)
+        {
+            throw new OperationCanceledException();
+        }
+    }
+
+    private WrittenSnapshot? TryWrite(bool isAutomatic, Action<long> progress)
     {
         long began = _time.GetTimestamp();
 
@@ -108,6 +142,7 @@ internal sealed class SnapshotFileStore
             return null;
         }
 
+        _retention.Record(snapshot.Info.Number, isAutomatic);
         string path = snapshot.Write(_disk, _directory, progress);
         _lastNumber = snapshot.Info.Number;
         _lastApplied = snapshot.Groups.ToDictionary(group => group.Group, group => group.Metadata.Position.Index);
@@ -118,27 +153,13 @@ internal sealed class SnapshotFileStore
 
         Volatile.Write(ref _latest, new SnapshotFacts(_time.GetUtcNow(), _lastBytes, _time.GetElapsedTime(began)));
         Interlocked.Increment(ref _written);
-        RemoveOld();
+        _retention.RemoveOld(_lastNumber, keepsAutomatic: !IsLarge);
         return new WrittenSnapshot(
             path,
             snapshot.Info.Number,
             _lastBytes,
             [.. snapshot.Groups.Select(group => group.Metadata.Position.Index)]
         );
-    }
-
-    /// <summary>
-    /// Deletes all but the newest files. Always keeps the last written one: after a recovery that lost entries, numbers restart
-    /// lower.
-    /// </summary>
-    private void RemoveOld()
-    {
-        foreach (ulong old in Numbers().Where(number => number != _lastNumber).SkipLast(_options.KeepSnapshots - 1))
-        {
-            _disk.Delete(Path.Combine(_directory, SnapshotFile.NameOf(old)));
-        }
-
-        _disk.SyncDirectory(_directory);
     }
 
     private SnapshotFacts? Load(string path)
@@ -159,15 +180,6 @@ internal sealed class SnapshotFileStore
 
     private ulong AppliedSinceLast() =>
         (ulong)_core.Replicas.Sum(r => Math.Max(0, (long)r.Status.Applied.Index - (long)_lastApplied.GetValueOrDefault(r.Group)));
-
-    /// <summary>Numbers of the existing snapshot files, in ascending order.</summary>
-    private IEnumerable<ulong> Numbers() =>
-        _disk
-            .List(_directory)
-            .Where(name => name.StartsWith("snapshot-", StringComparison.Ordinal) && name.EndsWith(".snap", StringComparison.Ordinal))
-            .Select(name => ulong.TryParse(name.AsSpan(9, name.Length - 14), out ulong number) ? number : 0)
-            .Where(number => number > 0)
-            .Order();
 }
 
 /// <summary>A written snapshot file.</summary>

@@ -107,7 +107,8 @@ public static class SnapshotFile
         return reader.Info;
     }
 
-    private static void RemoveUnfinished(IDisk disk, string directory)
+    /// <summary>Deletes the files of attempts that a crash has interrupted.</summary>
+    internal static void RemoveUnfinished(IDisk disk, string directory)
     {
         foreach (string name in disk.List(directory))
         {

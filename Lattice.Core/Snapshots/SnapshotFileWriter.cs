@@ -6,6 +6,9 @@ namespace Lattice.Core.Snapshots;
 /// <summary>Writes a snapshot file block by block.</summary>
 internal static class SnapshotFileWriter
 {
+    // A single sync at the end of a large file would delay the log, which is on the same disk.
+    private const long SyncedTogether = 16 << 20;
+
     /// <summary>
     /// The bytes of a snapshot file, in order and in parts of bounded size, for callers that do not write to a disk. A part is
     /// valid only until the next one.
@@ -39,6 +42,11 @@ internal static class SnapshotFileWriter
         {
             file.Write(offset, part.Span);
             offset += part.Length;
+            if (offset % SyncedTogether < part.Length && offset >= SyncedTogether)
+            {
+                file.Sync();
+            }
+
             written?.Invoke(offset);
         }
     }

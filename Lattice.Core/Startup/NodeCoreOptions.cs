@@ -50,6 +50,9 @@ public sealed record NodeCoreOptions
     /// <summary>Snapshot files to retain (<c>keep_snapshots</c>).</summary>
     public int KeepSnapshots { get; init; } = 5;
 
+    /// <summary>Size of the state above which the node writes one snapshot file a day by itself, and keeps only the newest.</summary>
+    public long LargeStateBytes { get; init; } = 128 << 20;
+
     /// <summary>Size up to which the log keeps the entries that the archive lacks; 0: there is no archive.</summary>
     public long MaxHeldLogBytes { get; init; }
 

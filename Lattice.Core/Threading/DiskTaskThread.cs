@@ -1,4 +1,4 @@
-namespace Lattice.Core.Hosting;
+namespace Lattice.Core.Threading;
 
 /// <summary>Runs a task that blocks on the disk whenever it is requested, and repeats it until it succeeds.</summary>
 internal sealed class DiskTaskThread(string name, Action<Exception> fatal) : IDisposable
