@@ -129,6 +129,10 @@ public static class LatticeServer
 
             return exitCode;
         }
+        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+        {
+            return Stopped;
+        }
         catch (UnclearedDivergenceException e)
         {
             if (e.IsNew)
@@ -303,7 +307,7 @@ public static class LatticeServer
         WebApplication app;
         try
         {
-            app = Build(settings, process);
+            app = Build(settings, process, cancellation);
         }
         catch
         {
@@ -323,7 +327,7 @@ public static class LatticeServer
         }
     }
 
-    private static WebApplication Build(NodeSettings settings, NodeProcess process)
+    private static WebApplication Build(NodeSettings settings, NodeProcess process, CancellationToken cancellation)
     {
         // The node's file is the only configuration. The host must not read or watch files in the working directory.
         WebApplicationBuilder builder = WebApplication.CreateSlimBuilder(
@@ -352,6 +356,7 @@ public static class LatticeServer
         try
         {
             SecurityWiring.Check(app.Services);
+            app.Services.GetRequiredService<StartReporter>().Stop = cancellation;
 
             // Opened before any port, so that errors in the data are reported first.
             Readiness readiness = app.Services.GetRequiredService<Readiness>();

@@ -105,6 +105,7 @@ public static class SiloBuilderExtensions
         silo.Services.AddLatticeNode();
         silo.AddLatticeGrains();
         PeerWiring.Configure(silo);
+        silo.Services.AddSingleton<StartReporter>();
         silo.Services.AddSingleton(services =>
         {
             ActivatorUtilities.CreateInstance<AutomaticRebuild>(services).ClearIfDiverged();
@@ -114,7 +115,8 @@ public static class SiloBuilderExtensions
                 services.GetRequiredService<PeerTransport>(),
                 services.GetRequiredService<LamportClock>(),
                 services.GetRequiredService<LatticeMeter>(),
-                services.GetRequiredService<ILoggerFactory>()
+                services.GetRequiredService<ILoggerFactory>(),
+                services.GetRequiredService<StartReporter>().Report
             );
         });
         silo.Services.AddSingleton(services => services.GetRequiredService<NodeStorage>().Host);

@@ -48,8 +48,13 @@ internal static class VerificationText
         }
 
         told.Add(Comparison(view));
+        told.AddRange(view.Nodes.Select(n => n.Status).Where(node => node.UncheckedGroups.Count > 0).Select(CheckSinceStart));
         return string.Join("; ", told);
     }
+
+    private static string CheckSinceStart(NodeStatus node) =>
+        $"node {node.Node} has checked {node.Groups.Count - node.UncheckedGroups.Count} of its {node.Groups.Count} groups since its start "
+        + $"(its scrub has read {HumanText.Bytes(node.ScrubbedBytes)})";
 
     /// <summary>How long ago the replicas of all groups were last seen to agree.</summary>
     private static string Comparison(ClusterView view)

@@ -106,6 +106,8 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
     /// <summary>Records in memory.</summary>
     public RecordCache Cache => _factory.Cache;
 
+    public BootCheck BootCheck => _factory.BootCheck;
+
     /// <summary>Frames of peers that were dropped since the start: damaged, or of another version.</summary>
     public long DroppedFrames => Interlocked.Read(ref _droppedFrames);
 

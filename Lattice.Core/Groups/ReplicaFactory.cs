@@ -1,7 +1,6 @@
 using Lattice.Core.Catalog;
 using Lattice.Core.Commands;
 using Lattice.Core.Consensus;
-using Lattice.Core.Divergences;
 using Lattice.Core.Log;
 using Lattice.Core.Replication;
 using Lattice.Core.Startup;
@@ -9,7 +8,6 @@ using Lattice.Core.State;
 using Lattice.Core.Storage;
 using Lattice.Core.Tracing;
 using Lattice.Core.Upgrade;
-using Lattice.Core.Verification;
 
 namespace Lattice.Core.Groups;
 
@@ -30,12 +28,14 @@ internal sealed class ReplicaFactory(
     /// <summary>Records in memory, shared by all groups.</summary>
     public RecordCache Cache { get; } = new(options.CacheSize);
 
+    public BootCheck BootCheck { get; } = new(options, devices);
+
     /// <summary>Creates the replica of the system group.</summary>
     public Replica CreateSystemGroup(IReplicaContext context)
     {
         // Not the node's own limits: all replicas must decide alike.
         var state = new StateMachine(engine, 0, new StateLimits(), Cache);
-        Check(state);
+        BootCheck.Run(state);
         return Create(0, state, context);
     }
 
@@ -60,7 +60,7 @@ internal sealed class ReplicaFactory(
 
             // An earlier attempt may have written the state, and failed to flush it.
             bootstrapped |= isFirstMember;
-            Check(state);
+            BootCheck.Run(state);
             states.Add((record.Id, state));
         }
 
@@ -81,15 +81,6 @@ internal sealed class ReplicaFactory(
     public bool LeadsFirst(Replica replica, IReplicaContext context) =>
         replica.Loop.State.Applied == GroupRecord.FirstEntry
         && LeaderBalancer.Preferred(replica.Group, replica.Loop.State.Configuration, context) == options.Node;
-
-    private void Check(StateMachine state)
-    {
-        if (options.Replica.Verify && options.CheckStateAtBoot)
-        {
-            using GroupSnapshot view = state.OpenSnapshot();
-            StateCheck.Run(view, DivergencePhase.Boot);
-        }
-    }
 
     private Replica Create(uint group, StateMachine state, IReplicaContext context)
     {

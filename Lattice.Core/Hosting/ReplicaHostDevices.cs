@@ -26,4 +26,6 @@ public sealed record ReplicaHostDevices(
 {
     /// <summary>For the simulator, which never starts the host's threads: schedules in their place, and passes the events on.</summary>
     internal Func<INodeScheduler, INodeScheduler> Intercept { get; init; } = static scheduler => scheduler;
+
+    public StartProgress? Progress { get; init; }
 }

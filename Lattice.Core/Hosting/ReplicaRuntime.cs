@@ -63,6 +63,7 @@ internal sealed class ReplicaRuntime
             {
                 Timings = metrics.Timings,
                 Writer = writer,
+                Progress = devices.Progress,
             }
         );
         LogObserver = new HostLogObserver(Core, metrics, log, Fail);

@@ -8,4 +8,8 @@ namespace Lattice.Core.Maintenance;
 /// <param name="Parts">Number of parts per round.</param>
 /// <param name="Bytes">Bytes read in the current round, or in the last one.</param>
 /// <param name="Difference">Damage that was found; null: none.</param>
-public sealed record ScrubStatus(long Completed, bool IsRunning, string Part, int PartsDone, int Parts, long Bytes, string? Difference);
+public sealed record ScrubStatus(long Completed, bool IsRunning, string Part, int PartsDone, int Parts, long Bytes, string? Difference)
+{
+    /// <summary>Groups whose state has not been checked as a whole since the start.</summary>
+    public IReadOnlyList<uint> UncheckedGroups { get; init; } = [];
+}

@@ -62,7 +62,7 @@ internal sealed class ScrubThread : IDisposable
         {
             lock (_gate)
             {
-                return _status with { Bytes = _throttle.Bytes };
+                return _status with { Bytes = _throttle.Bytes, UncheckedGroups = [.. _core.Replicas.Select(r => r.Group).Where(_core.BootCheck.IsUnchecked)] };
             }
         }
     }
@@ -165,7 +165,7 @@ internal sealed class ScrubThread : IDisposable
         int parts = replicas.Length + 2;
         ulong before = _applied;
         _applied = 0;
-        _throttle.Begin();
+        _throttle.Begin(_core.Sizes.TotalBytes);
         for (int i = 0; i < replicas.Length; i++)
         {
             Begin($"group {replicas[i].Group}", i, parts);
@@ -223,6 +223,7 @@ internal sealed class ScrubThread : IDisposable
                 StateCheck.Run(state, DivergencePhase.Scrub, _throttle.Read);
             }
 
+            _core.BootCheck.Checked(replica.Group);
             replica.Loop.State.Records.CheckCached();
             replica.Loop.Log.ThrowIfDamaged(entries);
         }
@@ -339,7 +340,7 @@ internal sealed class ScrubThread : IDisposable
         long length = file.Length;
         try
         {
-            SnapshotFile.Verify(new ThrottledFile(file, _throttle), path);
+            SnapshotFile.Verify(new ObservedFile(file, _throttle.Read), path);
             return null;
         }
         catch (SnapshotCorruptException e)

@@ -1,12 +1,14 @@
-using Lattice.Core.Disk;
-
 namespace Lattice.Core.Maintenance;
 
 /// <summary>Limits the read rate of a scrub.</summary>
-internal sealed class ScrubThrottle(long bytesPerSecond, TimeProvider time, CancellationToken stop)
+internal sealed class ScrubThrottle(long lowestBytesPerSecond, TimeProvider time, CancellationToken stop)
 {
     private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(100);
 
+    // A large state is read faster than configured, so that damage does not stay hidden for days.
+    private static readonly TimeSpan LongestForState = TimeSpan.FromHours(6);
+
+    private long _bytesPerSecond;
     private long _sliceBegan = time.GetTimestamp();
     private long _sliceBytes;
     private long _bytes;
@@ -29,7 +31,11 @@ internal sealed class ScrubThrottle(long bytesPerSecond, TimeProvider time, Canc
     public long Bytes => Interlocked.Read(ref _bytes);
 
     /// <summary>Starts a round.</summary>
-    public void Begin() => Interlocked.Exchange(ref _bytes, 0);
+    public void Begin(long stateBytes)
+    {
+        Interlocked.Exchange(ref _bytes, 0);
+        _bytesPerSecond = Math.Max(lowestBytesPerSecond, (long)(stateBytes / LongestForState.TotalSeconds));
+    }
 
     /// <summary>Records bytes read. Blocks if the rate is too high.</summary>
     /// <exception cref="OperationCanceledException">The node is stopping.</exception>
@@ -37,13 +43,13 @@ internal sealed class ScrubThrottle(long bytesPerSecond, TimeProvider time, Canc
     {
         Interlocked.Add(ref _bytes, count);
         _sliceBytes += count;
-        if (_sliceBytes < bytesPerSecond * Slice.TotalSeconds)
+        if (_sliceBytes < _bytesPerSecond * Slice.TotalSeconds)
         {
             return;
         }
 
         stop.ThrowIfCancellationRequested();
-        while (_isHeld && !_isHurried && bytesPerSecond > 0 && Due() is var due && due > TimeSpan.Zero)
+        while (_isHeld && !_isHurried && _bytesPerSecond > 0 && Due() is var due && due > TimeSpan.Zero)
         {
             // In steps, because the limit may be lifted meanwhile.
             stop.WaitHandle.WaitOne(due < Slice ? due : Slice);
@@ -54,23 +60,5 @@ internal sealed class ScrubThrottle(long bytesPerSecond, TimeProvider time, Canc
         _sliceBytes = 0;
     }
 
-    private TimeSpan Due() => TimeSpan.FromSeconds((double)_sliceBytes / bytesPerSecond) - time.GetElapsedTime(_sliceBegan);
-}
-
-/// <summary>A file whose reads are throttled.</summary>
-internal sealed class ThrottledFile(IDiskFile file, ScrubThrottle throttle) : ReadOnlyFile
-{
-    /// <inheritdoc/>
-    public override long Length => file.Length;
-
-    /// <inheritdoc/>
-    public override int Read(long offset, Span<byte> buffer)
-    {
-        int read = file.Read(offset, buffer);
-        throttle.Read(read);
-        return read;
-    }
-
-    /// <inheritdoc/>
-    public override void Dispose() => file.Dispose();
+    private TimeSpan Due() => TimeSpan.FromSeconds((double)_sliceBytes / _bytesPerSecond) - time.GetElapsedTime(_sliceBegan);
 }

@@ -68,6 +68,9 @@ public sealed record NodeCoreOptions
     /// </summary>
     public bool CheckStateAtBoot { get; init; } = true;
 
+    /// <summary>Time after which that check leaves the rest to the scrub.</summary>
+    public TimeSpan BootCheckTime { get; init; } = TimeSpan.MaxValue;
+
     /// <summary>
     /// Log segments above which a group is compacted up to its durable state, regardless of <see cref="SnapshotInterval"/>.
     /// Otherwise an idle group would retain the log of the busy ones.

@@ -27,4 +27,6 @@ internal sealed record NodeDevices(
 
     /// <summary>Measures the reads of the engine; null: <see cref="Time"/> does. A simulation's time stands still during a read.</summary>
     public TimeProvider? ReadClock { get; init; }
+
+    public StartProgress? Progress { get; init; }
 }

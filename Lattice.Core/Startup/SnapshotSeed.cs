@@ -12,25 +12,25 @@ namespace Lattice.Core.Startup;
 /// </summary>
 internal sealed class SnapshotSeed
 {
-    private readonly IDisk _disk;
+    private readonly NodeDevices _devices;
     private readonly string _path;
 
-    private SnapshotSeed(IDisk disk, string path, SnapshotFileInfo info) => (_disk, _path, Info) = (disk, path, info);
+    private SnapshotSeed(NodeDevices devices, string path, SnapshotFileInfo info) => (_devices, _path, Info) = (devices, path, info);
 
     public SnapshotFileInfo Info { get; }
 
     /// <summary>Finds and verifies the node's <c>latest.snap</c>; null: there is none.</summary>
     /// <exception cref="SnapshotCorruptException">The file is damaged. Nothing was changed.</exception>
     /// <exception cref="NodeStartException">The file belongs to another cluster.</exception>
-    public static SnapshotSeed? Find(NodeCoreOptions options, IDisk disk, ulong clusterId)
+    public static SnapshotSeed? Find(NodeCoreOptions options, NodeDevices devices, ulong clusterId)
     {
         string latest = Path.Combine(options.DataDirectory, "snapshots", SnapshotFile.LatestName);
-        if (!disk.Exists(latest))
+        if (!devices.Disk.Exists(latest))
         {
             return null;
         }
 
-        SnapshotFileInfo info = SnapshotFile.Verify(disk, latest);
+        SnapshotFileInfo info = SnapshotFile.Verify(Open(devices, latest, "checks its snapshot file"), latest);
         if (info.ClusterName != options.ClusterName || (clusterId != 0 && info.ClusterId != clusterId))
         {
             throw new NodeStartException(
@@ -40,13 +40,13 @@ internal sealed class SnapshotSeed
             );
         }
 
-        return new SnapshotSeed(disk, latest, info);
+        return new SnapshotSeed(devices, latest, info);
     }
 
     /// <summary>Installs the snapshot durably in an empty engine.</summary>
     public void Install(IStateEngine engine)
     {
-        using SnapshotFileReader reader = SnapshotFile.Open(_disk, _path);
+        using SnapshotFileReader reader = SnapshotFile.Open(Open(_devices, _path, "loads its snapshot file"), _path);
 
         // A replica without entries has no state to install.
         foreach (SnapshotSection section in reader.Sections.Where(section => section.Position.Index > 0))
@@ -62,5 +62,11 @@ internal sealed class SnapshotSeed
         }
 
         engine.Flush();
+    }
+
+    private static ObservedFile Open(NodeDevices devices, string path, string step)
+    {
+        long bytes = 0;
+        return new ObservedFile(devices.Disk.Open(path, DiskFileMode.Read), read => devices.Progress?.Invoke(step, bytes += read));
     }
 }

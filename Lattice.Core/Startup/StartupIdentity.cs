@@ -88,7 +88,7 @@ internal sealed record StartupIdentity(NodeIdentity Identity, bool MayBootstrap)
 
     private static StartupIdentity New(NodeCoreOptions options, NodeDevices devices, ulong clusterId, bool isFresh)
     {
-        SnapshotSeed? seed = SnapshotSeed.Find(options, devices.Disk, clusterId);
+        SnapshotSeed? seed = SnapshotSeed.Find(options, devices, clusterId);
 
         // Existing state may contain entries of the lost log that were never committed, or an incomplete earlier seed, so it is
         // deleted. The files are deleted before the engine opens them, because they may be damaged.

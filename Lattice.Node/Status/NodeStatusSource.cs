@@ -54,6 +54,8 @@ internal sealed class NodeStatusSource(
             Problems = problems.Find(status).ToArray(),
             ArchivedUntilMs = archive.ForStatus,
             ArchiveFailure = archive.Failure,
+            UncheckedGroups = host.Scrub.UncheckedGroups.ToArray(),
+            ScrubbedBytes = host.Scrub.Bytes,
         };
     }
 

@@ -162,6 +162,10 @@ internal sealed record NodeReport
 
     public required IReadOnlyList<uint> DifferingGroups { get; init; }
 
+    public IReadOnlyList<uint> UncheckedGroups { get; init; } = [];
+
+    public long ScrubbedBytes { get; init; }
+
     public required IReadOnlyList<GroupReport> Groups { get; init; }
 
     public required IReadOnlyList<LinkReport> Links { get; init; }
@@ -201,6 +205,8 @@ internal sealed record NodeReport
             Verified = node.Status.Reachable && !node.IsUnverified,
             UnprovenGroups = node.UnprovenGroups,
             DifferingGroups = node.DifferingGroups,
+            UncheckedGroups = node.Status.UncheckedGroups,
+            ScrubbedBytes = node.Status.ScrubbedBytes,
             Groups = [.. node.Status.Groups.Select(GroupReport.Of)],
             Links = [.. node.Status.Peers.Select(p => new LinkReport(p.Node, p.Alive, Math.Round(p.RoundTripUs, 1), p.FailedSends))],
             ExpiringCredentials = node.Status.ExpiringCredentials,

@@ -147,6 +147,18 @@ public sealed record NodeStatus
     /// <summary>What keeps this node from writing the archive, with the remedy; null if nothing does.</summary>
     [Id(101)]
     public string? ArchiveFailure { get; init; }
+
+    /// <summary>Groups whose state the node has not checked as a whole since its start; empty from earlier versions.</summary>
+    [Id(110)]
+    public IReadOnlyList<uint> UncheckedGroups
+    {
+        get => field ?? [];
+        init;
+    }
+
+    /// <summary>Bytes that the present or last round of the scrub has checked.</summary>
+    [Id(111)]
+    public long ScrubbedBytes { get; init; }
 }
 
 /// <summary>Status of a replica of a group.</summary>

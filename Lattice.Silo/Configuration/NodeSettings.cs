@@ -198,7 +198,7 @@ public sealed record StorageSettings(
 
 /// <summary><c>[verification]</c></summary>
 /// <param name="Enabled">Whether the reference model executes every write again, and replicas compare their digests.</param>
-/// <param name="CheckStateAtBoot">Whether the whole state is checked before the node serves requests.</param>
+/// <param name="CheckStateAtBoot">Whether the state is checked before the node serves requests.</param>
 /// <param name="ScrubBytesPerSecond">Rate of the background scrub; 0: no scrub.</param>
 /// <param name="AllowDrills">Whether operators may inject faults.</param>
 /// <param name="RedactValues">Whether divergence reports omit values.</param>
@@ -214,6 +214,16 @@ public sealed record VerificationSettings(
 {
     /// <summary>Whether the node clears a divergence by itself.</summary>
     public bool RebuildsOnDivergence { get; init; }
+
+    /// <summary>Whether the check at the start ends after two seconds, and leaves the rest to the scrub.</summary>
+    public bool LimitsBootCheck { get; init; }
+
+    /// <summary>The key <c>boot_check</c>.</summary>
+    internal string BootCheck
+    {
+        get => !CheckStateAtBoot ? "background" : LimitsBootCheck ? "limited" : "full";
+        init => (CheckStateAtBoot, LimitsBootCheck) = (value != "background", value == "limited");
+    }
 }
 
 /// <summary><c>[limits]</c></summary>

@@ -12,8 +12,8 @@ public sealed class VerificationOptions : OptionsSection
     public bool? Enabled { get; set; }
 
     /// <summary>
-    /// <c>boot_check</c>: "full": the whole state is checked before the node serves requests. "background": the scrub checks
-    /// it.
+    /// <c>boot_check</c>: How much of the state is checked before the node serves requests. "limited": as much as two seconds allow.
+    /// "full": all. "background": none. The scrub checks the rest.
     /// </summary>
     public string? BootCheck { get; set; }
 

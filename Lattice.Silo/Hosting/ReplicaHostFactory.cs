@@ -20,6 +20,8 @@ internal static class ReplicaHostFactory
 {
     private const int SmallestMaxEntryBytes = 4 << 20;
 
+    private static readonly TimeSpan LimitedBootCheck = TimeSpan.FromSeconds(2);
+
     /// <summary>Opens the node's data directory.</summary>
     /// <param name="settings">Settings of the node.</param>
     /// <param name="clusterId">Orleans' id of the cluster.</param>
@@ -27,13 +29,15 @@ internal static class ReplicaHostFactory
     /// <param name="lamport">Clock of the causal trace.</param>
     /// <param name="meter">Metrics.</param>
     /// <param name="loggers">Creates the logger of the replicas.</param>
+    /// <param name="progress">Follows the long steps of the start.</param>
     public static NodeStorage Open(
         NodeSettings settings,
         string clusterId,
         IReplicaTransport transport,
         LamportClock lamport,
         LatticeMeter meter,
-        ILoggerFactory loggers
+        ILoggerFactory loggers,
+        StartProgress progress
     )
     {
         string data = settings.Storage.DataDirectory;
@@ -57,7 +61,7 @@ internal static class ReplicaHostFactory
                 loggers.CreateLogger("Lattice.Replicas"),
                 lamport,
                 meter
-            );
+            ) { Progress = progress };
             ReplicaHost host = ReplicaHost.Open(options, devices);
             return new NodeStorage(
                 held,
@@ -103,6 +107,9 @@ internal static class ReplicaHostFactory
                 ReserveBytes = settings.Storage.ReserveBytes,
                 MaxHeldLogBytes = settings.Archive.IsOn ? settings.Archive.MaxLogBytes : 0,
                 CheckStateAtBoot = settings.Verification.CheckStateAtBoot,
+
+                // Without the scrub, nothing would finish the check.
+                BootCheckTime = settings.Verification is { LimitsBootCheck: true, ScrubBytesPerSecond: > 0 } ? LimitedBootCheck : TimeSpan.MaxValue,
                 Log = new LogOptions
                 {
                     SegmentBytes = settings.Storage.MaxSegmentBytes,

@@ -162,7 +162,8 @@ spec:
           startupProbe:
             httpGet: { path: /health/live, port: health }
             periodSeconds: 5
-            failureThreshold: 180
+            # A day: a restored node loads all its data before it listens, and would only begin again.
+            failureThreshold: 17280
           readinessProbe:
             httpGet: { path: /health/ready, port: health }
             periodSeconds: 5
