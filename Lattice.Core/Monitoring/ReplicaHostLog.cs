@@ -9,10 +9,8 @@ namespace Lattice.Core.Monitoring;
 /// </summary>
 internal sealed partial class ReplicaHostLog(ILogger logger, TimeProvider time)
 {
-    private static readonly TimeSpan SlowVerification = TimeSpan.FromMilliseconds(2);
-
     private readonly LogThrottle _badFrames = new(time);
-    private readonly LogThrottle _slowVerifications = new(time);
+    private readonly SlowVerifications _slowVerifications = new(time);
 
     /// <summary>Logs a dropped frame.</summary>
     public void BadFrame(MessageFormatException bad, long dropped)
@@ -23,12 +21,12 @@ internal sealed partial class ReplicaHostLog(ILogger logger, TimeProvider time)
         }
     }
 
-    /// <summary>Logs a slow verification of a batch of entries.</summary>
+    /// <summary>Counts the verification of a batch of entries, and warns if they stay slow.</summary>
     public void Verified(TimeSpan took)
     {
-        if (took >= SlowVerification && _slowVerifications.IsDue())
+        if (_slowVerifications.Add(took) is { } mean)
         {
-            LogSlowVerification((long)took.TotalMicroseconds);
+            LogSlowVerification((long)mean.TotalMicroseconds);
         }
     }
 
@@ -72,7 +70,8 @@ internal sealed partial class ReplicaHostLog(ILogger logger, TimeProvider time)
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "verification took {Microseconds} us for a batch of entries. Below 200 us is normal; above 2000 us delays writes"
+        Message = "verification took {Microseconds} us for a batch of entries, on average over a minute. "
+            + "Below 200 us is normal; above 2000 us delays writes"
     )]
     private partial void LogSlowVerification(long microseconds);
 
