@@ -152,6 +152,7 @@ public static class SiloBuilderExtensions
             Addresses = settings.Cluster.Peers.ToDictionary(p => p.Id, p => p.Address),
             Gateway = settings.Self.Gateway,
             Zone = settings.Zone,
+            OutboxBytes = MemoryBudget.Of(settings).OutboxBytes,
             Workers = settings.Performance.WorkerThreads,
             ReplaceAfter = settings.Cluster.ReplaceAfter,
             SplitBytes = settings.Cluster.GivenSplitBytes,

@@ -25,8 +25,10 @@ internal sealed class ReplicaFactory(
     ClusterWallClock wallClock
 )
 {
+    private readonly ByteBudget _waitingWrites = new(options.WaitingWriteBytes);
+
     /// <summary>Records in memory, shared by all groups.</summary>
-    public RecordCache Cache { get; } = new(options.CacheSize);
+    public RecordCache Cache { get; } = new(options.CacheSize, options.CacheBytes);
 
     public BootCheck BootCheck { get; } = new(options, devices);
 
@@ -107,7 +109,8 @@ internal sealed class ReplicaFactory(
             state,
             engine,
             trace,
-            devices.Timings?.Of(group)
+            devices.Timings?.Of(group),
+            group == SystemCatalog.Group ? null : _waitingWrites
         );
         return new Replica(components, options.Replica, devices.Time, devices.Transport, context);
     }

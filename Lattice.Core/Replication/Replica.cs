@@ -31,7 +31,7 @@ internal sealed class Replica : IDisposable
     {
         (Group, Node, _context) = (components.Group, components.Node, context);
         _durableIndex = components.State.Applied.Index;
-        _inbox = new ReplicaInbox(settings);
+        _inbox = new ReplicaInbox(settings, components.WaitingWrites);
         var gate = new InputGate(components, _inbox, context, time, Schedule);
         Loop = new ReplicaLoop(components, settings, time, transport, context, _inbox, gate, new CopyWork(this, context));
     }

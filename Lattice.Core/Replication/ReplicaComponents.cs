@@ -17,5 +17,6 @@ internal sealed record ReplicaComponents(
     StateMachine State,
     BufferedStateEngine Engine,
     CausalTrace Trace,
-    WriteTimings.Group? Timings
+    WriteTimings.Group? Timings,
+    ByteBudget? WaitingWrites
 );

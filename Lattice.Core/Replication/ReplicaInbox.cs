@@ -27,7 +27,7 @@ internal readonly record struct ReplicaInput(
 /// Bounded input queue of a replica's loop. Any thread may add. Each kind has its own limit, so that a flood of requests does not
 /// displace Raft's messages.
 /// </summary>
-internal sealed class ReplicaInbox(ReplicaSettings settings)
+internal sealed class ReplicaInbox(ReplicaSettings settings, ByteBudget? writesOfNode = null)
 {
     private readonly ConcurrentQueue<ReplicaInput> _queue = new();
     private int _messages;
@@ -67,6 +67,7 @@ internal sealed class ReplicaInbox(ReplicaSettings settings)
         if (
             Interlocked.Increment(ref _writes) > settings.MaxWaitingWrites
             || Interlocked.Read(ref _writeBytes) + batch.Length > settings.MaxWaitingWriteBytes
+            || writesOfNode?.TryTake(batch.Length, Interlocked.Read(ref _writeBytes)) == false
         )
         {
             Interlocked.Decrement(ref _writes);
@@ -115,6 +116,7 @@ internal sealed class ReplicaInbox(ReplicaSettings settings)
     {
         Interlocked.Decrement(ref _writes);
         Interlocked.Add(ref _writeBytes, -bytes);
+        writesOfNode?.Return(bytes);
     }
 
     /// <summary>Releases the capacity of a completed query.</summary>

@@ -38,6 +38,12 @@ public sealed record NodeCoreOptions
     /// <summary>Records in the node's cache (<c>cache_size</c>).</summary>
     public int CacheSize { get; init; } = 10_000;
 
+    /// <summary>Size of those records at most.</summary>
+    public long CacheBytes { get; init; } = 160 << 20;
+
+    /// <summary>Size of the writes that may wait in all data groups together; more are rejected.</summary>
+    public long WaitingWriteBytes { get; init; } = 256 << 20;
+
     /// <summary>
     /// Size in bytes at which the memtable is flushed to the engine. 4 MiB costs about 5 % of the write throughput; 8 MiB takes
     /// 80 to 170 MiB more memory.

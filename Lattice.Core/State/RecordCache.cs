@@ -10,8 +10,7 @@ namespace Lattice.Core.State;
 /// records, after the engine's batch was written, so a cached record is never older than the stored one. A snapshot begins a new
 /// epoch, which hides the records of the old state. Thread-safe.
 /// <para>
-/// Large records (<see cref="RecordRows.LargeValueBytes"/>) are not cached: copying them costs more than the cache saves. This
-/// limits the default cache of 10,000 records to 160 MiB.
+/// Large records (<see cref="RecordRows.LargeValueBytes"/>) are not cached: copying them costs more than the cache saves.
 /// </para>
 /// </summary>
 public sealed class RecordCache
@@ -20,6 +19,12 @@ public sealed class RecordCache
     private const int SmallestCapacity = 3;
 
     private const int MaxMissed = 1 << 22;
+
+    // Memory of a cached record beside its key and row.
+    private const int Overhead = 160;
+
+    private readonly long _maxBytes;
+    private long _bytes;
 
     private readonly ConcurrentLru<CacheKey, byte[]>? _records;
     private readonly IAlternateLookup<CacheProbe, CacheKey, byte[]>? _lookup;
@@ -30,8 +35,10 @@ public sealed class RecordCache
 
     /// <summary>Creates an empty cache.</summary>
     /// <param name="capacity">Maximum number of records; 0 disables the cache.</param>
-    public RecordCache(int capacity)
+    /// <param name="maxBytes">Maximum size of the records.</param>
+    public RecordCache(int capacity, long maxBytes = long.MaxValue)
     {
+        _maxBytes = maxBytes;
         ArgumentOutOfRangeException.ThrowIfNegative(capacity);
         _missed = new int[Math.Min(capacity, MaxMissed)];
         _freeAdmissions = capacity;
@@ -42,6 +49,7 @@ public sealed class RecordCache
                 Math.Max(SmallestCapacity, capacity),
                 CacheKeyComparer.Instance
             );
+            _records.Events.Value!.ItemRemoved += (_, removed) => Interlocked.Add(ref _bytes, -SizeOf(removed.Key.Key, removed.Value!));
             _lookup = _records.GetAlternateLookup<CacheProbe>();
         }
     }
@@ -81,9 +89,17 @@ public sealed class RecordCache
     /// <summary>Adds a record unless it is large.</summary>
     internal void Set(ulong scope, byte[] key, byte[] row)
     {
-        if (!RecordRows.IsLarge(row.Length - StateRecord.HeaderSize))
+        if (_records is null || RecordRows.IsLarge(row.Length - StateRecord.HeaderSize))
         {
-            _records?.AddOrUpdate(new CacheKey(scope, key), row);
+            return;
+        }
+
+        // An update would not report the size of the row that it replaces.
+        Remove(scope, key);
+        _records.AddOrUpdate(new CacheKey(scope, key), row);
+        if (Interlocked.Add(ref _bytes, SizeOf(key, row)) > _maxBytes)
+        {
+            _records.Trim(1 + (_records.Count / 16));
         }
     }
 
@@ -134,6 +150,8 @@ public sealed class RecordCache
             _records!.TryRemove(key);
         }
     }
+
+    private static int SizeOf(byte[] key, byte[] row) => Overhead + key.Length + row.Length;
 
     // The scope is a group and its epoch.
     private readonly record struct CacheKey(ulong Scope, byte[] Key);

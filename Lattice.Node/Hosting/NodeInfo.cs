@@ -23,6 +23,9 @@ internal sealed record NodeInfo
     /// <summary>Threads that run the node's groups.</summary>
     public int Workers { get; init; } = 1;
 
+    /// <summary>Size of the messages that may wait for all peers together.</summary>
+    public long OutboxBytes { get; init; } = 128 << 20;
+
     /// <summary>Time after which the groups of a node that is down move to other nodes; zero: never.</summary>
     public TimeSpan ReplaceAfter { get; init; }
 

@@ -23,7 +23,9 @@ internal sealed class PeerOutbox(
     private const int FrameBytes = 1 << 20;
     private const int InitialFrameBytes = 4096;
     private const int MessageOverhead = 128;
-    private const long MaxWaitingBytes = 64L << 20;
+
+    // For heartbeats, votes and the system group, while the entries of data groups fill the rest.
+    private const int ReservedBytes = 1 << 20;
 
     private const int DropsPerReport = 256;
 
@@ -36,13 +38,16 @@ internal sealed class PeerOutbox(
     private int _sending;
     private int _urgent;
 
+    public long MaxWaitingBytes { get; init; } = 64L << 20;
+
     /// <summary>Messages dropped since the start because the queue was full.</summary>
     public long Dropped => Interlocked.Read(ref _dropped);
 
     public void Post(uint group, Message message)
     {
         int size = SizeOf(message);
-        if (Interlocked.Add(ref _waitingBytes, size) > MaxWaitingBytes)
+        long limit = group == 0 || size <= 2 * MessageOverhead ? MaxWaitingBytes : MaxWaitingBytes - ReservedBytes;
+        if (Interlocked.Add(ref _waitingBytes, size) > limit)
         {
             Interlocked.Add(ref _waitingBytes, -size);
             if (Interlocked.Increment(ref _dropped) % DropsPerReport == 1)

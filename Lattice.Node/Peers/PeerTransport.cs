@@ -10,6 +10,11 @@ namespace Lattice.Node.Peers;
 /// <summary>Sends Raft messages to the peers. Messages of all groups to the same peer share frames.</summary>
 internal sealed class PeerTransport : IReplicaTransport
 {
+    // An outbox has to take what one group keeps in flight. More than a few times that would only be outdated.
+    private const long SmallestOutbox = 24 << 20;
+    private const long LargestOutbox = 64 << 20;
+
+    private readonly long _outboxBytes;
     private readonly ConcurrentDictionary<int, PeerOutbox> _outboxes = new();
     private readonly PeerLinks _links;
     private readonly Func<FrameWriter, ReadOnlyMemory<byte>> _seal;
@@ -20,12 +25,12 @@ internal sealed class PeerTransport : IReplicaTransport
     private ulong _clusterId;
 
     /// <summary>Creates a transport that drops all messages until it is connected.</summary>
-    public PeerTransport(PeerLinks links, NodeInfo node, LamportClock lamport, TimeProvider time) =>
-        (_links, _seal, _time) = (
-            links,
-            frame => frame.Seal(node.Node, lamport, levels: null, CalendarMs(), Volatile.Read(ref _clusterId)),
-            time
-        );
+    public PeerTransport(PeerLinks links, NodeInfo node, LamportClock lamport, TimeProvider time)
+    {
+        (_links, _time) = (links, time);
+        _seal = frame => frame.Seal(node.Node, lamport, levels: null, CalendarMs(), Volatile.Read(ref _clusterId));
+        _outboxBytes = Math.Clamp(node.OutboxBytes / Math.Max(1, node.Addresses.Count - 1), SmallestOutbox, LargestOutbox);
+    }
 
     /// <summary>Replicas can start before this call. Their messages are dropped until then, which Raft tolerates.</summary>
     /// <param name="routes">Returns the route to a node; null if it has none.</param>
@@ -58,7 +63,7 @@ internal sealed class PeerTransport : IReplicaTransport
         }
     }
 
-    private PeerOutbox Outbox(int to) => new(() => _routes?.Invoke(to), _seal, _links.Of(to).Sent, _ => Lost(to));
+    private PeerOutbox Outbox(int to) => new(() => _routes?.Invoke(to), _seal, _links.Of(to).Sent, _ => Lost(to)) { MaxWaitingBytes = _outboxBytes };
 
     private void Lost(int to)
     {

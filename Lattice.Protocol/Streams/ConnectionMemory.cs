@@ -5,7 +5,7 @@ namespace Lattice.Protocol.Streams;
 /// <summary>Bounds the bytes of requests and replies that a node holds for all its clients together. Thread-safe.</summary>
 /// <param name="scarceBytes">Above this, each connection gets few requests at a time, and must read its replies first.</param>
 /// <param name="maxBytes">Above this, the connections that hold the most are closed.</param>
-internal sealed class ConnectionMemory(long scarceBytes = 64 << 20, long maxBytes = 256 << 20)
+internal sealed class ConnectionMemory(long scarceBytes, long maxBytes)
 {
     private readonly ConcurrentDictionary<Account, bool> _accounts = new();
     private long _bytes;

@@ -41,7 +41,7 @@ internal static class ReplicaHostFactory
     )
     {
         string data = settings.Storage.DataDirectory;
-        var memory = MemoryBudget.Of(settings.Performance.MemoryBytes, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+        var memory = MemoryBudget.Of(settings);
         ReplicaHostOptions options = Options(settings, memory);
         var disk = new PhysicalDisk();
         disk.CreateDirectory(data);
@@ -100,6 +100,8 @@ internal static class ReplicaHostFactory
                 Replicas = settings.Cluster.Replicas,
                 FinalizeAfter = settings.Cluster.FinalizeUpgradeAfter,
                 CacheSize = settings.Performance.CacheSize,
+                CacheBytes = memory.RecordCacheBytes,
+                WaitingWriteBytes = memory.WaitingWriteBytes,
                 MemTableBytes = memory.MemTableBytes,
                 MaxHeldEntries = memory.MaxHeldEntries,
                 SnapshotInterval = settings.Storage.SnapshotInterval,

@@ -4,6 +4,7 @@ using Lattice.Node.Calls;
 using Lattice.Node.HomeGroups;
 using Lattice.Node.Routing;
 using Lattice.Protocol.Streams;
+using Lattice.Silo.Configuration;
 using Lattice.Silo.Connections;
 using Lattice.Silo.Security;
 using Microsoft.AspNetCore.Connections;
@@ -29,6 +30,7 @@ internal sealed partial class RequestReceiver : IConnectionMiddleware
     private int _open;
 
     public RequestReceiver(
+        NodeSettings settings,
         ShardRouter router,
         HomeGroupRouter homes,
         CallDispatcher calls,
@@ -43,6 +45,8 @@ internal sealed partial class RequestReceiver : IConnectionMiddleware
     {
         (_router, _homes, _calls, _topology) = (router, homes, calls, topology);
         (_log, _connections, _logger, _access) = (log, connections, logger, (authorizer, gate));
+        long scarceBytes = MemoryBudget.Of(settings).ConnectionBytes;
+        Memory = new ConnectionMemory(scarceBytes, maxBytes: 4 * scarceBytes);
         meter.CreateObservableGauge(
             "lattice_request_connections",
             () => Open,
@@ -51,7 +55,7 @@ internal sealed partial class RequestReceiver : IConnectionMiddleware
         );
     }
 
-    public ConnectionMemory Memory { get; } = new();
+    public ConnectionMemory Memory { get; }
 
     public int Open => Volatile.Read(ref _open);
 

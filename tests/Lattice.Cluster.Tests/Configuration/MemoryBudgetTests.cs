@@ -1,5 +1,5 @@
 using Lattice.Core.Storage;
-using Lattice.Silo.Hosting;
+using Lattice.Silo.Configuration;
 
 namespace Lattice.Cluster.Tests.Configuration;
 

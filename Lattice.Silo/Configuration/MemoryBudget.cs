@@ -1,8 +1,8 @@
 using Lattice.Core.Storage;
 
-namespace Lattice.Silo.Hosting;
+namespace Lattice.Silo.Configuration;
 
-/// <summary>Divides <c>memory_mb</c> among the caches and write buffers. The rest is for the runtime and for requests.</summary>
+/// <summary>Divides <c>memory_mb</c> among the caches, write buffers and queues. The rest is for the runtime.</summary>
 /// <param name="Bytes">Memory of the node.</param>
 internal readonly record struct MemoryBudget(long Bytes)
 {
@@ -15,6 +15,19 @@ internal readonly record struct MemoryBudget(long Bytes)
 
     /// <summary>The index of the log takes 32 bytes for each entry, so this is a sixteenth of the memory.</summary>
     public long MaxHeldEntries => Bytes / 512;
+
+    public long RecordCacheBytes => Math.Max(Bytes / 32, 4 * MiB);
+
+    /// <summary>Writes that wait in all data groups together.</summary>
+    public long WaitingWriteBytes => Math.Max(Bytes / 16, 16 * MiB);
+
+    /// <summary>Messages that wait for all peers together.</summary>
+    public long OutboxBytes => Math.Max(Bytes / 8, 48 * MiB);
+
+    /// <summary>Requests and replies of all clients, above which each connection is slowed down.</summary>
+    public long ConnectionBytes => Math.Clamp(Bytes / 16, 16 * MiB, 64 * MiB);
+
+    public static MemoryBudget Of(NodeSettings settings) => Of(settings.Performance.MemoryBytes, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
 
     /// <summary>Without a setting, a node takes a small machine or container for itself, and a quarter of a large one.</summary>
     /// <param name="configured">The setting; 0 if there is none.</param>
