@@ -137,7 +137,7 @@ internal sealed class OpenArchive : IDisposable
         }
 
         backup.Finish();
-        _ = BackupArchive.Verify(backup.PartialPath);
+        BackupArchive.VerifyWritten(backup);
         backup.Commit();
         return ReplayReport.Of(state);
     }

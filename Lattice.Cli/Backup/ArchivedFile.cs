@@ -1,5 +1,3 @@
-using System.Formats.Tar;
-using System.IO.Compression;
 using Lattice.Core.Disk;
 
 namespace Lattice.Cli.Backup;
@@ -8,17 +6,15 @@ namespace Lattice.Cli.Backup;
 /// Random access to a file in a <c>.tar.gz</c>. The archive can only be read forwards, so a step back reopens it. The latest
 /// bytes are cached for small steps back. The end of the file is also cached, because the reader begins there.
 /// </summary>
-/// <param name="archive">Path of the archive.</param>
-/// <param name="name">Name of the file in the archive.</param>
+/// <param name="open">Opens the file at its first byte, and returns it with what has to be disposed afterwards.</param>
 /// <param name="length">Length of the file.</param>
 /// <param name="end">Last bytes of the file.</param>
-/// <param name="dutyCycle">Throttles reads; null for full speed.</param>
-internal sealed class ArchivedFile(string archive, string name, long length, ReadOnlyMemory<byte> end, DutyCycle? dutyCycle) : ReadOnlyFile
+internal sealed class ArchivedFile(Func<(Stream Content, IDisposable? Archive)> open, long length, ReadOnlyMemory<byte> end) : ReadOnlyFile
 {
     private const int Kept = 1 << 20;
 
     private readonly byte[] _window = new byte[2 * Kept];
-    private TarReader? _tar;
+    private IDisposable? _tar;
     private Stream? _stream;
     private long _windowStart;
     private int _windowLength;
@@ -68,15 +64,8 @@ internal sealed class ArchivedFile(string archive, string name, long length, Rea
     private void Open()
     {
         _tar?.Dispose();
-        _tar = new TarReader(new GZipStream(PrivateFile.OpenRead(archive), CompressionMode.Decompress));
+        (_stream, _tar) = open();
         (_windowStart, _windowLength) = (0, 0);
-        TarEntry? entry = _tar.GetNextEntry();
-        while (entry is not null && entry.Name != name)
-        {
-            entry = _tar.GetNextEntry();
-        }
-
-        _stream = entry?.DataStream ?? throw new InvalidDataException($"It has no {name}.");
     }
 
     private bool Advance()
@@ -88,7 +77,6 @@ internal sealed class ArchivedFile(string archive, string name, long length, Rea
             _windowLength = Kept;
         }
 
-        dutyCycle?.Pause();
         int read = _stream!.Read(_window.AsSpan(_windowLength));
         _windowLength += read;
         return read > 0;

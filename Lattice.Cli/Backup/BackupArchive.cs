@@ -28,17 +28,36 @@ internal static class BackupArchive
     /// nothing.
     /// </summary>
     /// <exception cref="BackupDamagedException">The file is damaged, truncated or not a backup.</exception>
-    public static Content Verify(string path, DutyCycle? dutyCycle = null) => Guard(path, () =>
+    public static Content Verify(string path) => Guard(path, () =>
         {
             var end = new EndOfStream();
-            Content content = Read(path, end, dutyCycle);
-            using var file = new ArchivedFile(path, content.Manifest.Snapshot, content.SnapshotBytes, end.Bytes, dutyCycle);
-            using SnapshotFileReader snapshot = SnapshotFile.Open(file, $"{path}:{content.Manifest.Snapshot}");
-            CheckSnapshot(content.Manifest, snapshot.Info);
-            return SlotCoverage.Verify(snapshot).IsWhole || !content.Manifest.IsOfCluster
-                ? content
-                : throw new InvalidDataException("Its groups do not have every slot exactly once.");
+            Content content = Read(path, end);
+            VerifySnapshot(path, content.Manifest, OpenSnapshot(path, content, end));
+            return content;
         });
+
+    /// <summary>
+    /// Like <see cref="Verify"/>, for a backup that this process has just finished. It is read only once, because the writer still has
+    /// the end of the snapshot, with which the check begins.
+    /// </summary>
+    /// <param name="written">The backup.</param>
+    /// <param name="progress">Called with the bytes of the snapshot that were read so far.</param>
+    /// <exception cref="BackupDamagedException">The file differs from what was written, or that was damaged.</exception>
+    public static void VerifyWritten(BackupArchiveWriter written, Action<long>? progress = null)
+    {
+        string path = written.PartialPath;
+        _ = Guard(path, () => Read(path, Check));
+
+        byte[] Check(BackupManifest manifest, Stream snapshot)
+        {
+            using var hashed = new HashingStream(snapshot, progress);
+            VerifySnapshot(path, manifest, new ArchivedFile(() => (hashed, null), written.SnapshotBytes, written.SnapshotEnd));
+            hashed.CopyTo(Stream.Null);
+            return hashed.Hash == written.SnapshotHash
+                ? written.SnapshotSha256
+                : throw new InvalidDataException("Its snapshot differs from what was written.");
+        }
+    }
 
     /// <summary>Reads the manifest without verifying its checksum; null if the archive does not begin with one.</summary>
     /// <exception cref="BackupDamagedException">The file is damaged or not a backup.</exception>
@@ -58,8 +77,8 @@ internal static class BackupArchive
     public static (BackupManifest Manifest, SnapshotFileReader Snapshot) Open(string path) => Guard(path, () =>
         {
             var end = new EndOfStream();
-            Content content = Read(path, end, dutyCycle: null);
-            var file = new ArchivedFile(path, content.Manifest.Snapshot, content.SnapshotBytes, end.Bytes, dutyCycle: null);
+            Content content = Read(path, end);
+            ArchivedFile file = OpenSnapshot(path, content, end);
             return (content.Manifest, SnapshotFile.Open(file, $"{path}:{content.Manifest.Snapshot}"));
         });
 
@@ -76,7 +95,7 @@ internal static class BackupArchive
             Content content;
             using (FileStream file = PrivateFile.Open(unfinished))
             {
-                content = Read(path, file, dutyCycle: null, free);
+                content = Read(path, file, free);
                 file.Flush(flushToDisk: true);
             }
 
@@ -127,7 +146,38 @@ internal static class BackupArchive
         }
     }
 
-    private static Content Read(string path, Stream snapshot, DutyCycle? dutyCycle, long free = long.MaxValue)
+    private static void VerifySnapshot(string path, BackupManifest manifest, ArchivedFile file)
+    {
+        using SnapshotFileReader snapshot = SnapshotFile.Open(file, $"{path}:{manifest.Snapshot}");
+        CheckSnapshot(manifest, snapshot.Info);
+        if (!SlotCoverage.Verify(snapshot).IsWhole && manifest.IsOfCluster)
+        {
+            throw new InvalidDataException("Its groups do not have every slot exactly once.");
+        }
+    }
+
+    private static ArchivedFile OpenSnapshot(string path, Content content, EndOfStream end) =>
+        new(() => OpenEntry(path, content.Manifest.Snapshot), content.SnapshotBytes, end.Bytes);
+
+    private static (Stream Content, IDisposable? Archive) OpenEntry(string path, string name)
+    {
+        var tar = new TarReader(new GZipStream(PrivateFile.OpenRead(path), CompressionMode.Decompress));
+        while (tar.GetNextEntry() is { } entry)
+        {
+            if (entry.Name == name && entry.DataStream is { } content)
+            {
+                return (content, tar);
+            }
+        }
+
+        tar.Dispose();
+        throw new InvalidDataException($"It has no {name}.");
+    }
+
+    private static Content Read(string path, Stream copy, long free = long.MaxValue) => Read(path, (_, snapshot) => Copy(snapshot, copy), free);
+
+    /// <summary>Reads the archive and verifies its checksums. <paramref name="readSnapshot"/> returns the SHA-256 of its stream.</summary>
+    private static Content Read(string path, Func<BackupManifest, Stream, byte[]> readSnapshot, long free = long.MaxValue)
     {
         using FileStream file = PrivateFile.OpenRead(path);
         using var unpacked = new CountingStream(new GZipStream(file, CompressionMode.Decompress));
@@ -161,7 +211,7 @@ internal static class BackupArchive
                     );
                 }
 
-                Sum(found, Copy(entry.DataStream ?? Stream.Null, snapshot, dutyCycle), entry.Name);
+                Sum(found, readSnapshot(manifest, entry.DataStream ?? Stream.Null), entry.Name);
             }
             else
             {
@@ -238,7 +288,7 @@ internal static class BackupArchive
         return text;
     }
 
-    private static byte[] Copy(Stream from, Stream to, DutyCycle? dutyCycle)
+    private static byte[] Copy(Stream from, Stream to)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         byte[] buffer = new byte[1 << 20];
@@ -246,7 +296,6 @@ internal static class BackupArchive
         {
             hash.AppendData(buffer.AsSpan(0, read));
             to.Write(buffer.AsSpan(0, read));
-            dutyCycle?.Pause();
         }
 
         return hash.GetHashAndReset();

@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using System.IO.Hashing;
 using System.Security.Cryptography;
 using System.Text.Json;
 using Lattice.Core.Disk;
@@ -24,6 +25,8 @@ internal sealed class BackupArchiveWriter : IDisposable
     private readonly BackupManifest _manifest;
     private readonly List<string> _sums = [];
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+    private readonly XxHash128 _fastHash = new();
+    private readonly EndOfStream _end = new();
     private readonly long _headerOffset;
     private readonly long _contentOffset;
     private readonly GZipStream _content;
@@ -51,11 +54,21 @@ internal sealed class BackupArchiveWriter : IDisposable
     /// <summary>Bytes of the snapshot written so far.</summary>
     public long SnapshotBytes { get; private set; }
 
+    /// <summary>The last of these bytes.</summary>
+    public ReadOnlyMemory<byte> SnapshotEnd => _end.Bytes;
+
+    /// <summary>Hash of these bytes, which is many times faster to check than <see cref="SnapshotSha256"/>.</summary>
+    public UInt128 SnapshotHash => _fastHash.GetCurrentHashAsUInt128();
+
+    public byte[] SnapshotSha256 => _hash.GetCurrentHash();
+
     /// <summary>Appends bytes to the snapshot.</summary>
     public void Append(ReadOnlySpan<byte> bytes)
     {
         _content.Write(bytes);
         _hash.AppendData(bytes);
+        _fastHash.Append(bytes);
+        _end.Write(bytes);
         SnapshotBytes += bytes.Length;
     }
 
@@ -67,7 +80,7 @@ internal sealed class BackupArchiveWriter : IDisposable
     {
         _content.Write(TarHeader.Padding(SnapshotBytes));
         _content.Dispose();
-        Sum(_hash.GetHashAndReset(), _manifest.Snapshot);
+        Sum(SnapshotSha256, _manifest.Snapshot);
         Add(SumsName, System.Text.Encoding.ASCII.GetBytes(string.Concat(_sums)));
         using (GZipStream end = Member())
         {
@@ -123,6 +136,7 @@ internal sealed class BackupArchiveWriter : IDisposable
         finally
         {
             _hash.Dispose();
+            _end.Dispose();
             if (!_isCommitted)
             {
                 File.Delete(PartialPath);

@@ -23,6 +23,8 @@ internal sealed class BackupSources(LatticeClient client, string who) : IAsyncDi
 
     public BackupDoubts Doubts { get; private set; }
 
+    public long EstimatedBytes => _sources.Sum(source => source.Ticket.EstimatedBytes);
+
     private BackupTicket First => _sources[0].Ticket;
 
     private ulong Number => _sources.SelectMany(s => s.Ticket.Groups).Aggregate(0UL, (sum, group) => sum + group.AppliedIndex);

@@ -8,6 +8,7 @@ using Lattice.Cli.Cluster;
 using Lattice.Cli.Output;
 using Lattice.Client.Groups;
 using Lattice.Core.State;
+using Lattice.Core.Threading;
 
 namespace Lattice.Cli.Commands;
 
@@ -161,13 +162,12 @@ internal static class BackupCommand
         BackupManifest manifest = sources.Describe();
         Directory.CreateDirectory(Path.GetDirectoryName(file)!);
         using var archive = new BackupArchiveWriter(file, manifest);
-        var progress = new TransferProgress(shell, $"Backing up {manifest.Source}");
+        var progress = new TransferProgress(shell, $"Backing up {manifest.Source}") { ExpectedBytes = sources.EstimatedBytes };
         long flushedBytes = 0;
-        var dutyCycle = new DutyCycle();
         await sources.CopyAsync(Append, cancellation);
         archive.Finish();
         progress.Done();
-        _ = BackupArchive.Verify(archive.PartialPath, dutyCycle);
+        Check(shell, archive, cancellation);
         archive.Commit();
         await target.StoreAsync();
         return new BackupReport(
@@ -186,8 +186,21 @@ internal static class BackupCommand
             {
                 archive.Flush();
                 flushedBytes = archive.SnapshotBytes;
-                dutyCycle.Pause();
             }
+        }
+    }
+
+    /// <summary>Reads the file back at low priority, since a node may run on this machine.</summary>
+    private static void Check(Shell shell, BackupArchiveWriter archive, CancellationToken cancellation)
+    {
+        var progress = new TransferProgress(shell, "Checking the backup") { ExpectedBytes = archive.SnapshotBytes };
+        BackgroundThread.Run(() => BackupArchive.VerifyWritten(archive, Report));
+        progress.Done();
+
+        void Report(long bytes)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            progress.Report(bytes);
         }
     }
 

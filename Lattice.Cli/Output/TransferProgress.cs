@@ -1,10 +1,9 @@
 using System.Diagnostics;
-using System.Globalization;
 
 namespace Lattice.Cli.Output;
 
 /// <summary>
-/// Shows the progress of a transfer of unknown length on standard error: one live line on a terminal, else a line at intervals.
+/// Shows the progress of a transfer on standard error: one live line on a terminal, else a line at intervals.
 /// </summary>
 internal sealed class TransferProgress(Shell shell, string what)
 {
@@ -14,6 +13,9 @@ internal sealed class TransferProgress(Shell shell, string what)
     private readonly long _began = Stopwatch.GetTimestamp();
     private long _lastTold = Stopwatch.GetTimestamp();
     private bool _hasTold;
+
+    /// <summary>Estimated length of the transfer; 0: unknown.</summary>
+    public long ExpectedBytes { get; init; }
 
     /// <summary>Reports the progress.</summary>
     /// <param name="bytes">Bytes transferred so far.</param>
@@ -28,10 +30,7 @@ internal sealed class TransferProgress(Shell shell, string what)
         _lastTold = Stopwatch.GetTimestamp();
         _hasTold = true;
         double seconds = Math.Max(Stopwatch.GetElapsedTime(_began).TotalSeconds, 0.001);
-        string line = string.Create(
-            CultureInfo.InvariantCulture,
-            $"{what}: {HumanText.Bytes(bytes)}, {HumanText.Bytes((long)(bytes / seconds))}/s{(part.Length > 0 ? ", " : "")}{part}"
-        );
+        string line = $"{what}: {Describe(bytes, bytes / seconds)}{(part.Length > 0 ? ", " : "")}{part}";
         shell.Error.Write(shell.IsTerminal ? $"\r{line}\e[K" : line + Environment.NewLine);
     }
 
@@ -42,5 +41,17 @@ internal sealed class TransferProgress(Shell shell, string what)
         {
             shell.Error.Write("\r\e[K");
         }
+    }
+
+    private string Describe(long bytes, double bytesPerSecond)
+    {
+        string rate = $"{HumanText.Bytes((long)bytesPerSecond)}/s";
+        if (bytesPerSecond < 1024 || bytes >= ExpectedBytes)
+        {
+            return $"{HumanText.Bytes(bytes)}, {rate}";
+        }
+
+        string left = HumanText.Duration(TimeSpan.FromSeconds((ExpectedBytes - bytes) / bytesPerSecond));
+        return $"{HumanText.Bytes(bytes)} of about {HumanText.Bytes(ExpectedBytes)}, {rate}, {left} left";
     }
 }

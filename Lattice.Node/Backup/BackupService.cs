@@ -120,6 +120,7 @@ internal sealed partial class BackupService(
             ClusterId = snapshot.Info.ClusterId,
             Version = node.Version,
             Groups = Describe(snapshot),
+            EstimatedBytes = snapshot.Groups.Sum(group => host.Placement.UsageOf(group.Group).Bytes),
             MissingGroups = snapshot.Coverage.Missing.ToArray(),
             Layouts = groups is null ? [] : snapshot.Groups.Select(g => snapshot.Coverage.Layouts[g.Group]).ToArray(),
         };

@@ -49,6 +49,10 @@ public sealed record BackupTicket
         get => field ?? [];
         init;
     }
+
+    /// <summary>Size of the groups on the node's disk; 0 from earlier versions. The backup may compress them better.</summary>
+    [Id(9)]
+    public long EstimatedBytes { get; init; }
 }
 
 /// <summary>A group in a backup.</summary>
