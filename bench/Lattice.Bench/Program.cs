@@ -16,6 +16,7 @@ return await new RootCommand("Measures Lattice, alone and in comparison with its
     WatchCommand.Create(),
     BalanceCommand.Create(),
     ScaleCommand.Create(),
+    LifeCommand.Create(),
     MemoryCommand.Create(),
     HiddenCommands.Load(),
     HiddenCommands.Silo(),

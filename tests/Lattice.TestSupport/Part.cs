@@ -21,6 +21,9 @@ public enum Part
     /// <summary>Clusters that grow to six nodes, lose one, and shrink.</summary>
     Growth,
 
+    /// <summary>A cluster's life with hundreds of megabytes, volumes that records have filled, and slow disks.</summary>
+    Size,
+
     /// <summary>Backups and restores.</summary>
     Restore,
 

@@ -9,12 +9,16 @@ namespace Lattice.Bench.Peers;
 /// <summary>The server processes of a peer, killed when disposed.</summary>
 internal sealed partial class LocalProcesses : IAsyncDisposable
 {
-    // The number on Linux.
+    // The numbers on Linux.
     private const int SigStop = 19;
+    private const int SigTerm = 15;
 
     private readonly Dictionary<int, Process> _running = [];
 
     public Process this[int number] => _running[number];
+
+    /// <summary>Receives each line that a process prints, with its number.</summary>
+    public Action<int, string>? Printed { get; set; }
 
     /// <summary>Processor time of all processes since their start.</summary>
     public TimeSpan ProcessorTime => _running.Values.Aggregate(TimeSpan.Zero, (sum, process) => sum + process.TotalProcessorTime);
@@ -42,7 +46,7 @@ internal sealed partial class LocalProcesses : IAsyncDisposable
         return ports;
     }
 
-    /// <summary>Starts a process and discards its output.</summary>
+    /// <summary>Starts a process.</summary>
     /// <exception cref="InvalidOperationException">It cannot be started; the message names the missing package.</exception>
     public void Start(int number, ProcessStartInfo start, string hint)
     {
@@ -50,6 +54,8 @@ internal sealed partial class LocalProcesses : IAsyncDisposable
         try
         {
             Process process = Process.Start(start)!;
+            process.OutputDataReceived += (_, line) => Printed?.Invoke(number, line.Data ?? "");
+            process.ErrorDataReceived += (_, line) => Printed?.Invoke(number, line.Data ?? "");
             process.BeginOutputReadLine();
             process.BeginErrorReadLine();
             _running[number] = process;
@@ -69,6 +75,14 @@ internal sealed partial class LocalProcesses : IAsyncDisposable
             await process.WaitForExitAsync().ConfigureAwait(false);
             process.Dispose();
         }
+    }
+
+    /// <summary>Ends a process with SIGTERM and waits for its exit.</summary>
+    public async Task TerminateAsync(int number)
+    {
+        _ = SendSignal(_running[number].Id, SigTerm);
+        await _running[number].WaitForExitAsync().ConfigureAwait(false);
+        await KillAsync(number).ConfigureAwait(false);
     }
 
     /// <summary>Stops a process with SIGSTOP. Its connections stay open, like those of a machine that has lost its power.</summary>

@@ -111,7 +111,9 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
 
     public Task KillAsync(int node) => _processes.KillAsync(node);
 
-    public string StateFolder(int node) => Path.Combine(folder, $"var/lib/lattice/node-{node}/state");
+    public string DataFolder(int node) => Path.Combine(folder, $"var/lib/lattice/node-{node}");
+
+    public string StateFolder(int node) => Path.Combine(DataFolder(node), "state");
 
     public string EtcdAddress(int node) => $"127.0.0.1:{_ports[(3 * setup.Nodes) + node - 1]}";
 
@@ -177,7 +179,7 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
             .ToString();
     }
 
-    private void StartNode(int node)
+    public void StartNode(int node)
     {
         var start = new ProcessStartInfo(
             setup.Binary,
