@@ -9,6 +9,18 @@ public sealed class BackupSpaceTests : IDisposable
 {
     private readonly TestFolder _folder = new();
 
+    internal static BackupManifest Manifest { get; } = new()
+        {
+            Format = BackupManifest.CurrentFormat,
+            Node = 1,
+            Cluster = "lattice",
+            ClusterId = "15e7e8ffd0660132",
+            LatticeVersion = "0.1.0",
+            TakenAt = DateTimeOffset.UnixEpoch,
+            Snapshot = "snapshot-1.snap",
+            Groups = [],
+        };
+
     public void Dispose() => _folder.Dispose();
 
     [Fact]
@@ -27,23 +39,12 @@ public sealed class BackupSpaceTests : IDisposable
 
     private static void Write(string archive, byte[] snapshot)
     {
-        var manifest = new BackupManifest
-        {
-            Format = BackupManifest.CurrentFormat,
-            Node = 1,
-            Cluster = "lattice",
-            ClusterId = "15e7e8ffd0660132",
-            LatticeVersion = "0.1.0",
-            TakenAt = DateTimeOffset.UnixEpoch,
-            Snapshot = "snapshot-1.snap",
-            Groups = [],
-        };
         using var tar = new TarWriter(new GZipStream(File.Create(archive), CompressionLevel.Fastest));
         foreach (
             (string name, byte[] content) in new[]
             {
-                (BackupArchiveWriter.ManifestName, JsonSerializer.SerializeToUtf8Bytes(manifest, CliJson.Lines.BackupManifest)),
-                (manifest.Snapshot, snapshot),
+                (BackupArchiveWriter.ManifestName, JsonSerializer.SerializeToUtf8Bytes(Manifest, CliJson.Lines.BackupManifest)),
+                (Manifest.Snapshot, snapshot),
             }
         )
         {

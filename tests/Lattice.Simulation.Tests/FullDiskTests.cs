@@ -50,6 +50,25 @@ public sealed class FullDiskTests
         AssertWritten();
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Full_nodes_do_not_pass_the_leadership_round(int seed)
+    {
+        Start(seed);
+        _cluster.Machines.ToList().ForEach(machine => LeaveOnlyReserve(machine.Id));
+        _clock.RunUntil(_clock.Now + Timeout);
+        ulong term = _cluster.LeaderOf(Group, out int leader)!.Term;
+
+        // A new leader has not heard of the others' disks yet.
+        _cluster.Do(leader, Group, loop => loop.Raft.TransferLeadership((leader % 3) + 1));
+        _clock.RunUntil(_clock.Now + Timeout);
+
+        Assert.InRange(_cluster[leader].Process!.Core.Find(Group)!.Status.Term, term + 1, term + 2);
+        Assert.Equal(ReplyStatus.Ok, Call(CallKind.Write, new WriteBatchBuilder().Command().Delete("key"u8).Build()));
+    }
+
     [Fact]
     public void Deletes_work_below_the_reserve_but_leave_half_of_it()
     {

@@ -135,6 +135,7 @@ public sealed class SimulatedClusterTests(ITestOutputHelper output)
                 "raft: became Removed",
                 "raft: became Learner",
                 "node: snapshots installed",
+                "node: prefetches",
                 "fault: power lost",
                 "fault: process died",
                 "fault: partition into two parts",

@@ -1,86 +1,48 @@
 using System.Diagnostics;
-using Lattice.Core.Consensus;
 using Lattice.Core.Disk;
-using Lattice.Core.Hosting;
-using Lattice.Core.Replication;
-using Lattice.Core.Startup;
-using Lattice.Core.Storage;
-using Lattice.Core.Telemetry;
-using Lattice.Core.Tracing;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Lattice.Core.Tests.Replication;
 
 /// <summary>The scrub must report only real corruption, because the node stops when it does.</summary>
-public sealed class ScrubTests : IAsyncDisposable
+public sealed class ScrubTests : IAsyncLifetime, IAsyncDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
-    private readonly TestFolder _folder = new();
     private readonly NoDescriptorsDisk _disk = new();
-    private readonly Lazy<IStateEngine> _engine;
-    private readonly LatticeMeter _meter = new();
-    private readonly ReplicaHost _host;
+    private readonly SingleHost _node;
 
-    public ScrubTests()
-    {
-        // A new node empties the folder of its state before it opens the engine.
-        _engine = new(() => RocksDbEngine.Open(_folder.File("state"), new RocksDbOptions()));
-        var node = new NodeCoreOptions
-        {
-            DataDirectory = _folder.Path,
-            Node = 1,
-            Peers = [1],
-            ClusterName = "test",
-            Shards = 1,
-        };
-        var devices = new ReplicaHostDevices(
-            _disk,
-            _engine,
-            TimeProvider.System,
-            new Random(1),
-            new NoPeers(),
-            NullLogger.Instance,
-            new LamportClock(TimeProvider.System),
-            _meter
-        );
-        _host = ReplicaHost.Open(new ReplicaHostOptions { Node = node, ScrubBytesPerSecond = 0 }, devices);
-        _host.Start();
-        Await(() => _host.LeaderOf(1) == 1);
-    }
+    public ScrubTests() => _node = new SingleHost { Disk = _disk };
 
-    public async ValueTask DisposeAsync()
-    {
-        await _host.DisposeAsync();
-        _engine.Value.Dispose();
-        _meter.Dispose();
-        _folder.Dispose();
-    }
+    public Task InitializeAsync() => _node.StartAsync();
+
+    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
+
+    public ValueTask DisposeAsync() => _node.DisposeAsync();
 
     [Fact]
     public void A_scrub_without_free_file_descriptors_is_restarted_later()
     {
-        _host.Administration.WriteSnapshot(_ => { });
+        _node.Host.Administration.WriteSnapshot(_ => { });
         _disk.IsPoor = true;
-        long round = _host.Administration.DemandScrub();
+        long round = _node.Host.Administration.DemandScrub();
         Await(() => _disk.Refused > 0);
         _disk.IsPoor = false;
 
-        Await(() => _host.Scrub.Completed >= round || _host.Fatal.IsCompleted);
-        Assert.False(_host.Fatal.IsCompleted);
+        Await(() => _node.Host.Scrub.Completed >= round || _node.Host.Fatal.IsCompleted);
+        Assert.False(_node.Host.Fatal.IsCompleted);
     }
 
     [Fact]
     public void A_damaged_latest_snap_copied_by_an_operator_does_not_stop_the_node()
     {
-        _host.Administration.WriteSnapshot(_ => { });
-        string latest = _folder.File("snapshots/latest.snap");
+        _node.Host.Administration.WriteSnapshot(_ => { });
+        string latest = _node.Folder.File("snapshots/latest.snap");
         File.Delete(latest);
         File.WriteAllText(latest, "half of a snapshot");
 
-        long round = _host.Administration.DemandScrub();
-        Await(() => _host.Scrub.Completed >= round || _host.Fatal.IsCompleted);
-        Assert.False(_host.Fatal.IsCompleted);
+        long round = _node.Host.Administration.DemandScrub();
+        Await(() => _node.Host.Scrub.Completed >= round || _node.Host.Fatal.IsCompleted);
+        Assert.False(_node.Host.Fatal.IsCompleted);
     }
 
     // On Windows, latest.snap is a copy and no hard link.
@@ -89,21 +51,21 @@ public sealed class ScrubTests : IAsyncDisposable
     [Promise]
     public void A_snapshot_that_is_being_copied_over_latest_snap_does_not_stop_the_node()
     {
-        _host.Administration.WriteSnapshot(_ => { });
-        string latest = _folder.File("snapshots/latest.snap");
+        _node.Host.Administration.WriteSnapshot(_ => { });
+        string latest = _node.Folder.File("snapshots/latest.snap");
         byte[] whole = File.ReadAllBytes(latest);
 
         // Like cp, overwrites the file in place, which also changes the hard link with the snapshot's own name.
         using FileStream copy = File.Open(latest, FileMode.Truncate, FileAccess.Write, FileShare.ReadWrite);
         copy.Write(whole.AsSpan(0, whole.Length / 2));
         copy.Flush();
-        long round = _host.Administration.DemandScrub();
-        Await(() => _host.Scrub.Part == "snapshot files");
+        long round = _node.Host.Administration.DemandScrub();
+        Await(() => _node.Host.Scrub.Part == "snapshot files");
         copy.Write(whole.AsSpan(whole.Length / 2));
         copy.Flush();
 
-        Await(() => _host.Scrub.Completed >= round || _host.Fatal.IsCompleted);
-        Assert.False(_host.Fatal.IsCompleted);
+        Await(() => _node.Host.Scrub.Completed >= round || _node.Host.Fatal.IsCompleted);
+        Assert.False(_node.Host.Fatal.IsCompleted);
     }
 
     private static void Await(Func<bool> condition)
@@ -157,23 +119,5 @@ public sealed class ScrubTests : IAsyncDisposable
         public long FreeBytes(string path) => _inner.FreeBytes(path);
 
         public long TotalBytes(string path) => _inner.TotalBytes(path);
-    }
-
-    private sealed class NoPeers : IReplicaTransport
-    {
-        public void Send(uint group, Message message)
-        {
-            // The group has no other replicas.
-        }
-
-        public void Flush()
-        {
-            // No messages to send.
-        }
-
-        public void FlushAll()
-        {
-            // No messages to send.
-        }
     }
 }

@@ -11,6 +11,9 @@ internal sealed class StalledEngine(IStateEngine inner) : IStateEngine
     /// <summary>Completes when a write has to wait.</summary>
     public Task WriteWaits => _waits.Task;
 
+    /// <summary>Called with the key before each read of a row, so that it can take the time of a disk.</summary>
+    public Action<byte[]>? Reading { get; set; }
+
     public void Stall() => _takesWrites.Reset();
 
     public void Resume() => _takesWrites.Set();
@@ -32,7 +35,11 @@ internal sealed class StalledEngine(IStateEngine inner) : IStateEngine
 
     public void Flush() => inner.Flush();
 
-    public byte[]? Get(ReadOnlySpan<byte> key) => inner.Get(key);
+    public byte[]? Get(ReadOnlySpan<byte> key)
+    {
+        Reading?.Invoke(key.ToArray());
+        return inner.Get(key);
+    }
 
     public IStateCursor Cursor(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) => inner.Cursor(from, to);
 

@@ -1,0 +1,25 @@
+using Lattice.Cli.Backup;
+using Lattice.Core.Snapshots;
+
+namespace Lattice.Cli.Tests;
+
+public sealed class WrittenBackupTests
+{
+    // Another process changes the open file, which Windows forbids.
+    [Fact]
+    [Full(Part.Linux)]
+    [Promise]
+    public void The_check_after_writing_finds_a_byte_that_the_disk_has_changed()
+    {
+        using var folder = new TestFolder();
+        using var backup = new BackupArchiveWriter(folder.File("node1.tar.gz"), BackupSpaceTests.Manifest);
+        new SnapshotFileBuilder(new SnapshotFileInfo(1, 0, 1, 0x15e7e8ffd0660132, "in the snapshot"), backup.Append).Finish();
+        backup.Finish();
+        BackupArchive.VerifyWritten(backup);
+
+        using var change = System.Diagnostics.Process.Start("sed", ["-i", "s/in the snapshot/IN the snapshot/", backup.PartialPath]);
+        change.WaitForExit();
+
+        Assert.Throws<BackupDamagedException>(() => BackupArchive.VerifyWritten(backup));
+    }
+}

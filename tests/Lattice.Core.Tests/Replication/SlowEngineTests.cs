@@ -1,0 +1,103 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using Lattice.Core.Catalog;
+using Lattice.Core.Replication;
+using Lattice.Core.Storage;
+using Lattice.Core.Tests.State;
+using Lattice.Core.Threading;
+using Xunit.Abstractions;
+
+namespace Lattice.Core.Tests.Replication;
+
+/// <summary>A group's loop does not wait for the state engine's disk.</summary>
+public sealed class SlowEngineTests(ITestOutputHelper output)
+{
+    private readonly ConcurrentDictionary<byte[], string?> _firstReaders = new(ByteKeyComparer.Instance);
+    private StalledEngine _engine = null!;
+
+    [Fact]
+    public async Task Once_reads_are_slow_other_threads_fetch_the_records_of_queries_and_writes()
+    {
+        await using SingleHost node = await StartColdAsync(records: 100);
+        await ReadAsync(node, first: 0, count: 40, readers: 1);
+        _firstReaders.Clear();
+
+        await ReadAsync(node, first: 40, count: 30, readers: 8);
+        await node.PutAsync(Enumerable.Range(70, 30), 100);
+
+        string?[] readers = [.. _firstReaders.Where(read => read.Key.AsSpan(StateKeys.PrefixSize).StartsWith("key/"u8)).Select(read => read.Value)];
+        Assert.Equal(Enumerable.Repeat("lattice-prefetch", 60), readers);
+    }
+
+    [Fact]
+    [Full(Part.Size)]
+    public async Task On_a_disk_that_takes_half_a_millisecond_64_cold_readers_get_8_times_the_rate_of_one()
+    {
+        await using SingleHost node = await StartColdAsync(records: 100_000);
+        await ReadAsync(node, first: 0, count: 50_000, readers: 64);
+
+        double one = await ReadAsync(node, first: 50_000, count: 3_000, readers: 1);
+        double many = await ReadAsync(node, first: 53_000, count: 47_000, readers: 64);
+
+        output.WriteLine($"Reads a second: {one:N0} with one reader, {many:N0} with 64.");
+        Assert.InRange(_firstReaders.Count, 100_000, int.MaxValue);
+        Assert.InRange(many / one, 8, 64);
+    }
+
+    [Fact]
+    public async Task While_the_engine_stalls_clients_writes_wait_and_reads_and_the_system_group_go_on()
+    {
+        await using var node = new SingleHost { WrapEngine = engine => _engine = new StalledEngine(engine) };
+        await node.StartAsync(options => options with { MemTableBytes = 4 << 20 });
+        _engine.Stall();
+        Task writes = node.PutAsync(Enumerable.Range(0, 3_000), 10_000);
+        try
+        {
+            // A loop that waits for the engine does not answer a read. One that holds the write back answers many meanwhile.
+            await Eventually.HoldsAsync(AreReadsAnsweredDuringOneWriteAsync, are => are, SingleHost.Timeout, "a write is held back");
+            Outcome system = await node.Host.WriteAsync(0, SystemRecordBatch.Write("key"u8.ToArray(), [2])).WaitAsync(SingleHost.Timeout);
+            Assert.Equal((OutcomeKind.Done, true, false), (system.Kind, _engine.WriteWaits.IsCompleted, writes.IsCompleted));
+        }
+        finally
+        {
+            _engine.Resume();
+        }
+
+        await writes;
+
+        async Task<bool> AreReadsAnsweredDuringOneWriteAsync()
+        {
+            await _engine.WriteWaits;
+            Replica group = node.Host.Core.Find(1)!;
+            (int pending, ulong before) = (group.PendingWrites, group.Status.Applied.Index);
+            await ReadAsync(node, first: 0, count: 20, readers: 1).WaitAsync(SingleHost.Timeout);
+            return pending == 1 && group.Status.LastIndex == before;
+        }
+    }
+
+    /// <returns>Reads a second.</returns>
+    private static async Task<double> ReadAsync(SingleHost node, int first, int count, int readers)
+    {
+        var took = Stopwatch.StartNew();
+        var options = new ParallelOptions { MaxDegreeOfParallelism = readers };
+        await Parallel.ForAsync(first, first + count, options, async (record, _) => Assert.NotNull(await node.GetAsync(record)));
+        return count / took.Elapsed.TotalSeconds;
+    }
+
+    /// <summary>Starts a node on which the first read of each row takes half a millisecond.</summary>
+    private async Task<SingleHost> StartColdAsync(int records)
+    {
+        var node = new SingleHost { WrapEngine = engine => _engine = new StalledEngine(engine) };
+        await node.StartAsync();
+        await node.PutAsync(Enumerable.Range(0, records), 100);
+        await node.StartAsync();
+        _engine.Reading = key =>
+        {
+            if (_firstReaders.TryAdd(key, Thread.CurrentThread.Name))
+            {
+                new ThreadParker().Sleep(TimeSpan.FromMilliseconds(0.5));
+            }
+        };
+        return node;
+    }
+}
