@@ -174,7 +174,8 @@ internal static class BackupArchive
         throw new InvalidDataException($"It has no {name}.");
     }
 
-    private static Content Read(string path, Stream copy, long free = long.MaxValue) => Read(path, (_, snapshot) => Copy(snapshot, copy), free);
+    private static Content Read(string path, Stream copy, long free = long.MaxValue) =>
+        Read(path, (_, snapshot) => Copy(snapshot, copy), free);
 
     /// <summary>Reads the archive and verifies its checksums. <paramref name="readSnapshot"/> returns the SHA-256 of its stream.</summary>
     private static Content Read(string path, Func<BackupManifest, Stream, byte[]> readSnapshot, long free = long.MaxValue)

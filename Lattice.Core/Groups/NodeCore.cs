@@ -45,7 +45,10 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
     private NodeCore(NodeCoreOptions options, StartupIdentity startup, WriteAheadLog wal, NodeDevices devices)
     {
         (_options, _transport, _scheduler, Log) = (options, devices.Transport, devices.Scheduler, wal);
-        _engine = new BufferedStateEngine(devices.Engine.Value, options.MemTableBytes, _scheduler.StateGathered) { Reads = new ReadLatency(devices.ReadClock ?? devices.Time) };
+        _engine = new BufferedStateEngine(devices.Engine.Value, options.MemTableBytes, _scheduler.StateGathered)
+        {
+            Reads = new ReadLatency(devices.ReadClock ?? devices.Time),
+        };
         Prefetcher = new Prefetcher(_engine, _scheduler.RunReads);
         _identity = new NodeIdentityFile(options, devices.Disk, startup.Identity);
         Trace = new CausalTrace(options.Node, devices.Lamport, devices.Time, options.TraceCapacity);

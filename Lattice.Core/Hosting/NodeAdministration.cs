@@ -99,7 +99,10 @@ public sealed class NodeAdministration
     /// <returns>What was written; null: a group did not show its state in time.</returns>
     /// <exception cref="DiskFullException">The volume is full; earlier snapshots are unchanged.</exception>
     /// <exception cref="StateDivergenceException">The state is damaged: pass it to <see cref="ReplicaHost.ReportFatal"/>.</exception>
-    public WrittenSnapshot? WriteSnapshot(Action<long> written) => WithFiles(_snapshotFiles, () => _snapshots.Write(_host.LoggedBytes, bytes => written(_isClosed ? throw new OperationCanceledException() : bytes)));
+    public WrittenSnapshot? WriteSnapshot(Action<long> written) =>
+        WithFiles(_snapshotFiles, () =>
+            _snapshots.Write(_host.LoggedBytes, bytes => written(_isClosed ? throw new OperationCanceledException() : bytes))
+        );
 
     /// <summary>Makes the state durable and drops all of the log but the last entries of each group. Blocks.</summary>
     /// <param name="keep">Minimum number of entries to keep in each group.</param>

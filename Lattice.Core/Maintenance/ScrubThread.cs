@@ -62,7 +62,11 @@ internal sealed class ScrubThread : IDisposable
         {
             lock (_gate)
             {
-                return _status with { Bytes = _throttle.Bytes, UncheckedGroups = [.. _core.Replicas.Select(r => r.Group).Where(_core.BootCheck.IsUnchecked)] };
+                return _status with
+                {
+                    Bytes = _throttle.Bytes,
+                    UncheckedGroups = [.. _core.Replicas.Select(r => r.Group).Where(_core.BootCheck.IsUnchecked)],
+                };
             }
         }
     }

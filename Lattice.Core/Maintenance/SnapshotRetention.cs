@@ -14,9 +14,14 @@ internal sealed class SnapshotRetention(IDisk disk, NodeCoreOptions options, str
 
     /// <summary>Numbers of the existing snapshot files, in ascending order.</summary>
     public IEnumerable<ulong> Numbers() =>
-        Parse(disk.List(directory)
-            .Where(name => name.StartsWith("snapshot-", StringComparison.Ordinal) && name.EndsWith(".snap", StringComparison.Ordinal))
-            .Select(name => name["snapshot-".Length..^".snap".Length])).Order();
+        Parse(
+                disk.List(directory)
+                    .Where(name =>
+                        name.StartsWith("snapshot-", StringComparison.Ordinal) && name.EndsWith(".snap", StringComparison.Ordinal)
+                    )
+                    .Select(name => name["snapshot-".Length..^".snap".Length])
+            )
+            .Order();
 
     /// <summary>Notes who wanted a file that is about to be written. It replaces an earlier one with its number.</summary>
     public void Record(ulong number, bool isAutomatic)
@@ -52,7 +57,9 @@ internal sealed class SnapshotRetention(IDisk disk, NodeCoreOptions options, str
     }
 
     private static IEnumerable<ulong> Parse(IEnumerable<string> numbers) =>
-        numbers.Select(text => ulong.TryParse(text, CultureInfo.InvariantCulture, out ulong number) ? number : 0).Where(number => number > 0);
+        numbers
+            .Select(text => ulong.TryParse(text, CultureInfo.InvariantCulture, out ulong number) ? number : 0)
+            .Where(number => number > 0);
 
     /// <summary>In the order in which they were written.</summary>
     private IEnumerable<ulong> Automatic() => Parse(disk.ReadText(_list, MaxListBytes)?.Split('\n') ?? []);

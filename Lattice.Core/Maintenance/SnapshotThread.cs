@@ -3,7 +3,8 @@ using Lattice.Core.Threading;
 namespace Lattice.Core.Maintenance;
 
 /// <summary>Writes the automatic snapshot files. One may take hours, so it holds up neither a checkpoint nor a stop.</summary>
-internal sealed class SnapshotThread(SnapshotFileStore snapshots, TimeSpan interval, Func<long> loggedBytes, Action<Exception> fatal) : IDisposable
+internal sealed class SnapshotThread(SnapshotFileStore snapshots, TimeSpan interval, Func<long> loggedBytes, Action<Exception> fatal)
+    : IDisposable
 {
     private readonly DiskTaskThread _thread = new("lattice-snapshots", fatal);
     private readonly CancellationTokenSource _stop = new();

@@ -79,8 +79,11 @@ internal sealed class SpaceReclaimer(NodeCore core, IStateEngine engine, ScrubTh
         bool hasEarlierEpochs = epoch > garbage.FirstEpoch;
         if (
             hasEarlierEpochs
-            && (engine.ApproximateStoredBytes(StateKeys.EpochStart(replica.Group, 1), StateKeys.EpochStart(replica.Group, epoch)) < FewestReplacedBytes
-                || TryCompact(replica.Group, epoch, cancellation))
+            && (
+                engine.ApproximateStoredBytes(StateKeys.EpochStart(replica.Group, 1), StateKeys.EpochStart(replica.Group, epoch))
+                    < FewestReplacedBytes
+                || TryCompact(replica.Group, epoch, cancellation)
+            )
         )
         {
             garbage.FirstEpoch = epoch;

@@ -9,7 +9,13 @@ namespace Lattice.Core.Replication;
 /// see a slow network, and send less. Used by the replica's loop.
 /// </summary>
 /// <param name="schedule">Requests a turn of the replica.</param>
-internal sealed class InputGate(ReplicaComponents components, ReplicaInbox inbox, IReplicaContext context, TimeProvider time, Action schedule)
+internal sealed class InputGate(
+    ReplicaComponents components,
+    ReplicaInbox inbox,
+    IReplicaContext context,
+    TimeProvider time,
+    Action schedule
+)
 {
     // Twice what a leader keeps in flight, which sends one more with each heartbeat. The inbox limits the requests.
     private const int MaxHeldAppends = 128;

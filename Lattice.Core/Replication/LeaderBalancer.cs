@@ -66,7 +66,8 @@ internal sealed class LeaderBalancer(uint group, ReplicaSettings settings, IRepl
     }
 
     /// <summary>Another leader would begin the copy again.</summary>
-    private bool IsCopying(RaftNode raft) => raft.Progress.Any(peer => peer is { State: ProgressState.Snapshot, RecentActive: true } && !diskSpace.IsFull(peer.Node));
+    private bool IsCopying(RaftNode raft) =>
+        raft.Progress.Any(peer => peer is { State: ProgressState.Snapshot, RecentActive: true } && !diskSpace.IsFull(peer.Node));
 
     private bool MayLead(int node) => !diskSpace.IsFull(node) && !_declining.Contains(node);
 

@@ -81,7 +81,8 @@ internal sealed class LogRetention(ReplicaComponents components, ReplicaDiskSpac
         _log.Compact(upTo);
     }
 
-    private bool IsActive(PeerProgress member) => (member.State == ProgressState.Snapshot || member.RecentActive) && !diskSpace.IsFull(member.Node);
+    private bool IsActive(PeerProgress member) =>
+        (member.State == ProgressState.Snapshot || member.RecentActive) && !diskSpace.IsFull(member.Node);
 
     /// <summary>The last entry that all these members have or are receiving. One that still waits for a copy needs no entries.</summary>
     private ulong HeldBy(IEnumerable<PeerProgress> members)

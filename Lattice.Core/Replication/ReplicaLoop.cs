@@ -61,7 +61,17 @@ internal sealed class ReplicaLoop : IDisposable
         _requests = new ClientRequests(components, settings, time, context, inbox, _diskSpace, _trace, Counters);
         _applier = new EntryApplier(components, settings, context, time, _trace, Counters, _sender.SendOutsideRaft, _requests);
         _reporter = new ReplicaReporter(components, context, time, inbox, Counters);
-        _installation = new SnapshotInstallation(components, settings, context, copies, _applier, _appender, _reporter, _trace, _sender.SendOutsideRaft);
+        _installation = new SnapshotInstallation(
+            components,
+            settings,
+            context,
+            copies,
+            _applier,
+            _appender,
+            _reporter,
+            _trace,
+            _sender.SendOutsideRaft
+        );
         _trace.Opened(Raft);
         _reporter.Publish(GetStatus());
         var handler = new InputHandler(

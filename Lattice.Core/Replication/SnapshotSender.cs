@@ -178,15 +178,15 @@ internal sealed class SnapshotSender : IDisposable
     {
         try
         {
-        lock (_reading)
-        {
-            return !_isDisposed && _blocks.MoveNext() ? _blocks.Current : default;
+            lock (_reading)
+            {
+                return !_isDisposed && _blocks.MoveNext() ? _blocks.Current : default;
+            }
         }
-}
-finally
-{
-ReleaseUnlessReading();
-}
+        finally
+        {
+            ReleaseUnlessReading();
+        }
     }
 
     private void SendBlock(ReadOnlyMemory<byte> block)

@@ -7,8 +7,13 @@ namespace Lattice.Core.Replication;
 /// Snapshot streams of a leader to followers behind its log, at most one per follower. Chunks and replies bypass Raft, which only
 /// learns how a stream ended.
 /// </summary>
-internal sealed class SnapshotStreams(ReplicaSettings settings, CopyWork work, ulong firstStream, Action<Message> send, Action<int, bool> ended)
-    : IDisposable
+internal sealed class SnapshotStreams(
+    ReplicaSettings settings,
+    CopyWork work,
+    ulong firstStream,
+    Action<Message> send,
+    Action<int, bool> ended
+) : IDisposable
 {
     private readonly Dictionary<int, SnapshotSender> _senders = [];
     private ulong _lastStream = firstStream;

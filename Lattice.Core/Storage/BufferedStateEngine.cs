@@ -418,7 +418,8 @@ internal sealed class BufferedStateEngine : IStateEngine
 
         public IStateCursor Cursor(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) => Merge(from, to, below.Cursor(from, to));
 
-        public IStateCursor BoundedCursor(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) => Merge(from, to, below.BoundedCursor(from, to));
+        public IStateCursor BoundedCursor(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) =>
+            Merge(from, to, below.BoundedCursor(from, to));
 
         private MergingCursor Merge(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to, IStateCursor stored)
         {

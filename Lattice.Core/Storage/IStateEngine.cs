@@ -19,7 +19,7 @@ public interface IStateEngine : IStateReader, IDisposable
     /// <summary>Makes all batches written before the call durable. Blocks, so it is usually called outside the groups' loops.</summary>
     void Flush();
 
-    /// <summary>For writers outside the groups' loops: waits before the engine's buffers are so full that the loops would have to.</summary>
+    /// <summary>For writers outside the groups' loops: waits before the buffers are so full that the loops would have to.</summary>
     void FlushIfBehind() { }
 
     /// <summary>

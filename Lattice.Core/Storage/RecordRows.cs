@@ -103,7 +103,8 @@ internal static class RecordRows
     public static IStateCursor Cursor(IStateReader from, byte[] start, byte[] end) => new WholeRows(from, from.Cursor(start, end));
 
     /// <summary>Like <see cref="Cursor"/>, with a <see cref="IStateReader.BoundedCursor"/>.</summary>
-    public static IStateCursor BoundedCursor(IStateReader from, byte[] start, byte[] end) => new WholeRows(from, from.BoundedCursor(start, end));
+    public static IStateCursor BoundedCursor(IStateReader from, byte[] start, byte[] end) =>
+        new WholeRows(from, from.BoundedCursor(start, end));
 
     private static void DeleteApart(StateBatch batch, StateKeys keys, ReadOnlySpan<byte> key, bool wasLarge)
     {

@@ -23,7 +23,14 @@ internal sealed unsafe class RocksDbCursor : IStateCursor
     private bool _ended;
     private bool _disposed;
 
-    public RocksDbCursor(RocksDbHandle handle, nint snapshot, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to, bool isBounded = false, bool keysOnly = false)
+    public RocksDbCursor(
+        RocksDbHandle handle,
+        nint snapshot,
+        ReadOnlyMemory<byte> from,
+        ReadOnlyMemory<byte> to,
+        bool isBounded = false,
+        bool keysOnly = false
+    )
     {
         (_handle, _from, _isOfSnapshot) = (handle, from, snapshot != 0);
         _db = handle.Use();

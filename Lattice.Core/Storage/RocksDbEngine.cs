@@ -102,7 +102,8 @@ public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
     public IStateCursor Cursor(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) => new RocksDbCursor(_handle, snapshot: 0, from, to);
 
     /// <inheritdoc/>
-    public IStateCursor BoundedCursor(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) => new RocksDbCursor(_handle, snapshot: 0, from, to, isBounded: true);
+    public IStateCursor BoundedCursor(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) =>
+        new RocksDbCursor(_handle, snapshot: 0, from, to, isBounded: true);
 
     /// <inheritdoc/>
     public IStateSnapshot Snapshot() => new RocksDbSnapshot(this, _handle);
@@ -178,19 +179,19 @@ public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
     public void Dispose()
     {
         lock (_estimating)
-        lock (_disposing)
-        {
-            if (_disposed)
+            lock (_disposing)
             {
-                return;
-            }
+                if (_disposed)
+                {
+                    return;
+                }
 
-            _disposed = true;
-            RocksDbLibrary.DestroyWriteOptions(_writeOptions);
-            RocksDbLibrary.DestroyReadOptions(_readOptions);
-            RocksDbLibrary.DestroyFlushOptions(_flushOptions);
-            _handle.Dispose();
-        }
+                _disposed = true;
+                RocksDbLibrary.DestroyWriteOptions(_writeOptions);
+                RocksDbLibrary.DestroyReadOptions(_readOptions);
+                RocksDbLibrary.DestroyFlushOptions(_flushOptions);
+                _handle.Dispose();
+            }
     }
 
     private void AdaptBlobCutoff()

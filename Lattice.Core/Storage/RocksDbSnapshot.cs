@@ -22,7 +22,8 @@ internal sealed class RocksDbSnapshot : IStateSnapshot
 
     public IStateCursor Cursor(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) => new RocksDbCursor(_handle, _snapshot, from, to);
 
-    public IStateCursor BoundedCursor(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) => new RocksDbCursor(_handle, _snapshot, from, to, isBounded: true);
+    public IStateCursor BoundedCursor(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) =>
+        new RocksDbCursor(_handle, _snapshot, from, to, isBounded: true);
 
     public void Dispose()
     {

@@ -63,7 +63,8 @@ internal sealed class PeerTransport : IReplicaTransport
         }
     }
 
-    private PeerOutbox Outbox(int to) => new(() => _routes?.Invoke(to), _seal, _links.Of(to).Sent, _ => Lost(to)) { MaxWaitingBytes = _outboxBytes };
+    private PeerOutbox Outbox(int to) =>
+        new(() => _routes?.Invoke(to), _seal, _links.Of(to).Sent, _ => Lost(to)) { MaxWaitingBytes = _outboxBytes };
 
     private void Lost(int to)
     {

@@ -27,7 +27,8 @@ internal readonly record struct MemoryBudget(long Bytes)
     /// <summary>Requests and replies of all clients, above which each connection is slowed down.</summary>
     public long ConnectionBytes => Math.Clamp(Bytes / 16, 16 * MiB, 64 * MiB);
 
-    public static MemoryBudget Of(NodeSettings settings) => Of(settings.Performance.MemoryBytes, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+    public static MemoryBudget Of(NodeSettings settings) =>
+        Of(settings.Performance.MemoryBytes, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
 
     /// <summary>Without a setting, a node takes a small machine or container for itself, and a quarter of a large one.</summary>
     /// <param name="configured">The setting; 0 if there is none.</param>

@@ -221,7 +221,10 @@ public sealed record VerificationSettings(
     /// <summary>The key <c>boot_check</c>.</summary>
     internal string BootCheck
     {
-        get => !CheckStateAtBoot ? "background" : LimitsBootCheck ? "limited" : "full";
+        get =>
+            !CheckStateAtBoot ? "background"
+            : LimitsBootCheck ? "limited"
+            : "full";
         init => (CheckStateAtBoot, LimitsBootCheck) = (value != "background", value == "limited");
     }
 }

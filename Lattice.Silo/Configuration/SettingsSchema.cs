@@ -142,7 +142,14 @@ internal static class SettingsSchema
             "Number of log entries between two checkpoints of a group. A checkpoint flushes the state to disk and compacts the "
                 + "log. The log keeps the same number of entries for slow followers."
         ),
-        Integer("storage", "keep_snapshots", 5, 1, 1000, "Number of snapshot files to keep. With more than 128 MiB of state, at most one of them is automatic."),
+        Integer(
+            "storage",
+            "keep_snapshots",
+            5,
+            1,
+            1000,
+            "Number of snapshot files to keep. With more than 128 MiB of state, at most one of them is automatic."
+        ),
         Integer("storage", "keep_changes_minutes", 10, 1, 10_080, "Minutes for which a group keeps the changes of watched keys."),
         Integer("storage", "keep_changes_mb", 64, 1, 4096, "MiB of changes in a group above which the oldest are deleted earlier."),
         Integer(
@@ -162,11 +169,12 @@ internal static class SettingsSchema
                 + "replicas' digests, possibly after the acknowledgement."
         ),
         Choice(
-                "verification",
-                "boot_check",
-                [("limited", "limited"), ("full", "full"), ("background", "background")],
-"How much of the state is checked against its digests before the node serves requests. limited: as much as two seconds allow, "
-+ "or all if the scrub is off. full: all. background: none. The scrub checks the rest, and each read checks its record."),
+            "verification",
+            "boot_check",
+            [("limited", "limited"), ("full", "full"), ("background", "background")],
+            "How much of the state is checked against its digests before the node serves requests. limited: as much as two seconds allow, "
+                + "or all if the scrub is off. full: all. background: none. The scrub checks the rest, and each read checks its record."
+        ),
         Choice(
                 "verification",
                 "on_divergence",
@@ -182,7 +190,7 @@ internal static class SettingsSchema
             0,
             10_000,
             "Rate in MiB/s at which the background scrub reads and checks the node's data. "
-+ "It is higher if the state would take more than six hours. 0: no scrub."
+                + "It is higher if the state would take more than six hours. 0: no scrub."
         ),
         Flag(
             "verification",

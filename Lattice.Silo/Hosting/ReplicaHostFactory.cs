@@ -61,7 +61,10 @@ internal static class ReplicaHostFactory
                 loggers.CreateLogger("Lattice.Replicas"),
                 lamport,
                 meter
-            ) { Progress = progress };
+            )
+            {
+                Progress = progress,
+            };
             ReplicaHost host = ReplicaHost.Open(options, devices);
             return new NodeStorage(
                 held,
@@ -111,7 +114,9 @@ internal static class ReplicaHostFactory
                 CheckStateAtBoot = settings.Verification.CheckStateAtBoot,
 
                 // Without the scrub, nothing would finish the check.
-                BootCheckTime = settings.Verification is { LimitsBootCheck: true, ScrubBytesPerSecond: > 0 } ? LimitedBootCheck : TimeSpan.MaxValue,
+                BootCheckTime = settings.Verification is { LimitsBootCheck: true, ScrubBytesPerSecond: > 0 }
+                    ? LimitedBootCheck
+                    : TimeSpan.MaxValue,
                 Log = new LogOptions
                 {
                     SegmentBytes = settings.Storage.MaxSegmentBytes,

@@ -26,7 +26,9 @@ internal sealed partial class StartReporter(ILogger<StartReporter> logger, TimeP
         {
             _lastReport = time.GetTimestamp();
             LogProgress(step, bytes >> 20);
-            systemd?.Notify(new ServiceState(string.Create(CultureInfo.InvariantCulture, $"EXTEND_TIMEOUT_USEC={Extension.TotalMicroseconds:0}")));
+            systemd?.Notify(
+                new ServiceState(string.Create(CultureInfo.InvariantCulture, $"EXTEND_TIMEOUT_USEC={Extension.TotalMicroseconds:0}"))
+            );
         }
     }
 

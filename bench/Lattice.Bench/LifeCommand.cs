@@ -9,7 +9,11 @@ internal static class LifeCommand
 {
     public static Command Create()
     {
-        var size = new Option<double>("--gib") { Description = "Size of the records. The run needs ten times that on disk", DefaultValueFactory = _ => 0.5 };
+        var size = new Option<double>("--gib")
+        {
+            Description = "Size of the records. The run needs ten times that on disk",
+            DefaultValueFactory = _ => 0.5,
+        };
         Option<int> absence = BenchOptions.Positive("--absence", "Seconds for which a node is stopped", 300);
         var memory = new Option<int>("--memory-mb") { Description = "memory_mb of the nodes" };
         Option<string> binary = BenchOptions.Binary();
@@ -28,7 +32,10 @@ internal static class LifeCommand
             async (parsed, cancellation) =>
             {
                 using var folder = new ScratchFolder();
-                var setup = new LatticeSetup(Path.GetFullPath(parsed.GetValue(binary)!), Shards: 1, Verify: true) { MemoryMb = parsed.GetValue(memory) };
+                var setup = new LatticeSetup(Path.GetFullPath(parsed.GetValue(binary)!), Shards: 1, Verify: true)
+                {
+                    MemoryMb = parsed.GetValue(memory),
+                };
                 await using var peer = new LatticePeer(folder.Path, setup);
                 await peer.StartAsync(cancellation);
                 var life = new ClusterLife(peer, Path.Combine(folder.Path, "backup.tar.gz"), parsed.GetValue(size), cancellation);

@@ -9,7 +9,8 @@ public sealed class BackupSpaceTests : IDisposable
 {
     private readonly TestFolder _folder = new();
 
-    internal static BackupManifest Manifest { get; } = new()
+    internal static BackupManifest Manifest { get; } =
+        new()
         {
             Format = BackupManifest.CurrentFormat,
             Node = 1,

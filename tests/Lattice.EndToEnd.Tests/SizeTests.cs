@@ -17,7 +17,17 @@ public sealed class SizeTests(ITestOutputHelper output)
         string bench = Path.Combine(Repository.Root, "bench/Lattice.Bench/bin/Release/net10.0/Lattice.Bench.dll");
         Assert.True(File.Exists(bench), "Build the benchmark first: dotnet build Lattice.sln -c Release");
 
-        ProcessResult life = ProcessResult.OfTool("dotnet", bench, "life", "--gib", "0.25", "--absence", "10", "--lattice", LatticeBinary.Path);
+        ProcessResult life = ProcessResult.OfTool(
+            "dotnet",
+            bench,
+            "life",
+            "--gib",
+            "0.25",
+            "--absence",
+            "10",
+            "--lattice",
+            LatticeBinary.Path
+        );
 
         output.WriteLine(life.Output);
         life.AssertSucceeded();
@@ -32,7 +42,9 @@ public sealed class SizeTests(ITestOutputHelper output)
         string[] volumes = [.. cluster.Nodes.Select(node => Directory.CreateDirectory(cluster.DataOf(node)).FullName)];
         try
         {
-            Array.ForEach(volumes, path => ProcessResult.OfTool("mount", "-t", "tmpfs", "-o", $"size={volumeMebibytes}m", "tmpfs", path).AssertSucceeded());
+            Array.ForEach(volumes, path =>
+                ProcessResult.OfTool("mount", "-t", "tmpfs", "-o", $"size={volumeMebibytes}m", "tmpfs", path).AssertSucceeded()
+            );
             cluster.StartAll();
             cluster.WaitUntilHealthy();
             await using LatticeClient client = await LatticeClient.ConnectAsync(cluster.ClientOptions());
@@ -64,7 +76,13 @@ public sealed class SizeTests(ITestOutputHelper output)
         {
             try
             {
-                await Task.WhenAll(Enumerable.Range(records, together).Select(i => client.PutAsync(Encoding.ASCII.GetBytes($"{prefix}{i:D8}"), RandomNumberGenerator.GetBytes(valueBytes))));
+                await Task.WhenAll(
+                    Enumerable
+                        .Range(records, together)
+                        .Select(i =>
+                            client.PutAsync(Encoding.ASCII.GetBytes($"{prefix}{i:D8}"), RandomNumberGenerator.GetBytes(valueBytes))
+                        )
+                );
             }
             catch (LatticeDiskFullException)
             {

@@ -1,5 +1,4 @@
 using Lattice.Core.Replication;
-using Lattice.Grains.Requests;
 using Lattice.Simulation.Clients;
 using Lattice.Simulation.Cluster;
 using Lattice.Simulation.Network;
@@ -163,7 +162,9 @@ public sealed class CatchUpTests
 
     private void AssertCatchesUp(long within = Timeout) =>
         Assert.True(
-            _clock.RunUntil(_clock.Now + within, () => _behind.Process!.Core.Find(1)!.Status.Applied == _cluster.LeaderOf(1, out _)?.Applied),
+            _clock.RunUntil(_clock.Now + within, () =>
+                _behind.Process!.Core.Find(1)!.Status.Applied == _cluster.LeaderOf(1, out _)?.Applied
+            ),
             "it does not catch up"
         );
 }

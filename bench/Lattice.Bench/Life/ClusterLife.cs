@@ -25,7 +25,18 @@ internal sealed class ClusterLife(LatticePeer peer, string backup, double gibiby
 
     private readonly int _records = (int)(gibibytes * (1 << 30) / ValueBytes);
     private readonly ConcurrentDictionary<int, int> _running = new(Nodes.ToDictionary(node => node, node => peer.Processes[node].Id));
-    private readonly Table _table = new(1, "step", "takes s", "errors", "slowest request ms", "slowest status ms", "copies", "warnings", "directory", "MiB");
+    private readonly Table _table = new(
+        1,
+        "step",
+        "takes s",
+        "errors",
+        "slowest request ms",
+        "slowest status ms",
+        "copies",
+        "warnings",
+        "directory",
+        "MiB"
+    );
     private bool _holds = true;
 
     private long FilledBytes => (long)_records * ValueBytes;
@@ -184,7 +195,9 @@ internal sealed class ClusterLife(LatticePeer peer, string backup, double gibiby
     }
 
     private Task UntilStateIsSmallAsync(double bytes, TimeSpan longest) =>
-        UntilAsync("The return of the space", longest, () => Task.FromResult(Nodes.All(node => StepWatch.SizeOf(peer.StateFolder(node)) <= bytes)));
+        UntilAsync("The return of the space", longest, () =>
+            Task.FromResult(Nodes.All(node => StepWatch.SizeOf(peer.StateFolder(node)) <= bytes))
+        );
 
     private async Task UntilAsync(string what, TimeSpan longest, Func<Task<bool>> holds)
     {

@@ -75,13 +75,15 @@ internal sealed class StepWatch(LatticePeer peer, IReadOnlyDictionary<int, int> 
         return took.Elapsed;
     }
 
-    private static TimeSpan Longer(TimeSpan before, long began) => TimeSpan.FromTicks(Math.Max(before.Ticks, Stopwatch.GetElapsedTime(began).Ticks));
+    private static TimeSpan Longer(TimeSpan before, long began) =>
+        TimeSpan.FromTicks(Math.Max(before.Ticks, Stopwatch.GetElapsedTime(began).Ticks));
 
     private static long AnonymousBytes(int process)
     {
         try
         {
-            string? line = File.ReadLines($"/proc/{process}/status").FirstOrDefault(l => l.StartsWith("RssAnon:", StringComparison.Ordinal));
+            string? line = File.ReadLines($"/proc/{process}/status")
+                .FirstOrDefault(l => l.StartsWith("RssAnon:", StringComparison.Ordinal));
             return line is null ? 0 : long.Parse(line.AsSpan()["RssAnon:".Length..^"kB".Length], CultureInfo.InvariantCulture) << 10;
         }
         catch (IOException)

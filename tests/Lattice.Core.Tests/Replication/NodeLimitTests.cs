@@ -18,7 +18,8 @@ public sealed class NodeLimitTests
         groups[0].WriteDone(1000);
         Assert.Equal(1, Fill(groups[^1]));
 
-        static int Fill(ReplicaInbox group) => Enumerable.Range(0, 200).Count(_ => group.TryPutWrite(new byte[1000], _ => { }, caller: null));
+        static int Fill(ReplicaInbox group) =>
+            Enumerable.Range(0, 200).Count(_ => group.TryPutWrite(new byte[1000], _ => { }, caller: null));
     }
 
     [Fact]

@@ -40,27 +40,45 @@ internal sealed class SingleHost : IAsyncDisposable
     public async Task StartAsync(Func<NodeCoreOptions, NodeCoreOptions>? change = null)
     {
         await StopAsync();
-        var node = new NodeCoreOptions { DataDirectory = Folder.Path, Node = 1, Peers = [1], Log = new() { SegmentBytes = 4 << 20 } };
+        var node = new NodeCoreOptions
+        {
+            DataDirectory = Folder.Path,
+            Node = 1,
+            Peers = [1],
+            Log = new() { SegmentBytes = 4 << 20 },
+        };
 
         // A new node empties the folder of its state before it opens the engine.
         _engine = new(() => WrapEngine(RocksDbEngine.Open(node.StateDirectory, new RocksDbOptions())));
         _meter = new LatticeMeter();
         TimeProvider time = TimeProvider.System;
         _host = ReplicaHost.Open(
-            new ReplicaHostOptions { Node = change?.Invoke(node) ?? node, ScrubBytesPerSecond = 0, CheckpointInterval = TimeSpan.FromMilliseconds(100) },
-            new ReplicaHostDevices(Disk, _engine, time, Random.Shared, new NoPeers(), NullLogger.Instance, new LamportClock(time), _meter) { Progress = Progress }
+            new ReplicaHostOptions
+            {
+                Node = change?.Invoke(node) ?? node,
+                ScrubBytesPerSecond = 0,
+                CheckpointInterval = TimeSpan.FromMilliseconds(100),
+            },
+            new ReplicaHostDevices(Disk, _engine, time, Random.Shared, new NoPeers(), NullLogger.Instance, new LamportClock(time), _meter)
+            {
+                Progress = Progress,
+            }
         );
         _host.Start();
         await UntilAsync(() => Host.StatusOf(1) is { Leader: 1, Serves: true } group && group.Applied.Term == group.Term, "the node leads");
     }
 
     public Task PutAsync(IEnumerable<int> records, int valueBytes) =>
-        WriteAsync(records.Chunk(1 + (200_000 / valueBytes)), (batch, i) => batch.Command().Put(Key(i), RandomNumberGenerator.GetBytes(valueBytes)));
+        WriteAsync(records.Chunk(1 + (200_000 / valueBytes)), (batch, i) =>
+            batch.Command().Put(Key(i), RandomNumberGenerator.GetBytes(valueBytes))
+        );
 
     public Task DeleteAsync(IEnumerable<int> records) => WriteAsync(records.Chunk(1000), (batch, i) => batch.Command().Delete(Key(i)));
 
     public async Task<LatticeRecord?> GetAsync(int record) =>
-        QueryBatch.DecodeGets((await Host.QueryAsync(1, QueryBatch.EncodeGets([Key(record)]), linearizable: true).ConfigureAwait(false)).Result)[0];
+        QueryBatch.DecodeGets(
+            (await Host.QueryAsync(1, QueryBatch.EncodeGets([Key(record)]), linearizable: true).ConfigureAwait(false)).Result
+        )[0];
 
     public async ValueTask DisposeAsync()
     {

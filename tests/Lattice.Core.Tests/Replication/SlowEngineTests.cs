@@ -13,7 +13,9 @@ namespace Lattice.Core.Tests.Replication;
 public sealed class SlowEngineTests(ITestOutputHelper output)
 {
     private readonly ConcurrentDictionary<byte[], string?> _firstReaders = new(ByteKeyComparer.Instance);
-    private StalledEngine _engine = null!;
+
+    // The node disposes it.
+    private StalledEngine Engine { get; set; } = null!;
 
     [Fact]
     public async Task Once_reads_are_slow_other_threads_fetch_the_records_of_queries_and_writes()
@@ -25,7 +27,10 @@ public sealed class SlowEngineTests(ITestOutputHelper output)
         await ReadAsync(node, first: 40, count: 30, readers: 8);
         await node.PutAsync(Enumerable.Range(70, 30), 100);
 
-        string?[] readers = [.. _firstReaders.Where(read => read.Key.AsSpan(StateKeys.PrefixSize).StartsWith("key/"u8)).Select(read => read.Value)];
+        string?[] readers =
+        [
+            .. _firstReaders.Where(read => read.Key.AsSpan(StateKeys.PrefixSize).StartsWith("key/"u8)).Select(read => read.Value),
+        ];
         Assert.Equal(Enumerable.Repeat("lattice-prefetch", 60), readers);
     }
 
@@ -47,27 +52,27 @@ public sealed class SlowEngineTests(ITestOutputHelper output)
     [Fact]
     public async Task While_the_engine_stalls_clients_writes_wait_and_reads_and_the_system_group_go_on()
     {
-        await using var node = new SingleHost { WrapEngine = engine => _engine = new StalledEngine(engine) };
+        await using var node = new SingleHost { WrapEngine = engine => Use(new StalledEngine(engine)) };
         await node.StartAsync(options => options with { MemTableBytes = 4 << 20 });
-        _engine.Stall();
+        Engine.Stall();
         Task writes = node.PutAsync(Enumerable.Range(0, 3_000), 10_000);
         try
         {
             // A loop that waits for the engine does not answer a read. One that holds the write back answers many meanwhile.
             await Eventually.HoldsAsync(AreReadsAnsweredDuringOneWriteAsync, are => are, SingleHost.Timeout, "a write is held back");
             Outcome system = await node.Host.WriteAsync(0, SystemRecordBatch.Write("key"u8.ToArray(), [2])).WaitAsync(SingleHost.Timeout);
-            Assert.Equal((OutcomeKind.Done, true, false), (system.Kind, _engine.WriteWaits.IsCompleted, writes.IsCompleted));
+            Assert.Equal((OutcomeKind.Done, true, false), (system.Kind, Engine.WriteWaits.IsCompleted, writes.IsCompleted));
         }
         finally
         {
-            _engine.Resume();
+            Engine.Resume();
         }
 
         await writes;
 
         async Task<bool> AreReadsAnsweredDuringOneWriteAsync()
         {
-            await _engine.WriteWaits;
+            await Engine.WriteWaits;
             Replica group = node.Host.Core.Find(1)!;
             (int pending, ulong before) = (group.PendingWrites, group.Status.Applied.Index);
             await ReadAsync(node, first: 0, count: 20, readers: 1).WaitAsync(SingleHost.Timeout);
@@ -84,14 +89,16 @@ public sealed class SlowEngineTests(ITestOutputHelper output)
         return count / took.Elapsed.TotalSeconds;
     }
 
+    private StalledEngine Use(StalledEngine engine) => Engine = engine;
+
     /// <summary>Starts a node on which the first read of each row takes half a millisecond.</summary>
     private async Task<SingleHost> StartColdAsync(int records)
     {
-        var node = new SingleHost { WrapEngine = engine => _engine = new StalledEngine(engine) };
+        var node = new SingleHost { WrapEngine = engine => Use(new StalledEngine(engine)) };
         await node.StartAsync();
         await node.PutAsync(Enumerable.Range(0, records), 100);
         await node.StartAsync();
-        _engine.Reading = key =>
+        Engine.Reading = key =>
         {
             if (_firstReaders.TryAdd(key, Thread.CurrentThread.Name))
             {

@@ -12,11 +12,13 @@ public sealed class SlowVerificationsTests
         var time = new ManualTime();
         var verifications = new SlowVerifications(time);
 
-        int reported = Enumerable.Range(0, 300).Count(second =>
-        {
-            time.Pass(TimeSpan.FromSeconds(1));
-            return verifications.Add(TimeSpan.FromMilliseconds(second % batchesPerSlowOne == 0 ? 50 : 0.1)) is not null;
-        });
+        int reported = Enumerable
+            .Range(0, 300)
+            .Count(second =>
+            {
+                time.Pass(TimeSpan.FromSeconds(1));
+                return verifications.Add(TimeSpan.FromMilliseconds(second % batchesPerSlowOne == 0 ? 50 : 0.1)) is not null;
+            });
 
         Assert.Equal(warnings, reported);
     }

@@ -22,7 +22,10 @@ public sealed class DeletedRowsTests
         ScanResult first = f.Scan(prefix, prefix + "9");
 
         Assert.Equal(ends, !first.Next.IsEmpty);
-        Assert.Equal([prefix + "0000", prefix + "7999"], first.Records.Concat(ends ? f.Scan(S(first.Next), prefix + "9").Records : []).Select(r => r.KeyText));
+        Assert.Equal(
+            [prefix + "0000", prefix + "7999"],
+            first.Records.Concat(ends ? f.Scan(S(first.Next), prefix + "9").Records : []).Select(r => r.KeyText)
+        );
     }
 
     [Theory]

@@ -71,7 +71,10 @@ public sealed class GroupSizeTests
             engine.Compact(StateKeys.EpochStart(1, 0), StateKeys.EpochStart(2, 0), () => long.MaxValue, CancellationToken.None);
         }
 
-        Assert.True(SpinWait.SpinUntil(() => engine.ApproximateSize(1, epoch: 3) < 200_000, isRequested ? TimeSpan.Zero : Timeout), "It is large.");
+        Assert.True(
+            SpinWait.SpinUntil(() => engine.ApproximateSize(1, epoch: 3) < 200_000, isRequested ? TimeSpan.Zero : Timeout),
+            "It is large."
+        );
     }
 
     [Fact]
