@@ -25,6 +25,9 @@ internal sealed class StateCheckpoints(NodeCore core, NodeCoreOptions options, B
         set => _diskFull = value;
     }
 
+    /// <summary>Whether the log is larger than the space that is left for records. It then keeps no entries just in case.</summary>
+    public bool IsSpaceScarce => core.DiskFull || core.Log.FileBytes > core.Space.Latest.FreeBytes - core.Space.Latest.ReserveBytes;
+
     /// <summary>Makes the state durable and drops the log that it replaces.</summary>
     public void Run()
     {
@@ -40,7 +43,7 @@ internal sealed class StateCheckpoints(NodeCore core, NodeCoreOptions options, B
         foreach (Replica replica in core.Replicas)
         {
             ReplicaStatus status = replica.Status;
-            ulong keep = pinning.Contains(replica.Group) ? 0 : (ulong)options.SnapshotInterval;
+            ulong keep = IsSpaceScarce || pinning.Contains(replica.Group) ? 0 : (ulong)options.SnapshotInterval;
             ulong upTo = Math.Min(replica.DurableIndex, status.LastIndex > keep ? status.LastIndex - keep : 0);
             upTo = core.Hold.Limit(replica.Group, upTo);
             if (upTo >= status.FirstIndex)

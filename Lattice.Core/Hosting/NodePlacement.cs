@@ -18,6 +18,7 @@ public sealed class NodePlacement : IDisposable
     private static readonly TimeSpan ReclaimInterval = TimeSpan.FromSeconds(5);
 
     private readonly NodeCore _core;
+    private readonly IStateEngine _engine;
     private readonly SpaceReclaimer _reclaimer;
     private readonly GroupUsageMeter _usage;
     private readonly DiskTaskThread _updates;
@@ -27,9 +28,9 @@ public sealed class NodePlacement : IDisposable
 
     internal NodePlacement(NodeCore core, ReplicaHostDevices devices, ScrubThread scrub, Action<Exception> fatal)
     {
-        IStateEngine engine = devices.Engine.Value;
+        _engine = devices.Engine.Value;
         _core = core;
-        _reclaimer = new SpaceReclaimer(core, engine, scrub);
+        _reclaimer = new SpaceReclaimer(core, _engine, scrub);
         _usage = new GroupUsageMeter(core, _reclaimer, devices.Time);
         _updates = new DiskTaskThread("lattice-placement", fatal);
         _compactions = new DiskTaskThread("lattice-reclaim", fatal);
@@ -143,6 +144,7 @@ public sealed class NodePlacement : IDisposable
 
     private bool MeasureSizes()
     {
+        _engine.AdaptToFreeSpace(_core.Space.Latest.FreeBytes);
         _core.Sizes.Refresh();
         return true;
     }

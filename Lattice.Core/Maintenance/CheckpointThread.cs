@@ -25,7 +25,7 @@ internal sealed class CheckpointThread : IDisposable
     private readonly Dictionary<uint, ulong> _reached = [];
     private readonly ManualResetEventSlim _stop = new();
     private readonly Thread _thread;
-    private int _segmentsAfterLast;
+    private uint _segmentAtLast;
     private long _removedAtLast;
     private TimeSpan _sinceLast;
     private bool _started;
@@ -43,7 +43,7 @@ internal sealed class CheckpointThread : IDisposable
         _snapshots = snapshots;
         _ballast = ballast;
         _fatal = fatal;
-        _segmentsAfterLast = core.Log.SegmentCount;
+        _segmentAtLast = core.Log.NewestSegment;
         _thread = new Thread(Work) { Name = "lattice-checkpoints", IsBackground = true };
     }
 
@@ -78,11 +78,10 @@ internal sealed class CheckpointThread : IDisposable
                 {
                     TryCheckpoint();
                 }
-                else if (_core.Log.SegmentCount > _options.Node.MaxSegments || _core.DiskFull)
+                else if (_core.Log.SegmentCount > _options.Node.MaxSegments || _core.Checkpoints.IsSpaceScarce)
                 {
                     // A member may have caught up, or the space that the log takes for it is needed.
                     _core.Checkpoints.TrimLog();
-                    _segmentsAfterLast = Math.Min(_segmentsAfterLast, _core.Log.SegmentCount);
                 }
             }
         }
@@ -112,7 +111,7 @@ internal sealed class CheckpointThread : IDisposable
 
     private bool IsDue()
     {
-        if (_core.Log.SegmentCount >= _segmentsAfterLast + SegmentsBetween)
+        if (_core.Log.NewestSegment >= _segmentAtLast + (_core.Checkpoints.IsSpaceScarce ? 1 : SegmentsBetween))
         {
             return true;
         }
@@ -135,7 +134,7 @@ internal sealed class CheckpointThread : IDisposable
 
     private void Note()
     {
-        _segmentsAfterLast = _core.Log.SegmentCount;
+        _segmentAtLast = _core.Log.NewestSegment;
         foreach (Replica replica in _core.Replicas)
         {
             _reached[replica.Group] = replica.Status.Applied.Index;

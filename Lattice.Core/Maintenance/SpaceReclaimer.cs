@@ -119,7 +119,7 @@ internal sealed class SpaceReclaimer(NodeCore core, IStateEngine engine, ScrubTh
         long removed = rewritten?.Loop.State.RemovedBytes ?? 0;
 
         (byte[] from, byte[] to) = (StateKeys.EpochStart(group, 0), StateKeys.EpochStart(group, beforeEpoch));
-        if (rewritten is not null && SpareBytes() < Math.Min(engine.ApproximateStoredBytes(from, to), RocksDbOptions.FileBytes))
+        if (rewritten is not null && SpareBytes() < Math.Min(engine.ApproximateStoredBytes(from, to), RocksDbOptions.SmallCompactionBytes))
         {
             return false;
         }

@@ -22,6 +22,9 @@ public interface IStateEngine : IStateReader, IDisposable
     /// <summary>For writers outside the groups' loops: waits before the buffers are so full that the loops would have to.</summary>
     void FlushIfBehind() { }
 
+    /// <summary>Lets the engine keep its own compactions within the free space. Called by one thread, at intervals.</summary>
+    void AdaptToFreeSpace(long freeBytes) { }
+
     /// <summary>
     /// Estimates the size of a group's rows in one epoch, in bytes; 0 if the engine cannot tell or is closed. Large values count
     /// uncompressed. Other rows count as stored, and deleted ones until their compaction. The latest megabytes may be missing. Reads the

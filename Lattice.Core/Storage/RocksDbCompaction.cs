@@ -1,9 +1,7 @@
-using System.Globalization;
-
 namespace Lattice.Core.Storage;
 
 /// <summary>Frees the space of the deleted rows in a range of keys.</summary>
-internal sealed class RocksDbCompaction(RocksDbEngine engine, nint db, byte[] from, byte[] to)
+internal sealed class RocksDbCompaction(IEngineStatistics figures, nint db, byte[] from, byte[] to)
 {
     // kForceOptimized: an earlier compaction may have kept deleted rows in the last level for a snapshot.
     private const byte IncludesLastLevel = 3;
@@ -11,37 +9,27 @@ internal sealed class RocksDbCompaction(RocksDbEngine engine, nint db, byte[] fr
     // kForce: the cutoff of this compaction applies, and not that of the database.
     private const int UsesOwnBlobCutoff = 0;
 
-    private IEngineStatistics Figures => engine;
-
     /// <inheritdoc cref="IStateEngine.Compact"/>
     public void Run(Func<long> spareBytes, CancellationToken cancellation)
     {
         using CancellationTokenRegistration stop = cancellation.Register(() => RocksDbLibrary.DisableManualCompaction(db));
         WaitForOlderSnapshots(cancellation);
 
-        // On a volume that is nearly full, each step has to return its space before the next one needs it.
-        long stepBytes = Math.Clamp(spareBytes() / 2, RocksDbOptions.FileBytes, RocksDbOptions.MaxCompactionBytes);
-        LimitSteps(stepBytes);
-
         // This frees the blob files that have only deleted values, and tells how much garbage the others have.
         Compact(blobCutoff: 0);
-        long blobs = Figures.GetStatistic("rocksdb.live-blob-file-size");
-        long garbage = Figures.GetStatistic("rocksdb.live-blob-file-garbage-size");
+        long blobs = figures.GetStatistic("rocksdb.live-blob-file-size");
+        long garbage = figures.GetStatistic("rocksdb.live-blob-file-garbage-size");
         if (garbage > blobs / 4)
         {
-            Compact(blobCutoff: Math.Clamp((spareBytes() - stepBytes) / (blobs - garbage + 1.0), 0, 1));
+            Compact(blobCutoff: Math.Clamp((spareBytes() - RocksDbOptions.SmallCompactionBytes) / (blobs - garbage + 1.0), 0, 1));
         }
-
-        LimitSteps(RocksDbOptions.MaxCompactionBytes);
     }
-
-    private void LimitSteps(long bytes) => engine.TrySetOption("max_compaction_bytes", bytes.ToString(CultureInfo.InvariantCulture));
 
     /// <summary>A compaction keeps the rows that an open snapshot can see, such as that of a scrub or a backup.</summary>
     private void WaitForOlderSnapshots(CancellationToken cancellation)
     {
         long deleted = RocksDbLibrary.LatestSequence(db);
-        while (Figures.GetStatistic("rocksdb.oldest-snapshot-sequence") is > 0 and var oldest && oldest < deleted)
+        while (figures.GetStatistic("rocksdb.oldest-snapshot-sequence") is > 0 and var oldest && oldest < deleted)
         {
             if (cancellation.WaitHandle.WaitOne(TimeSpan.FromSeconds(1)))
             {

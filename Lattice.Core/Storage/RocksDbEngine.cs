@@ -12,6 +12,9 @@ namespace Lattice.Core.Storage;
 /// </summary>
 public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
 {
+    // Twice what a compaction of the usual size may need.
+    private const long ScarceBytes = 1536 << 20;
+
     private readonly RocksDbHandle _handle;
     private readonly nint _db;
     private readonly nint _writeOptions = RocksDbLibrary.CreateWriteOptions();
@@ -22,6 +25,7 @@ public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
     // Not the lock of the statistics, which requests for metrics wait for.
     private readonly Lock _estimating = new();
     private bool _disposed;
+    private bool _isSpaceScarce;
     private double _blobCutoff = RocksDbOptions.SmallestBlobCutoff;
 
     private RocksDbEngine(nint db)
@@ -152,6 +156,21 @@ public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
         new RocksDbCompaction(this, _db, from, to).Run(spareBytes, cancellation);
 
     /// <inheritdoc/>
+    public void AdaptToFreeSpace(long freeBytes)
+    {
+        bool isScarce = freeBytes < ScarceBytes;
+        if (
+            isScarce != _isSpaceScarce
+            && RocksDbOptions
+                .CompactionSizes(isScarce)
+                .All(option => TrySetOption(option.Name, option.Value.ToString(CultureInfo.InvariantCulture)))
+        )
+        {
+            _isSpaceScarce = isScarce;
+        }
+    }
+
+    /// <inheritdoc/>
     long IEngineStatistics.GetStatistic(string name)
     {
         lock (_disposing)
@@ -209,7 +228,7 @@ public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
     }
 
     /// <returns>False: RocksDB could not record the change, for example on a full disk.</returns>
-    internal bool TrySetOption(string name, string value)
+    private bool TrySetOption(string name, string value)
     {
         RocksDbLibrary.SetOptions(_db, 1, [name], [value], out byte* error);
         RocksDbLibrary.Free(error);

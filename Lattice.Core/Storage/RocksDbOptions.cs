@@ -19,11 +19,8 @@ public sealed record RocksDbOptions
     /// <summary>Number of threads for flushes and compaction.</summary>
     public int BackgroundThreads { get; init; } = Math.Clamp(Environment.ProcessorCount / 2, 2, 8);
 
-    /// <summary>Files that RocksDB tries to limit one compaction to. It deletes them only when it has written the new ones.</summary>
-    internal const long MaxCompactionBytes = 256 << 20;
-
-    /// <summary>Size of a full file of rows, RocksDB's default.</summary>
-    internal const long FileBytes = 64 << 20;
+    /// <summary>Files that RocksDB tries to limit one compaction to on a volume that is nearly full.</summary>
+    internal const long SmallCompactionBytes = 64 << 20;
 
     /// <summary>
     /// Name of the option for the blob cutoff: the share of the blob files, the oldest ones, that is rewritten when most of it is
@@ -52,7 +49,7 @@ public sealed record RocksDbOptions
             max_open_files={MaxOpenFiles};
             max_file_opening_threads=1;
             max_background_jobs={BackgroundThreads};
-            max_compaction_bytes={MaxCompactionBytes};
+            {string.Concat(CompactionSizes(isSpaceScarce: false).Select(option => $"{option.Name}={option.Value};"))}
             bytes_per_sync={1 << 20};
             enable_write_thread_adaptive_yield=false;
             compression=kLZ4Compression;
@@ -61,6 +58,18 @@ public sealed record RocksDbOptions
             {Bookkeeping}
             """
         );
+
+    /// <summary>
+    /// A compaction deletes its files only when it has written the new ones. After one has filled the volume, RocksDB refuses all that are
+    /// larger than the free space, even those that would drop every row. So they get smaller in time, although that costs more writes.
+    /// </summary>
+    internal static (string Name, long Value)[] CompactionSizes(bool isSpaceScarce) =>
+        [
+            ("max_compaction_bytes", isSpaceScarce ? SmallCompactionBytes : 256 << 20),
+            ("max_bytes_for_level_base", isSpaceScarce ? 32 << 20 : 256 << 20),
+            ("target_file_size_base", isSpaceScarce ? 16 << 20 : 64 << 20),
+            ("level0_file_num_compaction_trigger", isSpaceScarce ? 1 : 4),
+        ];
 
     /// <summary>
     /// Returns the blob cutoff until the next flush. It grows while more than half of all values on disk are garbage: RocksDB
