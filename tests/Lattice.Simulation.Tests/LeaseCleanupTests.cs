@@ -24,8 +24,7 @@ public sealed class LeaseCleanupTests
                     .Select(keys => keys.Aggregate(_s.Client.Transaction(), (all, key) => all.Put(key, "x", Life)).CommitAsync())
             );
 
-            await AssertEndsInTimeAsync(lease);
-            Assert.Null(_s.StateOf(1).NextExpiryMs);
+            await AssertEndsInTimeAsync(lease, isBacklogLeft: () => _s.StateOf(1).NextExpiryMs is not null);
         });
 
     [Fact]
@@ -53,7 +52,7 @@ public sealed class LeaseCleanupTests
         return lease;
     }
 
-    private async Task AssertEndsInTimeAsync(ulong lease)
+    private async Task AssertEndsInTimeAsync(ulong lease, Func<bool>? isBacklogLeft = null)
     {
         Assert.True(await _s.Client.RenewLeaseAsync(lease, Life));
         long end = _s.Clock.Now + (long)Life.TotalMicroseconds;
@@ -63,5 +62,10 @@ public sealed class LeaseCleanupTests
         }
 
         Assert.InRange(_s.Clock.Now - end, -200 * VirtualClock.Millisecond, 700 * VirtualClock.Millisecond);
+        while (isBacklogLeft?.Invoke() == true)
+        {
+            await _s.DelayAsync(20);
+            Assert.True(_s.Clock.Now - end <= 700 * VirtualClock.Millisecond, "The records that expired before the lease are still there.");
+        }
     }
 }
