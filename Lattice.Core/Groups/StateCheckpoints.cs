@@ -25,7 +25,7 @@ internal sealed class StateCheckpoints(NodeCore core, NodeCoreOptions options, B
         set => _diskFull = value;
     }
 
-    /// <summary>Whether the log is larger than the space that is left for records. It then keeps no entries just in case.</summary>
+    /// <summary>Whether the log is larger than the space that is left for records.</summary>
     public bool IsSpaceScarce => core.DiskFull || core.Log.FileBytes > core.Space.Latest.FreeBytes - core.Space.Latest.ReserveBytes;
 
     /// <summary>Makes the state durable and drops the log that it replaces.</summary>
@@ -40,10 +40,13 @@ internal sealed class StateCheckpoints(NodeCore core, NodeCoreOptions options, B
     {
         HashSet<uint> pinning = core.Log.GroupsPinningMoreThan(options.MaxSegments);
         LogRoom room = RoomForMembers();
+
+        // Without space nothing is held for the archive, which then depends on the usual entries to avoid a gap.
+        bool keepsNone = IsSpaceScarce && options.MaxHeldLogBytes == 0;
         foreach (Replica replica in core.Replicas)
         {
             ReplicaStatus status = replica.Status;
-            ulong keep = IsSpaceScarce || pinning.Contains(replica.Group) ? 0 : (ulong)options.SnapshotInterval;
+            ulong keep = keepsNone || pinning.Contains(replica.Group) ? 0 : (ulong)options.SnapshotInterval;
             ulong upTo = Math.Min(replica.DurableIndex, status.LastIndex > keep ? status.LastIndex - keep : 0);
             upTo = core.Hold.Limit(replica.Group, upTo);
             if (upTo >= status.FirstIndex)
