@@ -21,7 +21,6 @@ internal sealed class AddNodeOperation(
 
     private static readonly TimeSpan ElectionTimeout = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(10);
-    private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromHours(24);
 
     // Maximum time without the node or without a majority, during which the operation blocks others on the cluster.
     private static readonly TimeSpan AbsenceTimeout = TimeSpan.FromMinutes(2);
@@ -174,7 +173,7 @@ internal sealed class AddNodeOperation(
                 );
                 return Task.FromResult((left.Count == 0 && snapshot.Groups.Count > 0) || time.GetElapsedTime(lastThere) > AbsenceTimeout);
             },
-            CatchUpTimeout,
+            Timeout.InfiniteTimeSpan,
             cancellation
         );
         Require(left, "has no vote yet in");

@@ -27,9 +27,6 @@ internal sealed class MoveSlotsOperation(
 
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(3);
 
-    // Hundreds of gigabytes take hours.
-    private static readonly TimeSpan MoveTimeout = TimeSpan.FromDays(2);
-
     private readonly ulong _id = BinaryPrimitives.ReadUInt64LittleEndian(request.Id.ToByteArray());
     private SlotMoveOrder? _move;
 
@@ -139,18 +136,12 @@ internal sealed class MoveSlotsOperation(
     {
         // After a failure of the node that planned the move, this one may not have applied it yet.
         await store.ChangeAsync(static _ => null);
-        for (
-            var poll = new RetryTimer(time, MoveTimeout, cancellation);
-            host.Catalog.Moves.FirstOrDefault(order => order.Id == _id) is { } move;
-
-        )
+        var poll = new RetryTimer(time, Timeout.InfiniteTimeSpan, cancellation);
+        while (host.Catalog.Moves.FirstOrDefault(order => order.Id == _id) is { } move)
         {
             _move = move;
             progress.Report($"moving slots from group {move.From} to group {move.To}");
-            if (!await poll.NextAsync())
-            {
-                throw new OperationFailedException("The slots are still moving. 'lattice status' shows when the move is complete.");
-            }
+            await poll.NextAsync();
         }
 
         progress.Report("");

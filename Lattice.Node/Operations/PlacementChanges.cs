@@ -10,8 +10,6 @@ internal sealed class PlacementChanges(ClusterObserver observer, CatalogStore ca
     // A busy node may miss a snapshot. A plan without it would take it for down.
     private const int Retries = 5;
 
-    private static readonly TimeSpan MoveTimeout = TimeSpan.FromDays(2);
-
     // Maximum time without a leader, or without the node that receives a group.
     private static readonly TimeSpan AbsenceTimeout = TimeSpan.FromMinutes(1);
 
@@ -86,7 +84,7 @@ internal sealed class PlacementChanges(ClusterObserver observer, CatalogStore ca
         bool waitsForAbsent = false
     )
     {
-        var poll = new RetryTimer(time, MoveTimeout, cancellation);
+        var poll = new RetryTimer(time, Timeout.InfiniteTimeSpan, cancellation);
         for (long possible = time.GetTimestamp(); ; await poll.NextAsync())
         {
             ClusterSnapshot snapshot = await observer.GetSnapshotAsync();
@@ -103,7 +101,7 @@ internal sealed class PlacementChanges(ClusterObserver observer, CatalogStore ca
             }
 
             possible = open.Leader != 0 && open.Placement.Except(open.Members.Voters).All(IsUp) ? time.GetTimestamp() : possible;
-            if (time.GetElapsedTime(possible) > AbsenceTimeout || poll.IsOver)
+            if (time.GetElapsedTime(possible) > AbsenceTimeout)
             {
                 throw new OperationFailedException(
                     $"Group {open.Group} has not moved to the nodes {string.Join(", ", open.Placement)}: it has no leader, or one of them "
