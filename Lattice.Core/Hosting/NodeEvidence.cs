@@ -34,17 +34,6 @@ public sealed class NodeEvidence
     public Task<EntryWrites?> FindWritesAsync(RecentWritesRequest request) =>
         _core.CallAsync<EntryWrites?>(request.Group, r => r.WritesOf(request), absent: null);
 
-    /// <summary>
-    /// Compares a group's state here with that of a replica which was found to be wrong, while the group goes on working.
-    /// </summary>
-    /// <returns>The buckets that differ and their records; null: there is no such group.</returns>
-    public async Task<BucketResponse?> CompareAsync(BucketRequest request)
-    {
-        ArgumentNullException.ThrowIfNull(request);
-        using GroupSnapshot? view = await OpenViewAsync(request.Group).ConfigureAwait(false);
-        return view is null ? null : BucketComparison.Answer(view, request);
-    }
-
     /// <summary>Evidence about a divergence that was found on this node or on another one.</summary>
     /// <param name="request">What was found.</param>
     /// <param name="self">This node's version and machine.</param>

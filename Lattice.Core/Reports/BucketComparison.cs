@@ -39,10 +39,10 @@ internal static class BucketComparison
 {
     private const int MaxRecords = 4096;
 
-    public static BucketRequest Ask(GroupSnapshot own) =>
-        new(own.Group, own.Header.Meta.Applied.Index, own.Header.Meta.Revision, ComputeSums(own));
+    public static BucketRequest Ask(GroupSnapshot own, CancellationToken cancellation = default) =>
+        new(own.Group, own.Header.Meta.Applied.Index, own.Header.Meta.Revision, ComputeSums(own, cancellation));
 
-    public static BucketResponse Answer(GroupSnapshot own, BucketRequest request)
+    public static BucketResponse Answer(GroupSnapshot own, BucketRequest request, CancellationToken cancellation = default)
     {
         ReadOnlySpan<UInt128> sums = own.ReadDigests().Sums;
         var buckets = new List<int>();
@@ -54,7 +54,7 @@ internal static class BucketComparison
             }
         }
 
-        (List<BucketRecord> records, bool isComplete) = RecordsOf(own, [.. buckets]);
+        (List<BucketRecord> records, bool isComplete) = RecordsOf(own, [.. buckets], cancellation);
         GroupMeta meta = own.Header.Meta;
         UInt128[] digests = new UInt128[buckets.Count];
         for (int i = 0; i < digests.Length; i++)
@@ -66,12 +66,16 @@ internal static class BucketComparison
     }
 
     /// <summary>The records that differ.</summary>
-    public static IReadOnlyList<DivergentRecord> Compare(GroupSnapshot own, BucketResponse response)
+    public static IReadOnlyList<DivergentRecord> Compare(
+        GroupSnapshot own,
+        BucketResponse response,
+        CancellationToken cancellation = default
+    )
     {
         ulong revision = own.Header.Meta.Revision;
         var theirs = response.Records.ToDictionary(r => r.Key.ToArray(), ByteKeyComparer.Instance);
         var different = new List<DivergentRecord>();
-        (List<BucketRecord> records, bool isComplete) = RecordsOf(own, [.. response.Buckets]);
+        (List<BucketRecord> records, bool isComplete) = RecordsOf(own, [.. response.Buckets], cancellation);
 
         // The record lists may be truncated. Records after the end of one list are not known to be missing there.
         BucketRecord? theirEnd = response.IsComplete || response.Records.Count == 0 ? null : response.Records[^1];
@@ -112,20 +116,25 @@ internal static class BucketComparison
         expected.Row.Span.SequenceEqual(record.Row.Span) && (!EvidenceRow.IsTruncated(record.Row.Span) || own.IsSound(record.Key.Span));
 
     // Computed from the rows, because the stored digests may be wrong.
-    private static UInt128[] ComputeSums(GroupSnapshot own)
+    private static UInt128[] ComputeSums(GroupSnapshot own, CancellationToken cancellation)
     {
         var table = new DigestTable(own.Group);
         table.SetConfiguration(own.Header.Configuration);
         using IStateCursor cursor = own.Rows();
         while (cursor.Next())
         {
+            cancellation.ThrowIfCancellationRequested();
             table.Add((RowKind)cursor.Key[StateKeys.PrefixSize - 1], cursor.Key[StateKeys.PrefixSize..], cursor.Value);
         }
 
         return table.Sums.ToArray();
     }
 
-    private static (List<BucketRecord> Records, bool IsComplete) RecordsOf(GroupSnapshot own, HashSet<int> buckets)
+    private static (List<BucketRecord> Records, bool IsComplete) RecordsOf(
+        GroupSnapshot own,
+        HashSet<int> buckets,
+        CancellationToken cancellation
+    )
     {
         var records = new List<BucketRecord>();
         if (buckets.Count == 0)
@@ -136,6 +145,7 @@ internal static class BucketComparison
         using IStateCursor cursor = own.Rows();
         while (cursor.Next() && (RowKind)cursor.Key[StateKeys.PrefixSize - 1] == RowKind.Record)
         {
+            cancellation.ThrowIfCancellationRequested();
             ReadOnlySpan<byte> key = cursor.Key[StateKeys.PrefixSize..];
             if (!buckets.Contains(DigestTable.BucketOf(key)) || cursor.Value.Length < StateRecord.HeaderSize)
             {

@@ -9,10 +9,20 @@ namespace Lattice.Core.Reports;
 /// <summary>Narrows a divergence down to records, by comparison with a healthy replica.</summary>
 public static class DivergenceLocator
 {
-    public static BucketRequest Ask(GroupSnapshot own) => BucketComparison.Ask(own);
+    public static BucketRequest Ask(GroupSnapshot own, CancellationToken cancellation = default) => BucketComparison.Ask(own, cancellation);
+
+    /// <summary>Answers for a healthy replica. Like the other steps, it reads the whole group.</summary>
+    public static BucketResponse Answer(GroupSnapshot own, BucketRequest request, CancellationToken cancellation) =>
+        BucketComparison.Answer(own, request, cancellation);
 
     /// <summary>Adds the result of the comparison to the divergence.</summary>
-    public static Divergence Narrow(Divergence divergence, GroupSnapshot own, BucketRequest request, BucketResponse response)
+    public static Divergence Narrow(
+        Divergence divergence,
+        GroupSnapshot own,
+        BucketRequest request,
+        BucketResponse response,
+        CancellationToken cancellation = default
+    )
     {
         ArgumentNullException.ThrowIfNull(divergence);
         ArgumentNullException.ThrowIfNull(own);
@@ -20,7 +30,7 @@ public static class DivergenceLocator
         ArgumentNullException.ThrowIfNull(response);
         // Records that the check reported take precedence over those that the comparison finds.
         var named = divergence.Records.ToDictionary(r => r.Key.ToArray(), ByteKeyComparer.Instance);
-        var compared = BucketComparison.Compare(own, response).ToList();
+        var compared = BucketComparison.Compare(own, response, cancellation).ToList();
         List<DivergentRecord> records =
         [
             .. named.Values.Select(r =>
@@ -38,7 +48,7 @@ public static class DivergenceLocator
         bool isWholeStateSound = true;
         try
         {
-            StateCheck.Run(own, divergence.Phase);
+            StateCheck.Run(own, divergence.Phase, _ => cancellation.ThrowIfCancellationRequested());
         }
         catch (StateDivergenceException)
         {

@@ -29,6 +29,7 @@ internal sealed class ReplicaCalls(
     BackupService backups,
     ArchiveSource archive,
     SampleSource samples,
+    BucketSource buckets,
     HaltNotices halts,
     RebuildNotice rebuild,
     AuditTrail audit,
@@ -70,7 +71,7 @@ internal sealed class ReplicaCalls(
     public ValueTask<ReadOnlyMemory<byte>> Etcd(ReadOnlyMemory<byte> message) => new(etcd.AnswerAsync(message));
 
     public async ValueTask<ReadOnlyMemory<byte>> Compare(ReadOnlyMemory<byte> request) =>
-        await host.Evidence.CompareAsync(EvidenceCodec.DecodeBucketRequest(request)) is { } response
+        await buckets.CompareAsync(EvidenceCodec.DecodeBucketRequest(request)) is { } response
             ? EvidenceCodec.Encode(response)
             : default(ReadOnlyMemory<byte>);
 

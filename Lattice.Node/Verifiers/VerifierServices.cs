@@ -9,6 +9,7 @@ internal static class VerifierServices
             .AddSingleton<HaltNotices>()
             .AddSingleton<RebuildNotice>()
             .AddSingleton<SampleSource>()
+            .AddSingleton<BucketSource>()
             .AddSingleton<SampleCollector>()
             .AddSingleton<IncidentCollector>()
             .AddSingleton<VerifierReports>()

@@ -176,13 +176,14 @@ internal sealed partial class DivergenceInvestigation(
             return divergence;
         }
 
-        BucketRequest request = await Task.Run(() => DivergenceLocator.Ask(own)).ConfigureAwait(false);
+        using var timeout = new CancellationTokenSource(ComparisonTimeout, time);
+        BucketRequest request = await Task.Run(() => DivergenceLocator.Ask(own, timeout.Token)).ConfigureAwait(false);
         byte[] encoded = EvidenceCodec.Encode(request);
         foreach (int peer in Healthy(divergence))
         {
             if (await AskAsync(peer, service => service.Compare(encoded)).ConfigureAwait(false) is { } answer)
             {
-                return DivergenceLocator.Narrow(divergence, own, request, EvidenceCodec.DecodeBucketResponse(answer));
+                return DivergenceLocator.Narrow(divergence, own, request, EvidenceCodec.DecodeBucketResponse(answer), timeout.Token);
             }
         }
 

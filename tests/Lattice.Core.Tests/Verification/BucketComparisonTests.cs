@@ -133,6 +133,21 @@ public sealed class BucketComparisonTests : IDisposable
         Assert.Equal("{t}4", S(Assert.Single(BucketComparison.Compare(own, response)).Key));
     }
 
+    [Fact]
+    public void Each_step_that_reads_the_whole_group_can_be_cancelled()
+    {
+        Lose("{t}4");
+        using GroupSnapshot own = _wrong.Machine.OpenSnapshot();
+        using GroupSnapshot theirs = _healthy.Machine.OpenSnapshot();
+        BucketRequest request = BucketComparison.Ask(own);
+        BucketResponse response = BucketComparison.Answer(theirs, request);
+        var cancelled = new CancellationToken(canceled: true);
+
+        Assert.Throws<OperationCanceledException>(() => BucketComparison.Ask(own, cancelled));
+        Assert.Throws<OperationCanceledException>(() => BucketComparison.Answer(theirs, request, cancelled));
+        Assert.Throws<OperationCanceledException>(() => BucketComparison.Compare(own, response, cancelled));
+    }
+
     private static StateFixture Filled()
     {
         var f = new StateFixture();
