@@ -16,11 +16,17 @@ internal sealed class ExpiryIndex(RecordStore store)
     /// <summary>No record expires before this; null if none expires at all.</summary>
     public ulong? NextMs { get; private set; }
 
+    /// <summary>The committed state has only deleted index rows before this time.</summary>
+    public ulong CommittedFloorMs { get; private set; }
+
     /// <summary>Loads the first expiry from the engine.</summary>
-    public void Load()
+    /// <param name="floorMs">The <see cref="CommittedFloorMs"/> of that state; 0 if it is unknown.</param>
+    /// <param name="clockMs">Its clock.</param>
+    public void Load(ulong floorMs, ulong clockMs)
     {
-        using IStateCursor cursor = Cursor();
+        using var cursor = new ExpiryCursor(store, floorMs, clockMs);
         NextMs = cursor.Next() ? StateKeys.ReadExpiry(cursor.Key, out _) : null;
+        CommittedFloorMs = _floor = Math.Min(NextMs ?? clockMs, clockMs);
     }
 
     /// <summary>Called when a record with an expiry is put.</summary>
@@ -32,7 +38,11 @@ internal sealed class ExpiryIndex(RecordStore store)
     }
 
     /// <summary>Called when the additions are written to the engine.</summary>
-    public void Committed() => _added.Clear();
+    public void Committed()
+    {
+        _added.Clear();
+        CommittedFloorMs = _floor;
+    }
 
     /// <summary>
     /// Removes up to <paramref name="most"/> expired records, ordered by expiry and key. The outcome is the same on every
@@ -45,7 +55,7 @@ internal sealed class ExpiryIndex(RecordStore store)
             return;
         }
 
-        using IStateCursor cursor = Cursor();
+        using var cursor = new ExpiryCursor(store, _floor, clockMs);
         using SortedSet<(ulong ExpiryMs, byte[] Key)>.Enumerator fresh = _added.GetEnumerator();
         bool moreStored = cursor.Next();
         bool moreFresh = fresh.MoveNext();
@@ -58,6 +68,11 @@ internal sealed class ExpiryIndex(RecordStore store)
             {
                 (expiry, key) = fresh.Current;
                 moreFresh = fresh.MoveNext();
+            }
+            else if (moreStored && cursor.HasGivenUp)
+            {
+                NextMs ??= expiry;
+                break;
             }
             else if (moreStored)
             {
@@ -95,13 +110,11 @@ internal sealed class ExpiryIndex(RecordStore store)
         _floor = Math.Min(NextMs ?? clockMs, clockMs);
     }
 
-    private static (ulong ExpiryMs, byte[] Key) Read(IStateCursor cursor)
+    private static (ulong ExpiryMs, byte[] Key) Read(ExpiryCursor cursor)
     {
         ulong expiry = StateKeys.ReadExpiry(cursor.Key, out ReadOnlySpan<byte> key);
         return (expiry, key.ToArray());
     }
-
-    private IStateCursor Cursor() => store.Engine.Cursor(store.Keys.Expiry(_floor, default).ToArray(), store.Keys.End(RowKind.Expiry));
 
     private sealed class ByExpiry : IComparer<(ulong ExpiryMs, byte[] Key)>
     {

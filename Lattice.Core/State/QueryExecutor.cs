@@ -36,6 +36,9 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
     // verified.
     private long _scanned;
 
+    // The page of the current scan while it is incomplete.
+    private PageProgress? _page;
+
     /// <summary>Answers a batch, or as much of it as the time slice allows.</summary>
     /// <param name="batch">The batch.</param>
     /// <param name="store">The records.</param>
@@ -55,7 +58,7 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
     {
         suspended = null;
         _result.Clear();
-        (_scanned, _isChecked, _locked) = (0, false, locked);
+        (_scanned, _isChecked, _locked, _page) = (0, false, locked, null);
         _result.U8(QueryBatch.Version);
         _result.U64(meta.Applied.Index);
         var reader = new WireReader(batch.Span);
@@ -83,6 +86,7 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
             Answered = answered,
             Position = reader.Position,
             Scanned = _scanned,
+            Page = _page,
         };
         _result = new WireWriter(1024);
         return null;
@@ -94,6 +98,7 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
         WireWriter own = _result;
         SlotTable? current = slots.Table;
         (_result, _scanned, _isChecked, slots.Table, _locked) = (query.Result, query.Scanned, true, query.Slots, query.Locked);
+        _page = query.Page;
         try
         {
             ReadOnlySpan<byte> batch = query.Batch.Span;
@@ -101,7 +106,7 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
             reader.Raw(query.Position);
             uint answered = query.Answered;
             byte[]? whole = Answer(ref reader, batch, query.Count, ref answered, query.Store, query.Meta.ClockMs, slice);
-            (query.Answered, query.Position, query.Scanned) = (answered, reader.Position, _scanned);
+            (query.Answered, query.Position, query.Scanned, query.Page) = (answered, reader.Position, _scanned, _page);
             return whole;
         }
         finally
@@ -122,6 +127,7 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
     {
         while (answered < count)
         {
+            WireReader atQuery = reader;
             var kind = (QueryKind)reader.U8();
             (RefusalReason Code, string Message) refusal = kind switch
             {
@@ -135,7 +141,15 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
                 return Refuse(refusal);
             }
 
-            answered++;
+            if (_page is null)
+            {
+                answered++;
+            }
+            else
+            {
+                reader = atQuery;
+            }
+
             if (_result.Length > limits.MaxResultBytes + limits.MaxScanBytes)
             {
                 return Refuse(
@@ -221,7 +235,7 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
             return SlotsChanged();
         }
 
-        if (_scanned > PagesPerRequest * limits.MaxScannedBytes)
+        if (_page is null && _scanned > PagesPerRequest * limits.MaxScannedBytes)
         {
             // The shortest key stands for the beginning, since an empty key would mark this as the last page.
             _result.U32(0);
@@ -236,8 +250,12 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
                 return (RefusalReason.Busy, LockedKeys.Message(locked));
             }
 
-            _scanned += CostOfScan;
             ReadOnlySpan<byte> next = WritePage(store, from, locked is null ? to : locked, new PageLimits(limit, bytes, keysOnly, clockMs));
+            if (_page is not null)
+            {
+                return default;
+            }
+
             if (locked is not null && next.IsEmpty && SlotHash.OfRange(from, to) is not null)
             {
                 // Records with one tag change together, so a page of them shows one moment.
@@ -254,19 +272,19 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
 
     private static uint Limited(uint asked, int most) => asked == 0 ? (uint)most : Math.Min(asked, (uint)most);
 
-    /// <summary>Writes the records of a page. Returns the first key of the next one; null if the range has no more.</summary>
+    /// <summary>
+    /// Writes the records of a page. Returns the first key of the next one; null if the range has no more. If it leaves <see cref="_page"/>
+    /// set, it has to be called again on the same state.
+    /// </summary>
     private byte[]? WritePage(RecordStore store, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, PageLimits page)
     {
-        int countAt = _result.Length;
-        _result.U32(0);
-        uint count = 0;
-        long bytes = 0;
-        long before = _scanned;
+        PageProgress done = _page ?? BeginPage();
+        ReadOnlySpan<byte> start = done.ContinuesAt is { } reached ? reached : from;
+        _page = null;
         byte[]? next = null;
         if (to.IsEmpty || from.SequenceCompareTo(to) < 0)
         {
-            // Callers rely on a page of records with one tag to show one moment, so deleted records must not shorten it.
-            using IStateCursor cursor = store.Cursor(from, to, isBounded: SlotHash.OfRange(from, to) is null);
+            using IStateCursor cursor = store.Cursor(start, to, isBounded: true);
             while (cursor.Next())
             {
                 ReadOnlySpan<byte> key = cursor.Key[StateKeys.PrefixSize..];
@@ -276,9 +294,17 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
                     break;
                 }
 
-                if (cursor.HasGivenUp || _scanned - before > limits.MaxScannedBytes)
+                if (cursor.HasGivenUp && SlotHash.OfRange(from, to) is not null)
                 {
-                    _scanned = Math.Max(_scanned, before + limits.MaxScannedBytes);
+                    // Callers rely on a page of records with one tag to show one moment, so deleted records must not shorten it.
+                    done.ContinuesAt = key.ToArray();
+                    _page = done;
+                    break;
+                }
+
+                if (cursor.HasGivenUp || _scanned - done.ScannedBefore > limits.MaxScannedBytes)
+                {
+                    _scanned = Math.Max(_scanned, done.ScannedBefore + limits.MaxScannedBytes);
                     next = key.ToArray();
                     break;
                 }
@@ -292,8 +318,8 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
                 }
 
                 ReadOnlySpan<byte> value = page.KeysOnly ? default : record.Value;
-                bytes += key.Length + value.Length;
-                if (count == page.Records || (count > 0 && bytes > page.Bytes))
+                done.Bytes += key.Length + value.Length;
+                if (done.Records == page.Records || (done.Records > 0 && done.Bytes > page.Bytes))
                 {
                     next = key.ToArray();
                     break;
@@ -304,12 +330,20 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
                 _result.U64(record.Revision);
                 _result.U64(Math.Min(record.ExpiryMs, LatestExpiryMs));
                 _result.Bytes32(value);
-                count++;
+                done.Records++;
             }
         }
 
-        _result.PatchU32(countAt, count);
+        _result.PatchU32(done.CountAt, done.Records);
         return next;
+    }
+
+    private PageProgress BeginPage()
+    {
+        _scanned += CostOfScan;
+        var page = new PageProgress(_result.Length, _scanned);
+        _result.U32(0);
+        return page;
     }
 
     /// <summary>Whether scans skip a stored record: etcd's journal, the slot table, and records of other groups' slots.</summary>

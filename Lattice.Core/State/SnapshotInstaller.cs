@@ -24,30 +24,25 @@ public sealed class SnapshotInstaller : ISnapshotRows, IDisposable
     private bool _disposed;
 
     /// <param name="expected">Position and members of the snapshot.</param>
-    /// <param name="keys">Keys of the new epoch.</param>
+    /// <param name="records">The records of the new epoch.</param>
     /// <param name="firstAbandoned">First epoch of earlier installations that were not completed.</param>
     /// <param name="completed">Replaces the group's state with the new one.</param>
-    internal SnapshotInstaller(
-        IStateEngine engine,
-        SnapshotMetadata expected,
-        StateKeys keys,
-        uint firstAbandoned,
-        Action<SnapshotInstaller> completed
-    )
+    internal SnapshotInstaller(SnapshotMetadata expected, RecordStore records, uint firstAbandoned, Action<SnapshotInstaller> completed)
     {
-        _engine = engine;
-        _keys = keys;
+        _engine = records.Engine;
+        _keys = records.Keys;
+        SystemRecords = new SystemRecordIndex(records);
         _completed = completed;
-        _parser = new SnapshotParser(keys.Group, expected.Position, this);
-        _batch = engine.CreateBatch();
-        if (firstAbandoned < keys.Epoch)
+        _parser = new SnapshotParser(_keys.Group, expected.Position, this);
+        _batch = _engine.CreateBatch();
+        if (firstAbandoned < _keys.Epoch)
         {
             // Deletes rows that an abandoned installation could not delete because the volume was full. They must not fill it
             // forever.
-            _batch.DeleteRange(StateKeys.EpochStart(keys.Group, firstAbandoned), StateKeys.EpochStart(keys.Group, keys.Epoch));
+            _batch.DeleteRange(StateKeys.EpochStart(_keys.Group, firstAbandoned), StateKeys.EpochStart(_keys.Group, _keys.Epoch));
         }
 
-        Digests = new DigestTable(keys.Group);
+        Digests = new DigestTable(_keys.Group);
     }
 
     /// <summary>Whether all blocks are received and valid.</summary>
@@ -57,6 +52,9 @@ public sealed class SnapshotInstaller : ISnapshotRows, IDisposable
 
     /// <summary>Digests of the installed rows.</summary>
     internal DigestTable Digests { get; }
+
+    /// <summary>Built with the blocks, so that the loop need not read the records again.</summary>
+    internal SystemRecordIndex SystemRecords { get; }
 
     internal SnapshotHeader Header => _parser.Header!;
 
@@ -135,6 +133,7 @@ public sealed class SnapshotInstaller : ISnapshotRows, IDisposable
         if (kind == RowKind.Record)
         {
             RecordRows.Put(_batch, _keys, key, value, wasLarge: false);
+            SystemRecords.AddStored(key, value);
         }
         else
         {

@@ -82,6 +82,9 @@ public sealed class StateMachine
     /// </summary>
     public ulong? NextExpiryMs => _parts.Expiries.NextMs;
 
+    /// <inheritdoc cref="ExpiryIndex.CommittedFloorMs"/>
+    internal ulong ExpiryFloorMs => _parts.Expiries.CommittedFloorMs;
+
     public int SessionCount => _parts.Sessions.Count;
 
     /// <summary>Index of the entry with the last batch of the session that has been idle longest; null if there are no sessions.</summary>
@@ -207,7 +210,7 @@ public sealed class StateMachine
     {
         ThrowIfBroken();
         _pending = null;
-        _parts = Load(Keys.Epoch, _cache, SystemRecords);
+        _parts = Load(Keys.Epoch, _cache, SystemRecords, ExpiryFloorMs);
     }
 
     /// <summary>
@@ -279,7 +282,8 @@ public sealed class StateMachine
             );
         }
 
-        return new SnapshotInstaller(_engine, metadata, new StateKeys(Group, ++_lastEpoch), Keys.Epoch + 1, ActivateSnapshot);
+        var records = new RecordStore(_engine, new StateKeys(Group, ++_lastEpoch), _cache, CacheReads);
+        return new SnapshotInstaller(metadata, records, Keys.Epoch + 1, ActivateSnapshot);
     }
 
     /// <summary>Replaces the state with an installed snapshot.</summary>
@@ -315,7 +319,7 @@ public sealed class StateMachine
         _broken = null;
         Journal = null;
         Usage.Restart();
-        _parts = Load(installed.Keys.Epoch, _cache);
+        _parts = Load(installed.Keys.Epoch, _cache, installed.SystemRecords);
     }
 
     private void WriteMeta(StateBatch batch, GroupMeta written, Configuration? configuration)
@@ -345,7 +349,7 @@ public sealed class StateMachine
         return bytes;
     }
 
-    private StateParts Load(uint epoch, RecordCache cached, SystemRecordIndex? index = null)
+    private StateParts Load(uint epoch, RecordCache cached, SystemRecordIndex? index = null, ulong expiryFloorMs = 0)
     {
         var keys = new StateKeys(Group, epoch);
         var store = new RecordStore(_engine, keys, cached, CacheReads);
@@ -359,7 +363,7 @@ public sealed class StateMachine
             _meta = GroupMeta.Decode(Group, row);
             Configuration = ReadConfiguration(keys);
             digests.Load(_engine, keys);
-            expiries.Load();
+            expiries.Load(expiryFloorMs, _meta.ClockMs);
             sessions.Load();
             digests.CheckStored(store, DivergencePhase.Boot);
             _slots.Table = SlotReader.ReadTable(store);
@@ -370,7 +374,7 @@ public sealed class StateMachine
             _meta = new GroupMeta(default, 0, 0, digests.Total(default, 0, 0));
         }
 
-        index ??= new SystemRecordIndex(store);
+        index ??= SystemRecordIndex.Load(store);
         records.IntentCount = index.Locked.Count;
         var commands = new CommandExecutor(_limits, _slots.Copy(), records, expiries);
         var batches = new BatchExecutor(_limits, commands, sessions);

@@ -38,5 +38,8 @@ internal sealed class SuspendedQuery(ReadOnlyMemory<byte> batch, RecordStore sto
     /// <summary>Bytes scanned so far.</summary>
     public required long Scanned { get; set; }
 
+    /// <summary>The page of the next query, if that is a scan that has begun.</summary>
+    public required PageProgress? Page { get; set; }
+
     public void Dispose() => snapshot.Dispose();
 }

@@ -5,28 +5,14 @@ using Lattice.Grains.Requests;
 namespace Lattice.Core.State;
 
 /// <summary>Indexes of the committed system records, in memory. Used by the group's loop.</summary>
-internal sealed class SystemRecordIndex
+internal sealed class SystemRecordIndex(RecordStore store)
 {
-    private readonly RecordStore _store;
     private readonly SortedSet<UInt128> _committed = [];
     private volatile bool _hasTransactions;
 
-    public SystemRecordIndex(RecordStore store)
-    {
-        _store = store;
-        History = new ChangeHistory(store);
-        using IStateCursor cursor = store.Cursor(SystemKeys.Prefix, SystemKeys.End);
-        while (cursor.Next())
-        {
-            ReadOnlySpan<byte> key = cursor.Key[StateKeys.PrefixSize..];
-            store.Check(key, cursor.Value);
-            Add(key, default, new StateRecord(cursor.Value.ToArray()));
-        }
-    }
-
     public LockedKeys Locked { get; } = new();
 
-    public ChangeHistory History { get; }
+    public ChangeHistory History { get; } = new(store);
 
     public LeaseIndex Leases { get; } = new();
 
@@ -35,6 +21,30 @@ internal sealed class SystemRecordIndex
 
     /// <inheritdoc cref="LeaseIndex.HasEnded"/>
     public bool HasEndedLeases => Leases.HasEnded;
+
+    /// <summary>Reads all system records of a state.</summary>
+    public static SystemRecordIndex Load(RecordStore store)
+    {
+        var index = new SystemRecordIndex(store);
+        using IStateCursor cursor = store.Cursor(SystemKeys.Prefix, SystemKeys.End);
+        while (cursor.Next())
+        {
+            ReadOnlySpan<byte> key = cursor.Key[StateKeys.PrefixSize..];
+            store.Check(key, cursor.Value);
+            index.AddStored(key, cursor.Value);
+        }
+
+        return index;
+    }
+
+    /// <summary>Adds the verified row of a record, if it is a system record. Rows have to come in the order of their keys.</summary>
+    public void AddStored(ReadOnlySpan<byte> key, ReadOnlySpan<byte> row)
+    {
+        if (SystemKeys.IsSystem(key))
+        {
+            Add(key, default, new StateRecord(row.ToArray()));
+        }
+    }
 
     /// <summary>Follows committed entries.</summary>
     public void Add(IReadOnlyList<Effect> effects, ulong clockMs)
@@ -81,11 +91,11 @@ internal sealed class SystemRecordIndex
             yield break;
         }
 
-        using IStateCursor cursor = _store.Cursor(prefix, SystemKeys.After(prefix));
+        using IStateCursor cursor = store.Cursor(prefix, SystemKeys.After(prefix));
         while (cursor.Next())
         {
             byte[] key = cursor.Key[StateKeys.PrefixSize..].ToArray();
-            _store.Check(key, cursor.Value);
+            store.Check(key, cursor.Value);
             yield return new KeyRevision(key, new RowView(cursor.Value).Revision);
         }
     }

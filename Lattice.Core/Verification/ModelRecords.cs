@@ -23,9 +23,9 @@ internal sealed class ModelRecords
     private byte[] _content = new byte[1024];
     private ulong _earliestExpiryMs;
 
-    public ModelRecords(uint group, StateLimits limits, RecordStore store)
+    public ModelRecords(uint group, StateLimits limits, RecordStore store, ulong expiryFloorMs)
     {
-        (_group, _limits, _store) = (group, limits, store);
+        (_group, _limits, _store, _earliestExpiryMs) = (group, limits, store, expiryFloorMs);
         _knownBySpan = _known.GetAlternateLookup<ReadOnlySpan<byte>>();
         using IStateCursor intents = store.Cursor(SystemKeys.Start(SystemKind.Intent), SystemKeys.Start(SystemKind.Intent + 1));
         while (intents.Next())
@@ -90,12 +90,7 @@ internal sealed class ModelRecords
         // Uncommitted entries may have changed stored records. For those keys, the model's records are current.
         var candidates = new List<(ulong ExpiryMs, byte[] Key)>();
         ulong next = ulong.MaxValue;
-        using (
-            IStateCursor cursor = _store.Engine.Cursor(
-                _store.Keys.Expiry(_earliestExpiryMs, default).ToArray(),
-                _store.Keys.End(RowKind.Expiry)
-            )
-        )
+        using (var cursor = new ExpiryCursor(_store, _earliestExpiryMs, clockMs))
         {
             while (cursor.Next())
             {

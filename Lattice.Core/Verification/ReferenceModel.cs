@@ -51,7 +51,7 @@ internal sealed class ReferenceModel
         _slots = state.Slots.Copy();
         (_revision, _clockMs) = (state.Revision, state.ClockMs);
         _configurationHash = DigestTable.HashOf(_group, state.Configuration);
-        _records = new ModelRecords(_group, _limits, state.Records);
+        _records = new ModelRecords(_group, _limits, state.Records, state.ExpiryFloorMs);
         _rules = new ModelRules(_limits, _slots, _command);
         _writes = new ModelWrites(_records, _command);
         _changes = new ModelChanges(_records, _slots);

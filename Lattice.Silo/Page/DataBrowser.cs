@@ -64,17 +64,18 @@ internal sealed class DataBrowser(ReplicaHost host, ShardRouter router, TimeProv
     private DataRecord Describe(ReadOnlyMemory<byte> key, LatticeRecord record) =>
         new(Hex(key), $"{record.Revision}", record.ExpiresAt is { } end ? Math.Max(0, (end - time.GetUtcNow()).TotalSeconds) : null);
 
-    // A group also ends a page at its reserved keys. A second one shows whether any record follows.
+    // A group also ends a page at its reserved keys, and among deleted rows. Further pages show whether any record follows.
     private async Task<ScanResult> ScanAsync(SystemCatalog catalog, uint group, ScanPage page)
     {
-        ScanResult first = await ReadAsync(page).ConfigureAwait(false);
-        if (first.Next.IsEmpty || first.Records.Count > PageRecords)
+        long began = time.GetTimestamp();
+        ScanResult found = await ReadAsync(page).ConfigureAwait(false);
+        while (!found.Next.IsEmpty && found.Records.Count <= PageRecords && time.GetElapsedTime(began).TotalMilliseconds < TimeoutMs)
         {
-            return first;
+            ScanResult further = await ReadAsync(page with { From = found.Next }).ConfigureAwait(false);
+            found = further with { Records = [.. found.Records, .. further.Records] };
         }
 
-        ScanResult second = await ReadAsync(page with { From = first.Next }).ConfigureAwait(false);
-        return second with { Records = [.. first.Records, .. second.Records] };
+        return found;
 
         async Task<ScanResult> ReadAsync(ScanPage part) =>
             QueryBatch.DecodeScan(await QueryAsync(group, SlotOwners.Of(catalog).EncodeScan(group, part)).ConfigureAwait(false));

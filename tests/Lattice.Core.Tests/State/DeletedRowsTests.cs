@@ -1,3 +1,4 @@
+using Lattice.Core.State;
 using Lattice.Core.Storage;
 using Lattice.Grains.Requests;
 using static Lattice.Core.Tests.State.StateFixture;
@@ -26,6 +27,65 @@ public sealed class DeletedRowsTests
             [prefix + "0000", prefix + "7999"],
             first.Records.Concat(ends ? f.Scan(S(first.Next), prefix + "9").Records : []).Select(r => r.KeyText)
         );
+    }
+
+    [Fact]
+    public void A_page_with_one_tag_passes_them_in_several_turns_and_shows_one_moment()
+    {
+        using var f = new StateFixture();
+        PutAndDeleteAllButTheEnds(f, timeToLive: _ => 0);
+        var time = new ManualTime();
+        var spent = new TimeSlice(time);
+        time.Pass(TimeSpan.FromSeconds(1));
+
+        byte[]? answer = f.Machine.Query(new QueryBatchBuilder().Scan(B("{t}/"), B("{t}0")).Build(), spent, out SuspendedQuery? suspended);
+        Assert.Null(answer);
+        using (suspended)
+        {
+            f.Delete("{t}/7999");
+            f.Put("{t}/later", "1");
+            Assert.Equal(["{t}/0000", "{t}/later"], f.Scan("{t}/", "{t}0").Records.Select(r => r.KeyText));
+            answer = f.Machine.Resume(suspended!, spent);
+        }
+
+        ScanResult page = QueryBatch.DecodeScan(answer);
+        Assert.Equal(["{t}/0000", "{t}/7999"], page.Records.Select(r => r.KeyText));
+        Assert.True(page.Next.IsEmpty);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Expiry_passes_them_only_when_their_time_has_come(bool clockStopsBeforeThem)
+    {
+        using var f = new StateFixture();
+        ulong began = f.Time;
+        PutAndDeleteAllButTheEnds(f, timeToLive: i => (ulong)i + 1);
+        if (clockStopsBeforeThem)
+        {
+            f.MoveClock(began + 1);
+            Assert.InRange(f.Machine.NextExpiryMs!.Value, began + 2, began + 7_999);
+            Assert.Single(f.Rows(recordsOnly: true));
+        }
+
+        f.MoveClock(began + 8_000);
+
+        Assert.Empty(f.Rows(recordsOnly: true));
+        Assert.Null(f.Machine.NextExpiryMs);
+    }
+
+    [Fact]
+    public void A_record_expires_although_a_discarded_entry_had_removed_it()
+    {
+        using var f = new StateFixture();
+        f.Put("a", "1", ttl: 10);
+        f.Time += 100;
+        f.Machine.Execute([f.NextEntry()]);
+        f.Machine.DiscardExecuted();
+
+        f.MoveClock(f.Time);
+
+        Assert.Empty(f.Rows(recordsOnly: true));
     }
 
     [Theory]
@@ -77,6 +137,13 @@ public sealed class DeletedRowsTests
         Assert.True(File.Exists(file));
         Assert.All(Enumerable.Range(0, Rows), i => Assert.Equal($"{i:D6}", rows.Next() ? S(rows.Key.ToArray()) : null));
         Assert.False(File.Exists(file));
+    }
+
+    private static void PutAndDeleteAllButTheEnds(StateFixture f, Func<int, ulong> timeToLive)
+    {
+        byte[][] keys = [.. Enumerable.Range(0, 8_000).Select(i => B($"{{t}}/{i:D4}"))];
+        f.Write(keys.Index().Aggregate(new WriteBatchBuilder(), (batch, key) => batch.Command().Put(key.Item, [1], timeToLive(key.Index))));
+        f.Write(keys[1..^1].Aggregate(new WriteBatchBuilder(), (batch, key) => batch.Command().Delete(key)));
     }
 
     private static void Write(IStateEngine engine, Func<int, bool> isWritten, byte[]? value)
