@@ -56,7 +56,7 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
         Space = new DiskSpace(devices.Disk, options.DataDirectory, options.ReserveBytes);
         Space.Look();
         Hold = new LogHold(options.MaxHeldLogBytes, wal, Space);
-        Sizes = new GroupSizes(this, _engine);
+        Sizes = new GroupSizes(this, devices.Engine.Value, () => devices.Disk.UsedBytes(options.DataDirectory));
         Checkpoints = new StateCheckpoints(this, options, _engine);
         _bootstrap = new CatalogBootstrap(options);
         _levels = new FeatureLevelController(options, devices.Time);

@@ -131,6 +131,9 @@ public sealed class ReplicaHost : IAsyncDisposable
     /// <summary>Progress of the scrub.</summary>
     public ScrubStatus Scrub => _runtime.Storage.Scrub.Status;
 
+    /// <summary>Size of all files of the node, some seconds ago.</summary>
+    public long DirectoryBytes => Core.Sizes.DirectoryBytes;
+
     internal NodeCore Core => _runtime.Core;
 
     internal long LoggedBytes => _runtime.LogObserver.Bytes;

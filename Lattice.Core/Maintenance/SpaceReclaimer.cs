@@ -21,7 +21,7 @@ internal sealed class SpaceReclaimer(NodeCore core, IStateEngine engine, ScrubTh
     // With more deletions than this between two runs, the compaction waits for the rest of them.
     private const long OngoingRemovalBytes = 1 << 20;
 
-    // Small, since the values of large records do not count here.
+    // Small, since values in blob files do not count here.
     private const long FewestReplacedBytes = 16 << 10;
 
     private readonly ConditionalWeakTable<Replica, Garbage> _garbage = [];
@@ -76,15 +76,13 @@ internal sealed class SpaceReclaimer(NodeCore core, IStateEngine engine, ScrubTh
     {
         Garbage garbage = GarbageOf(replica);
         uint epoch = replica.Loop.State.Keys.Epoch;
-        bool hasEarlierEpochs = epoch > garbage.FirstEpoch;
-        if (
-            hasEarlierEpochs
-            && (
-                engine.ApproximateStoredBytes(StateKeys.EpochStart(replica.Group, 1), StateKeys.EpochStart(replica.Group, epoch))
-                    < FewestReplacedBytes
-                || TryCompact(replica.Group, epoch, cancellation)
-            )
-        )
+        if (epoch <= garbage.FirstEpoch)
+        {
+            return;
+        }
+
+        long replaced = engine.ApproximateStoredBytes(StateKeys.EpochStart(replica.Group, 1), StateKeys.EpochStart(replica.Group, epoch));
+        if (replaced < FewestReplacedBytes || TryCompact(replica.Group, epoch, cancellation))
         {
             garbage.FirstEpoch = epoch;
         }

@@ -55,7 +55,9 @@ internal sealed class BufferedStateEngine : IStateEngine
     public ReadLatency Reads { get; init; } = new(TimeProvider.System);
 
     /// <summary>Whether so many memtables wait for the inner engine that further writes would soon block.</summary>
-    public bool IsBehind => !_isDiskFull && Volatile.Read(ref _sealedBytes) >= (MaxSealed - 1) * _memTableBytes;
+    public bool IsBehind => !_isDiskFull && UnflushedBytes >= (MaxSealed - 1) * _memTableBytes;
+
+    private long UnflushedBytes => Volatile.Read(ref _sealedBytes) + Volatile.Read(ref _memTables)[0].Bytes;
 
     /// <inheritdoc/>
     public StateBatch CreateBatch() => new RowBatch();
@@ -160,7 +162,7 @@ internal sealed class BufferedStateEngine : IStateEngine
             older = RetainSealed();
         }
 
-        return new MergingCursor([rows, .. RangesOf(older, from, to)], below);
+        return new MergingCursor([rows, .. MemTableRange.Of(older, from, to)], below);
     }
 
     /// <inheritdoc/>
@@ -188,7 +190,7 @@ internal sealed class BufferedStateEngine : IStateEngine
     /// <exception cref="DiskFullException">The inner engine accepts no more writes. Nothing is lost; call again later.</exception>
     public void FlushIfBehind()
     {
-        if (Volatile.Read(ref _sealedBytes) + Volatile.Read(ref _memTables)[0].Bytes >= 2 * _memTableBytes)
+        if (UnflushedBytes >= 2 * _memTableBytes)
         {
             FlushMemTables();
         }
@@ -232,9 +234,6 @@ internal sealed class BufferedStateEngine : IStateEngine
             }
         }
     }
-
-    private static MemTableRange[] RangesOf(MemTable[] retained, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) =>
-        Array.ConvertAll(retained, table => new MemTableRange(table, from.Span, to.Span));
 
     /// <summary>
     /// Writes a batch that deletes ranges directly to the inner engine, after all earlier writes. Other writers wait; this only
@@ -398,40 +397,5 @@ internal sealed class BufferedStateEngine : IStateEngine
             _spare = null;
             _cursors.Clear();
         }
-    }
-
-    private sealed class MergedSnapshot(MemTable[] layers, IStateSnapshot below) : IStateSnapshot
-    {
-        public byte[]? Get(ReadOnlySpan<byte> key)
-        {
-            var hashed = new HashedKey(key);
-            foreach (MemTable layer in layers)
-            {
-                if (layer.TryGet(hashed, out byte[]? value))
-                {
-                    return value;
-                }
-            }
-
-            return below.Get(key);
-        }
-
-        public IStateCursor Cursor(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) => Merge(from, to, below.Cursor(from, to));
-
-        public IStateCursor BoundedCursor(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) =>
-            Merge(from, to, below.BoundedCursor(from, to));
-
-        private MergingCursor Merge(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to, IStateCursor stored)
-        {
-            foreach (MemTable layer in layers)
-            {
-                layer.Retain();
-            }
-
-            return new MergingCursor(RangesOf(layers, from, to), stored);
-        }
-
-        // The memtables are not released: another thread may still read from here, and their memory must not be reused.
-        public void Dispose() => below.Dispose();
     }
 }

@@ -27,13 +27,16 @@ public interface IStateEngine : IStateReader, IDisposable
 
     /// <summary>
     /// Estimates the size of a group's rows in one epoch, in bytes; 0 if the engine cannot tell or is closed. Large values count
-    /// uncompressed. Other rows count as stored, and deleted ones until their compaction. The latest megabytes may be missing. Reads the
-    /// disk, so no thread that answers requests may call it.
+    /// uncompressed, and other values in blob files not at all. The rest counts as stored, and deleted rows until their compaction. The
+    /// latest megabytes may be missing. Reads the disk, so no thread that answers requests may call it.
     /// </summary>
     long ApproximateSize(uint group, uint epoch) => 0;
 
-    /// <summary>Estimates the space of the flushed rows in a range, including deleted ones, and without large values.</summary>
+    /// <summary>Estimates the space of the flushed rows in a range, including deleted ones, and without blob files.</summary>
     long ApproximateStoredBytes(byte[] from, byte[] to) => 0;
+
+    /// <summary>Space of all values in blob files. Deleted ones count until the compaction of their rows.</summary>
+    long BlobBytes => 0;
 
     /// <summary>
     /// Frees the space of the deleted rows in a range that are flushed. Waits for the snapshots that see them, and rewrites the other rows.

@@ -37,4 +37,8 @@ internal sealed class MemTableRange
         _isReleased = true;
         _table.Release();
     }
+
+    /// <summary>The same range of several sealed memtables, which the caller has retained.</summary>
+    public static MemTableRange[] Of(MemTable[] retained, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) =>
+        Array.ConvertAll(retained, table => new MemTableRange(table, from.Span, to.Span));
 }

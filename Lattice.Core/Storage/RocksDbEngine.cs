@@ -41,6 +41,16 @@ public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
     /// <summary>Completes when RocksDB has released its directory; see <see cref="Dispose"/>.</summary>
     public Task Closed => _handle.Closed;
 
+    /// <inheritdoc/>
+    public long BlobBytes
+    {
+        get
+        {
+            IEngineStatistics figures = this;
+            return figures.GetStatistic("rocksdb.live-blob-file-size") - figures.GetStatistic("rocksdb.live-blob-file-garbage-size");
+        }
+    }
+
     /// <summary>Opens the engine; creates it if missing.</summary>
     /// <param name="path">Its directory.</param>
     /// <param name="options">Resource limits.</param>

@@ -19,6 +19,11 @@ public sealed record RocksDbOptions
     /// <summary>Number of threads for flushes and compaction.</summary>
     public int BackgroundThreads { get; init; } = Math.Clamp(Environment.ProcessorCount / 2, 2, 8);
 
+    /// <summary>
+    /// Size from which a value is stored in a blob file. RocksDB hides that from readers, so every release can open such a state.
+    /// </summary>
+    internal const int BlobValueBytes = 4 << 10;
+
     /// <summary>Files that RocksDB tries to limit one compaction to on a volume that is nearly full.</summary>
     internal const long SmallCompactionBytes = 64 << 20;
 
@@ -54,7 +59,7 @@ public sealed record RocksDbOptions
             enable_write_thread_adaptive_yield=false;
             compression=kLZ4Compression;
             block_based_table_factory={Table};
-            {LargeValues}
+            {BlobFiles}
             {Bookkeeping}
             """
         );
@@ -98,14 +103,14 @@ public sealed record RocksDbOptions
             """
         );
 
-    // Large values are stored in blob files, of which compaction moves only the keys. The oldest blob files are rewritten when
+    // Of values in blob files, compaction moves only the keys. The oldest blob files are rewritten when
     // half of their content is garbage. RocksDbEngine adapts the share of files that counts as oldest.
-    private static string LargeValues =>
+    private static string BlobFiles =>
         string.Create(
             CultureInfo.InvariantCulture,
             $"""
             enable_blob_files=true;
-            min_blob_size={StateRecord.HeaderSize + RecordRows.LargeValueBytes};
+            min_blob_size={StateRecord.HeaderSize + BlobValueBytes};
             blob_compression_type=kLZ4Compression;
             enable_blob_garbage_collection=true;
             {BlobCutoffOption}={SmallestBlobCutoff};

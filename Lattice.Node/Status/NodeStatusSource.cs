@@ -1,5 +1,6 @@
 using Lattice.Core.Catalog;
 using Lattice.Core.Hosting;
+using Lattice.Core.Maintenance;
 using Lattice.Core.Replication;
 using Lattice.Core.Upgrade;
 using Lattice.Node.Hosting;
@@ -21,11 +22,10 @@ internal sealed class NodeStatusSource(
     TimeProvider time
 )
 {
-    private readonly DirectorySize _data = new(host.Disk, node.DataDirectory, time);
-
     public NodeStatus Get()
     {
         HostStatus status = host.Status();
+        ScrubStatus scrub = host.Scrub;
         return new NodeStatus
         {
             Node = node.Node,
@@ -37,7 +37,7 @@ internal sealed class NodeStatusSource(
             SyncOnWrite = node.SyncOnWrite,
             Level = status.Level,
             NewestLevel = FeatureLevels.Newest,
-            DataBytes = _data.Bytes,
+            DataBytes = host.DirectoryBytes,
             FreeBytes = status.Volume.FreeBytes,
             VolumeBytes = status.Volume.TotalBytes,
             ReserveBytes = status.Volume.ReserveBytes,
@@ -54,8 +54,8 @@ internal sealed class NodeStatusSource(
             Problems = problems.Find(status).ToArray(),
             ArchivedUntilMs = archive.ForStatus,
             ArchiveFailure = archive.Failure,
-            UncheckedGroups = host.Scrub.UncheckedGroups.ToArray(),
-            ScrubbedBytes = host.Scrub.Bytes,
+            UncheckedGroups = scrub.UncheckedGroups.ToArray(),
+            ScrubbedBytes = scrub.Bytes,
         };
     }
 

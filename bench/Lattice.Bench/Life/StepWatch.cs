@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using System.Globalization;
 using System.Security.Cryptography;
+using Lattice.Bench.Peers;
 using Lattice.Bench.Peers.Lattices;
 using Lattice.Client;
 using Lattice.Grains;
@@ -78,21 +78,6 @@ internal sealed class StepWatch(LatticePeer peer, IReadOnlyDictionary<int, int> 
     private static TimeSpan Longer(TimeSpan before, long began) =>
         TimeSpan.FromTicks(Math.Max(before.Ticks, Stopwatch.GetElapsedTime(began).Ticks));
 
-    private static long AnonymousBytes(int process)
-    {
-        try
-        {
-            string? line = File.ReadLines($"/proc/{process}/status")
-                .FirstOrDefault(l => l.StartsWith("RssAnon:", StringComparison.Ordinal));
-            return line is null ? 0 : long.Parse(line.AsSpan()["RssAnon:".Length..^"kB".Length], CultureInfo.InvariantCulture) << 10;
-        }
-        catch (IOException)
-        {
-            // The node has just been stopped.
-            return 0;
-        }
-    }
-
     private async Task RepeatAsync(Func<Task> action, TimeSpan interval, Task until)
     {
         using var timer = new PeriodicTimer(interval);
@@ -137,7 +122,7 @@ internal sealed class StepWatch(LatticePeer peer, IReadOnlyDictionary<int, int> 
     private void MeasureNodes()
     {
         DiskBytes = Math.Max(DiskBytes, ClusterLife.Nodes.Max(node => SizeOf(peer.DataFolder(node))));
-        MemoryBytes = running.Values.Select(AnonymousBytes).Append(MemoryBytes).Max();
+        MemoryBytes = running.Values.Select(LocalProcesses.AnonymousBytes).Append(MemoryBytes).Max();
     }
 
     private void Count(int node, string line)

@@ -24,11 +24,22 @@ internal sealed partial class LocalProcesses : IAsyncDisposable
     public TimeSpan ProcessorTime => _running.Values.Aggregate(TimeSpan.Zero, (sum, process) => sum + process.TotalProcessorTime);
 
     /// <summary>Anonymous memory of the largest process in MiB. It leaves out mapped files, which the system can drop.</summary>
-    public double LargestMemory =>
-        _running
-            .Values.SelectMany(process => File.ReadLines($"/proc/{process.Id}/status"))
-            .Where(line => line.StartsWith("RssAnon:", StringComparison.Ordinal))
-            .Max(line => double.Parse(line.AsSpan()["RssAnon:".Length..^"kB".Length], CultureInfo.InvariantCulture) / 1024);
+    public double LargestMemory => _running.Values.Max(process => AnonymousBytes(process.Id)) / (double)(1 << 20);
+
+    public static long AnonymousBytes(int process)
+    {
+        try
+        {
+            string? line = File.ReadLines($"/proc/{process}/status")
+                .FirstOrDefault(l => l.StartsWith("RssAnon:", StringComparison.Ordinal));
+            return line is null ? 0 : long.Parse(line.AsSpan()["RssAnon:".Length..^"kB".Length], CultureInfo.InvariantCulture) << 10;
+        }
+        catch (IOException)
+        {
+            // The process has just been stopped.
+            return 0;
+        }
+    }
 
     /// <summary>Finds free ports on 127.0.0.1. Each one stays open until the last is found, so that all differ.</summary>
     public static int[] FreePorts(int count)

@@ -28,6 +28,25 @@ public sealed class GroupSizeTests
     }
 
     [Fact]
+    public void Values_from_4_KiB_on_are_in_blob_files_and_count_for_their_groups()
+    {
+        (int Records, int ValueBytes)[] groups = [(3_000, 4_096), (6_000, 4_096), (10, 1_000_000), (0, 0)];
+        using var folder = new TestFolder();
+        using var engine = RocksDbEngine.Open(folder.Path, new RocksDbOptions());
+        for (uint group = 0; group < groups.Length; group++)
+        {
+            Write(engine, group, groups[group].Records, groups[group].ValueBytes, randomBytes: groups[group].ValueBytes);
+        }
+
+        engine.Flush();
+
+        long[] written = [.. groups.Select(group => group.Records * group.ValueBytes)];
+        Assert.InRange(engine.BlobBytes, written.Sum(), 1.1 * written.Sum());
+        long[] sizes = StoredSize.WithBlobs(engine, [.. groups.Select((_, group) => StoredSize.Of(engine, (uint)group, epoch: 3))]);
+        Assert.All(sizes, (size, group) => Assert.InRange(size, 0.8 * written[group], 1.2 * written[group]));
+    }
+
+    [Fact]
     public void Records_count_before_they_are_flushed()
     {
         using var folder = new TestFolder();
@@ -100,7 +119,7 @@ public sealed class GroupSizeTests
         engine.Flush();
     }
 
-    private static void Write(RocksDbEngine engine, uint group, int records, int valueBytes)
+    private static void Write(RocksDbEngine engine, uint group, int records, int valueBytes, int randomBytes = 1_000)
     {
         var keys = new StateKeys(group, epoch: 3);
         var random = new Random(1);
@@ -108,7 +127,7 @@ public sealed class GroupSizeTests
         using StateBatch batch = engine.CreateBatch();
         for (int i = 0; i < records; i++)
         {
-            random.NextBytes(row.AsSpan(StateRecord.HeaderSize, 1_000));
+            random.NextBytes(row.AsSpan(StateRecord.HeaderSize, randomBytes));
             RecordRows.Put(batch, keys, Encoding.UTF8.GetBytes($"key/{i}"), row, wasLarge: false);
         }
 
