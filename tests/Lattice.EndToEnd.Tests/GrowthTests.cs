@@ -146,6 +146,9 @@ public sealed class GrowthTests(ITestOutputHelper output)
         using var cluster = new TestCluster(nodes: 4);
         cluster.Nodes.ToList().ForEach(node => Start(cluster, node, "split_mb = 64\nreplace_after_minutes = 1"));
         cluster.WaitUntilHealthy();
+
+        // The group begins on all four nodes, and only a running balancer removes the fourth replica.
+        WaitFor(cluster, _ => true);
         PauseBalancing(cluster);
         await using var store = await TestStore.ConnectAsync(cluster);
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = 16 };

@@ -44,7 +44,7 @@ public sealed class WindowsTests(Wine wine) : IClassFixture<Wine>, IDisposable
         foreach (int node in (int[])[1, 2, 3])
         {
             string[] log = File.ReadAllLines(Path.Combine(Root, $"var/log/lattice/node{node}.log"));
-            Assert.Contains(log, line => line.Contains(StoppedGracefully, StringComparison.Ordinal));
+            Assert.True(log.Any(line => line.Contains(StoppedGracefully, StringComparison.Ordinal)), string.Join('\n', log));
             Assert.Contains(log, line => line.Contains(Wine.PathOf(Root), StringComparison.Ordinal));
             Assert.Single(log, line => line.Contains("rejects the socket option TCP_KEEPCNT", StringComparison.Ordinal));
         }
