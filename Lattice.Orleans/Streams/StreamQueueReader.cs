@@ -121,6 +121,7 @@ internal partial class StreamQueueReader(
                 break;
             }
 
+            ReportMissing(records);
             foreach (LatticeRecord? record in records)
             {
                 // The queue waits for an update of the application: a skipped event would be lost.
@@ -153,6 +154,16 @@ internal partial class StreamQueueReader(
         }
 
         return read;
+    }
+
+    /// <summary>Logs the gap among the events after the last one that was read, if there is one.</summary>
+    private void ReportMissing(LatticeRecord?[] records)
+    {
+        int delivered = (int)Math.Clamp(StreamQueue.NumberOf(_stored) - _lastRead, 0, records.Length);
+        if (Array.IndexOf(records, null, delivered) is >= 0 and var first)
+        {
+            LogMissing(queue.Name, _lastRead + first + 1, options.Retention);
+        }
     }
 
     /// <summary>Returns the number of the next stored event. Millions of delivered ones may follow an event that was restored.</summary>
@@ -320,6 +331,13 @@ internal partial class StreamQueueReader(
             + "dead letter for {Retention}, and delivered as soon as a silo that can read it owns the queue"
     )]
     private partial void LogUnreadable(long number, string queue, TimeSpan retention, Exception exception);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "The stream queue '{Queue}' lacks event {Number}, and perhaps later ones. Unless a restore or the queue's former owner "
+            + "has removed them, they have expired undelivered after {Retention}"
+    )]
+    private partial void LogMissing(string queue, long number, TimeSpan retention);
 }
 
 /// <summary>An event that a reader has taken from its queue.</summary>

@@ -1,6 +1,7 @@
 using Lattice.Client;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Orleans.Serialization.Configuration;
 using Orleans.Streams;
 
@@ -14,9 +15,14 @@ public sealed class StreamQueueTests(LatticeFixture lattice) : IDisposable
     private static readonly StreamId Stream = StreamId.Create("orders", "42");
 
     private readonly string _service = LatticeFixture.NewService();
+    private readonly RecordedLog _log = new();
     private readonly List<IHost> _silos = [];
 
-    public void Dispose() => _silos.ForEach(silo => silo.Dispose());
+    public void Dispose()
+    {
+        _silos.ForEach(silo => silo.Dispose());
+        _log.Dispose();
+    }
 
     [Fact]
     public async Task An_event_that_a_silo_cannot_read_waits_for_one_that_can_and_blocks_no_others()
@@ -230,6 +236,7 @@ public sealed class StreamQueueTests(LatticeFixture lattice) : IDisposable
         await PublishAsync(Open(), 4);
 
         Assert.Equal([4], await new Owner(Open()).ReadAsync());
+        Assert.Single(_log.Entries, entry => entry.Contains("lacks event 1,", StringComparison.Ordinal));
     }
 
     private static async Task PublishAsync(Provider publisher, int first, int last)
@@ -268,6 +275,7 @@ public sealed class StreamQueueTests(LatticeFixture lattice) : IDisposable
                         },
                         streams => streams.ConfigureStreamPubSub(StreamPubSubType.ImplicitOnly)
                     )
+                    .ConfigureLogging(logging => logging.AddProvider(_log).SetMinimumLevel(LogLevel.Warning))
                     .Services.PostConfigure<TypeManifestOptions>(types => types.WellKnownTypeAliases.Remove(unknownType)),
             _service
         );
