@@ -109,7 +109,8 @@ internal partial class LatticeGrainStorage : IGrainStorage
     {
         Task<ReadState> reading = Former?.ReadOrCopyAsync<T>(id, cancellation) ?? States.ReadAsync(id, cancellation);
         (_, LatticeRecord? record, ReadOnlyMemory<byte>? stored) = await reading.ConfigureAwait(outbox is not null);
-        grainState.State = stored is { } state ? States.Deserialize<T>(state) : NewState<T>();
+        T? state = stored is { } bytes ? States.Deserialize<T>(bytes) : NewState<T>();
+        grainState.State = state ?? NewState<T>();
         grainState.ETag = StateETag.Of(record).ToString();
         grainState.RecordExists = stored is not null;
         if (outbox?.Discard() == true)
@@ -120,7 +121,7 @@ internal partial class LatticeGrainStorage : IGrainStorage
 
         if (_indexes.TryGetValue(typeof(T), out StateIndex[]? indexes))
         {
-            byte[]?[] entries = [.. indexes.Select(index => index.StoredEntryOf(id, stored is null ? null : grainState.State))];
+            byte[]?[] entries = [.. indexes.Select(index => index.StoredEntryOf(id, stored is null ? null : state))];
             _entries.Note(grainState, record?.Revision, entries, expires: record?.ExpiresAt is not null);
         }
     }
@@ -151,7 +152,7 @@ internal partial class LatticeGrainStorage : IGrainStorage
         // After a lost answer, only a record can tell whether the items were stored. So it is deleted in a second step.
         bool deletesAtOnce = deletes && outbox.Waiting.Count == 0;
         OutboxItem[] stored = await outbox
-            .CommitAsync(items => ClearAsync(id, grainState, deletesAtOnce, items, cancellation))
+            .CommitClearAsync(items => ClearAsync(id, grainState, deletesAtOnce, items, cancellation))
             .ConfigureAwait(true);
         grainState.State = NewState<T>();
         outbox.Discard();

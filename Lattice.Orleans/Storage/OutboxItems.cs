@@ -21,6 +21,7 @@ internal sealed class OutboxItems(IGrainContext grain, Type state)
 
     private readonly List<OutboxItem> _items = [];
     private Task _lastTurn = Task.CompletedTask;
+    private bool _mayRepeatClear;
 
     /// <summary>A write has ended, or the items were discarded.</summary>
     public event Action? Settled;
@@ -55,7 +56,11 @@ internal sealed class OutboxItems(IGrainContext grain, Type state)
         Add(new OutboxReminder(reminder, table.Put(reminder), table.Options));
     }
 
-    public void Reject(string reason) => Rejection ??= reason;
+    public void Reject(string reason)
+    {
+        Rejection ??= reason;
+        _mayRepeatClear = false;
+    }
 
     /// <summary>Called when the grain's state is replaced. Returns whether there were items.</summary>
     public bool Discard()
@@ -109,6 +114,30 @@ internal sealed class OutboxItems(IGrainContext grain, Type state)
         {
             IsWriting = false;
             Settled?.Invoke();
+        }
+    }
+
+    /// <summary>
+    /// Like <see cref="CommitAsync"/>, for a clear. One that fails leaves no trace in the grain's state, so the next write would store
+    /// its items without it. Only another clear may take them.
+    /// </summary>
+    public async Task<OutboxItem[]> CommitClearAsync(Func<OutboxItem[], Task> clear)
+    {
+        if (_mayRepeatClear)
+        {
+            Rejection = null;
+        }
+
+        bool hasItems = _items.Count > 0;
+        try
+        {
+            return await CommitAsync(clear).ConfigureAwait(true);
+        }
+        catch (Exception e) when (hasItems && Rejection is null)
+        {
+            Reject($"Clearing the state has failed. {e.Message}");
+            _mayRepeatClear = true;
+            throw;
         }
     }
 

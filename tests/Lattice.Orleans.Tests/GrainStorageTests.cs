@@ -56,6 +56,14 @@ public sealed class GrainStorageTests : IDisposable
     }
 
     [Fact]
+    public async Task A_state_that_was_written_as_null_is_read_as_a_new_one()
+    {
+        await Storage().WriteStateAsync("cart", _grain, new GrainState<Cart?>(null));
+
+        Assert.NotNull((await ReadAsync(Storage())).State);
+    }
+
+    [Fact]
     public async Task Reading_nothing_gives_a_new_state()
     {
         var state = new GrainState<Cart>(new Cart { Item = "old" }, "7") { RecordExists = true };

@@ -29,7 +29,7 @@ public interface IMemberGrain : IGrainWithStringKey
     Task ReadAsync();
 
     [Alias("clear")]
-    Task ClearAsync();
+    Task ClearAsync(bool repeats);
 
     [Alias("address")]
     Task<GrainAddress> GetAddressAsync();
@@ -64,7 +64,17 @@ internal sealed class MemberGrain([PersistentState("member", "members")] IPersis
 
     public Task ReadAsync() => member.ReadStateAsync();
 
-    public Task ClearAsync() => member.ClearStateAsync();
+    public async Task ClearAsync(bool repeats)
+    {
+        try
+        {
+            await member.ClearStateAsync();
+        }
+        catch (OrleansException) when (repeats)
+        {
+            await member.ClearStateAsync();
+        }
+    }
 
     public Task<GrainAddress> GetAddressAsync() => Task.FromResult(GrainContext.Address);
 

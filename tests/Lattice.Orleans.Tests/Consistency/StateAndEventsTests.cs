@@ -75,12 +75,27 @@ public sealed class StateAndEventsTests(MemberApplication club) : IClassFixture<
     public async Task A_repeated_clear_of_a_state_without_a_record_stores_its_event_once()
     {
         await _member.ChangeAsync(1, writes: false);
-        await FailAsync(WriteFault.LostAnswer, _member.ClearAsync);
+        club.Lattice.FaultsOf(_member).Enqueue(WriteFault.LostAnswer);
 
-        await _member.ClearAsync();
+        await _member.ClearAsync(repeats: true);
 
+        Assert.Empty(club.Lattice.FaultsOf(_member));
         Assert.Equal([1], club.EventsOf(_member));
         Assert.Null(await club.Lattice.Real.GetAsync($"club/state/member/{_member.GetGrainId()}"));
+    }
+
+    [Theory]
+    [InlineData(WriteFault.LostRequest)]
+    [InlineData(WriteFault.Overloaded)]
+    public async Task The_event_of_a_failed_clear_is_not_stored_by_a_later_write(WriteFault fault)
+    {
+        await _member.ChangeAsync(1);
+        await _member.ChangeAsync(2, writes: false);
+        await FailAsync(fault, () => _member.ClearAsync(repeats: false));
+
+        await _member.ChangeAsync(3);
+
+        await AssertStoredAsync(1, 3);
     }
 
     [Fact]
