@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text;
 using Lattice.Cli.Output;
 using Lattice.Client;
+using Lattice.Grains.Requests;
 
 namespace Lattice.Cli.Applications;
 
@@ -15,6 +16,7 @@ internal sealed class ApplicationWriter(ILatticeClient client, TextWriter notice
 
     private readonly ConcurrentDictionary<IndexedRecords, IndexSuspension> _suspensions = new();
     private readonly QueuePositions _positions = new(client);
+    private readonly ConcurrentDictionary<string, Task> _reopenedMoves = new(StringComparer.Ordinal);
 
     public async Task PutAsync(byte[] key, byte[] value, TimeSpan? timeToLive)
     {
@@ -31,7 +33,13 @@ internal sealed class ApplicationWriter(ILatticeClient client, TextWriter notice
 
     public async Task DeleteAsync(byte[] key)
     {
-        await SuspendIndexesAsync(key, ApplicationRecords.RoleOf(key, value: []));
+        RecordRole role = ApplicationRecords.RoleOf(key, value: []);
+        await SuspendIndexesAsync(key, role);
+        if (role == RecordRole.Indexed && IndexedRecords.Of(key).Kind is not null)
+        {
+            await _reopenedMoves.GetOrAdd(Encoding.UTF8.GetString(key).Split('/')[0], ReopenMovesAsync);
+        }
+
         await client.DeleteAsync(key);
     }
 
@@ -61,6 +69,23 @@ internal sealed class ApplicationWriter(ILatticeClient client, TextWriter notice
         return indexes > 0
             ? $"The affected indexes of '{name}' answer no lookups until its silos have checked them. They do that by themselves."
             : null;
+    }
+
+    /// <summary>During a move from another storage, a deleted state is again only there. So the move is unfinished again.</summary>
+    private async Task ReopenMovesAsync(string service)
+    {
+        var marks = KeyRange.Prefix(Encoding.UTF8.GetBytes($"{service}/moved/storages/"));
+        try
+        {
+            await foreach (ScannedRecord mark in client.ScanAsync(marks.From, marks.To).Where(found => found.Record.Text == "1"))
+            {
+                await client.DeleteAsync(mark.Key);
+            }
+        }
+        catch (LatticeAccessException)
+        {
+            await notices.WriteLineAsync("lattice: The token may not write all of the service. If it has MoveFrom, copy its states again.");
+        }
     }
 
     private Task SuspendIndexesAsync(byte[] key, RecordRole role)

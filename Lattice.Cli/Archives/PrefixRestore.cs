@@ -12,12 +12,21 @@ namespace Lattice.Cli.Archives;
 
 /// <summary>Compares the records of a backup or an archive with a running cluster, and writes them into it.</summary>
 /// <param name="client">A client of the cluster.</param>
+/// <param name="clock">The time of that cluster.</param>
 /// <param name="prefix">The prefix of all records.</param>
 /// <param name="read">Returns the records that have not expired at a time.</param>
-internal sealed class PrefixRestore(ILatticeClient client, byte[] prefix, Func<DateTimeOffset, IEnumerable<ScannedRecord>> read)
+internal sealed class PrefixRestore(
+    ILatticeClient client,
+    TimeProvider clock,
+    byte[] prefix,
+    Func<DateTimeOffset, IEnumerable<ScannedRecord>> read
+)
 {
+    // A write has a time to live, not an expiry time. So a restored record expires later by the time that its write took.
+    private static readonly TimeSpan ExpiryTolerance = TimeSpan.FromSeconds(5);
+
     // One time for all passes, so that they have the same records.
-    private readonly DateTimeOffset _now = Moment.ToTime(Moment.Of(TimeProvider.System.GetUtcNow()));
+    private readonly DateTimeOffset _now = Moment.ToTime(Moment.Of(clock.GetUtcNow()));
 
     /// <summary>Whether records that the source does not have are deleted.</summary>
     public bool IsExact { get; init; }
@@ -57,11 +66,16 @@ internal sealed class PrefixRestore(ILatticeClient client, byte[] prefix, Func<D
     public async Task<(long Written, long Deleted)> WriteAsync(bool skipsUnchanged, TextWriter notices, CancellationToken cancellation)
     {
         var target = new ApplicationWriter(client, notices);
+        var deletions = new RecordWriter(record => target.DeleteAsync(record.Key));
         (long written, long live) = (0, 0);
         try
         {
             // Deleted afterwards, a record could be one that a running application has built on the restored ones.
-            long deleted = IsExact ? await DeleteNewerAsync(target, cancellation) : 0;
+            if (IsExact)
+            {
+                await DeleteNewerAsync(deletions, cancellation);
+            }
+
             await ForEachAsync(Source, WriteOneAsync, cancellation);
             await target.FinishAsync();
             if (live > 0)
@@ -69,7 +83,7 @@ internal sealed class PrefixRestore(ILatticeClient client, byte[] prefix, Func<D
                 await notices.WriteLineAsync($"lattice: {ApplicationRecords.LiveNotice}: {live}.");
             }
 
-            return (written, deleted);
+            return (written, deletions.Written);
         }
         catch (OperationCanceledException)
         {
@@ -82,7 +96,8 @@ internal sealed class PrefixRestore(ILatticeClient client, byte[] prefix, Func<D
                 ExitCodes.Unavailable,
                 string.Create(
                     CultureInfo.InvariantCulture,
-                    $"{written} records or more were restored, then: {e.Message} Repeat the command to restore the rest."
+                    $"{written} records or more were restored{(IsExact ? $", and {deletions.Written} or more deleted" : "")}, "
+                        + $"then: {e.Message} Repeat the command to restore the rest."
                 ),
                 e
             );
@@ -113,13 +128,16 @@ internal sealed class PrefixRestore(ILatticeClient client, byte[] prefix, Func<D
     private static bool IsData(ScannedRecord found) =>
         ApplicationRecords.RoleOf(found.Key.Span, found.Record.Value.Span) is not (RecordRole.Live or RecordRole.QueuePosition);
 
+    private static bool IsAlike(TimeSpan? timeToLive, TimeSpan? other) =>
+        timeToLive == other || (timeToLive - other)?.Duration() <= ExpiryTolerance;
+
     private bool IsSame(LatticeRecord? current, ImportRecord record) =>
-        current is not null && current.ExpiresAt - _now == record.TimeToLive && current.Value.Span.SequenceEqual(record.Value);
+        current is not null && IsAlike(current.ExpiresAt - _now, record.TimeToLive) && current.Value.Span.SequenceEqual(record.Value);
 
     /// <summary>Returns what is left of a time to live. A record that has expired meanwhile still has to replace the present one.</summary>
     private TimeSpan? RestOf(TimeSpan? timeToLive)
     {
-        TimeSpan? rest = _now + timeToLive - TimeProvider.System.GetUtcNow();
+        TimeSpan? rest = _now + timeToLive - clock.GetUtcNow();
         return rest?.TotalMilliseconds < 1 ? TimeSpan.FromMilliseconds(1) : rest;
     }
 
@@ -135,11 +153,10 @@ internal sealed class PrefixRestore(ILatticeClient client, byte[] prefix, Func<D
             .Where(found => IsSelected(found.Key.Span) && IsData(found));
     }
 
-    private async Task<long> DeleteNewerAsync(ApplicationWriter target, CancellationToken cancellation)
+    private async Task DeleteNewerAsync(RecordWriter writer, CancellationToken cancellation)
     {
         // The source is not in the order of the keys, so it cannot be merged with the scan.
         HashSet<UInt128> kept = [.. Source.Select(record => XxHash128.HashToUInt128(record.Key.Span))];
-        var writer = new RecordWriter(record => target.DeleteAsync(record.Key));
         await foreach (
             ScannedRecord found in ScanAsync(cancellation).Where(found => !kept.Contains(XxHash128.HashToUInt128(found.Key.Span)))
         )
@@ -148,7 +165,6 @@ internal sealed class PrefixRestore(ILatticeClient client, byte[] prefix, Func<D
         }
 
         await writer.FinishAsync();
-        return writer.Written;
     }
 
     private async Task ForEachAsync(IEnumerable<ScannedRecord> records, Func<ImportRecord, Task> handle, CancellationToken cancellation)

@@ -52,7 +52,8 @@ internal static class ImportCommand
             async (parsed, cancellation) =>
             {
                 string name = parsed.GetRequiredValue(file);
-                await using IRecordReader reader = await OpenAsync(shell, name, cancellation);
+                var clock = new ClusterClock(TimeProvider.System);
+                await using IRecordReader reader = await OpenAsync(shell, name, clock, cancellation);
                 if (parsed.GetValue(dryRun))
                 {
                     ImportReport found = await ImportCheck.RunAsync(shell, name, reader, parsed.GetValue(from), cancellation);
@@ -66,6 +67,7 @@ internal static class ImportCommand
                     TimeSpan.FromSeconds(parsed.GetValue(timeout)),
                     cancellation
                 );
+                await clock.SetAsync(connection.Client, cancellation);
                 var run = new ImportRun(name, parsed.GetValue(from), new ImportProgress(shell, name));
                 ImportReport report = await ImportAsync(shell, connection.Client, run, reader, cancellation);
                 await PrintAsync(shell, report, parsed.GetValue(json), "imported");
@@ -114,15 +116,11 @@ internal static class ImportCommand
         return report;
     }
 
-    private static Task<IRecordReader> OpenAsync(Shell shell, string file, CancellationToken cancellation)
+    private static Task<IRecordReader> OpenAsync(Shell shell, string file, TimeProvider clock, CancellationToken cancellation)
     {
         try
         {
-            return ImportSource.OpenAsync(
-                file == StandardInput ? shell.OpenInput() : File.OpenRead(file),
-                TimeProvider.System,
-                cancellation
-            );
+            return ImportSource.OpenAsync(file == StandardInput ? shell.OpenInput() : File.OpenRead(file), clock, cancellation);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

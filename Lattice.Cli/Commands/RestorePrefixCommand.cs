@@ -5,6 +5,7 @@ using Lattice.Archive.Replay;
 using Lattice.Cli.Applications;
 using Lattice.Cli.Archives;
 using Lattice.Cli.Backup;
+using Lattice.Cli.Cluster;
 using Lattice.Cli.Operations;
 using Lattice.Cli.Output;
 using Lattice.Grains;
@@ -91,7 +92,9 @@ internal static class RestorePrefixCommand
             CancellationToken cancellation
         )
         {
-            var records = new PrefixRestore(Call.Client, Prefix, read) { IsExact = IsExact, Grain = Grain };
+            var clock = new ClusterClock(TimeProvider.System);
+            await clock.SetAsync(Call.Client, cancellation);
+            var records = new PrefixRestore(Call.Client, clock, Prefix, read) { IsExact = IsExact, Grain = Grain };
             string source = replay is null ? "backup" : "archive";
             bool compares = IsDry || IsExact || replay is not null;
             PrefixDifference? difference = compares ? await records.CompareAsync(cancellation) : null;

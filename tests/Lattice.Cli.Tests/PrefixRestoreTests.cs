@@ -1,5 +1,6 @@
 using Lattice.Cli.Applications;
 using Lattice.Cli.Archives;
+using Lattice.Cli.Cluster;
 using Lattice.Client;
 using Lattice.Grains.Requests;
 
@@ -119,6 +120,41 @@ public sealed class PrefixRestoreTests
             ];
     }
 
+    [Theory]
+    [InlineData(true, "1")]
+    [InlineData(false, null)]
+    public async Task A_move_is_unfinished_again_when_the_copy_of_a_state_is_deleted(bool isInBackup, string? mark)
+    {
+        await PutAsync(_backup, "old", isInBackup ? "shop/state/profile/user/4" : "shop/other");
+        await PutAsync(_cluster, "1", "shop/state/profile/user/4", "shop/moved/storages/Default");
+
+        await RestoreAsync(isExact: true, new GrainRecords(Prefix, "user/4"));
+
+        Assert.Equal(mark, await TextAsync("shop/moved/storages/Default"));
+    }
+
+    [Theory]
+    [InlineData(-2)]
+    [InlineData(2)]
+    public async Task Expiry_follows_the_clock_of_the_nodes_and_a_repetition_finds_no_difference(int hoursAhead)
+    {
+        await _cluster.PutAsync("shop/session", "old", TimeSpan.FromHours(1));
+        List<ScannedRecord> backup = await _cluster.ScanAsync().ToListAsync();
+        await _cluster.PutAsync("shop/session", "new");
+        var wrong = new ManualTime { Now = _time.Now.AddHours(hoursAhead) };
+        long nowMs = _time.Now.ToUnixTimeMilliseconds();
+        var clock = new ClusterClock(wrong);
+        clock.Set(asked: wrong.Now, [0, nowMs, 2 * nowMs, nowMs]);
+        var restore = new PrefixRestore(_cluster, clock, Prefix, now => backup.Where(r => r.Record.ExpiresAt > now)) { IsExact = true };
+        TimeSpan latency = TimeSpan.FromMilliseconds(30);
+        _time.Pass(latency);
+
+        Assert.Equal((1, 0), await restore.WriteAsync(skipsUnchanged: true, TextWriter.Null, CancellationToken.None));
+
+        Assert.Equal(backup[0].Record.ExpiresAt + latency, (await _cluster.GetAsync("shop/session"))!.ExpiresAt);
+        Assert.Equal(new PrefixDifference(0, 0, Unchanged: 1, 0), await restore.CompareAsync(CancellationToken.None));
+    }
+
     private static Task<ulong[]> PutAsync(InMemoryLatticeClient store, string value, params string[] keys) =>
         Task.WhenAll(keys.Select(key => store.PutAsync(key, value)));
 
@@ -127,7 +163,7 @@ public sealed class PrefixRestoreTests
     private async Task<(long Written, long Deleted)> RestoreAsync(bool isExact, GrainRecords? grain = null)
     {
         List<ScannedRecord> records = await _backup.ScanAsync().ToListAsync();
-        var restore = new PrefixRestore(_cluster, Prefix, _ => records) { IsExact = isExact, Grain = grain };
+        var restore = new PrefixRestore(_cluster, _time, Prefix, _ => records) { IsExact = isExact, Grain = grain };
         return await restore.WriteAsync(skipsUnchanged: true, TextWriter.Null, CancellationToken.None);
     }
 }

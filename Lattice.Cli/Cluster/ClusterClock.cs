@@ -1,0 +1,43 @@
+using Lattice.Client;
+using Lattice.Grains;
+
+namespace Lattice.Cli.Cluster;
+
+/// <summary>The time of the nodes, by which records expire. The clock of the command's machine may be wrong.</summary>
+internal sealed class ClusterClock(TimeProvider local) : TimeProvider
+{
+    private const int TimeoutMs = 1000;
+
+    private TimeSpan _correction;
+
+    /// <summary>Asks the nodes for their time. Until then, this is the local clock.</summary>
+    public async Task SetAsync(LatticeClient client, CancellationToken cancellation)
+    {
+        try
+        {
+            DateTimeOffset asked = local.GetUtcNow();
+            ClusterStatus status = await client.Administration.StatusAsync(TimeoutMs, cancellation);
+            Set(asked, status.Nodes.Select(node => node.ClockMs));
+        }
+        catch (LatticeAccessException)
+        {
+            // A token without a role may import and restore its records, but has no way to learn the nodes' time.
+        }
+    }
+
+    /// <summary>Corrects the local clock by as little as makes it agree with the median of the nodes.</summary>
+    /// <param name="asked">The local time before the nodes read theirs.</param>
+    /// <param name="clocksMs">The times of the nodes; 0 for one that is silent, or of a version that does not tell.</param>
+    public void Set(DateTimeOffset asked, IEnumerable<long> clocksMs)
+    {
+        long[] known = [.. clocksMs.Where(ms => ms > 0).Order()];
+        if (known.Length > 0)
+        {
+            long medianMs = known[(known.Length - 1) / 2];
+            long nearestMs = Math.Min(Math.Max(medianMs, asked.ToUnixTimeMilliseconds()), local.GetUtcNow().ToUnixTimeMilliseconds());
+            _correction = TimeSpan.FromMilliseconds(medianMs - nearestMs);
+        }
+    }
+
+    public override DateTimeOffset GetUtcNow() => local.GetUtcNow() + _correction;
+}
