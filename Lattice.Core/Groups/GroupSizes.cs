@@ -29,7 +29,7 @@ internal sealed class GroupSizes(NodeCore core, IStateEngine engine, Func<long> 
     public void Refresh()
     {
         _round++;
-        Volatile.Write(ref _directoryBytes, measureDirectory());
+        MeasureDirectory();
         Measure(replica => replica.Watch is null || (replica.Group + _round) % RoundsOfHibernating == 0);
     }
 
@@ -50,6 +50,18 @@ internal sealed class GroupSizes(NodeCore core, IStateEngine engine, Func<long> 
             {
                 replica.Counters.StateBytes = bytes;
             }
+        }
+    }
+
+    private void MeasureDirectory()
+    {
+        try
+        {
+            Volatile.Write(ref _directoryBytes, measureDirectory());
+        }
+        catch (IOException)
+        {
+            // The process may be short of file descriptors. A figure for the status must not stop the node, so the last one stays.
         }
     }
 
