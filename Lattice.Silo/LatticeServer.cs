@@ -345,6 +345,7 @@ public static class LatticeServer
         builder.Host.UseOrleans(silo =>
         {
             silo.Services.AddSingleton(ClientMessageLimit.OfServer);
+            silo.AddOutgoingGrainCallFilter<FarewellCallFilter>();
             OrleansDashboard.AddTo(silo.AddPreparedLattice(settings, pageAddress: HttpEndpoint.AddressForOthers(settings)), settings);
             if (NodeTelemetry.IsOn(builder, settings))
             {

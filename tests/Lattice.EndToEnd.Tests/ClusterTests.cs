@@ -110,6 +110,24 @@ public sealed class ClusterTests(ThreeNodes shared, ITestOutputHelper output) : 
     }
 
     [Fact]
+    public void A_node_stops_gracefully_although_another_one_does_not_answer()
+    {
+        TestCluster cluster = shared.StartAll();
+        int leader = cluster.LeaderOf();
+        NodeProcess[] followers = [.. cluster.Nodes.Where(node => node != leader).Select(node => cluster[node])];
+
+        followers[0].Pause();
+        followers[1].Terminate();
+        followers[0].Resume();
+
+        Eventually.Holds(
+            () => followers[1].Output,
+            log => log.Contains("has stopped gracefully", StringComparison.Ordinal),
+            TimeSpan.FromSeconds(10)
+        );
+    }
+
+    [Fact]
     public void All_nodes_stop_together_within_five_seconds()
     {
         TestCluster cluster = shared.StartAll();
