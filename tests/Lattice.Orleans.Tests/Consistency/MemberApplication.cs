@@ -57,16 +57,18 @@ public sealed class MemberApplication : IAsyncLifetime
             .ToList();
     }
 
+    /// <summary>Orleans does not promise that a migration succeeds, and then activates the grain on any silo. So it is repeated.</summary>
     internal async Task MigrateAsync(IMemberGrain member)
     {
         SiloAddress source = (await member.GetAddressAsync()).SiloAddress!;
         SiloAddress target = Cluster.Silos.Select(silo => silo.SiloAddress).Single(silo => !silo.Equals(source));
-        await member.MigrateAsync(target);
-        await Eventually.HoldsAsync(
-            member.GetAddressAsync,
-            at => target.Equals(at.SiloAddress),
-            OrderApplication.Timeout,
-            "the grain moves"
-        );
+        await Eventually.HoldsAsync(TryAsync, at => target.Equals(at.SiloAddress), OrderApplication.Timeout, "the grain moves");
+
+        async Task<GrainAddress> TryAsync()
+        {
+            // This waits until the activation has left. A call before that could start a new one, which competes with the migrating one.
+            await Cluster.MigrateAsync(member, target);
+            return await member.GetAddressAsync();
+        }
     }
 }

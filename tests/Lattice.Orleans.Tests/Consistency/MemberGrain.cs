@@ -1,5 +1,4 @@
 using Orleans.Concurrency;
-using Orleans.Runtime.Placement;
 using Orleans.Streams;
 
 namespace Lattice.Orleans.Tests.Consistency;
@@ -33,9 +32,6 @@ public interface IMemberGrain : IGrainWithStringKey
 
     [Alias("address")]
     Task<GrainAddress> GetAddressAsync();
-
-    [Alias("migrate")]
-    Task MigrateAsync(SiloAddress target);
 }
 
 /// <summary>Handles no failures, like most grains.</summary>
@@ -77,11 +73,4 @@ internal sealed class MemberGrain([PersistentState("member", "members")] IPersis
     }
 
     public Task<GrainAddress> GetAddressAsync() => Task.FromResult(GrainContext.Address);
-
-    public Task MigrateAsync(SiloAddress target)
-    {
-        RequestContext.Set(IPlacementDirector.PlacementHintKey, target);
-        MigrateOnIdle();
-        return Task.CompletedTask;
-    }
 }
