@@ -1,3 +1,4 @@
+using System.Globalization;
 using Lattice.Client;
 using Lattice.Grains;
 
@@ -11,7 +12,7 @@ internal sealed class ClusterClock(TimeProvider local) : TimeProvider
     private TimeSpan _correction;
 
     /// <summary>Asks the nodes for their time. Until then, this is the local clock.</summary>
-    public async Task SetAsync(LatticeClient client, CancellationToken cancellation)
+    public async Task SetAsync(LatticeClient client, TextWriter notices, CancellationToken cancellation)
     {
         try
         {
@@ -21,7 +22,10 @@ internal sealed class ClusterClock(TimeProvider local) : TimeProvider
         }
         catch (LatticeAccessException)
         {
-            // A token without a role may import and restore its records, but has no way to learn the nodes' time.
+            await notices.WriteLineAsync(
+                "lattice: A token without a role cannot read the nodes' time. So this machine's clock decides which records have expired: "
+                    + string.Create(CultureInfo.InvariantCulture, $"{local.GetUtcNow():yyyy-MM-dd HH:mm:ss} UTC.")
+            );
         }
     }
 

@@ -67,7 +67,7 @@ internal static class ImportCommand
                     TimeSpan.FromSeconds(parsed.GetValue(timeout)),
                     cancellation
                 );
-                await clock.SetAsync(connection.Client, cancellation);
+                await clock.SetAsync(connection.Client, shell.Error, cancellation);
                 var run = new ImportRun(name, parsed.GetValue(from), new ImportProgress(shell, name));
                 ImportReport report = await ImportAsync(shell, connection.Client, run, reader, cancellation);
                 await PrintAsync(shell, report, parsed.GetValue(json), "imported");

@@ -93,7 +93,7 @@ internal static class RestorePrefixCommand
         )
         {
             var clock = new ClusterClock(TimeProvider.System);
-            await clock.SetAsync(Call.Client, cancellation);
+            await clock.SetAsync(Call.Client, Call.Shell.Error, cancellation);
             var records = new PrefixRestore(Call.Client, clock, Prefix, read) { IsExact = IsExact, Grain = Grain };
             string source = replay is null ? "backup" : "archive";
             bool compares = IsDry || IsExact || replay is not null;
