@@ -14,6 +14,9 @@ internal sealed class GroupSizes(NodeCore core, IStateEngine engine, Func<long> 
     // Only a compaction changes the size of a hibernating group, and a node may have a thousand of them.
     private const int RoundsOfHibernating = 8;
 
+    // A large directory has thousands of files.
+    private const int RoundsOfDirectory = 5;
+
     private readonly Lock _gate = new();
     private readonly ConditionalWeakTable<Replica, StoredSize> _latest = [];
     private long _directoryBytes = measureDirectory();
@@ -25,11 +28,15 @@ internal sealed class GroupSizes(NodeCore core, IStateEngine engine, Func<long> 
     /// <summary>Size of all files of the node.</summary>
     public long DirectoryBytes => Volatile.Read(ref _directoryBytes);
 
-    /// <summary>Measures the directory, the groups that are awake, and some of the others. Called by one thread, at intervals.</summary>
+    /// <summary>Measures the groups that are awake, and less often the others and the directory. Called by one thread.</summary>
     public void Refresh()
     {
         _round++;
-        MeasureDirectory();
+        if (_round % RoundsOfDirectory == 0)
+        {
+            MeasureDirectory();
+        }
+
         Measure(replica => replica.Watch is null || (replica.Group + _round) % RoundsOfHibernating == 0);
     }
 
