@@ -147,10 +147,12 @@ internal sealed class AddNodeOperation(
     {
         // Leaders promote learners that have caught up automatically.
         IReadOnlyList<uint> left = [];
-        long lastThere = time.GetTimestamp();
+        long began = time.GetTimestamp();
+        long lastThere = began;
         await observer.WaitForAsync(
             snapshot =>
             {
+                CopyTime.ThrowIfOverdue(time.GetElapsedTime(began), snapshot.Groups, $"The copy to node {request.Node}");
                 if (snapshot.Nodes.ContainsKey(request.Node) && snapshot.Leaderless.Count == 0)
                 {
                     lastThere = time.GetTimestamp();

@@ -85,7 +85,8 @@ internal sealed class PlacementChanges(ClusterObserver observer, CatalogStore ca
     )
     {
         var poll = new RetryTimer(time, Timeout.InfiniteTimeSpan, cancellation);
-        for (long possible = time.GetTimestamp(); ; await poll.NextAsync())
+        long began = time.GetTimestamp();
+        for (long possible = began; ; await poll.NextAsync())
         {
             ClusterSnapshot snapshot = await observer.GetSnapshotAsync();
             bool IsUp(int node) => snapshot.Nodes.GetValueOrDefault(node)?.UsableBytes > 0;
@@ -100,6 +101,7 @@ internal sealed class PlacementChanges(ClusterObserver observer, CatalogStore ca
                 return snapshot;
             }
 
+            CopyTime.ThrowIfOverdue(time.GetElapsedTime(began), snapshot.Groups, $"The move of group {open.Group}");
             possible = open.Leader != 0 && open.Placement.Except(open.Members.Voters).All(IsUp) ? time.GetTimestamp() : possible;
             if (time.GetElapsedTime(possible) > AbsenceTimeout)
             {
