@@ -6,7 +6,8 @@ internal static class CopyTime
     // Far below any working cluster, so that only a copy that is stuck exceeds the limit.
     private const long SlowestBytesPerSecond = 256 << 10;
 
-    private static readonly TimeSpan Shortest = TimeSpan.FromMinutes(30);
+    /// <summary>The limit for a cluster without data.</summary>
+    public static readonly TimeSpan Shortest = TimeSpan.FromMinutes(30);
 
     /// <summary>Fails an operation that has waited for longer than the size of the cluster's data explains.</summary>
     /// <param name="waited">The time since the copy began.</param>

@@ -136,14 +136,19 @@ internal sealed class MoveSlotsOperation(
     {
         // After a failure of the node that planned the move, this one may not have applied it yet.
         await store.ChangeAsync(static _ => null);
-        ClusterSnapshot before = await observer.GetSnapshotAsync();
         long began = time.GetTimestamp();
         var poll = new RetryTimer(time, Timeout.InfiniteTimeSpan, cancellation);
         while (host.Catalog.Moves.FirstOrDefault(order => order.Id == _id) is { } move)
         {
             _move = move;
             progress.Report($"moving slots from group {move.From} to group {move.To}");
-            CopyTime.ThrowIfOverdue(time.GetElapsedTime(began), before.Groups, $"The move of slots from group {move.From}");
+
+            // The sizes are read now, because a new group had no replica at the beginning.
+            if (time.GetElapsedTime(began) is var waited && waited > CopyTime.Shortest)
+            {
+                CopyTime.ThrowIfOverdue(waited, (await observer.GetSnapshotAsync()).Groups, $"The move of slots from group {move.From}");
+            }
+
             await poll.NextAsync();
         }
 
