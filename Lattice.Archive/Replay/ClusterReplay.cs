@@ -2,6 +2,7 @@ using System.Text;
 using Lattice.Archive.Format;
 using Lattice.Core.Catalog;
 using Lattice.Core.Commands;
+using Lattice.Core.Sharding;
 using Lattice.Core.Snapshots;
 using Lattice.Core.State;
 using Lattice.Core.Storage;
@@ -12,6 +13,9 @@ namespace Lattice.Archive.Replay;
 internal sealed class ClusterReplay
 {
     private static readonly byte[] CatalogKey = Encoding.UTF8.GetBytes(SystemCatalog.Key);
+
+    // More than the clocks of two leaders differ.
+    private static readonly TimeSpan LastSteps = TimeSpan.FromSeconds(10);
 
     private readonly SortedDictionary<uint, ReplayedGroup> _groups = [];
     private readonly RecordCache _cache = new(0);
@@ -63,7 +67,7 @@ internal sealed class ClusterReplay
         }
     }
 
-    /// <summary>Commits all entries up to a time that need not wait. The result does not depend on the order of the attempts.</summary>
+    /// <summary>Commits all entries up to a time that need not wait.</summary>
     /// <exception cref="ArchiveException">An entry is missing, or a digest differs.</exception>
     public void Advance(ulong untilMs)
     {
@@ -72,7 +76,7 @@ internal sealed class ClusterReplay
             before = Entries;
             foreach (ReplayedGroup group in Groups.ToList())
             {
-                while (group.Next?.TimeMs <= untilMs && (group.Id == SystemCatalog.Group || _order.Allows(group)))
+                while (MayCommit(group, untilMs))
                 {
                     Commit(group);
                 }
@@ -80,12 +84,54 @@ internal sealed class ClusterReplay
         }
     }
 
+    private static byte[] LayoutKeyOf(uint group) => group == SystemCatalog.Group ? CatalogKey : [];
+
+    private static bool ChangesLayout(ReplayedGroup group) =>
+        group
+            .Execute()
+            .Effects.Any(effect => group.Id == SystemCatalog.Group ? effect.Key.Span.SequenceEqual(CatalogKey) : ChangesOwner(effect));
+
+    private bool MayCommit(ReplayedGroup group, ulong untilMs)
+    {
+        if (group.Next is not { } next || next.TimeMs > untilMs)
+        {
+            return false;
+        }
+
+        if (group.Id != SystemCatalog.Group && !_order.Allows(group))
+        {
+            return false;
+        }
+
+        // Earlier steps do not wait: the entries that they need are all before the moment, and a rare order could block them for ever.
+        return next.TimeMs < Moment.Before(untilMs, LastSteps) || !BreaksLayout(group);
+    }
+
+    /// <summary>
+    /// Whether the next entry would put a group ahead of the catalog, or the catalog ahead of a group, in a move of slots.
+    /// </summary>
+    private bool BreaksLayout(ReplayedGroup group)
+    {
+        if (!ChangesLayout(group))
+        {
+            return false;
+        }
+
+        Dictionary<uint, byte[]> before = Groups.ToDictionary(
+            each => each.Id,
+            each => each.State!.Records.Read(LayoutKeyOf(each.Id)).Value.ToArray()
+        );
+        Effect change = group.Execute().Effects.Last(effect => effect.Key.Span.SequenceEqual(LayoutKeyOf(group.Id)));
+        var after = new Dictionary<uint, byte[]>(before) { [group.Id] = change.After.Value.ToArray() };
+        return new SlotCoverage(before).IsConsistent && !new SlotCoverage(after).IsConsistent;
+    }
+
     private void Commit(ReplayedGroup group)
     {
         ulong timeMs = group.Next!.Value.TimeMs;
         IReadOnlyList<Effect> effects = group.Execute().Effects;
         bool isSystem = group.Id == SystemCatalog.Group;
-        bool changesLayout = effects.Any(effect => isSystem ? effect.Key.Span.SequenceEqual(CatalogKey) : ChangesOwner(effect));
+        bool changesLayout = ChangesLayout(group);
         if (Changed is not null && !isSystem)
         {
             CausalOrder.OwnEffects(group.State!, effects).ToList().ForEach(effect => Changed(timeMs, effect));
