@@ -41,6 +41,10 @@ archive:
   # With archive.key of the access secret.
   encrypted: true
   keepDays: 14
+  # When a job runs 'lattice archive verify', in the format of cron. Empty: never.
+  verifySchedule: "30 3 * * *"
+  # Its temporary volume, with the class of storage.className. A replay needs about three times the data.
+  verifyStorage: 60Gi
 
 # halt: a diverged node waits for an operator. rebuild: it takes its data from the others (docs/operations/state-divergence.md).
 onDivergence: halt

@@ -111,6 +111,9 @@ public sealed class ChartTests
         (pod["apiVersion"], pod["kind"], pod["metadata"]!["name"]) = ("v1", "Pod", "state-0");
         pod["spec"]!["volumes"]!.AsArray().Add(JsonNode.Parse("""{"name":"data","persistentVolumeClaim":{"claimName":"data-state-0"}}"""));
         Run($"kubectl -n strict create -f - <<'END'\n{pod}\nEND");
+        JsonNode job = JsonNode.Parse(Run("kubectl -n strict get cronjob state-verify -o jsonpath={.spec.jobTemplate.spec.template}"))!;
+        (job["apiVersion"], job["kind"], job["metadata"]!["name"]) = ("v1", "Pod", "state-verify");
+        Run($"kubectl -n strict create -f - <<'END'\n{job}\nEND");
         Run("kubectl -n strict get prometheusrule -l release=main -o 'jsonpath={.items[0].spec}' | promtool check rules /dev/stdin");
         Assert.Equal(
             File.ReadLines(Path.Combine(Repository.Root, "deploy/prometheus/prometheus-alerts.yml"))

@@ -37,6 +37,33 @@ archive.key_file = "/run/secrets/lattice/archive.key"
 {{- end }}
 {{- end }}
 
+{{- define "lattice.access" -}}
+{{ .Values.secrets.access | default (printf "%s-access" .Release.Name) }}
+{{- end }}
+
+{{/* What the pods of the nodes and of the job have in common. */}}
+{{- define "lattice.pod" -}}
+automountServiceAccountToken: false
+{{- with .Values.serviceAccountName }}
+serviceAccountName: {{ quote . }}
+{{- end }}
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 990
+  runAsGroup: 990
+  fsGroup: 990
+  seccompProfile: { type: RuntimeDefault }
+{{- with .Values.imagePullSecrets }}
+imagePullSecrets: {{ toJson . }}
+{{- end }}
+{{- with .Values.placement.nodeSelector }}
+nodeSelector: {{ toJson . }}
+{{- end }}
+{{- with .Values.placement.tolerations }}
+tolerations: {{ toJson . }}
+{{- end }}
+{{- end }}
+
 {{/* Both containers need the node's configuration and volume. */}}
 {{- define "lattice.container" -}}
 image: {{ .Values.image | quote }}

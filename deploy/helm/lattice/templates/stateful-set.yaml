@@ -2,7 +2,7 @@
 {{- if lt (add1 .Values.nodes) $running }}
 {{- fail (printf "The cluster has %d nodes, and could lose its majority with nodes=%v. Remove one at a time, each after 'lattice admin remove-node'." $running .Values.nodes) }}
 {{- end }}
-{{- $access := .Values.secrets.access | default (printf "%s-access" .Release.Name) -}}
+{{- $access := include "lattice.access" . -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -26,25 +26,7 @@ spec:
         kubectl.kubernetes.io/default-container: lattice
     spec:
       terminationGracePeriodSeconds: 30
-      automountServiceAccountToken: false
-      {{- with .Values.serviceAccountName }}
-      serviceAccountName: {{ quote . }}
-      {{- end }}
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 990
-        runAsGroup: 990
-        fsGroup: 990
-        seccompProfile: { type: RuntimeDefault }
-      {{- with .Values.imagePullSecrets }}
-      imagePullSecrets: {{ toJson . }}
-      {{- end }}
-      {{- with .Values.placement.nodeSelector }}
-      nodeSelector: {{ toJson . }}
-      {{- end }}
-      {{- with .Values.placement.tolerations }}
-      tolerations: {{ toJson . }}
-      {{- end }}
+      {{- include "lattice.pod" . | nindent 6 }}
       {{- if .Values.placement.separateHosts }}
       affinity:
         podAntiAffinity:
