@@ -11,6 +11,9 @@ internal sealed class AzureBlobTarget(string account, string container, string p
 {
     private const string ConnectionVariable = "AZURE_STORAGE_CONNECTION_STRING";
 
+    // As for Azure's command line: the address of the account in a sovereign cloud, or behind a private name.
+    private const string EndpointVariable = "AZURE_STORAGE_SERVICE_ENDPOINT";
+
     private readonly BlobContainerClient _container = Connect(account, container);
 
     public async Task<bool> CreateAsync(string name, ArraySegment<byte> content, CancellationToken cancellation)
@@ -41,7 +44,7 @@ internal sealed class AzureBlobTarget(string account, string container, string p
 
     public async Task<IReadOnlyList<string>> ListAsync(string folder, CancellationToken cancellation)
     {
-        string start = $"{prefix}{folder}/";
+        string start = folder.Length == 0 ? prefix : $"{prefix}{folder}/";
         return await _container
             .GetBlobsByHierarchyAsync(BlobTraits.None, BlobStates.None, "/", start, cancellation)
             .Select(found => (found.IsPrefix ? found.Prefix : found.Blob.Name)[start.Length..].TrimEnd('/'))
@@ -56,13 +59,21 @@ internal sealed class AzureBlobTarget(string account, string container, string p
     {
         // A fixed version, because the SDK's newest one reaches the regions and emulators later.
         var options = new BlobClientOptions(BlobClientOptions.ServiceVersion.V2024_08_04) { Retry = { MaxRetries = 2 } };
-        BlobContainerClient client = Environment.GetEnvironmentVariable(ConnectionVariable) is [_, ..] connection
-            ? new(connection, container, options)
-            : new(new Uri($"https://{account}.blob.core.windows.net/{container}"), new DefaultAzureCredential(), options);
+        if (Environment.GetEnvironmentVariable(ConnectionVariable) is not [_, ..] connection)
+        {
+            return new BlobContainerClient(new Uri($"{EndpointOf(account)}/{container}"), new DefaultAzureCredential(), options);
+        }
+
+        var client = new BlobContainerClient(connection, container, options);
         return client.AccountName is null || string.Equals(client.AccountName, account, StringComparison.OrdinalIgnoreCase)
             ? client
             : throw new InvalidOperationException($"{ConnectionVariable} is for the account {client.AccountName}, not {account}.");
     }
+
+    private static string EndpointOf(string account) =>
+        Environment.GetEnvironmentVariable(EndpointVariable) is [_, ..] endpoint
+            ? endpoint.TrimEnd('/')
+            : $"https://{account}.blob.core.windows.net";
 
     private BlobClient Blob(string name) => _container.GetBlobClient(prefix + name);
 }

@@ -26,6 +26,9 @@ internal sealed class S3Target(string bucket, string prefix) : IArchiveTarget
                     Key = prefix + name,
                     InputStream = body,
                     IfNoneMatch = "*",
+
+                    // The body is signed as a whole. Stores such as Cloudflare R2 reject signed chunks.
+                    UseChunkEncoding = false,
                 },
                 cancellation
             );
@@ -57,7 +60,7 @@ internal sealed class S3Target(string bucket, string prefix) : IArchiveTarget
         var request = new ListObjectsV2Request
         {
             BucketName = bucket,
-            Prefix = $"{prefix}{folder}/",
+            Prefix = folder.Length == 0 ? prefix : $"{prefix}{folder}/",
             Delimiter = "/",
         };
         var names = new List<string>();

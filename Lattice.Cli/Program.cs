@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using Lattice.Cli;
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Commands;
@@ -32,6 +33,11 @@ try
     if (HelpText.IsNeeded(parsed))
     {
         return HelpText.Print(shell, parsed);
+    }
+
+    if (parsed.RootCommandResult.Children.OfType<CommandResult>().Any(top => top.Command.Name is "archive" or "backup" or "restore"))
+    {
+        signals.HandleHangup();
     }
 
     var invocation = new InvocationConfiguration

@@ -10,6 +10,7 @@ namespace Lattice.Cli;
 internal sealed class TerminationSignals : IDisposable
 {
     private const int SignalExitBase = 128;
+    private const int SigHup = 1;
     private const int SigInt = 2;
     private const int SigTerm = 15;
 
@@ -43,6 +44,15 @@ internal sealed class TerminationSignals : IDisposable
     /// <summary>Exit code of an interrupted command.</summary>
     public int ExitCode { get; private set; } = SignalExitBase + SigInt;
 
+    /// <summary>Treats SIGHUP like SIGTERM, for a command that has temporary files to delete. Under nohup it stays ignored.</summary>
+    public void HandleHangup()
+    {
+        if (!OperatingSystem.IsWindows())
+        {
+            _registrations.Add(PosixSignalRegistration.Create(PosixSignal.SIGHUP, Handle));
+        }
+    }
+
     /// <inheritdoc/>
     public void Dispose()
     {
@@ -50,6 +60,14 @@ internal sealed class TerminationSignals : IDisposable
         _force?.Dispose();
         _requested.Dispose();
     }
+
+    private static int NumberOf(PosixSignal signal) =>
+        signal switch
+        {
+            PosixSignal.SIGTERM => SigTerm,
+            PosixSignal.SIGHUP => SigHup,
+            _ => SigInt,
+        };
 
     private void EndNow()
     {
@@ -66,7 +84,7 @@ internal sealed class TerminationSignals : IDisposable
             {
                 _firstAt = Stopwatch.GetTimestamp();
                 _force = new Timer(_ => EndNow(), state: null, Timeout, System.Threading.Timeout.InfiniteTimeSpan);
-                ExitCode = SignalExitBase + (signal.Signal == PosixSignal.SIGTERM ? SigTerm : SigInt);
+                ExitCode = SignalExitBase + NumberOf(signal.Signal);
             }
 
             signal.Cancel = first || signal.Signal != PosixSignal.SIGINT || Stopwatch.GetElapsedTime(_firstAt) < DuplicateWindow;

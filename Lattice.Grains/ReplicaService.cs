@@ -66,6 +66,12 @@ internal sealed class ReplicaService(GrainId self, Silo host, ILoggerFactory log
 
     public ValueTask<ReadOnlyMemory<byte>> ArchiveLogs(ReadOnlyMemory<byte> request) => calls.ArchiveLogs(request);
 
+    public ValueTask<ReadOnlyMemory<byte>> ArchiveConfirmedLogs(ReadOnlyMemory<byte> request) => calls.ArchiveConfirmedLogs(request);
+
+    public ValueTask<bool> ArchiveFlush() => calls.ArchiveFlush();
+
+    public ValueTask<NodeTask?> ArchiveSnapshot(Guid id) => calls.ArchiveSnapshot(id);
+
     public ValueTask<BackupTicket> ArchiveOpen(ulong id) => calls.ArchiveOpen(id);
 
     public ValueTask<BackupPart> ArchivePart(ulong id, long number) => calls.ArchivePart(id, number);

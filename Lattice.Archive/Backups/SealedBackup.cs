@@ -27,6 +27,9 @@ internal sealed class SealedBackup
 
     public string Id => Convert.ToHexStringLower(Head.AsSpan(IdAt));
 
+    /// <summary>Whether a name has the form of an <see cref="Id"/>.</summary>
+    public static bool IsId(string name) => name.Length == 2 * (HeadBytes - IdAt) && name.All(char.IsAsciiHexDigitLower);
+
     public static SealedBackup New(bool isEncrypted) =>
         new([.. "LTBK"u8, Version, (byte)(isEncrypted ? 1 : 0), .. RandomNumberGenerator.GetBytes(HeadBytes - IdAt)]);
 
@@ -37,42 +40,20 @@ internal sealed class SealedBackup
         : head[VersionAt] == Version ? new SealedBackup(head)
         : throw new ArchiveException($"It has format {head[VersionAt]}, but this version of Lattice reads format {Version}.");
 
-    public async Task WriteAsync(Stream plain, ArchiveKeys keys, Func<long, ArraySegment<byte>, Task> write)
+    public ArraySegment<byte> Seal(long number, ReadOnlySpan<byte> content, ArchiveKeys keys) =>
+        Envelope.Seal(content, PlaceOf(number), IsEncrypted ? keys.Current : null, compress: false);
+
+    /// <param name="part">Null for a missing one.</param>
+    /// <exception cref="ArchiveException">The part is missing or does not open.</exception>
+    public ReadOnlyMemory<byte> Open(long number, byte[]? part, ArchiveKeys keys)
     {
-        byte[] buffer = new byte[PartBytes];
-        int length;
-        long number = 0;
-        do
+        try
         {
-            length = await plain.ReadAtLeastAsync(buffer, PartBytes, throwOnEndOfStream: false);
-            await write(number, Envelope.Seal(buffer.AsSpan(0, length), PlaceOf(number), keys.Current, compress: false));
-            number++;
-        } while (length > 0);
-    }
-
-    /// <param name="read">Returns the parts in turn; null for a missing one.</param>
-    /// <exception cref="ArchiveException">A part is missing or does not open.</exception>
-    public async Task ReadAsync(Func<long, Task<byte[]?>> read, ArchiveKeys keys, Stream plain)
-    {
-        for (long number = 0; ; number++)
+            return Envelope.Open(part ?? throw new InvalidDataException("is missing"), PlaceOf(number), IsEncrypted ? keys : null);
+        }
+        catch (InvalidDataException e)
         {
-            ReadOnlyMemory<byte> content;
-            try
-            {
-                byte[] part = await read(number) ?? throw new InvalidDataException("is missing");
-                content = Envelope.Open(part, PlaceOf(number), IsEncrypted ? keys : null);
-            }
-            catch (InvalidDataException e)
-            {
-                throw new ArchiveException($"Its part {number} {e.Message}.", e);
-            }
-
-            if (content.IsEmpty)
-            {
-                return;
-            }
-
-            await plain.WriteAsync(content);
+            throw new ArchiveException($"Its part {number} {e.Message}.", e);
         }
     }
 

@@ -15,6 +15,9 @@ internal sealed class ArchiveKeys(IReadOnlyList<byte[]> keys)
     /// <summary>The key for new objects; null if they are not encrypted.</summary>
     public byte[]? Current => keys.Count > 0 ? keys[0] : null;
 
+    /// <summary>The ids of all keys, with that of <see cref="Current"/> first.</summary>
+    public ulong[] Ids => [.. keys.Select(IdOf)];
+
     /// <summary>Names a key without revealing it.</summary>
     public static ulong IdOf(byte[] key) => BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(key));
 

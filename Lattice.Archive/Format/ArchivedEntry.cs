@@ -17,6 +17,9 @@ internal readonly record struct ArchivedEntry(
 {
     public const int Overhead = 64;
 
+    /// <summary>In place of a time between nodes: the archiver has to place the entry. No segment has it.</summary>
+    public const ulong UnknownTime = ulong.MaxValue;
+
     public static void WriteAll(WireWriter writer, IReadOnlyList<ArchivedEntry> entries)
     {
         writer.U32((uint)entries.Count);

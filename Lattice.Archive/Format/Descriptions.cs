@@ -14,14 +14,14 @@ internal enum TimelineCause
     /// <summary>No replica had the next entries of a group, or the group was recovered after a loss of its majority.</summary>
     Gap,
 
-    /// <summary>The clocks of the cluster were set back.</summary>
+    /// <summary>The clocks of the cluster were set back, or the times of some entries are unknown because of that.</summary>
     Clock,
 
-    /// <summary>Encryption was turned on or off.</summary>
+    /// <summary>Encryption was turned on. In version 0.4.0, also that it was turned off.</summary>
     Encryption,
 }
 
-/// <summary>The first object of a timeline. It is not encrypted, so that it outlasts every key.</summary>
+/// <summary>The first object of a timeline. Each snapshot has a copy. It is not encrypted, so that it outlasts every key.</summary>
 /// <param name="Id">Random. Binds the other objects to this timeline.</param>
 /// <param name="Replaces">The timeline that the same cluster has left for this one; 0: none.</param>
 internal sealed record TimelineHeader(
@@ -37,7 +37,8 @@ internal sealed record TimelineHeader(
 /// <summary>The last object of a snapshot.</summary>
 /// <param name="Parts">Number of the objects that make up its file.</param>
 /// <param name="LoggedBytes">The timeline's <see cref="Segment.LoggedBytes"/> when it was taken.</param>
-internal sealed record SnapshotManifest(int Parts, long Bytes, long LoggedBytes);
+/// <param name="KeyId">The key of all its objects; 0: it is not encrypted, or version 0.4.0 wrote it.</param>
+internal sealed record SnapshotManifest(int Parts, long Bytes, long LoggedBytes, ulong KeyId = 0);
 
 /// <summary>Names a snapshot of all groups.</summary>
 /// <param name="TakenMs">It has no later write.</param>

@@ -12,6 +12,9 @@ namespace Lattice.Archive.Format;
 /// </summary>
 internal static class Envelope
 {
+    /// <summary>An envelope without compression is this much longer than its content.</summary>
+    public const int Overhead = HeaderBytes + TagBytes;
+
     private const byte Version = 1;
     private const int CompressionLevel = 1;
     private const int MaxContentBytes = 1 << 30;

@@ -14,6 +14,9 @@ internal static class LogReader
     // The groups' loops wait while this is read.
     private const int BytesPerRequest = 1 << 20;
 
+    /// <summary>A group's clock may be ahead of the nodes' clocks by this much, before the times of its entries count as unknown.</summary>
+    public static readonly TimeSpan ClockTolerance = TimeSpan.FromSeconds(5);
+
     public static async Task<LogSlice[]> ReadAsync(ReplicaHost host, IEnumerable<LogCursor> cursors)
     {
         var idle = new List<LogSlice>();
@@ -72,7 +75,7 @@ internal static class LogReader
         IReadOnlyList<Entry> read = loop.Log.Entries(after + 1, last + 1, maxBytes);
 
         // A recovery may have lost entries that those of other groups depend on.
-        ArchivedEntry[] entries = [.. read.TakeWhile(entry => !IsRecovery(entry)).Select(entry => Describe(loop, entry))];
+        ArchivedEntry[] entries = [.. read.TakeWhile(entry => !IsRecovery(entry)).Select(entry => Describe(loop, status, entry))];
         ulong reached = after + (ulong)entries.Length;
         SliceEnd end =
             entries.Length == 0 && read.Count > 0 ? lacking
@@ -84,13 +87,24 @@ internal static class LogReader
     private static bool IsRecovery(Entry entry) =>
         entry.Kind == EntryKind.Configuration && ConfigurationCodec.RecoveredAt(entry.Data.Span) != 0;
 
-    private static ArchivedEntry Describe(ReplicaLoop loop, Entry entry) =>
+    private static ArchivedEntry Describe(ReplicaLoop loop, ReplicaStatus status, Entry entry) =>
         new(
             loop.Group,
             new LogPosition(entry.Index, entry.Term),
             entry.Kind,
             entry.Data,
-            entry.Kind == EntryKind.Command && EntryPayload.TryReadTime(entry.Data.Span, out ulong timeMs) ? timeMs : 0,
+            TimeOf(entry, status),
             loop.DigestAt(entry.Index)
         );
+
+    private static ulong TimeOf(Entry entry, ReplicaStatus status)
+    {
+        if (entry.Kind != EntryKind.Command || !EntryPayload.TryReadTime(entry.Data.Span, out ulong timeMs))
+        {
+            return 0;
+        }
+
+        // After wrong clocks, that of a group stays ahead for long. Its older timestamps may look right, but are too late as well.
+        return status.ClockAheadMs > ClockTolerance.TotalMilliseconds ? ArchivedEntry.UnknownTime : timeMs;
+    }
 }

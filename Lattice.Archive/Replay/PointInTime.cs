@@ -46,7 +46,7 @@ internal sealed class PointInTime(Timeline timeline, IDisk disk, string scratch,
 
             state.Dispose();
 
-            // The catalog was ahead of a move or behind it. That lasts as long as the leaders' clocks differ, so it is rare.
+            // The catalog was already ahead of a move or behind it when the last steps began to wait for each other.
             untilMs =
                 movedMs - 1
                 ?? throw Unreachable("The groups have no consistent state at that time.", Math.Max(state.Info.CreatedMs, snapshot.TakenMs));
@@ -191,7 +191,8 @@ internal sealed class PointInTime(Timeline timeline, IDisk disk, string scratch,
                 CreatedMs = reachedMs,
             };
             bool isWhole = replay.LayoutChangedMs == 0 || SlotCoverage.Of(views).IsWhole;
-            return (new RestoredState(info, views, engine) { Entries = entries }, isWhole ? null : replay.LayoutChangedMs);
+            var state = new RestoredState(info, views, engine) { Timeline = timeline.Number, Entries = entries };
+            return (state, isWhole ? null : replay.LayoutChangedMs);
         }
         catch (Exception e)
         {

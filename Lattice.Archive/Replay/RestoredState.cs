@@ -16,6 +16,8 @@ internal sealed class RestoredState(SnapshotFileInfo info, IReadOnlyList<GroupSn
     /// <summary>Its time is the moment that was reached.</summary>
     public SnapshotFileInfo Info => info;
 
+    public required int Timeline { get; init; }
+
     /// <summary>Number of the entries that were executed after the snapshot.</summary>
     public long Entries { get; init; }
 

@@ -63,6 +63,7 @@ internal sealed class DirectoryTarget(string root) : IArchiveTarget
                 file.Flush(flushToDisk: true);
             }
 
+            GiveToOwnerOfRoot(written);
             CreateFolders(Path.GetDirectoryName(path)!);
             if (!ExclusiveName.TryGive(written, path))
             {
@@ -78,13 +79,28 @@ internal sealed class DirectoryTarget(string root) : IArchiveTarget
         }
     }
 
+    /// <summary>A command that runs as root must not leave files or folders that the nodes' user cannot use.</summary>
+    private static void GiveToOwnerOfRoot(string path)
+    {
+        if (OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess)
+        {
+            FileOwner.TakeFromParent(path);
+            if (Directory.Exists(path))
+            {
+                File.SetUnixFileMode(path, File.GetUnixFileMode(Path.GetDirectoryName(path)!));
+            }
+        }
+    }
+
     // The root may have gone while the file was written.
     private void CreateFolders(string folder)
     {
         if (!Directory.Exists(folder))
         {
             RequireRoot();
+            CreateFolders(Path.GetDirectoryName(folder)!);
             Disk.CreateDirectory(folder);
+            GiveToOwnerOfRoot(folder);
         }
     }
 

@@ -13,6 +13,7 @@ internal interface IArchiveTarget : IDisposable
     Task<byte[]?> ReadAsync(string name, CancellationToken cancellation);
 
     /// <summary>Returns the objects and folders directly in a folder, without its name and in any order.</summary>
+    /// <param name="folder">Empty: the top of the target.</param>
     Task<IReadOnlyList<string>> ListAsync(string folder, CancellationToken cancellation);
 
     /// <summary>Deletes an object, if it exists.</summary>

@@ -9,6 +9,16 @@ internal sealed class ObjectStore(IArchiveTarget target, TimeProvider time, Canc
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
+    // The SDKs repeat a request, but not a download that breaks after the response has begun.
+    private static readonly TimeSpan DownloadRetryTime = TimeSpan.FromSeconds(2);
+    private const int DownloadAttempts = 3;
+
+    // A snapshot that is being uploaded keeps replaced rows on the nodes' disks, so it cannot wait for ever.
+    private static readonly TimeSpan UploadRetryTime = TimeSpan.FromMinutes(5);
+
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
+
     public static long? NumberOf(string name) =>
         long.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out long number) ? number : null;
 
@@ -17,6 +27,11 @@ internal sealed class ObjectStore(IArchiveTarget target, TimeProvider time, Canc
         await RunAsync(token => target.CreateAsync(name, content, token))
         // An SDK repeats a request whose reply was lost, and then finds its own object.
         || (await FindAsync(name)).AsSpan().SequenceEqual(content);
+
+    /// <summary>Like <see cref="CreateAsync"/>, but repeats a failed request for some minutes.</summary>
+    /// <param name="failed">Gets each failure.</param>
+    public Task<bool> UploadAsync(string name, ArraySegment<byte> content, Action<IOException>? failed) =>
+        RetryAsync(() => CreateAsync(name, content), leastAttempts: 1, UploadRetryTime, failed);
 
     /// <summary>Creates an existing object again. Some stores with the API of S3 ignore the condition, and would mix two writers.</summary>
     /// <exception cref="ArchiveException">The target has accepted that.</exception>
@@ -30,7 +45,8 @@ internal sealed class ObjectStore(IArchiveTarget target, TimeProvider time, Canc
     }
 
     /// <summary>Returns null if there is no such object.</summary>
-    public Task<byte[]?> FindAsync(string name) => RunAsync(token => target.ReadAsync(name, token));
+    public Task<byte[]?> FindAsync(string name) =>
+        RetryAsync(() => RunAsync(token => target.ReadAsync(name, token)), DownloadAttempts, DownloadRetryTime, failed: null);
 
     /// <exception cref="ArchiveException">The object is missing, or <paramref name="decode"/> has rejected it.</exception>
     public async Task<T> ReadAsync<T>(string name, Func<byte[], T> decode)
@@ -57,6 +73,26 @@ internal sealed class ObjectStore(IArchiveTarget target, TimeProvider time, Canc
             await target.DeleteAsync(name, token);
             return true;
         });
+
+    private async Task<T> RetryAsync<T>(Func<Task<T>> request, int leastAttempts, TimeSpan leastTime, Action<IOException>? failed)
+    {
+        long began = time.GetTimestamp();
+        TimeSpan pause = FirstPause;
+        for (int attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return await request();
+            }
+            catch (IOException e) when (attempt < leastAttempts || time.GetElapsedTime(began) < leastTime)
+            {
+                failed?.Invoke(e);
+            }
+
+            await Task.Delay(pause, time, cancellation);
+            pause = 2 * pause < LongestPause ? 2 * pause : LongestPause;
+        }
+    }
 
     private async Task<T> RunAsync<T>(Func<CancellationToken, Task<T>> request)
     {

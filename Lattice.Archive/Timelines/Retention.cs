@@ -2,57 +2,65 @@ using Lattice.Archive.Format;
 
 namespace Lattice.Archive.Timelines;
 
-/// <summary>Deletes the objects that no kept moment needs.</summary>
+/// <summary>
+/// Deletes the objects of a cluster's own <see cref="Lineage"/> that no kept moment needs. Other timelines are those of a copy, or from
+/// before a restore, which may have to be repeated. Only an operator deletes them.
+/// </summary>
 internal static class Retention
 {
-    // A former writer may add a segment until it notices the new one.
-    private static readonly TimeSpan Overlap = TimeSpan.FromSeconds(10);
+    /// <summary>A running cluster takes a snapshot at least this often.</summary>
+    public static readonly TimeSpan SnapshotInterval = TimeSpan.FromDays(1);
 
-    // Much longer than the pause between two segments of an idle cluster.
-    private static readonly TimeSpan Silence = TimeSpan.FromMinutes(10);
-
-    /// <summary>Leaves alone what it cannot read, and the timelines that are in use by another copy of the cluster.</summary>
-    /// <returns>The numbers of those timelines.</returns>
-    public static async Task<List<int>> ApplyAsync(ArchiveRoot root, Timeline own, ulong nowMs, TimeSpan keep)
+    /// <param name="own">The timeline that the cluster writes.</param>
+    /// <param name="all">All timelines of the target.</param>
+    public static async Task ApplyAsync(Timeline own, IReadOnlyList<Timeline> all, ulong nowMs, TimeSpan keep)
     {
-        ulong keepFromMs = Moment.Before(nowMs, keep);
-        var inUse = new List<int>();
-        List<Timeline> all = await root.ListAsync(damaged: static _ => { });
-        foreach (Timeline other in all.Where(timeline => timeline.Number != own.Number))
+        List<Timeline> lineage = Lineage.Of(own, all);
+        if (await FindOldestNeededAsync(lineage, nowMs, keep) is var (timeline, snapshot))
         {
-            TimelineRange range = await TimelineRange.OfAsync(other);
-            ulong endMs = range.ToMs ?? other.Header.BeganMs;
-            if (!other.IsReplaced && Moment.Before(endMs, Overlap) > own.Header.BeganMs && endMs > Moment.Before(nowMs, Silence))
+            // The oldest goes first, because only its successor names it.
+            while (lineage[^1] != timeline)
             {
-                inUse.Add(other.Number);
+                await lineage[^1].DeleteAsync();
+                lineage.RemoveAt(lineage.Count - 1);
             }
-            else if (range.Damage is null)
-            {
-                // The header of the last one stays, so that its number is not used again.
-                await (
-                    endMs < keepFromMs && other != all[^1] ? root.DeleteAsync(other, nowMs) : TrimAsync(other, keepFromMs, endMs, nowMs)
-                );
-            }
+
+            await timeline.TrimAsync(snapshot, nowMs);
         }
 
-        // There is at least one snapshot a day. Counting them limits what clocks that jump ahead can delete.
-        if ((await own.ListSnapshotsAsync()).SkipLast((int)keep.TotalDays).ToList() is [.., var counted])
+        foreach (Timeline kept in lineage)
         {
-            await TrimAsync(own, Math.Min(keepFromMs, counted.TakenMs), endMs: ulong.MaxValue, nowMs);
+            await kept.DeleteUnusedPartsAsync(nowMs);
         }
-
-        return inUse;
     }
 
-    private static async Task TrimAsync(Timeline timeline, ulong keepFromMs, ulong endMs, ulong nowMs)
+    /// <summary>
+    /// Returns the newest intact snapshot that is older than the kept time. Its age is summed up from the distances between snapshots.
+    /// A larger distance than the usual one is a stop of the cluster or a jump of its clocks, and counts only as the usual one. So clocks
+    /// that are ahead add at most that much, which is kept in addition.
+    /// </summary>
+    private static async Task<(Timeline, SnapshotName)?> FindOldestNeededAsync(List<Timeline> lineage, ulong nowMs, TimeSpan keep)
     {
-        if (endMs < keepFromMs)
+        ulong intervalMs = (ulong)SnapshotInterval.TotalMilliseconds;
+        ulong neededMs = (ulong)keep.TotalMilliseconds + intervalMs;
+        (ulong ageMs, ulong countedBackToMs) = (0, nowMs);
+        foreach (Timeline timeline in lineage)
         {
-            await timeline.TrimAsync(oldest: null, nowMs);
+            foreach (SnapshotName snapshot in Enumerable.Reverse(await timeline.ListSnapshotsAsync()))
+            {
+                if (snapshot.TakenMs < countedBackToMs)
+                {
+                    ageMs += Math.Min(countedBackToMs - snapshot.TakenMs, intervalMs);
+                    countedBackToMs = snapshot.TakenMs;
+                }
+
+                if (ageMs >= neededMs && await timeline.FindDamageAsync(snapshot) is null)
+                {
+                    return (timeline, snapshot);
+                }
+            }
         }
-        else if (Array.FindAll(await timeline.ListSnapshotsAsync(), snapshot => snapshot.TakenMs <= keepFromMs) is [.., var needed])
-        {
-            await timeline.TrimAsync(needed, nowMs);
-        }
+
+        return null;
     }
 }

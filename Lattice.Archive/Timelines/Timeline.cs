@@ -10,12 +10,17 @@ internal sealed class Timeline(ObjectStore store, Func<ArchiveKeys> keys, int nu
 {
     private const int SegmentsInFolder = 1000;
 
+    // For this long, a former writer may still complete its snapshot.
+    private static readonly TimeSpan LongestCompletion = TimeSpan.FromMinutes(1);
+
+    private readonly TimelineHeaders _headers = new(store);
+
     public int Number => number;
 
     public TimelineHeader Header => header;
 
-    /// <summary>Whether its cluster has left it for another timeline.</summary>
-    public bool IsReplaced { get; init; }
+    /// <summary>The key of new objects; 0 if they are not encrypted.</summary>
+    public ulong KeyId => CurrentKey() is { } key ? ArchiveKeys.IdOf(key) : 0;
 
     private string Log => $"{number:D6}/log";
 
@@ -23,12 +28,25 @@ internal sealed class Timeline(ObjectStore store, Func<ArchiveKeys> keys, int nu
 
     private string Parts => $"{number:D6}/parts";
 
+    /// <summary>Returns this timeline with the keys that it has now, whatever happens to the key file.</summary>
+    public Timeline WithPresentKeys()
+    {
+        ArchiveKeys present = keys();
+        return new Timeline(store, () => present, number, header);
+    }
+
+    /// <inheritdoc cref="TimelineHeaders.RenewAsync"/>
+    public Task RenewHeaderAsync() => _headers.RenewAsync(number, header);
+
     /// <summary>Returns false if another node has written this segment.</summary>
-    public Task<bool> AppendAsync(Segment segment)
+    /// <param name="failed">Gets each failure of the upload, which is then repeated. Null: there is one attempt.</param>
+    public Task<bool> AppendAsync(Segment segment, Action<IOException>? failed = null)
     {
         var encoded = new WireWriter(4096 + segment.Entries.Sum(entry => ArchivedEntry.Overhead + entry.Data.Length));
         segment.WriteTo(encoded);
-        return CreateAsync(NameOf(segment.Number), encoded.Written, compress: true);
+        string name = NameOf(segment.Number);
+        ArraySegment<byte> content = Seal(name, encoded.Written, compress: true);
+        return failed is null ? store.CreateAsync(name, content) : store.UploadAsync(name, content, failed);
     }
 
     public Task<Segment> ReadAsync(long segment) => ReadAsync(NameOf(segment), bytes => Segment.Decode(segment, bytes));
@@ -47,6 +65,28 @@ internal sealed class Timeline(ObjectStore store, Func<ArchiveKeys> keys, int nu
         return null;
     }
 
+    /// <summary>Returns the segments from a number on, in order. Between two runs, a segment is missing.</summary>
+    public async Task<List<SegmentRun>> ListSegmentsAsync(long first)
+    {
+        var runs = new List<SegmentRun>();
+        foreach (long folder in (await store.NumbersAsync(Log)).Where(folder => folder >= first / SegmentsInFolder))
+        {
+            foreach (long segment in (await SegmentsInAsync(folder)).Where(segment => segment >= first))
+            {
+                if (runs is [.., var last] && last.Last == segment - 1)
+                {
+                    runs[^1] = last with { Last = segment };
+                }
+                else
+                {
+                    runs.Add(new SegmentRun(segment, segment));
+                }
+            }
+        }
+
+        return runs;
+    }
+
     /// <summary>Returns the newest moment in its segments; null if there are none.</summary>
     /// <exception cref="ArchiveException">The last segment cannot be read.</exception>
     public async Task<ulong?> FindEndAsync() => await FindLastAsync() is { } last ? (await ReadAsync(last)).CompleteMs : null;
@@ -61,45 +101,116 @@ internal sealed class Timeline(ObjectStore store, Func<ArchiveKeys> keys, int nu
                 .OrderBy(snapshot => snapshot.TakenMs),
         ];
 
-    // The blocks of a snapshot are compressed already.
+    /// <summary>Copies the bytes before it returns. They are not compressed, because the blocks of a snapshot already are.</summary>
     public Task<bool> AddPartAsync(SnapshotName snapshot, int part, ReadOnlySpan<byte> bytes) =>
-        CreateAsync(NameOf(snapshot.TakenMs, part), bytes, compress: false);
+        UploadAsync(NameOf(snapshot.TakenMs, part), bytes);
 
     public Task<ReadOnlyMemory<byte>> ReadPartAsync(SnapshotName snapshot, int part) =>
         ReadAsync(NameOf(snapshot.TakenMs, part), static bytes => bytes);
 
-    public Task<bool> CompleteAsync(SnapshotName snapshot, SnapshotManifest manifest) =>
-        CreateAsync(NameOf(snapshot), JsonSerializer.SerializeToUtf8Bytes(manifest, ArchiveJson.Default.SnapshotManifest), compress: false);
+    public async Task<bool> CompleteAsync(SnapshotName snapshot, SnapshotManifest manifest)
+    {
+        await _headers.AddCopyAsync(number, header, snapshot.TakenMs);
+        return await UploadAsync(NameOf(snapshot), JsonSerializer.SerializeToUtf8Bytes(manifest, ArchiveJson.Default.SnapshotManifest));
+    }
 
     public Task<SnapshotManifest> ReadAsync(SnapshotName snapshot) =>
         ReadAsync(NameOf(snapshot), static bytes => JsonSerializer.Deserialize(bytes.Span, ArchiveJson.Default.SnapshotManifest)!);
 
-    /// <summary>Deletes the older snapshots, then the segments that only they need, and the parts of interrupted snapshots.</summary>
-    /// <param name="oldest">The oldest snapshot to keep; null: nothing is kept.</param>
-    public async Task TrimAsync(SnapshotName? oldest, ulong nowMs)
+    /// <summary>Opens the manifest of a snapshot, and looks for its parts. Returns what is wrong; null if nothing is.</summary>
+    public async Task<string?> FindDamageAsync(SnapshotName snapshot)
     {
-        foreach (SnapshotName snapshot in (await ListSnapshotsAsync()).Where(snapshot => !(snapshot.TakenMs >= oldest?.TakenMs)))
+        try
         {
-            await store.DeleteAsync(NameOf(snapshot));
+            SnapshotManifest manifest = await ReadAsync(snapshot);
+            HashSet<long> present = [.. await PartsOfAsync(snapshot.TakenMs)];
+            return Enumerable
+                .Range(0, manifest.Parts)
+                .Where(part => !present.Contains(part))
+                .Select(part => Missing(NameOf(snapshot.TakenMs, part)))
+                .FirstOrDefault();
         }
-
-        await DeleteUnusedPartsAsync(nowMs);
-        long first = oldest?.FirstSegment ?? long.MaxValue;
-        foreach (long folder in (await store.NumbersAsync(Log)).Where(folder => folder * SegmentsInFolder < first))
+        catch (ArchiveException e)
         {
-            long[] segments = Array.ConvertAll(await store.NumbersAsync($"{Log}/{folder:D7}"), n => (folder * SegmentsInFolder) + n);
-            await DeleteAllAsync(segments.Where(segment => segment < first).Select(NameOf));
+            return e.Message;
         }
     }
 
-    /// <summary>Spares those of the last minute, which a former writer may still complete. The caller uploads none meanwhile.</summary>
-    public async Task DeleteUnusedPartsAsync(ulong nowMs)
+    public string DescribeMissing(long segment) => Missing(NameOf(segment));
+
+    /// <summary>Returns the names of the parts of some snapshots, and of the segments in a range of numbers.</summary>
+    public async Task<List<string>> ListObjectsAsync(IEnumerable<SnapshotName> snapshots, long firstSegment, long endSegment)
     {
-        ulong recentMs = Moment.Before(nowMs, TimeSpan.FromMinutes(1));
-        long[] folders = Array.FindAll(await store.NumbersAsync(Parts), takenMs => (ulong)takenMs < recentMs);
+        var names = new List<string>();
+        foreach (SnapshotName snapshot in snapshots)
+        {
+            names.AddRange((await PartsOfAsync(snapshot.TakenMs)).Select(part => NameOf(snapshot.TakenMs, part)));
+        }
+
+        foreach (SegmentRun run in await ListSegmentsAsync(firstSegment))
+        {
+            for (long segment = run.First; segment <= run.Last && segment < endSegment; segment++)
+            {
+                names.Add(NameOf(segment));
+            }
+        }
+
+        return names;
+    }
+
+    /// <summary>Reads an object, and returns its length and why it does not open. A deleted one has no damage.</summary>
+    public async Task<(long Bytes, string? Damage)> CheckObjectAsync(string name)
+    {
+        if (await store.FindAsync(name) is not { } bytes)
+        {
+            return (0, null);
+        }
+
+        try
+        {
+            Open(name, bytes);
+            return (bytes.Length, null);
+        }
+        catch (InvalidDataException e)
+        {
+            return (bytes.Length, $"The object {name} {e.Message}.");
+        }
+    }
+
+    /// <summary>Deletes the older snapshots, then the segments that only they need, and the parts of interrupted snapshots.</summary>
+    /// <param name="oldest">The oldest snapshot to keep.</param>
+    public Task TrimAsync(SnapshotName oldest, ulong nowMs) => DeleteBeforeAsync(oldest, Moment.Before(nowMs, LongestCompletion));
+
+    /// <summary>Deletes all objects. The header goes last, so that an interrupted deletion is continued.</summary>
+    public async Task DeleteAsync()
+    {
+        await DeleteBeforeAsync(new SnapshotName(ulong.MaxValue, long.MaxValue), partsBeforeMs: ulong.MaxValue);
+        await _headers.DeleteAsync(number);
+    }
+
+    /// <summary>Deletes the parts of interrupted snapshots. The caller uploads none meanwhile.</summary>
+    public Task DeleteUnusedPartsAsync(ulong nowMs) => DeletePartsWithoutManifestAsync(Moment.Before(nowMs, LongestCompletion));
+
+    private static string Missing(string name) => $"The object {name} is missing.";
+
+    private async Task DeleteBeforeAsync(SnapshotName oldest, ulong partsBeforeMs)
+    {
+        await DeleteAllAsync((await ListSnapshotsAsync()).Where(snapshot => snapshot.TakenMs < oldest.TakenMs).Select(NameOf));
+        await DeletePartsWithoutManifestAsync(partsBeforeMs);
+        foreach (long folder in (await store.NumbersAsync(Log)).Where(folder => folder * SegmentsInFolder < oldest.FirstSegment))
+        {
+            await DeleteAllAsync((await SegmentsInAsync(folder)).Where(segment => segment < oldest.FirstSegment).Select(NameOf));
+        }
+
+        await _headers.DeleteCopiesAsync(number, oldest.TakenMs);
+    }
+
+    private async Task DeletePartsWithoutManifestAsync(ulong beforeMs)
+    {
+        long[] folders = Array.FindAll(await store.NumbersAsync(Parts), takenMs => (ulong)takenMs < beforeMs);
         foreach (long takenMs in folders.Except((await ListSnapshotsAsync()).Select(snapshot => (long)snapshot.TakenMs)))
         {
-            await DeleteAllAsync((await store.NumbersAsync($"{Parts}/{takenMs:D15}")).Select(part => NameOf((ulong)takenMs, part)));
+            await DeleteAllAsync((await PartsOfAsync((ulong)takenMs)).Select(part => NameOf((ulong)takenMs, part)));
         }
     }
 
@@ -111,6 +222,11 @@ internal sealed class Timeline(ObjectStore store, Func<ArchiveKeys> keys, int nu
         }
     }
 
+    private async Task<long[]> SegmentsInAsync(long folder) =>
+        Array.ConvertAll(await store.NumbersAsync($"{Log}/{folder:D7}"), position => (folder * SegmentsInFolder) + position);
+
+    private Task<long[]> PartsOfAsync(ulong takenMs) => store.NumbersAsync($"{Parts}/{takenMs:D15}");
+
     private string NameOf(long segment) => $"{Log}/{segment / SegmentsInFolder:D7}/{segment % SegmentsInFolder:D3}";
 
     private string NameOf(SnapshotName snapshot) => $"{Snapshots}/{snapshot.TakenMs:D15}-{snapshot.FirstSegment:D10}";
@@ -119,9 +235,23 @@ internal sealed class Timeline(ObjectStore store, Func<ArchiveKeys> keys, int nu
 
     private string PlaceOf(string name) => $"{header.Id:x16}/{name}";
 
-    private Task<bool> CreateAsync(string name, ReadOnlySpan<byte> content, bool compress) =>
-        store.CreateAsync(name, Envelope.Seal(content, PlaceOf(name), header.IsEncrypted ? keys().Current! : null, compress));
+    private byte[]? CurrentKey() =>
+        header.IsEncrypted ? keys().Current ?? throw new ArchiveException($"Timeline {number} is encrypted, and there is no key.") : null;
+
+    private ArraySegment<byte> Seal(string name, ReadOnlySpan<byte> content, bool compress) =>
+        Envelope.Seal(content, PlaceOf(name), CurrentKey(), compress);
+
+    private ReadOnlyMemory<byte> Open(string name, byte[] bytes) => Envelope.Open(bytes, PlaceOf(name), header.IsEncrypted ? keys() : null);
+
+    private Task<bool> UploadAsync(string name, ReadOnlySpan<byte> content) =>
+        store.UploadAsync(name, Seal(name, content, compress: false), failed: null);
 
     private Task<T> ReadAsync<T>(string name, Func<ReadOnlyMemory<byte>, T> decode) =>
-        store.ReadAsync(name, bytes => decode(Envelope.Open(bytes, PlaceOf(name), header.IsEncrypted ? keys() : null)));
+        store.ReadAsync(name, bytes => decode(Open(name, bytes)));
+}
+
+/// <summary>Segments with consecutive numbers.</summary>
+internal readonly record struct SegmentRun(long First, long Last)
+{
+    public bool Contains(long segment) => First <= segment && segment <= Last;
 }

@@ -2,13 +2,16 @@ using Lattice.Archive.Format;
 
 namespace Lattice.Archive.Timelines;
 
-/// <summary>The moments that a timeline can restore, if its objects are intact.</summary>
+/// <summary>The moments that a timeline can restore, if its objects are intact. <see cref="TimelineInventory"/> looks for them.</summary>
 /// <param name="FromMs">Time of its oldest snapshot; null if it has none.</param>
 /// <param name="ToMs">Its newest moment; null if it has no segment, or the last one cannot be read.</param>
 /// <param name="Damage">Why the last segment cannot be read; null if it can.</param>
 internal sealed record TimelineRange(Timeline Timeline, ulong? FromMs, ulong? ToMs, string? Damage)
 {
     public bool IsRestorable => FromMs <= ToMs;
+
+    /// <summary>False if its writer failed at its beginning, or its objects were deleted.</summary>
+    public bool HasSegments => ToMs is not null || Damage is not null;
 
     public static async Task<TimelineRange> OfAsync(Timeline timeline)
     {
@@ -23,32 +26,20 @@ internal sealed record TimelineRange(Timeline Timeline, ulong? FromMs, ulong? To
         }
     }
 
-    /// <summary>Returns the one timeline that has a moment.</summary>
-    /// <exception cref="ArchiveException">None has it, or several.</exception>
-    public static Timeline Choose(IReadOnlyList<TimelineRange> ranges, ulong atMs)
+    public static async Task<List<TimelineRange>> OfAllAsync(IEnumerable<Timeline> timelines)
     {
-        TimelineRange[] found = [.. ranges.Where(range => range.FromMs <= atMs && atMs <= range.ToMs)];
-
-        // The replay finds out how far it gets.
-        TimelineRange? damaged = ranges.LastOrDefault(range => range.FromMs <= atMs && range.Damage is not null);
-        return found switch
+        var ranges = new List<TimelineRange>();
+        foreach (Timeline timeline in timelines)
         {
-            [var only] => only.Timeline,
-            [] => damaged?.Timeline
-                ?? throw new ArchiveException($"The archive does not have {Moment.Text(atMs)}. {Nearest(ranges, atMs)}"),
-            _ => throw new ArchiveException(
-                $"The timelines {string.Join(" and ", found.Select(range => range.Timeline.Number))} have {Moment.Text(atMs)}: copies "
-                    + "of the cluster ran at the same time, or its clocks were set back. Choose one with --timeline."
-            ),
-        };
+            ranges.Add(await OfAsync(timeline));
+        }
+
+        return ranges;
     }
 
-    private static string Nearest(IEnumerable<TimelineRange> ranges, ulong atMs)
-    {
-        TimelineRange[] usable = [.. ranges.Where(range => range.IsRestorable)];
-        return usable.Where(range => range.ToMs < atMs).Max(range => range.ToMs) is { } before
-                ? $"The last moment before it that can be restored is {Moment.Text(before)}."
-            : usable.Min(range => range.FromMs) is { } first ? $"The first moment that can be restored is {Moment.Text(first)}."
-            : "It has no complete snapshot yet. Check the target, and 'lattice status'.";
-    }
+    public bool Contains(ulong atMs) => FromMs <= atMs && atMs <= ToMs;
+
+    /// <summary>Whether its cluster has left it for one of these timelines.</summary>
+    public bool IsReplacedBy(IEnumerable<TimelineRange> others) =>
+        others.Any(other => other.HasSegments && other.Timeline.Header.Replaces == Timeline.Number);
 }

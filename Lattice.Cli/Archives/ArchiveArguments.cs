@@ -1,7 +1,5 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using System.Globalization;
-using Lattice.Archive.Format;
 using Lattice.Archive.Targets;
 using Lattice.Cli.Cluster;
 using Lattice.Silo.Configuration;
@@ -11,13 +9,6 @@ namespace Lattice.Cli.Archives;
 /// <summary>The options of the commands that read an archive.</summary>
 internal sealed class ArchiveArguments
 {
-    private static readonly string[] TimeFormats =
-    [
-        "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK",
-        "yyyy-MM-dd HH:mm:ss.FFFFFFFK",
-        "yyyy-MM-dd HH:mm:ss 'UTC'",
-    ];
-
     public Option<string?> From { get; } =
         new("--from") { Description = "The archive: a bucket or directory. Default: [archive] target", HelpName = "TARGET" };
 
@@ -29,17 +20,17 @@ internal sealed class ArchiveArguments
     public Option<string?> Scratch { get; } =
         new("--scratch") { Description = "Folder for the replay. An interrupted restore continues from there", HelpName = "DIR" };
 
-    public Option<ulong?> At { get; } = Time("--at", "The moment to restore from the archive");
+    public Option<ulong?> At { get; } = Time("--at", "The moment to restore from the archive, or 'latest'", allowsLatest: true);
 
     /// <summary>Those for a replay, without the time.</summary>
     public Option[] All => [From, KeyFile, Timeline, Scratch];
 
-    public static Option<ulong?> Time(string name, string meaning) =>
+    public static Option<ulong?> Time(string name, string meaning, bool allowsLatest = false) =>
         new(name)
         {
             Description = $"{meaning}: 2026-03-01T14:30:00Z. UTC unless it has an offset",
             HelpName = "TIME",
-            CustomParser = Parse,
+            CustomParser = result => Parse(result, allowsLatest),
         };
 
     /// <summary>Lets a command take either a backup or a moment of an archive.</summary>
@@ -104,15 +95,15 @@ internal sealed class ArchiveArguments
         }
     }
 
-    private static ulong? Parse(ArgumentResult result)
+    private static ulong? Parse(ArgumentResult result, bool allowsLatest)
     {
         string text = result.Tokens[0].Value;
-        if (DateTimeOffset.TryParseExact(text, TimeFormats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time))
+        ulong? time = allowsLatest && text == "latest" ? TimeArgument.Latest : TimeArgument.Parse(text);
+        if (time is null)
         {
-            return Moment.Of(time);
+            result.AddError($"'{text}' is no time. Write it as 2026-03-01T14:30:00Z, or as '2026-03-01 15:30:00.250+01:00'.");
         }
 
-        result.AddError($"'{text}' is no time. Write it as 2026-03-01T14:30:00Z, or as '2026-03-01 15:30:00.250+01:00'.");
-        return null;
+        return time;
     }
 }

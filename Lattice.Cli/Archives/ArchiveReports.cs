@@ -8,7 +8,13 @@ namespace Lattice.Cli.Archives;
 // JSON output, documented in docs/cli.md. Fields may be added, never changed or removed.
 
 /// <summary>A state from the archive: its moment, the entries executed after its snapshot, and the digests of its groups.</summary>
-internal sealed record ReplayReport(string Cluster, DateTimeOffset Reached, long Entries, IReadOnlyList<ReplayedGroupReport> Groups)
+internal sealed record ReplayReport(
+    string Cluster,
+    DateTimeOffset Reached,
+    long Entries,
+    IReadOnlyList<ReplayedGroupReport> Groups,
+    int Timeline
+)
 {
     public static ReplayReport Of(RestoredState state) =>
         new(
@@ -21,20 +27,24 @@ internal sealed record ReplayReport(string Cluster, DateTimeOffset Reached, long
                     g.Applied.Index,
                     g.Digest.ToString("x32", CultureInfo.InvariantCulture)
                 )),
-            ]
+            ],
+            state.Timeline
         );
 
     public string Describe() =>
         string.Create(
             CultureInfo.InvariantCulture,
-            $"Reached {Moment.Text(Moment.Of(Reached))} of '{Cluster}' after {Entries:N0} log entries. "
+            $"Reached {Moment.Text(Moment.Of(Reached))} of '{Cluster}' in timeline {Timeline} after {Entries:N0} log entries. "
                 + $"The digests of all {Groups.Count} groups match those that the cluster recorded."
         );
 }
 
 internal sealed record ReplayedGroupReport(uint Group, ulong AppliedIndex, string Digest);
 
-/// <summary>A line of <c>lattice archive list</c>. The times are null if nothing can be restored, or damage hides the end.</summary>
+/// <summary>
+/// A timeline in <c>lattice archive list</c>. The ranges are the moments that can be restored, and the times are null if there is none.
+/// The damage is the first object that is missing or does not open.
+/// </summary>
 internal sealed record TimelineReport(
     int Timeline,
     string Cluster,
@@ -42,20 +52,33 @@ internal sealed record TimelineReport(
     bool Encrypted,
     DateTimeOffset? From,
     DateTimeOffset? To,
-    string? Damage
+    string? Damage,
+    IReadOnlyList<RangeReport> Ranges,
+    int? Replaces
 )
 {
-    public static TimelineReport Of(TimelineRange range) =>
-        new(
-            range.Timeline.Number,
-            range.Timeline.Header.ClusterName,
-            range.Timeline.Header.Cause.ToString().ToLowerInvariant(),
-            range.Timeline.Header.IsEncrypted,
-            (range.IsRestorable || range.Damage is not null) && range.FromMs is { } from ? Moment.ToTime(from) : null,
-            range.IsRestorable ? Moment.ToTime(range.ToMs!.Value) : null,
-            range.Damage
+    public static TimelineReport Of(TimelineInventory inventory)
+    {
+        TimelineHeader header = inventory.Timeline.Header;
+        RangeReport[] ranges =
+        [
+            .. inventory.Ranges.Select(range => new RangeReport(Moment.ToTime(range.FromMs), Moment.ToTime(range.ToMs))),
+        ];
+        return new TimelineReport(
+            inventory.Timeline.Number,
+            header.ClusterName,
+            header.Cause.ToString().ToLowerInvariant(),
+            header.IsEncrypted,
+            ranges.FirstOrDefault()?.From,
+            ranges.LastOrDefault()?.To,
+            inventory.Damage is [var first, ..] ? first : null,
+            ranges,
+            header.Replaces == 0 ? null : header.Replaces
         );
+    }
 }
+
+internal sealed record RangeReport(DateTimeOffset From, DateTimeOffset To);
 
 /// <summary>A line of <c>lattice archive history</c>, with the record after the change.</summary>
 internal sealed record HistoryReport(DateTimeOffset At, int Timeline, Output.RecordReport Record);

@@ -8,23 +8,19 @@ using Lattice.Silo.Configuration;
 
 namespace Lattice.Cli.Archives;
 
-/// <summary>
-/// The argument FILE of a command: a plain backup, an encrypted one, or one in a bucket. Commands work on a plain file. For the other
-/// two that is a temporary one, which only this user can read.
-/// </summary>
+/// <summary>The argument FILE of a command: a plain backup, an encrypted one, or one in a bucket. None is decrypted to a disk.</summary>
 internal sealed class BackupLocation : IDisposable
 {
     private readonly Shell _shell;
     private readonly ParseResult _parsed;
     private readonly string? _givenKeyFile;
     private readonly ISealedStore _store;
-    private readonly CancellationToken _cancellation;
     private ArchiveKeys _keys = ArchiveKeys.None;
-    private DirectoryInfo? _scratch;
+    private FileStream? _download;
 
     public BackupLocation(Shell shell, ParseResult parsed, string given, CancellationToken cancellation)
     {
-        (_shell, _parsed, _cancellation) = (shell, parsed, cancellation);
+        (_shell, _parsed) = (shell, parsed);
         _givenKeyFile = parsed.GetValue<string?>("--key-file");
         Address = TargetAddress.IsBucket(given) ? given : Path.GetFullPath(given);
         if (TargetAddress.MistakeIn(Address) is { } mistake)
@@ -37,7 +33,12 @@ internal sealed class BackupLocation : IDisposable
             throw new CommandFailedException(ExitCodes.Usage, $"'{given}' is a device or the root of a volume. Give the name of a file.");
         }
 
-        _store = IsInBucket ? new SealedObjects(TargetAddress.Open(Address), cancellation) : new SealedFile(Address);
+        if (_givenKeyFile is [_, ..] && Path.GetFullPath(_givenKeyFile) == Address)
+        {
+            throw new CommandFailedException(ExitCodes.Usage, $"'{given}' is the key file. Give the backup a name of its own.");
+        }
+
+        _store = IsInBucket ? new SealedObjects(CommandTarget.Open(shell, Address), shell.Error, cancellation) : new SealedFile(Address);
     }
 
     public string Address { get; }
@@ -45,20 +46,20 @@ internal sealed class BackupLocation : IDisposable
     /// <summary>The node whose key is the default; null: that of the configuration on this machine.</summary>
     public NodeSettings? Settings { get; init; }
 
-    /// <summary>The file that the command reads or writes, after <see cref="FetchAsync"/> or <see cref="PrepareAsync"/>.</summary>
-    public string PlainFile => _scratch is null ? Address : Path.Combine(_scratch.FullName, "backup.tar.gz");
-
     private bool IsInBucket => TargetAddress.IsBucket(Address);
+
+    /// <summary>Whether a new backup consists of sealed parts.</summary>
+    private bool IsSealed => IsInBucket || _givenKeyFile is not null;
 
     public static Option<string?> KeyFile(string description = "Keys of an encrypted backup. Default: [archive] key_file") =>
         new("--key-file") { Description = description, HelpName = "FILE" };
 
-    /// <summary>Makes an existing backup readable, and returns <see cref="PlainFile"/>.</summary>
-    public async Task<string> FetchAsync()
+    /// <summary>Makes an existing backup readable.</summary>
+    public BackupFile Fetch()
     {
         try
         {
-            SealedBackup? backup = await _store.FindAsync();
+            SealedBackup? backup = _store.Find();
             if (backup is null && IsInBucket)
             {
                 throw new ArchiveException("There is no complete backup at this address.");
@@ -70,15 +71,14 @@ internal sealed class BackupLocation : IDisposable
                 throw new ArchiveException("It is not encrypted. If that is as expected, leave out --key-file.");
             }
 
-            if (backup is not null)
+            if (backup is null)
             {
-                _keys = backup.IsEncrypted ? LoadKeys() : ArchiveKeys.None;
-                _scratch = Directory.CreateTempSubdirectory("lattice-backup-");
-                await using FileStream plain = PrivateFile.Open(PlainFile);
-                await ReadAsync(backup, plain, "Reading the backup");
+                return BackupFile.At(Address);
             }
 
-            return PlainFile;
+            _keys = backup.IsEncrypted ? LoadKeys() : ArchiveKeys.None;
+            IEnumerable<byte[]> parts = IsInBucket ? Download(backup) : _store.Read(backup);
+            return new BackupFile(Address, () => new SealedReader(backup, parts, _keys));
         }
         catch (IOException e)
         {
@@ -87,64 +87,60 @@ internal sealed class BackupLocation : IDisposable
     }
 
     /// <summary>Checks key and address of a new backup, before the cluster does any work.</summary>
-    public async Task PrepareAsync()
+    public void Prepare()
     {
-        if (!IsInBucket && _givenKeyFile is null)
+        if (!IsSealed)
         {
             return;
         }
 
         _keys = LoadKeys();
-        if (IsInBucket && await _store.FindAsync() is not null)
+        if (IsInBucket && _store.Find() is not null)
         {
             throw new CommandFailedException(ExitCodes.Negative, $"No backup was made in {Address}. {SealedObjects.Taken}");
         }
 
         if (_keys.Current is null)
         {
-            await _shell.Error.WriteLineAsync("lattice: The backup is not encrypted. Give --key-file, or set [archive] key_file.");
+            _shell.Error.WriteLine("lattice: The backup is not encrypted. Give --key-file, or set [archive] key_file.");
         }
-
-        _scratch = Directory.CreateTempSubdirectory("lattice-backup-");
     }
 
-    /// <summary>Brings the written <see cref="PlainFile"/> to the address, and reads it back before it counts.</summary>
-    public async Task StoreAsync()
-    {
-        if (_scratch is null)
-        {
-            return;
-        }
-
-        var backup = SealedBackup.New(isEncrypted: _keys.Current is not null);
-        var progress = new TransferProgress(_shell, "Storing the backup");
-        await using FileStream plain = File.OpenRead(PlainFile);
-        await backup.WriteAsync(plain, _keys, (number, part) => Step(progress, number, () => _store.WriteAsync(backup, number, part)));
-        progress.Done();
-        await ReadAsync(backup, Stream.Null, "Checking the backup");
-        await _store.CommitAsync(backup);
-    }
+    /// <summary>Begins a new backup, after <see cref="Prepare"/>.</summary>
+    public IBackupOutput CreateOutput() => IsSealed ? new SealedOutput(Address, _store, _keys) : new PartialFile(Address);
 
     public void Dispose()
     {
-        _scratch?.Delete(recursive: true);
+        _download?.Dispose();
         _store.Dispose();
     }
 
     private ArchiveKeys LoadKeys() =>
         ArchiveKeys.Load(_givenKeyFile ?? Settings?.Archive.KeyFile ?? ArchiveArguments.ConfiguredKeyFile(_shell, _parsed));
 
-    private async Task ReadAsync(SealedBackup backup, Stream plain, string activity)
+    /// <summary>
+    /// Commands read a backup several times. The parts stay sealed, in a file that has no name and ends with the process.
+    /// </summary>
+    private IEnumerable<byte[]> Download(SealedBackup backup)
     {
-        var progress = new TransferProgress(_shell, activity);
-        await backup.ReadAsync(number => Step(progress, number, () => _store.ReadAsync(backup, number)), _keys, plain);
-        progress.Done();
-    }
+        string path = Path.Combine(Path.GetTempPath(), $"lattice-backup-{Guid.NewGuid():N}");
+        _download = PrivateFile.Open(path);
+        File.Delete(path);
+        var progress = new TransferProgress(_shell, "Reading the backup");
+        foreach (byte[] part in _store.Read(backup))
+        {
+            bool isFirst = _download.Length == 0;
+            SealedFile.WritePart(_download, part);
+            if (isFirst)
+            {
+                // A wrong key shows before the rest is fetched.
+                backup.Open(0, part, _keys);
+            }
 
-    private T Step<T>(TransferProgress progress, long part, Func<T> work)
-    {
-        _cancellation.ThrowIfCancellationRequested();
-        progress.Report(part * SealedBackup.PartBytes);
-        return work();
+            progress.Report(_download.Length);
+        }
+
+        progress.Done();
+        return SealedFile.ReadParts(_download, position: 0);
     }
 }

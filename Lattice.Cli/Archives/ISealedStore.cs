@@ -2,18 +2,20 @@ using Lattice.Archive.Backups;
 
 namespace Lattice.Cli.Archives;
 
-/// <summary>Where the head and the parts of one <see cref="SealedBackup"/> are.</summary>
+/// <summary>
+/// Where the head and the parts of one <see cref="SealedBackup"/> are. Disposing it deletes parts that were not committed.
+/// </summary>
 internal interface ISealedStore : IDisposable
 {
     /// <summary>Returns null if there is no such backup.</summary>
-    Task<SealedBackup?> FindAsync();
+    SealedBackup? Find();
 
-    /// <summary>Parts are written in the order of their numbers.</summary>
-    Task WriteAsync(SealedBackup backup, long number, ArraySegment<byte> part);
+    /// <summary>Takes the parts in the order of <see cref="SealedWriter"/>.</summary>
+    void Write(SealedBackup backup, long number, ArraySegment<byte> part);
 
-    /// <summary>Parts are read in the order of their numbers. Returns null for a missing one.</summary>
-    Task<byte[]?> ReadAsync(SealedBackup backup, long number);
+    /// <summary>Returns the found or written parts in the order of their numbers, up to the first missing one.</summary>
+    IEnumerable<byte[]> Read(SealedBackup backup);
 
     /// <summary>Makes the written parts a backup, atomically and durably.</summary>
-    Task CommitAsync(SealedBackup backup);
+    void Commit(SealedBackup backup);
 }

@@ -12,6 +12,8 @@ using Lattice.Silo;
 
 namespace Lattice.Cli.Archives;
 
+internal sealed record ArchivedMoment(Timeline Timeline, ulong AtMs);
+
 /// <summary>An archive for the duration of a command, with a scratch folder that only this user can read.</summary>
 internal sealed class OpenArchive : IDisposable
 {
@@ -20,6 +22,7 @@ internal sealed class OpenArchive : IDisposable
     private readonly Shell _shell;
     private readonly IArchiveTarget _target;
     private readonly TransferProgress _progress;
+    private List<TimelineRange>? _all;
     private string? _scratch;
     private DataDirectoryLock? _held;
     private bool _isUnfinished;
@@ -27,7 +30,7 @@ internal sealed class OpenArchive : IDisposable
     public OpenArchive(Shell shell, string address, string keyFile, CancellationToken cancellation)
     {
         var keys = new Lazy<ArchiveKeys>(() => ArchiveKeys.Load(keyFile));
-        (_shell, Address, _target) = (shell, address, TargetAddress.Open(address));
+        (_shell, Address, _target) = (shell, address, CommandTarget.Open(shell, address));
         _progress = new TransferProgress(shell, "Replaying");
         Root = new ArchiveRoot(new ObjectStore(_target, TimeProvider.System, cancellation), () => keys.Value);
     }
@@ -65,15 +68,13 @@ internal sealed class OpenArchive : IDisposable
             Groups = [.. state.Groups.Select(g => new BackupManifestGroup(g.Group, g.Applied.Index, g.Applied.Term, Confirmed: true))],
         };
 
+    /// <summary>Returns the timelines, or only <see cref="OnlyTimeline"/>.</summary>
     /// <exception cref="ArchiveException">There is no timeline.</exception>
     public async Task<List<TimelineRange>> ListAsync()
     {
-        var ranges = new List<TimelineRange>();
-        foreach (Timeline timeline in (await Root.ListAsync(Warn)).Where(timeline => (OnlyTimeline ?? timeline.Number) == timeline.Number))
-        {
-            ranges.Add(await TimelineRange.OfAsync(timeline));
-        }
-
+        List<TimelineRange> ranges = (await ListAllAsync()).FindAll(range =>
+            (OnlyTimeline ?? range.Timeline.Number) == range.Timeline.Number
+        );
         return ranges.Count > 0
             ? ranges
             : throw new ArchiveException(
@@ -83,23 +84,33 @@ internal sealed class OpenArchive : IDisposable
             );
     }
 
-    /// <summary>Restores the end of the last timeline that can restore a moment.</summary>
-    /// <exception cref="ArchiveException">There is none, or the end of a later one cannot be read.</exception>
-    public async Task<RestoredState> RestoreNewestAsync()
+    /// <summary>Reads the timelines once for the whole command.</summary>
+    public async Task<List<TimelineRange>> ListAllAsync() => _all ??= await TimelineRange.OfAllAsync(await Root.ListAsync(Warn));
+
+    /// <param name="atMs">A time, or <see cref="TimeArgument.Latest"/>.</param>
+    /// <exception cref="ArchiveException">No timeline has it, or the choice is not certain.</exception>
+    public async Task<ArchivedMoment> FindAsync(ulong atMs)
     {
         List<TimelineRange> ranges = await ListAsync();
-        return ranges.FindLast(range => range.IsRestorable || range.Damage is not null) switch
+        if (HasWarned && OnlyTimeline is null)
         {
-            null => throw new ArchiveException($"{Address} has no complete snapshot yet. See 'lattice status'."),
-            { Damage: { } damage } => throw new ArchiveException(damage),
-            var last => await RestoreAsync(last.Timeline, last.ToMs!.Value),
-        };
+            throw new ArchiveException("The timeline that cannot be read may be the right one. Choose another one with --timeline.");
+        }
+
+        (Timeline timeline, ulong foundMs) =
+            atMs == TimeArgument.Latest ? TimelineSelection.Latest(ranges) : (TimelineSelection.At(ranges, atMs), atMs);
+        return new ArchivedMoment(timeline, foundMs);
     }
 
+    public async Task<RestoredState> RestoreAsync(ulong atMs) => await RestoreAsync(await FindAsync(atMs));
+
+    /// <summary>Restores a moment that a later command would not ask for again.</summary>
+    public Task<RestoredState> RestoreOnceAsync(ArchivedMoment moment) => RestoreAsync(moment.Timeline, moment.AtMs);
+
     /// <summary>With <see cref="IsResumable"/>, continues what an earlier command with the same moment has left.</summary>
-    public async Task<RestoredState> RestoreAsync(ulong atMs)
+    public async Task<RestoredState> RestoreAsync(ArchivedMoment moment)
     {
-        Timeline timeline = TimelineRange.Choose(await ListAsync(), atMs);
+        (Timeline timeline, ulong atMs) = moment;
         if (!IsResumable)
         {
             return await RestoreAsync(timeline, atMs);
@@ -127,18 +138,18 @@ internal sealed class OpenArchive : IDisposable
         };
 
     /// <summary>Writes the state at a moment as a backup of the cluster: to a file, or else to <see cref="Exported"/>.</summary>
-    public async Task<ReplayReport> ExportAsync(ulong atMs, string? file = null)
+    public async Task<ReplayReport> ExportAsync(ArchivedMoment moment, string? file = null)
     {
-        using RestoredState state = await RestoreAsync(atMs);
-        using var backup = new BackupArchiveWriter(file ?? Exported, ManifestOf(state));
+        using RestoredState state = await RestoreAsync(moment);
+        using var output = new PartialFile(file ?? Exported);
+        using var backup = new BackupArchiveWriter(output, ManifestOf(state));
         foreach (ReadOnlyMemory<byte> part in state.Parts())
         {
             backup.Append(part.Span);
         }
 
-        backup.Finish();
-        BackupArchive.VerifyWritten(backup);
-        backup.Commit();
+        BackupArchive.VerifyWritten(backup.Finish(), backup);
+        output.Commit();
         return ReplayReport.Of(state);
     }
 

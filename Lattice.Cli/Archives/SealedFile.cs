@@ -1,77 +1,82 @@
 using System.Buffers.Binary;
 using Lattice.Archive.Backups;
+using Lattice.Archive.Format;
 using Lattice.Cli.Backup;
-using Lattice.Core.Disk;
 
 namespace Lattice.Cli.Archives;
 
 /// <summary>An encrypted backup as one file: the head, then each part after its length.</summary>
 internal sealed class SealedFile(string path) : ISealedStore
 {
-    private readonly string _partial = path + ".partial";
-    private FileStream? _file;
+    private const int EndOfWholeFirstPart = SealedBackup.HeadBytes + sizeof(int) + SealedBackup.PartBytes + Envelope.Overhead;
 
-    public async Task<SealedBackup?> FindAsync()
+    private FileStream? _found;
+    private PartialFile? _written;
+
+    /// <summary>Reads the parts from a position on. Several readers may alternate.</summary>
+    public static IEnumerable<byte[]> ReadParts(Stream file, long position)
+    {
+        // A damaged length must not allocate much. The part then does not open.
+        while (
+            Take(file, position, sizeof(int)) is { } length
+            && Take(file, position + sizeof(int), Math.Clamp(BinaryPrimitives.ReadInt32LittleEndian(length), 0, 2 * SealedBackup.PartBytes))
+                is { } part
+        )
+        {
+            position += sizeof(int) + part.Length;
+            yield return part;
+        }
+    }
+
+    public static void WritePart(Stream file, ReadOnlySpan<byte> part)
+    {
+        Span<byte> length = stackalloc byte[sizeof(int)];
+        BinaryPrimitives.WriteInt32LittleEndian(length, part.Length);
+        file.Write(length);
+        file.Write(part);
+    }
+
+    public SealedBackup? Find()
     {
         if (!File.Exists(path))
         {
             return null;
         }
 
-        _file = File.OpenRead(path);
-        return await TakeAsync(SealedBackup.HeadBytes) is { } head ? SealedBackup.Parse(head) : null;
+        _found = File.OpenRead(path);
+        return Take(_found, 0, SealedBackup.HeadBytes) is { } head ? SealedBackup.Parse(head) : null;
     }
 
-    public async Task WriteAsync(SealedBackup backup, long number, ArraySegment<byte> part)
+    public void Write(SealedBackup backup, long number, ArraySegment<byte> part)
     {
-        if (_file is null)
+        if (_written is null)
         {
-            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-            _file = PrivateFile.Open(_partial);
-            await _file.WriteAsync(backup.Head);
+            _written = new PartialFile(path);
+            _written.Content.Write(backup.Head);
+
+            // The first part is a whole one if another comes before it.
+            _written.Content.SetLength(number == 0 ? SealedBackup.HeadBytes : EndOfWholeFirstPart);
         }
 
-        byte[] length = new byte[sizeof(int)];
-        BinaryPrimitives.WriteInt32LittleEndian(length, part.Count);
-        await _file.WriteAsync(length);
-        await _file.WriteAsync(part);
-        _file.Flush(flushToDisk: true);
+        _written.Content.Position = number == 0 ? SealedBackup.HeadBytes : _written.Content.Length;
+        WritePart(_written.Content, part);
+        _written.Sync();
     }
 
-    public async Task<byte[]?> ReadAsync(SealedBackup backup, long number)
-    {
-        if (number == 0)
-        {
-            _file!.Position = SealedBackup.HeadBytes;
-        }
+    public IEnumerable<byte[]> Read(SealedBackup backup) => ReadParts(_written?.Content ?? _found!, SealedBackup.HeadBytes);
 
-        // A damaged length must not allocate much. The part then does not open.
-        return await TakeAsync(sizeof(int)) is { } length
-            ? await TakeAsync(Math.Clamp(BinaryPrimitives.ReadInt32LittleEndian(length), 0, 2 * SealedBackup.PartBytes))
-            : null;
-    }
-
-    public async Task CommitAsync(SealedBackup backup)
-    {
-        await _file!.DisposeAsync();
-        File.Move(_partial, path, overwrite: true);
-        _file = null;
-        new PhysicalDisk().SyncDirectory(Path.GetDirectoryName(path)!);
-    }
+    public void Commit(SealedBackup backup) => _written!.Commit();
 
     public void Dispose()
     {
-        if (_file?.Name == _partial)
-        {
-            File.Delete(_partial);
-        }
-
-        _file?.Dispose();
+        _found?.Dispose();
+        _written?.Dispose();
     }
 
-    private async Task<byte[]?> TakeAsync(int count)
+    private static byte[]? Take(Stream file, long position, int count)
     {
         byte[] bytes = new byte[count];
-        return await _file!.ReadAtLeastAsync(bytes, count, throwOnEndOfStream: false) == count ? bytes : null;
+        file.Position = position;
+        return file.ReadAtLeast(bytes, count, throwOnEndOfStream: false) == count ? bytes : null;
     }
 }

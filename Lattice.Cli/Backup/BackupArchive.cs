@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Formats.Tar;
 using System.Globalization;
@@ -6,6 +5,7 @@ using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using Lattice.Archive.Format;
 using Lattice.Cli.Import;
 using Lattice.Core.Catalog;
 using Lattice.Core.Disk;
@@ -21,18 +21,22 @@ internal static class BackupArchive
 {
     private const int MaxTextBytes = 4 << 20;
 
-    internal sealed record Content(BackupManifest Manifest, long SnapshotBytes);
+    internal sealed record Content(BackupManifest Manifest, long SnapshotBytes)
+    {
+        /// <summary>Length of the archive.</summary>
+        public long Bytes { get; init; }
+    }
 
     /// <summary>
     /// Reads a whole backup, and verifies the checksums of the archive and the snapshot and the digests of the state. Writes
     /// nothing.
     /// </summary>
     /// <exception cref="BackupDamagedException">The file is damaged, truncated or not a backup.</exception>
-    public static Content Verify(string path) => Guard(path, () =>
+    public static Content Verify(BackupFile backup) => Guard(backup, () =>
         {
             var end = new EndOfStream();
-            Content content = Read(path, end);
-            VerifySnapshot(path, content.Manifest, OpenSnapshot(path, content, end));
+            Content content = Read(backup, end);
+            VerifySnapshot(backup, content.Manifest, OpenSnapshot(backup, content, end));
             return content;
         });
 
@@ -40,18 +44,18 @@ internal static class BackupArchive
     /// Like <see cref="Verify"/>, for a backup that this process has just finished. It is read only once, because the writer still has
     /// the end of the snapshot, with which the check begins.
     /// </summary>
-    /// <param name="written">The backup.</param>
+    /// <param name="backup">The backup.</param>
+    /// <param name="written">Its writer.</param>
     /// <param name="progress">Called with the bytes of the snapshot that were read so far.</param>
     /// <exception cref="BackupDamagedException">The file differs from what was written, or that was damaged.</exception>
-    public static void VerifyWritten(BackupArchiveWriter written, Action<long>? progress = null)
+    public static void VerifyWritten(BackupFile backup, BackupArchiveWriter written, Action<long>? progress = null)
     {
-        string path = written.PartialPath;
-        _ = Guard(path, () => Read(path, Check));
+        _ = Guard(backup, () => Read(backup, Check));
 
         byte[] Check(BackupManifest manifest, Stream snapshot)
         {
             using var hashed = new HashingStream(snapshot, progress);
-            VerifySnapshot(path, manifest, new ArchivedFile(() => (hashed, null), written.SnapshotBytes, written.SnapshotEnd));
+            VerifySnapshot(backup, manifest, new ArchivedFile(() => (hashed, null), written.SnapshotBytes, written.SnapshotEnd));
             hashed.CopyTo(Stream.Null);
             return hashed.Hash == written.SnapshotHash
                 ? written.SnapshotSha256
@@ -61,9 +65,9 @@ internal static class BackupArchive
 
     /// <summary>Reads the manifest without verifying its checksum; null if the archive does not begin with one.</summary>
     /// <exception cref="BackupDamagedException">The file is damaged or not a backup.</exception>
-    public static BackupManifest? PeekManifest(string path) => Guard(path, () =>
+    public static BackupManifest? PeekManifest(BackupFile backup) => Guard(backup, () =>
         {
-            using FileStream file = PrivateFile.OpenRead(path);
+            using Stream file = backup.Open();
             using var unpacked = new GZipStream(file, CompressionMode.Decompress);
             using var tar = new TarReader(unpacked);
             return tar.GetNextEntry() is { Name: BackupArchiveWriter.ManifestName } entry ? Parse(ReadText(entry)) : null;
@@ -74,28 +78,28 @@ internal static class BackupArchive
     /// is read.
     /// </summary>
     /// <exception cref="BackupDamagedException">The file is damaged, truncated or not a backup.</exception>
-    public static (BackupManifest Manifest, SnapshotFileReader Snapshot) Open(string path) => Guard(path, () =>
+    public static (BackupManifest Manifest, SnapshotFileReader Snapshot) Open(BackupFile backup) => Guard(backup, () =>
         {
             var end = new EndOfStream();
-            Content content = Read(path, end);
-            ArchivedFile file = OpenSnapshot(path, content, end);
-            return (content.Manifest, SnapshotFile.Open(file, $"{path}:{content.Manifest.Snapshot}"));
+            Content content = Read(backup, end);
+            ArchivedFile file = OpenSnapshot(backup, content, end);
+            return (content.Manifest, SnapshotFile.Open(file, $"{backup.Name}:{content.Manifest.Snapshot}"));
         });
 
     /// <summary>Extracts the snapshot of a backup into a directory, syncs it and verifies it.</summary>
     /// <returns>The content of the backup, and the path of the snapshot.</returns>
-    /// <param name="path">Path of the backup.</param>
+    /// <param name="backup">The backup.</param>
     /// <param name="directory">Target directory.</param>
     /// <param name="free">Free bytes on the directory's volume.</param>
     /// <exception cref="BackupDamagedException">The file is damaged, truncated or not a backup.</exception>
     /// <exception cref="IOException">The unpacked snapshot needs more than the free space. Nothing was written.</exception>
-    public static (Content Content, string Snapshot) Extract(string path, string directory, long free) => Guard(path, () =>
+    public static (Content Content, string Snapshot) Extract(BackupFile backup, string directory, long free) => Guard(backup, () =>
         {
             string unfinished = Path.Combine(directory, "snapshot.unfinished");
             Content content;
             using (FileStream file = PrivateFile.Open(unfinished))
             {
-                content = Read(path, file, free);
+                content = Read(backup, file, free);
                 file.Flush(flushToDisk: true);
             }
 
@@ -107,30 +111,35 @@ internal static class BackupArchive
 
     /// <summary>Like <see cref="Extract"/>, for the groups of one node (<see cref="SnapshotShare"/>). The others need no space.</summary>
     public static (Content Content, string Snapshot) ExtractShare(
-        string path,
+        BackupFile backup,
         string directory,
         int node,
-        ImmutableSortedSet<int>? newMembers
-    ) => Guard(path, () =>
+        ImmutableSortedSet<int>? newMembers,
+        string? copyName = null
+    ) => Guard(backup, () =>
         {
-            (BackupManifest manifest, SnapshotFileReader all) = Open(path);
+            (BackupManifest manifest, SnapshotFileReader all) = Open(backup);
             string snapshot = Path.Combine(directory, manifest.Snapshot);
             using (all)
             using (FileStream file = PrivateFile.Open(snapshot))
             {
-                SnapshotShare.Write(all, node, newMembers, file.Write);
+                SnapshotShare.Write(all, node, newMembers, file.Write, copyName);
                 file.Flush(flushToDisk: true);
             }
 
-            CheckSnapshot(manifest, SnapshotFile.Verify(new PhysicalDisk(), snapshot));
+            CheckSnapshot(copyName is null ? manifest : manifest.OfCopy(copyName), SnapshotFile.Verify(new PhysicalDisk(), snapshot));
             return (new Content(manifest, new FileInfo(snapshot).Length), snapshot);
         });
 
-    private static T Guard<T>(string path, Func<T> read)
+    private static T Guard<T>(BackupFile backup, Func<T> read)
     {
         try
         {
             return read();
+        }
+        catch (ArchiveException e)
+        {
+            throw new BackupDamagedException($"The backup {backup.Name} cannot be used. {e.Message}", e);
         }
         catch (Exception e)
             when (e
@@ -142,13 +151,13 @@ internal static class BackupArchive
                         or CatalogFormatException
             )
         {
-            throw new BackupDamagedException($"The backup {path} cannot be used: {e.Message} Use another one.", e);
+            throw new BackupDamagedException($"The backup {backup.Name} cannot be used: {e.Message} Use another one.", e);
         }
     }
 
-    private static void VerifySnapshot(string path, BackupManifest manifest, ArchivedFile file)
+    private static void VerifySnapshot(BackupFile backup, BackupManifest manifest, ArchivedFile file)
     {
-        using SnapshotFileReader snapshot = SnapshotFile.Open(file, $"{path}:{manifest.Snapshot}");
+        using SnapshotFileReader snapshot = SnapshotFile.Open(file, $"{backup.Name}:{manifest.Snapshot}");
         CheckSnapshot(manifest, snapshot.Info);
         if (!SlotCoverage.Verify(snapshot).IsWhole && manifest.IsOfCluster)
         {
@@ -156,12 +165,12 @@ internal static class BackupArchive
         }
     }
 
-    private static ArchivedFile OpenSnapshot(string path, Content content, EndOfStream end) =>
-        new(() => OpenEntry(path, content.Manifest.Snapshot), content.SnapshotBytes, end.Bytes);
+    private static ArchivedFile OpenSnapshot(BackupFile backup, Content content, EndOfStream end) =>
+        new(() => OpenEntry(backup, content.Manifest.Snapshot), content.SnapshotBytes, end.Bytes);
 
-    private static (Stream Content, IDisposable? Archive) OpenEntry(string path, string name)
+    private static (Stream Content, IDisposable? Archive) OpenEntry(BackupFile backup, string name)
     {
-        var tar = new TarReader(new GZipStream(PrivateFile.OpenRead(path), CompressionMode.Decompress));
+        var tar = new TarReader(new GZipStream(backup.Open(), CompressionMode.Decompress));
         while (tar.GetNextEntry() is { } entry)
         {
             if (entry.Name == name && entry.DataStream is { } content)
@@ -174,14 +183,14 @@ internal static class BackupArchive
         throw new InvalidDataException($"It has no {name}.");
     }
 
-    private static Content Read(string path, Stream copy, long free = long.MaxValue) =>
-        Read(path, (_, snapshot) => Copy(snapshot, copy), free);
+    private static Content Read(BackupFile backup, Stream copy, long free = long.MaxValue) =>
+        Read(backup, (_, snapshot) => Copy(snapshot, copy), free);
 
     /// <summary>Reads the archive and verifies its checksums. <paramref name="readSnapshot"/> returns the SHA-256 of its stream.</summary>
-    private static Content Read(string path, Func<BackupManifest, Stream, byte[]> readSnapshot, long free = long.MaxValue)
+    private static Content Read(BackupFile backup, Func<BackupManifest, Stream, byte[]> readSnapshot, long free = long.MaxValue)
     {
-        using FileStream file = PrivateFile.OpenRead(path);
-        using var unpacked = new CountingStream(new GZipStream(file, CompressionMode.Decompress));
+        using var file = new CountingStream(backup.Open());
+        using var unpacked = new CountingStream(new GZipStream(file, CompressionMode.Decompress, leaveOpen: true));
         using var tar = new TarReader(unpacked);
         BackupManifest? manifest = null;
         long snapshotBytes = -1;
@@ -207,7 +216,7 @@ internal static class BackupArchive
                 if (snapshotBytes > free)
                 {
                     throw new IOException(
-                        $"The backup {path} has {snapshotBytes} bytes when it is unpacked, but only {free} are free. "
+                        $"The backup {backup.Name} has {snapshotBytes} bytes when it is unpacked, but only {free} are free. "
                             + "Free disk space, or move the old data to another volume."
                     );
                 }
@@ -222,13 +231,14 @@ internal static class BackupArchive
 
         // GZipStream silently ignores data after a damaged member, and possibly also the end of the archive.
         unpacked.CopyTo(Stream.Null);
+        file.CopyTo(Stream.Null);
         if (manifest is null || listed is null || snapshotBytes < 0 || unpacked.Count != length || !IsComplete(file, length))
         {
             throw new InvalidDataException("It is incomplete, or not a backup of Lattice.");
         }
 
         return found.ToString() == listed
-            ? new Content(manifest, snapshotBytes)
+            ? new Content(manifest, snapshotBytes) { Bytes = file.Count }
             : throw new InvalidDataException($"Its content does not match the checksums in its {BackupArchiveWriter.SumsName}.");
     }
 
@@ -236,14 +246,8 @@ internal static class BackupArchive
     /// Whether the file has a valid gzip trailer with the length of the last member. That is the end of the archive, or the whole
     /// archive if it was recompressed. GZipStream does not check this.
     /// </summary>
-    private static bool IsComplete(FileStream file, long unpacked)
-    {
-        Span<byte> end = stackalloc byte[sizeof(uint)];
-        file.Position = Math.Max(0, file.Length - end.Length);
-        return file.ReadAtLeast(end, end.Length, throwOnEndOfStream: false) == end.Length
-            && BinaryPrimitives.ReadUInt32LittleEndian(end) is var last
-            && (last == 2 * TarHeader.BlockSize || last == (uint)unpacked);
-    }
+    private static bool IsComplete(CountingStream file, long unpacked) =>
+        file.LastFour == 2 * TarHeader.BlockSize || file.LastFour == (uint)unpacked;
 
     private static void CheckSnapshot(BackupManifest manifest, SnapshotFileInfo info)
     {

@@ -2,15 +2,13 @@ using System.IO.Compression;
 using System.IO.Hashing;
 using System.Security.Cryptography;
 using System.Text.Json;
-using Lattice.Core.Disk;
 
 namespace Lattice.Cli.Backup;
 
 /// <summary>
 /// Writes a backup: a <c>.tar.gz</c> with <c>backup.json</c>, the snapshot file and <c>SHA256SUMS</c>. Each part is a separate
 /// gzip member without compression, because the snapshot is already compressed. The snapshot's length is known only at its end.
-/// Its tar header is then rewritten in place: it is a gzip member of its own with a fixed length. The file gets its final name
-/// when it is complete and durable.
+/// Its tar header is then rewritten in place: it is a gzip member of its own with a fixed length.
 /// </summary>
 internal sealed class BackupArchiveWriter : IDisposable
 {
@@ -20,8 +18,8 @@ internal sealed class BackupArchiveWriter : IDisposable
     /// <summary>Name of the checksum list in the archive, in the format of <c>sha256sum -c</c>.</summary>
     public const string SumsName = "SHA256SUMS";
 
-    private readonly string _path;
-    private readonly FileStream _file;
+    private readonly IBackupOutput _output;
+    private readonly Stream _file;
     private readonly BackupManifest _manifest;
     private readonly List<string> _sums = [];
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
@@ -30,17 +28,13 @@ internal sealed class BackupArchiveWriter : IDisposable
     private readonly long _headerOffset;
     private readonly long _contentOffset;
     private readonly GZipStream _content;
-    private bool _isCommitted;
 
     /// <summary>Starts a backup.</summary>
-    /// <param name="path">Path of the backup. An existing file is replaced by <see cref="Commit"/>.</param>
+    /// <param name="output">Where it goes. The caller commits and disposes it.</param>
     /// <param name="manifest">Content of <c>backup.json</c>.</param>
-    /// <exception cref="IOException">The file cannot be written, or another process is writing it.</exception>
-    public BackupArchiveWriter(string path, BackupManifest manifest)
+    public BackupArchiveWriter(IBackupOutput output, BackupManifest manifest)
     {
-        (_path, _manifest) = (path, manifest);
-        PartialPath = path + ".partial";
-        _file = PrivateFile.Open(PartialPath);
+        (_output, _file, _manifest) = (output, output.Content, manifest);
         Add(ManifestName, JsonSerializer.SerializeToUtf8Bytes(manifest, CliJson.Indented.BackupManifest));
         _headerOffset = _file.Position;
         WriteSnapshotHeader();
@@ -48,8 +42,8 @@ internal sealed class BackupArchiveWriter : IDisposable
         _content = Member();
     }
 
-    /// <summary>Path of the file until it is committed.</summary>
-    public string PartialPath { get; }
+    /// <summary>Length of the archive.</summary>
+    public long Bytes { get; private set; }
 
     /// <summary>Bytes of the snapshot written so far.</summary>
     public long SnapshotBytes { get; private set; }
@@ -72,11 +66,8 @@ internal sealed class BackupArchiveWriter : IDisposable
         SnapshotBytes += bytes.Length;
     }
 
-    /// <summary>Syncs the bytes that have reached the file. The gzip stream may still buffer some.</summary>
-    public void Flush() => _file.Flush(flushToDisk: true);
-
-    /// <summary>Completes the archive after the last byte of the snapshot, and syncs it.</summary>
-    public void Finish()
+    /// <summary>Completes the archive after the last byte of the snapshot, and returns it for a check.</summary>
+    public BackupFile Finish()
     {
         _content.Write(TarHeader.Padding(SnapshotBytes));
         _content.Dispose();
@@ -87,60 +78,30 @@ internal sealed class BackupArchiveWriter : IDisposable
             end.Write(new byte[2 * TarHeader.BlockSize]);
         }
 
+        Bytes = _file.Position;
         _file.Position = _headerOffset;
         WriteSnapshotHeader();
         if (_file.Position != _contentOffset)
         {
             throw new InvalidOperationException(
-                $"The header of the snapshot in {PartialPath} ends at {_file.Position}, but ended at {_contentOffset} before."
+                $"The header of the snapshot ends at {_file.Position}, but ended at {_contentOffset} before."
             );
         }
 
-        Flush();
+        return _output.Finish();
     }
 
-    /// <summary>Moves the file to its final name, durably.</summary>
-    public void Commit()
-    {
-        _file.Dispose();
-        File.Move(PartialPath, _path, overwrite: true);
-        new PhysicalDisk().SyncDirectory(Path.GetDirectoryName(Path.GetFullPath(_path))!);
-        _isCommitted = true;
-    }
-
-    /// <summary>
-    /// Closes the file, and deletes it if it was not committed. The file is also deleted if closing fails, for example on a full
-    /// volume.
-    /// </summary>
     public void Dispose()
     {
+        _hash.Dispose();
+        _end.Dispose();
         try
         {
-            if (_file.CanWrite)
-            {
-                _content.Dispose();
-            }
+            _content.Dispose();
         }
-        finally
+        catch (IOException)
         {
-            Close();
-        }
-    }
-
-    private void Close()
-    {
-        try
-        {
-            _file.Dispose();
-        }
-        finally
-        {
-            _hash.Dispose();
-            _end.Dispose();
-            if (!_isCommitted)
-            {
-                File.Delete(PartialPath);
-            }
+            // Only an unfinished backup still writes here. Its failure is already on its way to the user.
         }
     }
 

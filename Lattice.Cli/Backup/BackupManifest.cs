@@ -1,4 +1,6 @@
+using System.Globalization;
 using System.Text.Json.Serialization;
+using Lattice.Core.Maintenance;
 
 namespace Lattice.Cli.Backup;
 
@@ -72,6 +74,13 @@ internal sealed record BackupManifest
             ? $"This backup is partial: node {Node} did not store group {string.Join(", ", MissingGroups)}. It can restore that node, "
                 + "but not the cluster. 'lattice backup --cluster FILE' backs up all groups."
             : null;
+
+    /// <summary>Returns it with the name and the id that a copy of the cluster gets.</summary>
+    public BackupManifest OfCopy(string name)
+    {
+        ulong id = SnapshotShare.IdOfCopy(ulong.Parse(ClusterId, NumberStyles.HexNumber, CultureInfo.InvariantCulture), name);
+        return this with { Cluster = name, ClusterId = id.ToString("x16", CultureInfo.InvariantCulture) };
+    }
 }
 
 /// <summary>A Raft group in a backup.</summary>

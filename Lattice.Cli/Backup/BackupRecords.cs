@@ -10,22 +10,22 @@ namespace Lattice.Cli.Backup;
 /// <summary>The records in a backup, read on demand.</summary>
 internal sealed class BackupRecords : IDisposable
 {
-    private readonly string _path;
+    private readonly string _name;
     private readonly SnapshotFileReader _snapshot;
 
     /// <summary>Opens a backup after verifying the archive's checksums. Warns if it is partial.</summary>
     /// <exception cref="CommandFailedException">The backup does not exist, or cannot be used.</exception>
-    public BackupRecords(string path, TextWriter warnings)
+    public BackupRecords(BackupFile backup, TextWriter warnings)
     {
-        _path = path;
-        if (!File.Exists(path))
+        _name = backup.Name;
+        if (!backup.Exists)
         {
-            throw new CommandFailedException(ExitCodes.Negative, $"The backup {path} does not exist.");
+            throw new CommandFailedException(ExitCodes.Negative, $"The backup {_name} does not exist.");
         }
 
         try
         {
-            (Manifest, _snapshot) = BackupArchive.Open(path);
+            (Manifest, _snapshot) = BackupArchive.Open(backup);
         }
         catch (BackupDamagedException e)
         {
@@ -78,7 +78,7 @@ internal sealed class BackupRecords : IDisposable
         {
             throw new CommandFailedException(
                 ExitCodes.Negative,
-                $"The backup {_path} is damaged and cannot be read to its end: {e.Message} Use another one.",
+                $"The backup {_name} is damaged and cannot be read to its end: {e.Message} Use another one.",
                 e
             );
         }

@@ -2,7 +2,6 @@ using System.Globalization;
 using Lattice.Core.Disk;
 using Lattice.Core.Reports;
 using Lattice.Core.Snapshots;
-using Lattice.Core.Startup;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Divergences;
 
@@ -11,7 +10,8 @@ namespace Lattice.Cli.Backup;
 /// <summary>Options of a restore.</summary>
 /// <param name="Force">Whether to accept a backup of another node, or of another cluster with the same name.</param>
 /// <param name="NewMembers">Whether the peers in the node's settings replace the members in the backup.</param>
-internal readonly record struct RestoreOptions(bool Force, bool NewMembers);
+/// <param name="IsCopy">Whether the result is a cluster of its own, with the name in the node's settings. Needs new members.</param>
+internal readonly record struct RestoreOptions(bool Force, bool NewMembers, bool IsCopy = false);
 
 /// <summary>
 /// Replaces a node's data by a backup. The new data directory is prepared and verified beside the old one, and then swapped with
@@ -23,11 +23,11 @@ internal static class NodeRestore
 
     /// <summary>Restores a node.</summary>
     /// <param name="settings">Settings of the node.</param>
-    /// <param name="archive">Path of the backup.</param>
+    /// <param name="archive">The backup.</param>
     /// <param name="options">Options of the command.</param>
     /// <param name="now">Current time.</param>
     /// <exception cref="CommandFailedException">The restore was refused. Nothing was changed.</exception>
-    public static RestoreReport Run(NodeSettings settings, string archive, RestoreOptions options, DateTimeOffset now)
+    public static RestoreReport Run(NodeSettings settings, BackupFile archive, RestoreOptions options, DateTimeOffset now)
     {
         string data = Path.TrimEndingDirectorySeparator(Path.GetFullPath(settings.Storage.DataDirectory));
 
@@ -35,12 +35,12 @@ internal static class NodeRestore
         data = Directory.Exists(data)
             ? Path.TrimEndingDirectorySeparator(Directory.ResolveLinkTarget(data, returnFinalTarget: true)?.FullName ?? data)
             : data;
-        if (!File.Exists(archive))
+        if (!archive.Exists)
         {
             throw new CommandFailedException(
                 ExitCodes.Negative,
-                $"The backup {archive} does not exist. The weekly maintenance keeps the latest one of each node in /var/backups/latest. "
-                    + "A backup of the cluster or of another node (--force) works too. Nothing was changed."
+                $"The backup {archive.Name} does not exist. The weekly maintenance keeps the latest one of each node in "
+                    + "/var/backups/latest. A backup of the cluster or of another node (--force) works too. Nothing was changed."
             );
         }
 
@@ -76,7 +76,7 @@ internal static class NodeRestore
     private static RestoreReport CreateAndReplace(
         NodeSettings settings,
         string data,
-        string archive,
+        BackupFile archive,
         RestoreOptions options,
         DateTimeOffset now
     )
@@ -142,7 +142,7 @@ internal static class NodeRestore
         NodeSettings settings,
         string data,
         DataDirectoryLock held,
-        string archive,
+        BackupFile archive,
         RestoreOptions options,
         DateTimeOffset now
     )
@@ -155,8 +155,14 @@ internal static class NodeRestore
             ClearStaging(prepared, aside);
             string snapshots = Path.Combine(prepared, "snapshots");
             Directory.CreateDirectory(snapshots);
-            (BackupArchive.Content content, string snapshot) = Extract(settings, data, archive, snapshots, options);
-            Check(settings, data, content.Manifest, archive, options);
+            BackupManifest? announced = BackupArchive.PeekManifest(archive);
+            if (announced is not null)
+            {
+                RestoreChecks.RequireFit(settings, announced, archive.Name, options);
+            }
+
+            (BackupArchive.Content content, string snapshot) = Extract(settings, archive, announced, snapshots, options);
+            RestoreChecks.RequireFit(settings, content.Manifest, archive.Name, options);
             (int[] members, uint[] groups) = Describe(snapshot);
             Disk.Link(snapshot, Path.Combine(snapshots, SnapshotFile.LatestName));
             Disk.SyncDirectory(snapshots);
@@ -166,7 +172,7 @@ internal static class NodeRestore
             string? former = DirectorySwap.Replace(prepared, data, UnusedName(aside));
             SyncRestored(settings.Node, data);
             RecordClearedDivergence(settings, former, now);
-            return new RestoreReport(settings.Node, archive, content.Manifest, data, former) { Members = members, Groups = groups };
+            return new RestoreReport(settings.Node, archive.Name, content.Manifest, data, former) { Members = members, Groups = groups };
         }
         catch (BackupDamagedException e)
         {
@@ -191,8 +197,8 @@ internal static class NodeRestore
 
     private static (BackupArchive.Content Content, string Snapshot) Extract(
         NodeSettings settings,
-        string data,
-        string archive,
+        BackupFile archive,
+        BackupManifest? announced,
         string snapshots,
         RestoreOptions options
     )
@@ -203,17 +209,14 @@ internal static class NodeRestore
                 archive,
                 snapshots,
                 settings.Node,
-                [settings.Node, .. settings.Cluster.Peers.Select(p => p.Id)]
+                [settings.Node, .. settings.Cluster.Peers.Select(p => p.Id)],
+                options.IsCopy ? settings.Cluster.Name : null
             );
         }
 
-        if (BackupArchive.PeekManifest(archive) is { IsOfCluster: true })
-        {
-            return BackupArchive.ExtractShare(archive, snapshots, settings.Node, newMembers: null);
-        }
-
-        CheckSpace(data, archive);
-        return BackupArchive.Extract(archive, snapshots, Disk.FreeBytes(snapshots));
+        return announced is { IsOfCluster: true }
+            ? BackupArchive.ExtractShare(archive, snapshots, settings.Node, newMembers: null)
+            : BackupArchive.Extract(archive, snapshots, Disk.FreeBytes(snapshots));
     }
 
     private static void SyncRestored(int node, string data)
@@ -277,80 +280,6 @@ internal static class NodeRestore
         else if (Directory.Exists(prepared))
         {
             Directory.Delete(prepared, recursive: true);
-        }
-    }
-
-    private static void Check(NodeSettings settings, string data, BackupManifest manifest, string archive, RestoreOptions options)
-    {
-        if (manifest.Cluster != settings.Cluster.Name)
-        {
-            throw new CommandFailedException(
-                ExitCodes.Negative,
-                $"The backup {archive} is of the cluster '{manifest.Cluster}', but node {settings.Node} belongs to "
-                    + $"'{settings.Cluster.Name}'. Use a backup of this cluster. Nothing was changed."
-            );
-        }
-
-        if (options.NewMembers && manifest.PartialNotice is { } notice)
-        {
-            throw new CommandFailedException(
-                ExitCodes.Negative,
-                $"{archive} cannot be restored with --new-members. {notice} Nothing was changed."
-            );
-        }
-
-        if (manifest.Node != settings.Node && !manifest.IsOfCluster && options is { Force: false, NewMembers: false })
-        {
-            throw new CommandFailedException(
-                ExitCodes.Negative,
-                $"The backup {archive} is of node {manifest.Node}, not of node {settings.Node}. "
-                    + (manifest.PartialNotice ?? "The backups of all nodes have the same data.")
-                    + " If this node has none, "
-                    + "repeat the command with --force to use this one. Nothing was changed."
-            );
-        }
-
-        string? own = ClusterOf(data);
-        if (own is not null && own != manifest.ClusterId && !options.Force)
-        {
-            throw new CommandFailedException(
-                ExitCodes.Negative,
-                $"The backup {archive} is of the cluster {manifest.ClusterId}, but {data} belongs to another one with the "
-                    + $"same name ({own}): the cluster was created again after the backup. "
-                    + "To restore the backup on all nodes, repeat the command "
-                    + "with --force. Nothing was changed."
-            );
-        }
-    }
-
-    private static string? ClusterOf(string data)
-    {
-        try
-        {
-            return NodeIdentity.Load(Disk, data) is { MayBootstrap: false } identity
-                ? identity.ClusterId.ToString("x16", CultureInfo.InvariantCulture)
-                : null;
-        }
-        catch (NodeIdentityException)
-        {
-            // A damaged identity file must not prevent the restore that repairs the node.
-            return null;
-        }
-    }
-
-    private static void CheckSpace(string data, string archive)
-    {
-        string parent = Path.GetDirectoryName(data)!;
-        Directory.CreateDirectory(parent);
-        using FileStream file = File.OpenRead(archive);
-        long needed = file.Length;
-        long free = Disk.FreeBytes(parent);
-        if (free < needed)
-        {
-            throw new IOException(
-                $"{parent} has {free} bytes free but {needed} are needed: the old data is kept until you delete it. "
-                    + "Free disk space, or move the old data to another volume."
-            );
         }
     }
 

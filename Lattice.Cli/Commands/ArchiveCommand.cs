@@ -1,13 +1,18 @@
 using System.CommandLine;
+using System.Globalization;
 using System.Text.Json;
-using Lattice.Archive.Format;
 using Lattice.Archive.Replay;
+using Lattice.Archive.Targets;
+using Lattice.Archive.Timelines;
 using Lattice.Cli.Archives;
 using Lattice.Cli.Cluster;
+using Lattice.Cli.Operations;
+using Lattice.Cli.Output;
+using Lattice.Grains;
 
 namespace Lattice.Cli.Commands;
 
-/// <summary><c>lattice archive</c>: reads the continuous archive. None of its commands needs a cluster.</summary>
+/// <summary><c>lattice archive</c>: reads the continuous archive. Only <c>snapshot</c> needs a cluster.</summary>
 internal static class ArchiveCommand
 {
     public static Command Create(Shell shell) =>
@@ -17,6 +22,7 @@ internal static class ArchiveCommand
             CreateVerify(shell),
             ArchiveHistoryCommand.Create(shell),
             CreateExport(shell),
+            CreateSnapshot(shell),
         };
 
     /// <summary>Adds the common options and the action, which gets the archive and whether to print JSON.</summary>
@@ -43,71 +49,80 @@ internal static class ArchiveCommand
     private static Command CreateList(Shell shell) =>
         Complete(
             shell,
-            new Command("list", "Prints the timelines, each with the range of time that it can restore."),
+            new Command("list", "Prints the timelines, each with the ranges of time that it can restore."),
             new ArchiveArguments(),
             async (_, source, json) =>
             {
-                List<TimelineReport> timelines = (await source.ListAsync()).ConvertAll(TimelineReport.Of);
+                var inventories = new List<TimelineInventory>();
+                foreach (TimelineRange range in await source.ListAsync())
+                {
+                    inventories.Add(await TimelineInventory.OfAsync(range.Timeline));
+                }
+
+                List<TimelineReport> timelines = inventories.ConvertAll(TimelineReport.Of);
                 IEnumerable<string> lines = json
                     ? timelines.Select(timeline => JsonSerializer.Serialize(timeline, CliJson.Lines.TimelineReport))
-                    : timelines.Select(Row).Prepend($"{"Timeline", -10}{"From", -26}{"To", -26}{"Encrypted", -11}Cause");
+                    : timelines.SelectMany(InventoryText.Rows).Prepend(InventoryText.Heading);
                 await shell.Out.WriteLineAsync(string.Join(shell.Out.NewLine, lines));
-                string[] damage = [.. timelines.Select(timeline => timeline.Damage).OfType<string>()];
-                Array.ForEach(damage, cause => shell.Error.WriteLine($"lattice: {cause}"));
-                return damage.Length == 0 ? ExitCodes.Success : ExitCodes.Negative;
+                foreach (TimelineInventory inventory in inventories)
+                {
+                    await InventoryText.PrintDamageAsync(shell, inventory);
+                }
+
+                return source.HasWarned || timelines.Exists(timeline => timeline.Damage is not null)
+                    ? ExitCodes.Negative
+                    : ExitCodes.Success;
             },
             replays: false
         );
 
-    private static string Row(TimelineReport t) =>
-        $"{t.Timeline, -10}{Text(t.From), -26}{(t.Damage is null ? Text(t.To) : "unknown"), -26}"
-        + $"{(t.Encrypted ? "yes" : "no"), -11}{t.Cause}";
-
-    private static string Text(DateTimeOffset? time) => time is { } known ? Moment.Text(Moment.Of(known)) : "-";
-
     private static Command CreateVerify(Shell shell)
     {
         var archive = new ArchiveArguments();
+        var all = new Option<bool>("--all") { Description = "Also read the objects that the last verification has read" };
         return Complete(
             shell,
-            new Command("verify", "Restores the newest moment in a scratch folder, and compares it with the cluster's digests.")
+            new Command("verify", "Restores the newest moment, compares it with the cluster's digests, and checks the older objects.")
             {
                 archive.At,
+                all,
             },
             archive,
             async (parsed, source, json) =>
             {
-                ulong? atMs = parsed.GetValue(archive.At);
-                using RestoredState state = await (atMs is { } chosen ? source.RestoreAsync(chosen) : source.RestoreNewestAsync());
+                if (parsed.GetValue(archive.At) is not { } atMs)
+                {
+                    var verification = new ArchiveVerification(shell, source, report => PrintAsync(shell, report, json))
+                    {
+                        ReadsAll = parsed.GetValue(all),
+                    };
+                    return await verification.RunAsync() ? ExitCodes.Success : ExitCodes.Negative;
+                }
+
+                if (parsed.GetValue(all))
+                {
+                    throw new CommandFailedException(ExitCodes.Usage, "Give --all for the whole archive, or --at for one moment.");
+                }
+
+                // One moment says nothing about the other objects, so it is not recorded.
+                using RestoredState state = await source.RestoreAsync(atMs);
                 state.CheckRecords();
                 await PrintAsync(shell, ReplayReport.Of(state), json);
-                if (source.HasWarned)
-                {
-                    return ExitCodes.Negative;
-                }
-
-                // An earlier moment says nothing about the objects after it.
-                if (atMs is null)
-                {
-                    await RecordVerificationAsync(shell, source);
-                }
-
-                return ExitCodes.Success;
+                return source.HasWarned ? ExitCodes.Negative : ExitCodes.Success;
             }
         );
     }
 
-    private static async Task RecordVerificationAsync(Shell shell, OpenArchive source)
-    {
-        try
-        {
-            await source.Root.RecordVerificationAsync(Moment.Of(TimeProvider.System.GetUtcNow()));
-        }
-        catch (IOException e)
-        {
-            await shell.Error.WriteLineAsync($"lattice: The nodes' metric will not show this verification: {e.Message}");
-        }
-    }
+    private static Command CreateSnapshot(Shell shell) =>
+        OperationCommand.Create(
+            shell,
+            new Command("snapshot", "Lets the cluster add a snapshot to its archive now. Later moments then need no earlier object."),
+            _ => new(OperationCommand.NewRequest(OperationKind.ArchiveSnapshot, "archive snapshot"), DescribeSnapshot)
+        );
+
+    private static string DescribeSnapshot(OperationReport report) =>
+        $"The archive has a snapshot of {report.Facts["takenAt"]}: "
+        + $"{HumanText.Bytes(long.Parse(report.Facts["bytes"], CultureInfo.InvariantCulture))}.";
 
     private static Command CreateExport(Shell shell)
     {
@@ -119,9 +134,14 @@ internal static class ArchiveCommand
             archive,
             async (parsed, source, json) =>
             {
-                string path = Path.GetFullPath(parsed.GetRequiredValue(file));
-                Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-                await PrintAsync(shell, await source.ExportAsync(parsed.GetValue(archive.At)!.Value, path), json);
+                string path = parsed.GetRequiredValue(file);
+                if (TargetAddress.IsBucket(path))
+                {
+                    throw new CommandFailedException(ExitCodes.Usage, $"'{path}' is in a bucket. Give the name of a local file.");
+                }
+
+                ArchivedMoment moment = await source.FindAsync(parsed.GetValue(archive.At)!.Value);
+                await PrintAsync(shell, await source.ExportAsync(moment, path), json);
                 return ExitCodes.Success;
             }
         );

@@ -20,7 +20,7 @@ internal static class ArchiveHistoryCommand
         Option<bool> base64 = CommonOptions.KeyBase64();
         return ArchiveCommand.Complete(
             shell,
-            new Command("history", "Prints each change of a key: time, 'put' or 'delete', value. Exit code 1 if there is none.")
+            new Command("history", "Prints each change of a record: time, 'put' or 'delete', value. Exit code 1 if there is none.")
             {
                 key,
                 since,
@@ -33,13 +33,23 @@ internal static class ArchiveHistoryCommand
                 byte[] wanted = DataInvocation.Key(parsed.GetRequiredValue(key), parsed.GetValue(base64));
                 (ulong sinceMs, ulong untilMs) = (parsed.GetValue(since) ?? 0, parsed.GetValue(until) ?? ulong.MaxValue);
                 long changes = 0;
+                ulong? tracedMs = null;
                 foreach (TimelineRange range in await source.ListAsync())
                 {
                     ulong fromMs = Math.Max(sinceMs, range.FromMs ?? ulong.MaxValue);
                     ulong toMs = Math.Min(untilMs, range.ToMs ?? (range.Damage is null ? 0 : ulong.MaxValue));
                     if (range.FromMs is not null && fromMs <= toMs)
                     {
+                        if (tracedMs is { } endMs)
+                        {
+                            await shell.Error.WriteLineAsync(
+                                $"lattice: After {Moment.Text(endMs)}, timeline {range.Timeline.Number} follows from "
+                                    + $"{Moment.Text(fromMs)} on. Changes between them are not shown, such as those of a restore."
+                            );
+                        }
+
                         await source.Replay(range.Timeline, showsProgress: !shell.IsTerminal).TraceAsync(fromMs, toMs, Print);
+                        tracedMs = toMs;
                     }
 
                     void Print(ulong timeMs, Effect effect)
@@ -54,7 +64,12 @@ internal static class ArchiveHistoryCommand
 
                 if (changes == 0)
                 {
-                    await shell.Error.WriteLineAsync($"lattice: The archive has no change of '{ByteText.Escape(wanted)}' in that time.");
+                    await shell.Error.WriteLineAsync(
+                        tracedMs is null
+                            ? "lattice: The archive does not have that time. 'lattice archive list' shows what it has."
+                            : $"lattice: The archive has no change of the record '{ByteText.Escape(wanted)}' in that time. Keys of "
+                                + "the etcd endpoint are no records, and are not shown: 'etcdctl watch --rev' has their changes."
+                    );
                 }
 
                 return changes > 0 ? ExitCodes.Success : ExitCodes.Negative;

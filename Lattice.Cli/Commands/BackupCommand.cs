@@ -65,7 +65,7 @@ internal static class BackupCommand
         async Task<int> Run(ParseResult parsed, int? source, string path, CancellationToken cancellation)
         {
             using var target = new BackupLocation(shell, parsed, path, cancellation);
-            await target.PrepareAsync();
+            target.Prepare();
             return await RunAsync(
                 shell,
                 ClusterLocator.Of(shell).Locate(parsed.GetValue(config)),
@@ -158,21 +158,19 @@ internal static class BackupCommand
         CancellationToken cancellation
     )
     {
-        string file = target.PlainFile;
         BackupManifest manifest = sources.Describe();
-        Directory.CreateDirectory(Path.GetDirectoryName(file)!);
-        using var archive = new BackupArchiveWriter(file, manifest);
+        using IBackupOutput output = target.CreateOutput();
+        using var archive = new BackupArchiveWriter(output, manifest);
         var progress = new TransferProgress(shell, $"Backing up {manifest.Source}") { ExpectedBytes = sources.EstimatedBytes };
         long flushedBytes = 0;
         await sources.CopyAsync(Append, cancellation);
-        archive.Finish();
+        BackupFile written = archive.Finish();
         progress.Done();
-        Check(shell, archive, cancellation);
-        archive.Commit();
-        await target.StoreAsync();
+        Check(shell, written, archive, cancellation);
+        output.Commit();
         return new BackupReport(
             target.Address,
-            new FileInfo(file).Length,
+            archive.Bytes,
             archive.SnapshotBytes,
             manifest,
             Stopwatch.GetElapsedTime(began).TotalSeconds
@@ -184,17 +182,17 @@ internal static class BackupCommand
             progress.Report(archive.SnapshotBytes);
             if (archive.SnapshotBytes - flushedBytes >= FlushedTogether)
             {
-                archive.Flush();
+                output.Sync();
                 flushedBytes = archive.SnapshotBytes;
             }
         }
     }
 
     /// <summary>Reads the file back at low priority, since a node may run on this machine.</summary>
-    private static void Check(Shell shell, BackupArchiveWriter archive, CancellationToken cancellation)
+    private static void Check(Shell shell, BackupFile written, BackupArchiveWriter archive, CancellationToken cancellation)
     {
         var progress = new TransferProgress(shell, "Checking the backup") { ExpectedBytes = archive.SnapshotBytes };
-        BackgroundThread.Run(() => BackupArchive.VerifyWritten(archive, Report));
+        BackgroundThread.Run(() => BackupArchive.VerifyWritten(written, archive, Report));
         progress.Done();
 
         void Report(long bytes)
@@ -207,10 +205,10 @@ internal static class BackupCommand
     private static async Task<int> VerifyAsync(Shell shell, BackupLocation backup, bool json)
     {
         long began = Stopwatch.GetTimestamp();
-        string file = await backup.FetchAsync();
-        if (!File.Exists(file))
+        BackupFile file = backup.Fetch();
+        if (!file.Exists)
         {
-            throw new CommandFailedException(ExitCodes.Negative, $"The backup {file} does not exist.");
+            throw new CommandFailedException(ExitCodes.Negative, $"The backup {file.Name} does not exist.");
         }
 
         try
@@ -220,7 +218,7 @@ internal static class BackupCommand
                 shell,
                 new BackupReport(
                     backup.Address,
-                    new FileInfo(file).Length,
+                    content.Bytes,
                     content.SnapshotBytes,
                     content.Manifest,
                     Stopwatch.GetElapsedTime(began).TotalSeconds

@@ -33,7 +33,7 @@ internal static class BackupListCommand
             {
                 byte[] wanted = DataInvocation.Key(parsed.GetValue(prefix) ?? "", parsed.GetValue(base64));
                 using var location = new BackupLocation(shell, parsed, parsed.GetRequiredValue(file), cancellation);
-                using var backup = new BackupRecords(await location.FetchAsync(), shell.Error);
+                using var backup = new BackupRecords(location.Fetch(), shell.Error);
                 var lines = new LineBuffer(shell);
                 await using (lines)
                 {

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
+using Lattice.Archive.Format;
 using Lattice.Cli.Archives;
 using Lattice.Cli.Backup;
 using Lattice.Cli.Cluster;
@@ -24,6 +25,10 @@ internal static class RestoreCommand
         {
             Description = "Make the peers in the configuration file the members. Only for a restore of the whole cluster, on every node",
         };
+        var copy = new Option<bool>("--copy")
+        {
+            Description = "Make a separate cluster, with the name and the peers in the configuration file. It never writes to the source",
+        };
         var config = new Option<string?>("--config") { Description = "Configuration file of the node", HelpName = "FILE" };
         Option<bool> json = CommonOptions.Json();
         var command = new Command(
@@ -35,6 +40,7 @@ internal static class RestoreCommand
             file,
             force,
             newMembers,
+            copy,
             config,
             json,
             archive.At,
@@ -46,20 +52,32 @@ internal static class RestoreCommand
             async (parsed, cancellation) =>
             {
                 NodeSettings settings = LocalNode.Load(shell, parsed.GetValue(node), parsed.GetValue(config));
-                var options = new RestoreOptions(parsed.GetValue(force), parsed.GetValue(newMembers));
+                var options = new RestoreOptions(
+                    parsed.GetValue(force),
+                    parsed.GetValue(newMembers) || parsed.GetValue(copy),
+                    parsed.GetValue(copy)
+                );
                 if (parsed.GetValue(file) is { } path)
                 {
                     using var backup = new BackupLocation(shell, parsed, path, cancellation) { Settings = settings };
-                    RestoreReport report = NodeRestore.Run(settings, await backup.FetchAsync(), options, TimeProvider.System.GetUtcNow());
-                    return Print(shell, settings, report with { File = backup.Address }, (options, parsed.GetValue(json)));
+                    RestoreReport report = NodeRestore.Run(settings, backup.Fetch(), options, TimeProvider.System.GetUtcNow());
+                    return Print(shell, settings, report, (options, parsed.GetValue(json)));
                 }
 
                 NodeRestore.ThrowIfRunning(settings);
                 string beside = Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(settings.Storage.DataDirectory))!;
                 using OpenArchive source = archive.Open(shell, parsed, settings, beside, cancellation);
-                ReplayReport replay = await source.ExportAsync(parsed.GetValue(archive.At)!.Value);
+                ArchivedMoment moment = await source.FindAsync(parsed.GetValue(archive.At)!.Value);
+                TimelineHeader header = moment.Timeline.Header;
+                RestoreChecks.RequireFit(settings, (header.ClusterName, header.ClusterId), source.Address, options);
+                ReplayReport replay = await source.ExportAsync(moment);
                 cancellation.ThrowIfCancellationRequested();
-                RestoreReport restored = NodeRestore.Run(settings, source.Exported, options, TimeProvider.System.GetUtcNow());
+                RestoreReport restored = NodeRestore.Run(
+                    settings,
+                    BackupFile.At(source.Exported),
+                    options,
+                    TimeProvider.System.GetUtcNow()
+                );
                 return Print(shell, settings, restored with { File = source.Address }, (options, parsed.GetValue(json)), replay);
             }
         );
@@ -100,7 +118,16 @@ internal static class RestoreCommand
             CultureInfo.InvariantCulture,
             $"Node {node} has the state of {source} as of {report.Backup.TakenAt:yyyy-MM-dd HH:mm:ss} UTC."
         );
-        if (options.Restore.NewMembers)
+        if (options.Restore.IsCopy)
+        {
+            shell.Out.WriteLine(restored);
+            shell.Out.WriteLine(
+                $"It belongs to the copy '{settings.Cluster.Name}' of '{report.Backup.Cluster}'. Members: {Names(report.Members)}. Restore "
+                    + $"each from this {(replay is null ? "backup" : "moment")} with --copy and the same name and peers, "
+                    + "then start all of them."
+            );
+        }
+        else if (options.Restore.NewMembers)
         {
             shell.Out.WriteLine(restored);
             shell.Out.WriteLine(

@@ -45,7 +45,7 @@ internal static class RestorePrefixCommand
                 if (call.Parsed.GetValue(file) is { } path)
                 {
                     using var location = new BackupLocation(shell, call.Parsed, path, cancellation);
-                    using var backup = new BackupRecords(await location.FetchAsync(), shell.Error);
+                    using var backup = new BackupRecords(location.Fetch(), shell.Error);
                     if (run.IsExact && backup.Manifest.PartialNotice is not null)
                     {
                         throw new CommandFailedException(

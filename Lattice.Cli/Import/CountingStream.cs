@@ -8,7 +8,10 @@ internal sealed class CountingStream(Stream input) : SequentialStream(FileAccess
     public long Count { get; private set; }
 
     /// <summary>The last byte that was read; 0 before the first.</summary>
-    public byte Last { get; private set; }
+    public byte Last => (byte)(LastFour >> 24);
+
+    /// <summary>The last four bytes, as a little-endian number.</summary>
+    public uint LastFour { get; private set; }
 
     public override int Read(Span<byte> buffer) => Note(buffer[..input.Read(buffer)]);
 
@@ -29,7 +32,11 @@ internal sealed class CountingStream(Stream input) : SequentialStream(FileAccess
     private int Note(ReadOnlySpan<byte> read)
     {
         Count += read.Length;
-        Last = read.IsEmpty ? Last : read[^1];
+        foreach (byte next in read[Math.Max(0, read.Length - sizeof(uint))..])
+        {
+            LastFour = (LastFour >> 8) | ((uint)next << 24);
+        }
+
         return read.Length;
     }
 }

@@ -11,11 +11,11 @@ public static class FileOwner
         Posix.SetOwner(file, user, group);
     }
 
-    /// <summary>Gives a directory the owner and the group of its parent, but keeps its permissions.</summary>
-    public static void TakeFromParent(string directory)
+    /// <summary>Gives a file or directory the owner and the group of its parent, but keeps its permissions.</summary>
+    public static void TakeFromParent(string path)
     {
-        (uint user, uint group) = Posix.OwnerOf(Path.GetDirectoryName(directory)!);
-        Posix.SetOwner(directory, user, group);
+        (uint user, uint group) = Posix.OwnerOf(Path.GetDirectoryName(path)!);
+        Posix.SetOwner(path, user, group);
     }
 
     /// <summary>

@@ -1,10 +1,12 @@
 using System.Collections.Immutable;
+using System.IO.Hashing;
 using System.Text;
 using Lattice.Core.Catalog;
 using Lattice.Core.Consensus;
 using Lattice.Core.Snapshots;
 using Lattice.Core.Startup;
 using Lattice.Core.State;
+using Lattice.Core.Storage;
 
 namespace Lattice.Core.Maintenance;
 
@@ -17,13 +19,28 @@ public static class SnapshotShare
     // These records name the former nodes.
     private static readonly byte[][] NodeRecords = [Encoding.UTF8.GetBytes(NodeRegistry.Key), Encoding.UTF8.GetBytes(LeaderPreference.Key)];
 
+    // Orleans' membership table, with the addresses of the nodes that a copy must not contact.
+    private static readonly byte[] SilosKey = "cluster/silos"u8.ToArray();
+
+    /// <summary>
+    /// Returns the id of a copy of a cluster. It depends only on the arguments, so that all nodes of the copy agree on it.
+    /// </summary>
+    public static ulong IdOfCopy(ulong source, string name) => (XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(name), (long)source) >> 1) | 1;
+
     /// <summary>Writes a snapshot file with the groups that a node stores.</summary>
     /// <param name="all">A snapshot of all groups.</param>
     /// <param name="node">Id of the node.</param>
     /// <param name="newMembers">The nodes of the restored cluster; null: those of the snapshot.</param>
     /// <param name="write">Appends bytes to the file.</param>
+    /// <param name="copyName">With new members: the result is a cluster of its own, with this name and another id.</param>
     /// <exception cref="SnapshotCorruptException">The snapshot is damaged.</exception>
-    public static void Write(SnapshotFileReader all, int node, ImmutableSortedSet<int>? newMembers, Action<ReadOnlySpan<byte>> write)
+    public static void Write(
+        SnapshotFileReader all,
+        int node,
+        ImmutableSortedSet<int>? newMembers,
+        Action<ReadOnlySpan<byte>> write,
+        string? copyName = null
+    )
     {
         SnapshotSection system = all.Sections.FirstOrDefault(section => section.Group == SystemCatalog.Group)
             ?? throw new SnapshotCorruptException("It has no system group.");
@@ -32,7 +49,16 @@ public static class SnapshotShare
             ? SystemCatalog.Decode(record)
             : throw new SnapshotCorruptException("It was taken before the cluster was bootstrapped.");
         Dictionary<uint, ImmutableSortedSet<int>>? placed = newMembers is null ? null : Place(catalog, newMembers);
-        var file = new SnapshotFileBuilder(all.Info, write);
+        Dictionary<byte[], byte[]?> changes = NodeRecords.ToDictionary(key => key, byte[]? (_) => null, ByteKeyComparer.Instance);
+        SnapshotFileInfo info = all.Info;
+        if (copyName is not null)
+        {
+            info = info with { ClusterId = IdOfCopy(former.ClusterId, copyName), ClusterName = copyName };
+            changes[Encoding.UTF8.GetBytes(SystemCatalog.Key)] = (catalog with { ClusterId = info.ClusterId, Name = copyName }).Encode();
+            changes[SilosKey] = null;
+        }
+
+        var file = new SnapshotFileBuilder(info, write);
         foreach (SnapshotSection section in all.Sections)
         {
             if (placed is null)
@@ -44,7 +70,7 @@ public static class SnapshotShare
             }
             else if (section == system)
             {
-                file.Add(section, SnapshotRewrite.WithoutRecords(all, section, Members(newMembers!), NodeRecords));
+                file.Add(section, SnapshotRewrite.WithRecords(all, section, Members(newMembers!), changes));
             }
             else if (placed.TryGetValue(section.Group, out ImmutableSortedSet<int>? voters) && voters.Contains(node))
             {
@@ -58,7 +84,7 @@ public static class SnapshotShare
         Configuration Members(ImmutableSortedSet<int> voters) =>
             new()
             {
-                ClusterId = former.ClusterId,
+                ClusterId = copyName is null ? former.ClusterId : info.ClusterId,
                 Voters = voters,
                 Incarnations = voters.ToImmutableSortedDictionary(voter => voter, _ => 0UL),
                 Removed = former.Removed.Union(former.Incarnations.Keys).Except(newMembers!),

@@ -15,15 +15,16 @@ internal static class SnapshotRewrite
     public static IEnumerable<ReadOnlyMemory<byte>> WithMembers(SnapshotFileReader file, SnapshotSection section, Configuration members) =>
         file.Blocks(section).Skip(1).Prepend(Header(file.ReadHeader(section), members, removed: 0));
 
-    /// <summary>The blocks of a small group with other members and without some records. Holds the group in memory.</summary>
-    public static IEnumerable<ReadOnlyMemory<byte>> WithoutRecords(
+    /// <summary>The blocks of a small group with other members and other values of some records. Holds the group in memory.</summary>
+    /// <param name="values">By key. Null removes the record.</param>
+    public static IEnumerable<ReadOnlyMemory<byte>> WithRecords(
         SnapshotFileReader file,
         SnapshotSection section,
         Configuration members,
-        IReadOnlyList<byte[]> keys
+        IReadOnlyDictionary<byte[], byte[]?> values
     )
     {
-        var rows = new RemainingRows(keys);
+        var rows = new ChangedRows(section.Group, values);
         using var parser = new SnapshotParser(section.Group, section.Position, rows);
         foreach (ReadOnlyMemory<byte> block in file.Blocks(section))
         {
@@ -51,23 +52,35 @@ internal static class SnapshotRewrite
     private static ReadOnlyMemory<byte> Block(SnapshotBlockKind kind, uint number, byte[] content) =>
         SnapshotBlock.Encode(kind, number, content, compressor: null, scratch: []);
 
-    private sealed class RemainingRows(IReadOnlyList<byte[]> without) : ISnapshotRows
+    private sealed class ChangedRows(uint group, IReadOnlyDictionary<byte[], byte[]?> values) : ISnapshotRows
     {
         public WireWriter Stream { get; } = new();
 
         public ulong Count { get; private set; }
 
-        /// <summary>Sum of the hashes of the removed records.</summary>
+        /// <summary>Sum of the hashes of the former records, less those of the new ones.</summary>
         public UInt128 Removed { get; private set; }
 
         public void Row(RowKind kind, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
         {
-            if (kind == RowKind.Record && without.Contains(key.ToArray(), ByteKeyComparer.Instance))
+            if (kind != RowKind.Record || !values.TryGetValue(key.ToArray(), out byte[]? changed))
             {
-                Removed += new RowView(value).Hash;
+                Add(kind, key, value);
                 return;
             }
 
+            var former = new RowView(value);
+            Removed += former.Hash;
+            if (changed is not null)
+            {
+                var record = new StateRecord(group, key, former.Revision, former.ExpiryMs, changed);
+                Removed -= record.Hash;
+                Add(kind, key, record.Row.Span);
+            }
+        }
+
+        private void Add(RowKind kind, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+        {
             Stream.U32((uint)key.Length + 1);
             Stream.U32((uint)value.Length);
             Stream.U8((byte)kind);

@@ -15,13 +15,29 @@ internal sealed class ArchiveSource(NodeInfo node, ReplicaHost host, ArchiveStat
 {
     private Opened? _opened;
 
-    public async ValueTask<ReadOnlyMemory<byte>> ReadLogsAsync(ReadOnlyMemory<byte> encoded)
+    public async ValueTask<ReadOnlyMemory<byte>> ReadLogsAsync(ReadOnlyMemory<byte> encoded) =>
+        LogSlice.Encode(await LogReader.ReadAsync(host, Accept(encoded).Cursors));
+
+    /// <summary>
+    /// Like <see cref="ReadLogsAsync"/>, but a slice is current if it has all writes that were acknowledged before this call.
+    /// </summary>
+    public async ValueTask<ReadOnlyMemory<byte>> ReadConfirmedLogsAsync(ReadOnlyMemory<byte> encoded)
     {
-        LogRequest request = LogRequest.Decode(encoded.Span);
-        host.Archived = request.Cursors.ToDictionary(cursor => cursor.Group, cursor => cursor.Archived);
-        (state.NewestMs, state.VerifiedMs) = (request.NewestMs, request.VerifiedMs);
-        Find(request.Snapshot)?.KeepOpen();
-        return LogSlice.Encode(await LogReader.ReadAsync(host, request.Cursors));
+        LogRequest request = Accept(encoded);
+
+        // A leader that has applied an entry of its term has applied all that were acknowledged.
+        Dictionary<uint, LogPosition> applied = host.Status()
+            .Replicas.Where(replica => replica.Role == RaftRole.Leader && replica.Applied.Term == replica.Term)
+            .ToDictionary(replica => replica.Group, replica => replica.Applied);
+        Dictionary<uint, LogCursor> led = request.Cursors.Where(cursor => applied.ContainsKey(cursor.Group)).ToDictionary(c => c.Group);
+        LogSlice[] slices = await ReadAsync(led.Keys) ? await LogReader.ReadAsync(host, led.Values) : [];
+        return LogSlice.Encode([.. slices.Where(slice => slice.Term == applied[slice.Group].Term).Select(Confirm)]);
+
+        LogSlice Confirm(LogSlice slice)
+        {
+            ulong reached = led[slice.Group].Collected.Index + (ulong)slice.Entries.Count;
+            return slice.End != SliceEnd.Lacking && reached >= applied[slice.Group].Index ? slice with { End = SliceEnd.Current } : slice;
+        }
     }
 
     /// <summary>Takes a snapshot in place of the former one. It has no groups if this node leads none, or is not sure of that.</summary>
@@ -53,6 +69,15 @@ internal sealed class ArchiveSource(NodeInfo node, ReplicaHost host, ArchiveStat
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => ReplaceAsync(null);
+
+    private LogRequest Accept(ReadOnlyMemory<byte> encoded)
+    {
+        LogRequest request = LogRequest.Decode(encoded.Span);
+        host.Archived = request.Cursors.ToDictionary(cursor => cursor.Group, cursor => cursor.Archived);
+        (state.NewestMs, state.VerifiedMs) = (request.NewestMs, request.VerifiedMs);
+        Find(request.Snapshot)?.KeepOpen();
+        return request;
+    }
 
     private BackupStream? Find(ulong id) => Volatile.Read(ref _opened) is { } opened && opened.Id == id ? opened.Stream : null;
 

@@ -30,6 +30,10 @@ internal sealed class ArchivedCluster(ReplicaHost host, MemberDirectory members,
             ? [.. system.Voters.Select(system.IncarnationOf).Where(id => id != 0)]
             : [];
 
+    /// <summary>False if most voters of the system group are known to be down.</summary>
+    public bool SeemsToHaveMajority =>
+        host.StatusOf(SystemCatalog.Group)?.Configuration.Voters is { } voters && 2 * voters.Count(SeemsToRun) > voters.Count;
+
     public ulong NewId() => (ulong)host.Random.NextInt64(1, long.MaxValue);
 
     /// <summary>Returns true if this node still archives, and its catalog is that of the cluster.</summary>
@@ -41,14 +45,22 @@ internal sealed class ArchivedCluster(ReplicaHost host, MemberDirectory members,
 
     /// <summary>Asks all nodes that seem to run. The answer of a silent one is the default value.</summary>
     public Task<(int Node, T? Answer)[]> AskAllAsync<T>(Func<IReplicaCalls, ValueTask<T>> query) =>
-        Task.WhenAll(
-            members
-                .Members()
-                .Where(node => links.Find(node)?.Silence is null)
-                .Select(async node => (node, await peers.AskAsync(node, query, Timeout)))
-        );
+        Task.WhenAll(members.Members().Where(SeemsToRun).Select(async node => (node, await peers.AskAsync(node, query, Timeout))));
 
     /// <summary>Returns null if the node does not answer.</summary>
     public Task<BackupPart?> ReadSnapshotAsync(int node, ulong id, long number) =>
         peers.AskAsync(node, peer => peer.ArchivePart(id, number), System.Threading.Timeout.InfiniteTimeSpan);
+
+    /// <summary>Returns the status of each member; null for a silent one.</summary>
+    public async Task<(int Node, NodeStatus? Status)[]> GetStatusOfAllAsync()
+    {
+        Dictionary<int, NodeStatus?> answers = (await AskAllAsync(static peer => peer.GetStatus())).ToDictionary();
+        return [.. members.Members().Select(node => (node, answers.GetValueOrDefault(node)))];
+    }
+
+    /// <inheritdoc cref="IReplicaCalls.ArchiveFlush"/>
+    public Task<bool> FlushAsync(TimeSpan timeout) =>
+        peers.AskAsync(host.LeaderOf(SystemCatalog.Group), static peer => peer.ArchiveFlush(), timeout);
+
+    private bool SeemsToRun(int node) => links.Find(node)?.Silence is null;
 }

@@ -1,11 +1,9 @@
 using Lattice.Archive.Format;
-using Lattice.Archive.Logs;
 using Lattice.Archive.Targets;
 using Lattice.Archive.Timelines;
 using Lattice.Node.Hosting;
 using Lattice.Node.Status;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 
 namespace Lattice.Node.Archiving;
 
@@ -13,36 +11,27 @@ namespace Lattice.Node.Archiving;
 /// Writes the archive while this node leads the system group (<c>docs/internals/archive.md</c>). It keeps nothing that the target does not
 /// have: after any failure, it or the next leader reads from there where to continue.
 /// </summary>
-internal sealed partial class Archiver(
+internal sealed class Archiver(
     NodeInfo node,
     ArchivedCluster cluster,
     SnapshotBarrier barrier,
     ArchiveState state,
-    ILogger<Archiver> logger
+    ArchiveLog log,
+    FlushRequests flushes,
+    SnapshotRequests snapshots
 ) : BackgroundService
 {
-    private const int SegmentBytes = 4 << 20;
-
-    // After this much in one poll, the next one comes while the new entries are still in the leaders' memory.
-    private const int BusyBytes = 64 << 10;
-    private static readonly TimeSpan BusyPause = TimeSpan.FromMilliseconds(50);
-
-    // A segment without entries extends the restorable time.
-    private static readonly TimeSpan IdleInterval = TimeSpan.FromMinutes(1);
-
-    private int _gapIn;
+    private TimelineEnd? _ended;
     private int _failedCaptures;
 
     private ArchivePolicy Policy => node.Archive!;
-
-    private TimeSpan Pause => Policy.Interval / 5;
 
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         while (node.Archive is not null && !stoppingToken.IsCancellationRequested)
         {
-            TimeSpan pause = Pause;
+            TimeSpan pause = Policy.Pause;
             try
             {
                 if (cluster.IsArchiver && await cluster.ConfirmAsync(stoppingToken))
@@ -57,15 +46,11 @@ internal sealed partial class Archiver(
             catch (Exception e)
             {
                 // Whatever the target's SDK throws, the node goes on.
-                Report(
-                    stoppingToken.IsCancellationRequested
-                        ? state.Failure
-                        : $"Node {node.Node} cannot write to {Policy.Address}: {e.Message}"
-                );
+                log.ReportArchiver(stoppingToken.IsCancellationRequested ? state.Failure : log.DescribeFailedWrite(e));
                 pause = Policy.Interval;
             }
 
-            await Task.Delay(pause, cluster.Time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await flushes.PauseAsync(pause, stoppingToken);
         }
     }
 
@@ -74,36 +59,39 @@ internal sealed partial class Archiver(
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         using IArchiveTarget target = Policy.OpenTarget();
         var root = new ArchiveRoot(new ObjectStore(target, cluster.Time, ended.Token), Policy.LoadKeys);
-        TimelineChoice choice = await TimelineChoice.FindAsync(root, cluster, _gapIn);
-        ClusterCapture? first = choice.Cause is null ? null : await ClusterCapture.TryOpenAsync(cluster, barrier);
-        if (choice.Cause is not null && first is null)
-        {
-            if (++_failedCaptures >= 3)
-            {
-                Report("A new timeline waits for a snapshot of all groups. Each needs a leader, and free disk space.");
-            }
-
-            // Each attempt holds the transactions.
-            await Task.Delay(Policy.Interval, cluster.Time, stopping);
-            return;
-        }
-
-        _failedCaptures = 0;
-        if ((first is null ? (choice.Own!, choice.Last!) : await BeginAsync(root, choice, first)) is not var (timeline, last))
+        state.ReadKeys();
+        TimelineChoice choice = await TimelineChoice.FindAsync(root, cluster, state, _ended);
+        WithdrawClaim(choice);
+        ClusterCapture? first = null;
+        if (choice.Cause is not null && (first = await CaptureAsync(stopping)) is null)
         {
             return;
         }
 
-        var upkeep = new TimelineUpkeep(cluster, barrier, Policy, root, timeline, state);
+        if ((first is null ? choice.Own : await BeginAsync(root, choice, first)) is not { } own)
+        {
+            return;
+        }
+
+        state.SeenTimeline = own.Timeline.Number;
+        var check = new ChainCheck(cluster, Policy, root, own.Timeline, state, log);
+        var upkeep = new TimelineUpkeep(
+            cluster,
+            Policy,
+            root,
+            own.Timeline,
+            check,
+            new SnapshotSchedule(cluster, barrier, Policy, own.Timeline, state, snapshots)
+        );
         try
         {
-            await upkeep.LoadAsync();
             if (first is not null)
             {
                 upkeep.Start(first);
             }
 
-            await WriteLogAsync(timeline, last, upkeep, ended.Token);
+            var writer = new TimelineWriter(cluster, Policy, own, upkeep, state, log, flushes);
+            _ended = await writer.RunAsync(ended.Token) is { } cause ? new TimelineEnd(own.Timeline.Header.Id, cause) : _ended;
         }
         finally
         {
@@ -112,8 +100,34 @@ internal sealed partial class Archiver(
         }
     }
 
+    /// <summary>The moment that the status has shown so far may be in the future, or in a timeline that is gone.</summary>
+    private void WithdrawClaim(TimelineChoice choice)
+    {
+        if (choice.Own is null && state is { SeenTimeline: > 0, NewestMs: > 0 })
+        {
+            log.ReportLoss($"Timeline {state.SeenTimeline} is missing, or cannot be read.", cluster.NowMs);
+        }
+
+        bool isValid = choice is { Own: not null, Cause: not TimelineCause.Clock };
+        state.NewestMs = isValid ? Math.Min(state.NewestMs, choice.Own!.Last.CompleteMs) : 0;
+    }
+
+    private async Task<ClusterCapture?> CaptureAsync(CancellationToken stopping)
+    {
+        ClusterCapture? capture = await ClusterCapture.TryOpenAsync(cluster, barrier);
+        _failedCaptures = capture is null ? _failedCaptures + 1 : 0;
+        if (_failedCaptures >= 3)
+        {
+            log.ReportArchiver("A new timeline waits for a snapshot of all groups. Each needs a leader, and free disk space.");
+        }
+
+        // Each attempt holds the transactions.
+        await Task.Delay(capture is null ? Policy.Interval : TimeSpan.Zero, cluster.Time, stopping);
+        return capture;
+    }
+
     /// <summary>Returns null if another node was faster.</summary>
-    private async Task<(Timeline, Segment)?> BeginAsync(ArchiveRoot root, TimelineChoice choice, ClusterCapture first)
+    private async Task<OwnTimeline?> BeginAsync(ArchiveRoot root, TimelineChoice choice, ClusterCapture first)
     {
         var header = new TimelineHeader(
             cluster.NewId(),
@@ -122,7 +136,7 @@ internal sealed partial class Archiver(
             first.TakenMs,
             root.Encrypts,
             choice.Cause!.Value,
-            choice.Own?.Number ?? 0
+            choice.Own?.Timeline.Number ?? 0
         );
         var start = new Segment
         {
@@ -135,92 +149,7 @@ internal sealed partial class Archiver(
             return null;
         }
 
-        LogTimeline(timeline.Number, Policy.Address, header.Cause);
-        return (timeline, start);
+        log.TimelineBegins(timeline.Number, Policy.Address, header.Cause);
+        return new OwnTimeline(timeline, start, HasDamagedEnd: false);
     }
-
-    /// <summary>Returns when this node no longer archives, or the timeline cannot continue.</summary>
-    private async Task WriteLogAsync(Timeline timeline, Segment archived, TimelineUpkeep upkeep, CancellationToken ended)
-    {
-        var collector = new LogCollector(cluster, archived);
-        Task<bool>? writing = null;
-        long takenAt = cluster.Time.GetTimestamp();
-        for (ulong nowMs = cluster.NowMs; await cluster.ConfirmAsync(ended); nowMs = cluster.NowMs)
-        {
-            if (writing is not null && (writing.IsCompleted || collector.Bytes >= SegmentBytes))
-            {
-                if (!await writing)
-                {
-                    return;
-                }
-
-                (writing, archived) = (null, collector.Last);
-                Report(upkeep.Problem);
-            }
-
-            if (TimelineChoice.IsClockSetBack(archived, nowMs))
-            {
-                return;
-            }
-
-            state.NewestMs = upkeep.Reaches(archived.CompleteMs) ? archived.CompleteMs : state.NewestMs;
-            long before = collector.Bytes;
-            bool hasMore = await collector.PollAsync(new LogRequest(state.NewestMs, state.VerifiedMs, upkeep.Capture, []), archived, nowMs);
-            bool isBusy = collector.Bytes - before >= BusyBytes;
-            if (collector.FindGap(Policy.GapAfter) is { } group)
-            {
-                LogGap(group, timeline.Number, Moment.Text(archived.CompleteMs));
-                _gapIn = timeline.Number;
-                return;
-            }
-
-            TimeSpan due = collector.HasNews || !upkeep.Reaches(archived.CompleteMs) ? Policy.Interval : IdleInterval;
-            if (writing is null && (collector.Bytes >= SegmentBytes || cluster.Time.GetElapsedTime(takenAt) >= due))
-            {
-                Segment next = collector.Take();
-                (writing, takenAt) = (Task.Run(() => timeline.AppendAsync(next), ended), cluster.Time.GetTimestamp());
-                Protocol.Threading.TaskWaits.Observe(writing);
-            }
-
-            upkeep.Continue(collector.Last);
-            await Task.Delay(
-                hasMore ? TimeSpan.Zero
-                    : isBusy ? BusyPause
-                    : Pause,
-                cluster.Time,
-                ended
-            );
-        }
-    }
-
-    /// <summary>Logs when a failure begins and ends.</summary>
-    private void Report(string? failure)
-    {
-        if (failure is not null && state.Failure is null)
-        {
-            LogFailed(failure);
-        }
-        else if (failure is null && state.Failure is not null)
-        {
-            LogRecovered();
-        }
-
-        state.Failure = failure;
-    }
-
-    [LoggerMessage(Level = LogLevel.Information, Message = "The archive begins timeline {Timeline} in {Target}. Cause: {Cause}")]
-    private partial void LogTimeline(int timeline, string target, TimelineCause cause);
-
-    [LoggerMessage(
-        Level = LogLevel.Warning,
-        Message = "The archive has a gap: no replica can continue the log of group {Group}. Timeline {Timeline} ends at {End}, and a new "
-            + "one begins with a snapshot"
-    )]
-    private partial void LogGap(uint group, int timeline, string end);
-
-    [LoggerMessage(Level = LogLevel.Warning, Message = "The archive needs attention. Clients are not affected. {Reason}")]
-    private partial void LogFailed(string reason);
-
-    [LoggerMessage(Level = LogLevel.Information, Message = "The archive works again")]
-    private partial void LogRecovered();
 }

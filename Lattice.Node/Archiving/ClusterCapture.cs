@@ -5,6 +5,7 @@ using Lattice.Archive.Timelines;
 using Lattice.Core.Consensus;
 using Lattice.Core.Sharding;
 using Lattice.Core.Snapshots;
+using Lattice.Protocol.Threading;
 
 namespace Lattice.Node.Archiving;
 
@@ -12,6 +13,7 @@ namespace Lattice.Node.Archiving;
 internal sealed class ClusterCapture(ArchivedCluster cluster, ulong id, IReadOnlyList<(int Node, BackupTicket Ticket)> sources)
 {
     private const int PartBytes = 8 << 20;
+    private const int PartsInFlight = 3;
 
     public ulong Id => id;
 
@@ -49,11 +51,13 @@ internal sealed class ClusterCapture(ArchivedCluster cluster, ulong id, IReadOnl
 
     /// <summary>Reads the nodes one after another, and writes their groups as the parts of one snapshot file.</summary>
     /// <param name="next">A segment such that the earlier ones were complete before the capture.</param>
-    /// <exception cref="IOException">The target or a node has failed.</exception>
-    public async Task<(SnapshotName Name, SnapshotManifest Manifest)> UploadAsync(Timeline timeline, long next, long loggedBytes)
+    /// <param name="progress">Gets the bytes that were read so far.</param>
+    /// <exception cref="IOException">A node has failed, or the target for minutes.</exception>
+    public async Task<SnapshotManifest> UploadAsync(Timeline timeline, long next, long loggedBytes, Action<long> progress)
     {
         var name = new SnapshotName(TakenMs, next);
-        var manifest = new SnapshotManifest(0, 0, loggedBytes);
+        var manifest = new SnapshotManifest(0, 0, loggedBytes, timeline.KeyId);
+        var uploads = new Queue<Task<bool>>();
         var part = new ArrayBufferWriter<byte>();
         var info = new SnapshotFileInfo(0, TakenMs, 0, timeline.Header.ClusterId, timeline.Header.ClusterName);
         var file = new SnapshotFileBuilder(info, bytes => part.Write(bytes));
@@ -64,8 +68,9 @@ internal sealed class ClusterCapture(ArchivedCluster cluster, ulong id, IReadOnl
 
         file.Finish();
         await AddPartAsync();
+        await WaitForUploadsAsync(remaining: 0);
         Require(await timeline.CompleteAsync(name, manifest));
-        return (name, manifest);
+        return manifest;
 
         async IAsyncEnumerable<byte[]> ReadAsync(int node)
         {
@@ -92,9 +97,21 @@ internal sealed class ClusterCapture(ArchivedCluster cluster, ulong id, IReadOnl
 
         async Task AddPartAsync()
         {
-            Require(await timeline.AddPartAsync(name, manifest.Parts, part.WrittenSpan));
+            await WaitForUploadsAsync(remaining: PartsInFlight - 1);
+            Task<bool> upload = timeline.AddPartAsync(name, manifest.Parts, part.WrittenSpan);
+            TaskWaits.Observe(upload);
+            uploads.Enqueue(upload);
             manifest = manifest with { Parts = manifest.Parts + 1, Bytes = manifest.Bytes + part.WrittenCount };
             part.ResetWrittenCount();
+            progress(manifest.Bytes);
+        }
+
+        async Task WaitForUploadsAsync(int remaining)
+        {
+            while (uploads.Count > remaining)
+            {
+                Require(await uploads.Dequeue());
+            }
         }
     }
 

@@ -13,13 +13,16 @@ internal sealed class LogCollector
     private static readonly TimeSpan StaleLeader = TimeSpan.FromSeconds(2);
 
     private readonly ArchivedCluster _cluster;
+    private readonly TimeSpan _largestUncertainty;
     private readonly SortedDictionary<uint, GroupProgress> _groups = [];
     private List<ArchivedEntry> _entries = [];
     private ulong _latestEntryMs;
 
-    public LogCollector(ArchivedCluster cluster, Segment last)
+    /// <param name="pause">The usual time between two polls.</param>
+    public LogCollector(ArchivedCluster cluster, Segment last, TimeSpan pause)
     {
         (_cluster, Last) = (cluster, last with { Entries = [] });
+        _largestUncertainty = LogReader.ClockTolerance + StaleLeader + pause;
         foreach ((uint group, LogPosition end) in last.Ends)
         {
             _groups[group] = new GroupProgress { Collected = end, CompleteMs = last.CompleteMs };
@@ -37,7 +40,11 @@ internal sealed class LogCollector
     /// <summary>Whether a write is not yet within the restorable time of the segments.</summary>
     public bool HasNews => _entries.Count > 0 || (Last.CompleteMs < _latestEntryMs && Last.CompleteMs < CompleteMs);
 
-    private ulong CompleteMs => _groups.Values.Min(group => group.CompleteMs);
+    /// <summary>A group with entries whose times cannot be told any more; null if there is none. They are not collected.</summary>
+    public uint? GroupWithoutTimes { get; private set; }
+
+    /// <inheritdoc cref="Segment.CompleteMs"/>
+    public ulong CompleteMs => _groups.Values.Min(group => group.CompleteMs);
 
     /// <summary>Returns a group whose next entry no replica has had for this long; null if there is none.</summary>
     public uint? FindGap(TimeSpan after) =>
@@ -47,7 +54,8 @@ internal sealed class LogCollector
     /// <param name="request">What the nodes are told, without cursors.</param>
     /// <param name="archived">The last segment in the target.</param>
     /// <param name="beganMs">A time after which the catalog was confirmed.</param>
-    public async Task<bool> PollAsync(LogRequest request, Segment archived, ulong beganMs)
+    /// <param name="confirms">Whether the leaders have to confirm that they lead. Then the time of the poll itself is complete.</param>
+    public async Task<bool> PollAsync(LogRequest request, Segment archived, ulong beganMs, bool confirms)
     {
         foreach (GroupRecord added in _cluster.Catalog.Groups.Where(group => !_groups.ContainsKey(group.Id)))
         {
@@ -64,10 +72,13 @@ internal sealed class LogCollector
             )),
         ];
         byte[] encoded = (request with { Cursors = cursors }).Encode();
-        IEnumerable<LogSlice> slices = (await _cluster.AskAllAsync(peer => peer.ArchiveLogs(encoded))).SelectMany(node =>
-            LogSlice.Decode(node.Answer)
-        );
-        ulong nowMs = _cluster.NowMs;
+        IEnumerable<LogSlice> slices = (
+            await _cluster.AskAllAsync(peer => confirms ? peer.ArchiveConfirmedLogs(encoded) : peer.ArchiveLogs(encoded))
+        ).SelectMany(node => LogSlice.Decode(node.Answer));
+
+        // A flushed write must be within the complete time, even if its leader's clock is ahead.
+        ulong nowMs = confirms ? beganMs : _cluster.NowMs;
+        ulong currentMs = confirms ? beganMs : Moment.Before(beganMs, StaleLeader);
         bool hasMore = false;
         ILookup<uint, LogSlice> byGroup = slices.ToLookup(slice => slice.Group);
         foreach ((uint id, GroupProgress group) in _groups)
@@ -77,13 +88,13 @@ internal sealed class LogCollector
             // Any replica's entries are committed. But only the latest leader knows that there are no others.
             LogSlice best = answers.MaxBy(slice => (slice.Entries.Count, slice.Term, slice.End == SliceEnd.Current))!;
             bool isCurrent = best.End == SliceEnd.Current && answers.All(slice => slice.Term <= best.Term);
-            Add(
-                group,
-                best,
-                nowMs,
-                isCurrent ? Moment.Before(beganMs, StaleLeader) : 0,
-                answers.Any(slice => slice.End == SliceEnd.Lacking)
-            );
+            if (HasUnknownTimes(best, nowMs) && group.CompleteMs < Moment.Before(nowMs, _largestUncertainty))
+            {
+                GroupWithoutTimes = id;
+                continue;
+            }
+
+            Add(group, best, nowMs, isCurrent ? currentMs : 0, answers.Any(slice => slice.End == SliceEnd.Lacking));
             hasMore |= best.End == SliceEnd.More;
         }
 
@@ -105,20 +116,32 @@ internal sealed class LogCollector
         return next;
     }
 
+    /// <summary>
+    /// The clock of a group stays ahead for long after the nodes' clocks were. Its entries then get the time of their collection. That is
+    /// near enough only if the group was complete just before.
+    /// </summary>
+    private static bool HasUnknownTimes(LogSlice slice, ulong nowMs) =>
+        slice.Entries.Any(entry => Moment.Before(entry.TimeMs, LogReader.ClockTolerance) > nowMs);
+
     private void Add(GroupProgress group, LogSlice slice, ulong nowMs, ulong currentMs, bool isLacking)
     {
         bool isStuck = isLacking && slice.Entries.Count == 0 && currentMs == 0;
         group.IsLacking = isLacking;
         group.StuckSince = isStuck ? group.StuckSince ?? _cluster.Time.GetTimestamp() : null;
         group.CompleteMs = Math.Max(group.CompleteMs, currentMs);
+
+        // The entries that have not come yet may be older than the time that these get.
+        bool isOutOfOrder = slice.End == SliceEnd.More && HasUnknownTimes(slice, nowMs);
         foreach (ArchivedEntry entry in slice.Entries)
         {
-            // The clock of a group stays ahead for long after the nodes' clocks were.
             ulong timeMs = Math.Min(entry.TimeMs, nowMs);
             _entries.Add(entry with { TimeMs = timeMs });
             Bytes += ArchivedEntry.Overhead + entry.Data.Length;
             (group.Collected, _latestEntryMs) = (entry.Position, Math.Max(_latestEntryMs, timeMs));
-            group.CompleteMs = entry.Digest is null || timeMs == 0 ? group.CompleteMs : Math.Max(group.CompleteMs, timeMs - 1);
+            if (entry.Digest is not null && timeMs > 0 && !isOutOfOrder)
+            {
+                group.CompleteMs = Math.Max(group.CompleteMs, timeMs - 1);
+            }
         }
     }
 

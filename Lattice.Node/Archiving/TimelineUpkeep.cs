@@ -1,135 +1,130 @@
 using Lattice.Archive.Format;
 using Lattice.Archive.Timelines;
 using Lattice.Node.Hosting;
-using Lattice.Node.Status;
 
 namespace Lattice.Node.Archiving;
 
-/// <summary>Adds snapshots to a timeline and deletes old objects, one task at a time, while its log is written.</summary>
+/// <summary>Checks a timeline, adds snapshots to it and deletes old objects, one task at a time, while its log is written.</summary>
 internal sealed class TimelineUpkeep(
     ArchivedCluster cluster,
-    SnapshotBarrier barrier,
     ArchivePolicy policy,
     ArchiveRoot root,
     Timeline timeline,
-    ArchiveState state
+    ChainCheck check,
+    SnapshotSchedule snapshots
 )
 {
-    private static readonly TimeSpan SnapshotAge = TimeSpan.FromDays(1);
-
-    private (SnapshotName Name, SnapshotManifest Manifest)? _latest;
-    private long? _cleanedAt;
-    private long? _failedAt;
-    private ulong _capture;
-    private ulong _firstMs;
-    private volatile string? _failure;
-    private volatile string? _rivals;
+    private readonly Chore _checking = new("The check of the target");
+    private readonly Chore _cleaning = new("The deletion of old objects");
+    private readonly Chore _capturing = new("A snapshot");
 
     /// <summary>Ends without an exception.</summary>
     public Task Running { get; private set; } = Task.CompletedTask;
 
-    /// <summary>Id of the capture that is being uploaded; 0: none.</summary>
-    public ulong Capture => Volatile.Read(ref _capture);
+    /// <inheritdoc cref="SnapshotSchedule.Capture"/>
+    public ulong Capture => snapshots.Capture;
+
+    /// <inheritdoc cref="ChainCheck.IsOutdated"/>
+    public bool IsTimelineOutdated => check.IsOutdated;
 
     /// <summary>What needs an operator; null if nothing does.</summary>
-    public string? Problem => _failure ?? _rivals;
+    public string? Problem => _checking.Failure ?? _capturing.Failure ?? _cleaning.Failure ?? check.Rivals;
 
-    /// <summary>Whether a snapshot is complete from which a moment can be reached.</summary>
-    public bool Reaches(ulong ms) => Volatile.Read(ref _firstMs) is > 0 and var first && first <= ms;
+    private TimeSpan RetryPause => 2 * policy.Interval;
 
-    public async Task LoadAsync()
-    {
-        SnapshotName[] snapshots = await timeline.ListSnapshotsAsync();
-        try
-        {
-            _latest = snapshots is [.., var newest] ? (newest, await timeline.ReadAsync(newest)) : null;
-            _firstMs = snapshots.FirstOrDefault().TakenMs;
-        }
-        catch (ArchiveException)
-        {
-            // So a new one is due.
-            _latest = null;
-        }
-    }
+    /// <inheritdoc cref="ChainCheck.RestorableUntil"/>
+    public ulong? RestorableUntil(Segment archived) => check.RestorableUntil(archived);
+
+    /// <summary>Whether a snapshot needs a further segment before it can be restored.</summary>
+    public bool WaitsForSegment(Segment archived) => !(snapshots.LatestMs <= archived.CompleteMs);
 
     /// <summary>Uploads the snapshot with which the timeline began.</summary>
-    public void Start(ClusterCapture first) => Running = RunAsync(() => UploadAsync(first, next: 0, loggedBytes: 0));
+    public void Start(ClusterCapture first) => Running = RunAsync(_capturing, () => snapshots.AddFirstAsync(first));
 
     /// <summary>Starts what is due.</summary>
-    /// <param name="last">The last segment that was collected.</param>
-    public void Continue(Segment last)
+    /// <param name="archived">The last segment that the target has confirmed.</param>
+    public void Continue(Segment archived)
     {
-        if (!Running.IsCompleted || !HasPassed(_failedAt, 2 * policy.Interval))
+        if (!Running.IsCompleted)
         {
             return;
         }
 
         // Taken while this node is known to archive. If it is paused later, it deletes nothing that its successor writes.
         ulong nowMs = cluster.NowMs;
-
-        // A snapshot that fails must not keep old objects from being deleted: the target may be full.
-        if (HasPassed(_cleanedAt, policy.CleanupInterval))
+        if (HasRested(_checking, _checking.Failure is null ? policy.CleanupInterval : RetryPause))
         {
-            Running = RunAsync(() => CleanAsync(nowMs));
+            Running = RunAsync(_checking, () => CheckAsync(archived));
         }
-        else if (
-            _latest is not var (name, manifest)
-            || last.LoggedBytes - manifest.LoggedBytes >= Math.Max(policy.LogBytesPerSnapshot, manifest.Bytes)
-            || name.TakenMs < Moment.Before(nowMs, SnapshotAge)
-        )
+        else if (_checking.Failure is not null)
         {
-            Running = RunAsync(() => SnapshotAsync(last, nowMs));
+            // Nothing is deleted or added in a target whose content is unknown.
+        }
+        else if (HasRested(_cleaning, policy.CleanupInterval))
+        {
+            // Before a snapshot, which fails if the target is full.
+            Running = RunAsync(_cleaning, () => CleanAsync(nowMs));
+        }
+        else if (HasRested(_capturing, RetryPause) && (check.IsBroken || snapshots.IsDue(archived, nowMs)))
+        {
+            Running = RunAsync(_capturing, () => AddSnapshotAsync(archived));
         }
     }
 
-    private bool HasPassed(long? since, TimeSpan time) => since is null || cluster.Time.GetElapsedTime(since.Value) >= time;
+    private bool HasRested(Chore chore, TimeSpan time) => chore.EndedAt is not { } last || cluster.Time.GetElapsedTime(last) >= time;
 
-    private async Task RunAsync(Func<Task> work)
+    private async Task RunAsync(Chore chore, Func<Task> work)
     {
         try
         {
             await Task.Run(work);
+            chore.Failure = null;
         }
         catch (Exception e)
         {
-            _failure = $"A snapshot or the deletion of old objects has failed, and is repeated. {e.Message}";
-            _failedAt = cluster.Time.GetTimestamp();
+            chore.Failure = $"{chore.Name} has failed, and is repeated. {e.Message}";
         }
 
-        Volatile.Write(ref _capture, 0);
+        chore.EndedAt = cluster.Time.GetTimestamp();
     }
 
-    private async Task SnapshotAsync(Segment last, ulong nowMs)
+    private async Task CheckAsync(Segment archived)
     {
-        await timeline.DeleteUnusedPartsAsync(nowMs);
-        if (await ClusterCapture.TryOpenAsync(cluster, barrier) is { } capture)
-        {
-            await UploadAsync(capture, last.Number + 1, last.LoggedBytes);
-        }
-        else
-        {
-            _failedAt = cluster.Time.GetTimestamp();
-        }
+        await snapshots.LoadAsync();
+        await check.RunAsync(archived);
     }
 
-    private async Task UploadAsync(ClusterCapture capture, long next, long loggedBytes)
+    private async Task AddSnapshotAsync(Segment archived)
     {
-        Volatile.Write(ref _capture, capture.Id);
-        _latest = await capture.UploadAsync(timeline, next, loggedBytes);
-        Interlocked.CompareExchange(ref _firstMs, capture.TakenMs, 0);
-        _failure = null;
+        if (await snapshots.TryAddAsync(archived))
+        {
+            // The status relies on a snapshot only after a check.
+            _checking.EndedAt = null;
+        }
     }
 
     private async Task CleanAsync(ulong nowMs)
     {
-        _cleanedAt = cluster.Time.GetTimestamp();
-        List<int> others = await Retention.ApplyAsync(root, timeline, nowMs, policy.Keep);
-        state.VerifiedMs = await root.TrimVerificationsAsync();
-        _failure = null;
-        _rivals =
-            others.Count == 0
-                ? null
-                : $"A copy of this cluster writes timeline {string.Join(", ", others)} to {policy.Address}, and this one timeline "
-                    + $"{timeline.Number}. Give the copy another [archive] target, or none.";
+        // A node with a shorter time must not delete what the others promise.
+        IEnumerable<int> days = (await cluster.GetStatusOfAllAsync()).Select(node => node.Status?.ArchiveKeepDays ?? 0);
+        TimeSpan keep = TimeSpan.FromDays(days.Append((int)policy.Keep.TotalDays).Max());
+        await Retention.ApplyAsync(timeline, await root.ListAsync(damaged: static _ => { }), nowMs, keep);
+        await root.DeleteVerificationsAsync(Math.Min(await root.FindVerificationAsync(nowMs), Moment.Before(nowMs, keep)));
+    }
+
+    /// <summary>A kind of task. Its time is used only while no task runs.</summary>
+    private sealed class Chore(string name)
+    {
+        private volatile string? _failure;
+
+        public string Name => name;
+
+        public long? EndedAt { get; set; }
+
+        public string? Failure
+        {
+            get => _failure;
+            set => _failure = value;
+        }
     }
 }

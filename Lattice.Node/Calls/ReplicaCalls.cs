@@ -28,6 +28,8 @@ internal sealed class ReplicaCalls(
     NodeLoadSource load,
     BackupService backups,
     ArchiveSource archive,
+    FlushRequests flushes,
+    SnapshotRequests snapshots,
     SampleSource samples,
     BucketSource buckets,
     HaltNotices halts,
@@ -138,6 +140,12 @@ internal sealed class ReplicaCalls(
     public ValueTask BackupClose(Guid id, bool isWhole) => backups.CloseAsync(id, isWhole);
 
     public ValueTask<ReadOnlyMemory<byte>> ArchiveLogs(ReadOnlyMemory<byte> request) => archive.ReadLogsAsync(request);
+
+    public ValueTask<ReadOnlyMemory<byte>> ArchiveConfirmedLogs(ReadOnlyMemory<byte> request) => archive.ReadConfirmedLogsAsync(request);
+
+    public ValueTask<bool> ArchiveFlush() => flushes.RequestAsync();
+
+    public ValueTask<NodeTask?> ArchiveSnapshot(Guid id) => ValueTask.FromResult(snapshots.Request(id));
 
     public ValueTask<BackupTicket> ArchiveOpen(ulong id) => archive.OpenSnapshotAsync(id);
 

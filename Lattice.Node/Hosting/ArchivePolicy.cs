@@ -11,12 +11,15 @@ internal sealed record ArchivePolicy(string Address, Func<IArchiveTarget> OpenTa
     /// <summary>Longest time for which entries are collected before they are written.</summary>
     public TimeSpan Interval { get; init; } = TimeSpan.FromSeconds(5);
 
+    /// <summary>Time between two requests for new entries.</summary>
+    public TimeSpan Pause => Interval / 5;
+
     /// <summary>A snapshot is due after this much log, or as much as the last one had if that is more.</summary>
     public long LogBytesPerSnapshot { get; init; } = 1L << 30;
 
     /// <summary>Time for which no replica has the next entry of a group, before a new timeline begins.</summary>
     public TimeSpan GapAfter { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Time between two deletions of old objects.</summary>
+    /// <summary>Time between two checks of the target, and between two deletions of old objects.</summary>
     public TimeSpan CleanupInterval { get; init; } = TimeSpan.FromMinutes(5);
 }

@@ -61,6 +61,7 @@ internal sealed class OperationCatalog(
             OperationKind.PauseBalancing => new PauseBalancingOperation(pause: true, observer, catalog),
             OperationKind.ResumeBalancing => new PauseBalancingOperation(pause: false, observer, catalog),
             OperationKind.AddNode => new AddNodeOperation(request, observer, _changes, Placement, Removal(request), time),
+            OperationKind.ArchiveSnapshot => new ArchiveSnapshotOperation(request, peers, host, time),
             _ => null,
         };
 

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using System.Globalization;
 using Lattice.Archive.Format;
 using Lattice.Core.Hosting;
 using Lattice.Core.Telemetry;
@@ -9,14 +10,26 @@ namespace Lattice.Node.Status;
 /// <summary>What this node knows about the archive, from its own archiver or from that of another node. Thread-safe.</summary>
 internal sealed class ArchiveState
 {
-    private readonly bool _isConfigured;
+    // Not empty, so that no other node takes this one for a node without encryption.
+    private static readonly string[] UnreadableKeys = ["unreadable"];
+
+    // A new snapshot repairs the archive within seconds. But earlier moments are gone, which an operator has to learn.
+    private static readonly TimeSpan LossIsShownFor = TimeSpan.FromDays(1);
+
+    private readonly ArchivePolicy? _policy;
+    private readonly TimeProvider _time;
     private ulong _newestMs;
     private ulong _verifiedMs;
+    private int _seenTimeline;
     private volatile string? _failure;
+    private volatile string? _probeFailure;
+    private volatile Loss? _loss;
+    private volatile string[] _keyIds = [];
 
-    public ArchiveState(NodeInfo node, ReplicaHost host, LatticeMeter meter)
+    public ArchiveState(NodeInfo node, ReplicaHost host, LatticeMeter meter, TimeProvider time)
     {
-        _isConfigured = node.Archive is not null;
+        (_policy, _time) = (node.Archive, time);
+        ReadKeys();
         meter.CreateObservableGauge(
             "lattice_archive_age_seconds",
             () => AgeOf(NewestMs),
@@ -25,12 +38,19 @@ internal sealed class ArchiveState
         meter.CreateObservableGauge(
             "lattice_archive_verification_age_seconds",
             () => AgeOf(VerifiedMs),
-            description: "Time since the last successful 'lattice archive verify'. Absent without an archive."
+            description: "Time since 'lattice archive verify' last restored the newest moment. Absent without an archive."
+        );
+        meter.CreateObservableGauge(
+            "lattice_archive_failing",
+            () => IfConfigured(Failures is null ? 0 : 1),
+            description: "1 while this node reports a failure of the archive in 'lattice status'. Absent without an archive."
         );
 
         // What has never happened is as old as the process, so that an alert fires for it too.
         Measurement<double>[] AgeOf(ulong ms) =>
-            _isConfigured ? [new(Math.Max(0, ((double)host.CalendarMs - (ms > 0 ? ms : Moment.Of(node.StartedAt))) / 1000))] : [];
+            IfConfigured(Math.Max(0, ((double)host.CalendarMs - (ms > 0 ? ms : Moment.Of(node.StartedAt))) / 1000));
+
+        Measurement<double>[] IfConfigured(double value) => _policy is null ? [] : [new(value)];
     }
 
     /// <summary>The newest moment that can be restored; 0: none is known.</summary>
@@ -47,6 +67,13 @@ internal sealed class ArchiveState
         set => Volatile.Write(ref _verifiedMs, value);
     }
 
+    /// <summary>The cluster's timeline when this process last found it in the target; 0: it never has.</summary>
+    public int SeenTimeline
+    {
+        get => Volatile.Read(ref _seenTimeline);
+        set => Volatile.Write(ref _seenTimeline, value);
+    }
+
     /// <summary>What keeps the archiver of this node from its work, with the remedy; null if nothing does.</summary>
     public string? Failure
     {
@@ -54,6 +81,54 @@ internal sealed class ArchiveState
         set => _failure = value;
     }
 
-    /// <inheritdoc cref="NodeStatus.ArchivedUntilMs"/>
-    public long? ForStatus => _isConfigured ? (long)NewestMs : null;
+    /// <summary>Why this node could not continue the archive that another node writes; null if it could.</summary>
+    public string? ProbeFailure
+    {
+        get => _probeFailure;
+        set => _probeFailure = value;
+    }
+
+    /// <inheritdoc cref="NodeStatus.ArchiveFailure"/>
+    public string? Failures
+    {
+        get
+        {
+            string? loss = _loss is { } last && _time.GetElapsedTime(last.NoticedAt) < LossIsShownFor ? last.Text : null;
+            string[] all = [.. ((string?[])[Failure, ProbeFailure, loss]).OfType<string>()];
+            return all.Length == 0 ? null : string.Join(' ', all);
+        }
+    }
+
+    /// <inheritdoc cref="NodeStatus.ArchiveKeyIds"/>
+    public IReadOnlyList<string> KeyIds => _keyIds;
+
+    public void NoteLoss(string text) => _loss = new Loss(text, _time.GetTimestamp());
+
+    /// <summary>Updates <see cref="KeyIds"/> from the key file.</summary>
+    public void ReadKeys()
+    {
+        try
+        {
+            _keyIds = Array.ConvertAll(_policy?.LoadKeys().Ids ?? [], id => id.ToString("x16", CultureInfo.InvariantCulture));
+        }
+        catch (IOException)
+        {
+            // The archiver or the probe reports the cause.
+            _keyIds = UnreadableKeys;
+        }
+    }
+
+    public NodeStatus AddTo(NodeStatus status) =>
+        _policy is null
+            ? status
+            : status with
+            {
+                ArchivedUntilMs = (long)NewestMs,
+                ArchiveFailure = Failures,
+                ArchiveTarget = _policy.Address,
+                ArchiveKeyIds = _keyIds,
+                ArchiveKeepDays = (int)_policy.Keep.TotalDays,
+            };
+
+    private sealed record Loss(string Text, long NoticedAt);
 }

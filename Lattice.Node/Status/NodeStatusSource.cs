@@ -26,7 +26,7 @@ internal sealed class NodeStatusSource(
     {
         HostStatus status = host.Status();
         ScrubStatus scrub = host.Scrub;
-        return new NodeStatus
+        var own = new NodeStatus
         {
             Node = node.Node,
             Reachable = true,
@@ -52,11 +52,10 @@ internal sealed class NodeStatusSource(
             TokensFingerprint = credentials.TokensFingerprint,
             MembershipFailure = peers.Database?.Failure ?? "",
             Problems = problems.Find(status).ToArray(),
-            ArchivedUntilMs = archive.ForStatus,
-            ArchiveFailure = archive.Failure,
             UncheckedGroups = scrub.UncheckedGroups.ToArray(),
             ScrubbedBytes = scrub.Bytes,
         };
+        return archive.AddTo(own);
     }
 
     /// <summary>Returns the data groups and their nodes; null before the bootstrap.</summary>

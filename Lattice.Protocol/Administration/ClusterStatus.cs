@@ -148,6 +148,22 @@ public sealed record NodeStatus
     [Id(101)]
     public string? ArchiveFailure { get; init; }
 
+    /// <summary>The target of the node's archive. Null without one, and from version 0.4.0.</summary>
+    [Id(102)]
+    public string? ArchiveTarget { get; init; }
+
+    /// <summary>Ids of the archive's keys on this node, which do not reveal the keys. The first one encrypts.</summary>
+    [Id(103)]
+    public IReadOnlyList<string> ArchiveKeyIds
+    {
+        get => field ?? [];
+        init;
+    }
+
+    /// <summary>Days for which this node would keep the archive. 0 without one, and from version 0.4.0.</summary>
+    [Id(104)]
+    public int ArchiveKeepDays { get; init; }
+
     /// <summary>Groups whose state the node has not checked as a whole since its start; empty from earlier versions.</summary>
     [Id(110)]
     public IReadOnlyList<uint> UncheckedGroups

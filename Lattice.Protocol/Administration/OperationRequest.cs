@@ -50,6 +50,9 @@ public enum OperationKind
 
     /// <summary>Starts automatic splits, merges and moves.</summary>
     ResumeBalancing = 16,
+
+    /// <summary>Adds a snapshot of all groups to the continuous archive.</summary>
+    ArchiveSnapshot = 17,
 }
 
 /// <summary>Request for an operation.</summary>

@@ -143,7 +143,26 @@ internal interface IReplicaCalls
     [ResponseTimeout("00:00:05")]
     ValueTask<ReadOnlyMemory<byte>> ArchiveLogs(ReadOnlyMemory<byte> request);
 
-    /// <summary>Takes a snapshot of those groups for the archive.</summary>
+    /// <summary>
+    /// Like <see cref="ArchiveLogs"/>, but confirms the leaderships first, so that the answers are valid for the present.
+    /// </summary>
+    [Alias("archive-confirmed-logs")]
+    [ResponseTimeout("00:00:05")]
+    ValueTask<ReadOnlyMemory<byte>> ArchiveConfirmedLogs(ReadOnlyMemory<byte> request);
+
+    /// <summary>
+    /// Lets the archiver write all acknowledged writes at once. False if this node is none, or the time has not sufficed.
+    /// </summary>
+    [Alias("archive-flush")]
+    [ResponseTimeout("00:00:05")]
+    ValueTask<bool> ArchiveFlush();
+
+    /// <summary>Lets the archiver add a snapshot, once for an id, and returns the progress; null if this node is none.</summary>
+    [Alias("archive-snapshot")]
+    [ResponseTimeout("00:00:05")]
+    ValueTask<NodeTask?> ArchiveSnapshot(Guid id);
+
+    /// <summary>Takes a snapshot of the groups that this node leads, for the archive.</summary>
     [Alias("archive-open")]
     [ResponseTimeout("00:00:05")]
     ValueTask<BackupTicket> ArchiveOpen(ulong id);

@@ -1,5 +1,6 @@
 using Lattice.Core.Divergences;
 using Lattice.Core.Hosting;
+using Lattice.Node.Archiving;
 using Lattice.Node.Peers;
 using Lattice.Protocol.Threading;
 using Lattice.Silo.Configuration;
@@ -13,8 +14,8 @@ using Microsoft.Extensions.Logging;
 namespace Lattice.Silo.Hosting;
 
 /// <summary>
-/// Starts Raft before the silo is active, and transfers its leaderships first at a stop, while everything still works. In an application,
-/// the replicas stop last, because grains write their state when they are deactivated.
+/// Starts Raft before the silo is active, and at a stop flushes the archive and transfers its leaderships first, while everything still
+/// works. In an application, the replicas stop last, because grains write their state when they are deactivated.
 /// Raft starts as soon as the silo listens, because the system group stores Orleans' membership. With a membership database, Raft
 /// starts when the silo's grain services are reachable. Restarting nodes then elect leaders while Orleans still probes their
 /// previous silos.
@@ -58,6 +59,11 @@ internal sealed partial class ReplicaHostLifetime(
     public async Task StopAsync(CancellationToken cancellationToken)
     {
         await Rebuild(begin: false).ConfigureAwait(false);
+        if (_hasStarted && fatal.Reason is null)
+        {
+            await services.GetRequiredService<FlushAtStop>().RunAsync(cancellationToken).ConfigureAwait(false);
+        }
+
         await (StopsLast ? host.HandOverAsync(cancellationToken) : host.StopAsync(cancellationToken)).ConfigureAwait(false);
     }
 

@@ -132,6 +132,15 @@ groups:
           summary: "The newest moment in the archive is {{ $value | humanizeDuration }} old"
           runbook_url: docs/operations/alerts.md#latticearchivebehind
 
+      - alert: LatticeArchiveFailing
+        expr: lattice_archive_failing == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} reports a failure of the archive"
+          runbook_url: docs/operations/alerts.md#latticearchivefailing
+
       - alert: LatticeArchiveUnverified
         expr: min(lattice_archive_verification_age_seconds) > 2 * 86400
         for: 10m

@@ -32,7 +32,9 @@ public sealed class BackupSpaceTests : IDisposable
         Write(archive, new byte[Unpacked]);
         Assert.InRange(new FileInfo(archive).Length, 1, Unpacked / 10);
 
-        IOException refused = Assert.Throws<IOException>(() => BackupArchive.Extract(archive, _folder.Path, free: Unpacked - 1));
+        IOException refused = Assert.Throws<IOException>(() =>
+            BackupArchive.Extract(BackupFile.At(archive), _folder.Path, free: Unpacked - 1)
+        );
 
         Assert.Contains("has 4194304 bytes when it is unpacked, but only 4194303 are free", refused.Message, StringComparison.Ordinal);
         Assert.Equal(0, Directory.GetFiles(_folder.Path).Where(f => f != archive).Sum(f => new FileInfo(f).Length));

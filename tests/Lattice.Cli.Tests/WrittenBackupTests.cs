@@ -12,14 +12,15 @@ public sealed class WrittenBackupTests
     public void The_check_after_writing_finds_a_byte_that_the_disk_has_changed()
     {
         using var folder = new TestFolder();
-        using var backup = new BackupArchiveWriter(folder.File("node1.tar.gz"), BackupSpaceTests.Manifest);
+        using var output = new PartialFile(folder.File("node1.tar.gz"));
+        using var backup = new BackupArchiveWriter(output, BackupSpaceTests.Manifest);
         new SnapshotFileBuilder(new SnapshotFileInfo(1, 0, 1, 0x15e7e8ffd0660132, "in the snapshot"), backup.Append).Finish();
-        backup.Finish();
-        BackupArchive.VerifyWritten(backup);
+        BackupFile written = backup.Finish();
+        BackupArchive.VerifyWritten(written, backup);
 
-        using var change = System.Diagnostics.Process.Start("sed", ["-i", "s/in the snapshot/IN the snapshot/", backup.PartialPath]);
+        using var change = System.Diagnostics.Process.Start("sed", ["-i", "s/in the snapshot/IN the snapshot/", output.PartialPath]);
         change.WaitForExit();
 
-        Assert.Throws<BackupDamagedException>(() => BackupArchive.VerifyWritten(backup));
+        Assert.Throws<BackupDamagedException>(() => BackupArchive.VerifyWritten(written, backup));
     }
 }

@@ -21,6 +21,7 @@ internal sealed class NodeRun
     private readonly SeededRandom _random;
     private readonly SimulatedCluster _cluster;
     private readonly Silos _silos;
+    private readonly SimulatedArchive? _archive;
     private readonly Bank _bank;
     private readonly OperatorConsole _console;
     private readonly BackupShelf _shelf;
@@ -39,11 +40,11 @@ internal sealed class NodeRun
         ClusterProfile profile = DrawProfile(_random.Fork());
         trace.Line(0, $"seed {options.Seed}: {profile}");
         _cluster = new SimulatedCluster(profile, new FormerFault(options.Break), clock, _random.Fork(), trace, new Coverage());
-        var ofArchive = new SeededRandom(~options.Seed);
-        _silos = new Silos(_cluster, _random.Fork())
-        {
-            Archive = triesArchive || options.Seed % 2 == 1 ? new SimulatedArchive(_cluster, profile.ClockSkew, ofArchive) : null,
-        };
+        _archive =
+            triesArchive || options.Seed % 2 == 1
+                ? new SimulatedArchive(_cluster, profile.ClockSkew, new SeededRandom(~options.Seed))
+                : null;
+        _silos = new Silos(_cluster, _random.Fork()) { Archive = _archive is null ? null : _archive.PolicyOf };
         _bank = new Bank(_silos, _random.Fork());
         _console = new OperatorConsole(_silos, _random.Fork());
         _shelf = new BackupShelf(_cluster, _console.Client, _bank, _random.Fork());
@@ -94,7 +95,7 @@ internal sealed class NodeRun
     }
 
     // Calls use connections, which lose and repeat nothing unless a fault breaks them.
-    private static ClusterProfile DrawProfile(SeededRandom random)
+    public static ClusterProfile DrawProfile(SeededRandom random)
     {
         ClusterProfile drawn = ClusterProfile.Draw(random, random.Pick([3, 3, 4, 4, 5]));
         return drawn with
@@ -128,7 +129,7 @@ internal sealed class NodeRun
 
     private void Disturb()
     {
-        SimulatedArchive? archive = _silos.Archive;
+        SimulatedArchive? archive = _archive;
         if (archive is not null)
         {
             _cluster.Await("a timeline of the archive", archive.BeginAsync);

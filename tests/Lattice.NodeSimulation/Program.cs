@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Lattice.NodeSimulation;
+using Lattice.NodeSimulation.Archives.Life;
 using Lattice.Simulation;
 using Lattice.Simulation.CommandLine;
 
@@ -14,6 +15,8 @@ Option<bool> archive = new("--archive")
     Description = "Gives every seed an archive, and adds all faults of disks, corruptions and upgrades.",
 };
 
+Option<bool> life = new("--archive-life") { Description = "Runs 60 days of an archive instead, with what befalls it in that time." };
+
 RootCommand root = new("Runs one cluster of whole nodes per seed, with an operator who changes, backs up and restores it.")
 {
     seeds,
@@ -22,14 +25,15 @@ RootCommand root = new("Runs one cluster of whole nodes per seed, with an operat
     trace,
     all,
     archive,
+    life,
 };
 root.SetAction(result =>
     new SeedRunner(
         new SeedRunnerOptions
         {
             Project = "Lattice.NodeSimulation",
-            Arguments = result.GetValue(archive) ? " --archive" : "",
-            Execute = options => NodeRun.Execute(options, result.GetValue(archive)),
+            Arguments = string.Concat(((Option<bool>[])[archive, life]).Where(result.GetValue).Select(option => $" {option.Name}")),
+            Execute = options => result.GetValue(life) ? ArchiveLife.Execute(options) : NodeRun.Execute(options, result.GetValue(archive)),
             Seeds = result.GetValue(seeds),
             First = new RunOptions
             {

@@ -84,6 +84,22 @@ public sealed class WholeNodeTests
         );
     }
 
+    [Fact]
+    [Full(Part.Simulator)]
+    public async Task A_restore_under_skewed_clocks_does_not_step_back_over_two_splits() => await PassAsync(first: 1196137035, count: 1);
+
+    [Fact]
+    [Full(Part.Archive)]
+    public async Task An_archive_offers_only_true_moments_and_keeps_them_for_sixty_days()
+    {
+        (int exitCode, string output) = await RunAsync("--archive-life --seeds 10");
+
+        Assert.True(exitCode == 0, output);
+        Assert.All(["a copy", "a restore", "clocks ahead", "checks of trimmed timelines", "restores refused as ambiguous"], name =>
+            Assert.Contains($"archive life: {name}", output, StringComparison.Ordinal)
+        );
+    }
+
     [Theory]
     [InlineData("unnamed-frames", "False alarm of node")]
     [InlineData("hide-unserved-slots", "The status was Healthy, and no group serves slot")]

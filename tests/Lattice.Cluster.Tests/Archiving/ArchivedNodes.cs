@@ -25,14 +25,17 @@ internal sealed class ArchivedNodes : IAsyncDisposable
         Target = target ?? Directory.CreateDirectory(_folder.File("archive")).FullName;
         KeyFile = encrypts ? _folder.File("archive.key") : "";
         File.WriteAllText(_folder.File("archive.key"), NewKey());
-        var archive = new ArchiveSettings(Target, KeyFile, KeepDays: 1, TimeSpan.FromMilliseconds(100), maxLogBytes);
+        Archive = new ArchiveSettings(Target, KeyFile, KeepDays: 1, TimeSpan.FromMilliseconds(100), maxLogBytes);
         Cluster = new InProcessCluster(1)
         {
-            ConfigureNode = s => s with { Archive = archive, Storage = s.Storage with { SnapshotInterval = 10 } },
+            ConfigureNode = s => s with { Archive = Archive, Storage = s.Storage with { SnapshotInterval = 10 } },
         };
     }
 
     public InProcessCluster Cluster { get; }
+
+    /// <summary>For the next start.</summary>
+    public ArchiveSettings Archive { get; set; }
 
     public LatticeClient Client { get; private set; } = null!;
 
@@ -65,6 +68,16 @@ internal sealed class ArchivedNodes : IAsyncDisposable
     public Task WaitForAsync(ulong atMs) =>
         Eventually.HoldsAsync(() => Client.PutAsync("tick", ""), _ => State.NewestMs >= atMs, Deadline, $"the archive ({State.Failure})");
 
+    /// <summary>Writes more than the archiver keeps in memory while its target is away, so that later writes are only in the log.</summary>
+    public async Task FillArchiverAsync()
+    {
+        await Eventually.HoldsAsync(() => Client.PutAsync("tick", ""), _ => State.Failure is not null, Deadline, "a failure");
+        for (int i = 0; i < 8; i++)
+        {
+            await Client.PutAsync("filler", new string('x', 1_000_000));
+        }
+    }
+
     public static ArchiveRoot RootOf(string target, string keyFile) =>
         new(new ObjectStore(new DirectoryTarget(target), TimeProvider.System, default), () => ArchiveKeys.Load(keyFile));
 
@@ -75,7 +88,7 @@ internal sealed class ArchivedNodes : IAsyncDisposable
     public static async Task<string> RestoreAsync(string target, string keyFile, ulong atMs)
     {
         using var scratch = new TestFolder();
-        Timeline timeline = TimelineRange.Choose(await RangesOfAsync(target, keyFile), atMs);
+        Timeline timeline = TimelineSelection.At(await RangesOfAsync(target, keyFile), atMs);
         using RestoredState state = await new PointInTime(timeline, new PhysicalDisk(), scratch.Path, () =>
             RocksDbEngine.Open(scratch.File(Guid.NewGuid().ToString("N")), new RocksDbOptions())
         ).RestoreAsync(atMs);

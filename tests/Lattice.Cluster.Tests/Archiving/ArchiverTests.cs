@@ -21,7 +21,7 @@ public sealed class ArchiverTests
         File.Move(nodes.KeyFile + ".new", nodes.KeyFile, overwrite: true);
 
         Directory.Move(nodes.Target, nodes.Target + ".away");
-        await Eventually.HoldsAsync(() => nodes.Client.PutAsync("tick", ""), _ => nodes.State.Failure is not null, Deadline, "a failure");
+        await nodes.FillArchiverAsync();
         await nodes.Client.PutAsync("k/b", "secret-2");
         ulong away = await MarkAsync();
         await nodes.Client.DeleteAsync("k/a");
@@ -56,7 +56,7 @@ public sealed class ArchiverTests
         ulong before = await MarkAsync();
         await nodes.WaitForAsync(before);
         Directory.Move(nodes.Target, nodes.Target + ".away");
-        await Eventually.HoldsAsync(() => nodes.Client.PutAsync("tick", ""), _ => nodes.State.Failure is not null, Deadline, "a failure");
+        await nodes.FillArchiverAsync();
         await nodes.Client.PutAsync("k/a", "2");
         ulong lost = await MarkAsync();
         await CompactAsync(nodes);
@@ -82,6 +82,22 @@ public sealed class ArchiverTests
         Assert.Contains("archive of another cluster", second.State.Failure, StringComparison.Ordinal);
         Assert.Equal([TimelineCause.First], await CausesAsync(first));
         await second.Client.PutAsync("k/still", "served");
+    }
+
+    [Fact]
+    [Full(Part.Archive)]
+    public async Task A_node_without_the_key_does_not_continue_an_encrypted_archive()
+    {
+        await using ArchivedNodes nodes = await StartAsync();
+        await nodes.Cluster.StopAsync(1);
+        string[] objects = Directory.GetFiles(nodes.Target, "*", SearchOption.AllDirectories);
+
+        nodes.Archive = nodes.Archive with { KeyFile = "" };
+        await nodes.Cluster.StartAsync(1);
+        await Eventually.HoldsAsync(() => nodes.State.Failure is not null, Deadline, "the refusal");
+
+        Assert.Contains("has no [archive] key_file", nodes.State.Failure, StringComparison.Ordinal);
+        Assert.Equal(objects, Directory.GetFiles(nodes.Target, "*", SearchOption.AllDirectories));
     }
 
     private static Task<CompactedLog> CompactAsync(ArchivedNodes nodes) =>

@@ -1,81 +1,70 @@
 using Lattice.Archive.Format;
 using Lattice.Archive.Timelines;
+using static Lattice.Cluster.Tests.Archiving.WrittenTimelines;
 
 namespace Lattice.Cluster.Tests.Archiving;
 
 public sealed class RetentionTests : IDisposable
 {
-    private const ulong Day = 86_400_000;
+    private const ulong NoonOfDayTen = (10 * Day) + (Day / 2);
 
-    private readonly TestFolder _target = new();
+    private readonly WrittenTimelines _archive = new();
 
-    private ArchiveRoot Root => ArchivedNodes.RootOf(_target.Path, keyFile: "");
-
-    public void Dispose() => _target.Dispose();
+    public void Dispose() => _archive.Dispose();
 
     [Fact]
-    public async Task Only_what_no_kept_moment_needs_is_deleted()
+    public async Task Only_what_the_kept_days_and_one_more_do_not_need_is_deleted()
     {
-        await WriteAsync(1, firstDay: 1, lastDay: 3);
-        Timeline own = await WriteAsync(2, firstDay: 4, lastDay: 10);
-        await own.AddPartAsync(new SnapshotName(9 * Day + 1, 0), 0, "of an interrupted snapshot"u8);
+        await _archive.WriteAsync(1, Days(1, 3));
+        Timeline own = await _archive.WriteAsync(2, Days(4, 10), TimelineCause.Gap);
+        await own.AddPartAsync(new SnapshotName((9 * Day) + 1, 0), 0, "of an interrupted snapshot"u8);
 
-        Assert.Empty(await Retention.ApplyAsync(Root, own, 10 * Day + Day / 2, TimeSpan.FromDays(3)));
+        Assert.Equal([6], await FirstDaysAfterCleanupAsync(own, NoonOfDayTen, keepDays: 3));
 
-        TimelineRange kept = Assert.Single(await ArchivedNodes.RangesOfAsync(_target.Path, ""));
-        Assert.Equal((2, 7 * Day, 10 * Day), (kept.Timeline.Number, kept.FromMs, kept.ToMs));
-        Assert.Equal(1 + (4 * 3), Directory.GetFiles(_target.Path, "*", SearchOption.AllDirectories).Length);
+        // The header, and for each day a manifest, a part, a copy of the header and two segments.
+        Assert.Equal(1 + (5 * 5), _archive.Objects.Length);
     }
 
     [Fact]
     public async Task Clocks_that_jump_ahead_leave_a_snapshot_for_each_kept_day()
     {
-        Timeline own = await WriteAsync(1, firstDay: 1, lastDay: 10);
+        await _archive.WriteAsync(1, Days(1, 8));
+        Timeline own = await _archive.WriteAsync(2, [9, 10, 1000], TimelineCause.Gap);
 
-        await Retention.ApplyAsync(Root, own, 1000 * Day, TimeSpan.FromDays(3));
-
-        Assert.Equal(7 * Day, (await TimelineRange.OfAsync(own)).FromMs);
+        Assert.Equal([7, 9], await FirstDaysAfterCleanupAsync(own, 1000 * Day, keepDays: 3));
     }
 
     [Fact]
-    public async Task The_timeline_of_a_running_copy_is_reported_kept_and_never_chosen_by_chance()
+    public async Task The_future_of_a_replaced_timeline_does_not_age_its_past()
     {
-        Timeline original = await WriteAsync(1, firstDay: 1, lastDay: 10);
-        Timeline copy = await WriteAsync(2, firstDay: 8, lastDay: 10);
+        await _archive.WriteAsync(1, [5, 6, 7, 8, 400]);
+        await _archive.WriteAsync(2, [9, 400], TimelineCause.Clock);
+        Timeline own = await _archive.WriteAsync(3, [10], TimelineCause.Clock);
 
-        Assert.Equal([1], await Retention.ApplyAsync(Root, copy, 10 * Day, TimeSpan.FromDays(1)));
-        Assert.Equal([2], await Retention.ApplyAsync(Root, original, 10 * Day, TimeSpan.FromDays(14)));
-
-        TimelineRange[] ranges = await ArchivedNodes.RangesOfAsync(_target.Path, "");
-        Assert.Equal(1, TimelineRange.Choose(ranges, Day).Number);
-        Assert.Contains(
-            "--timeline",
-            Assert.Throws<ArchiveException>(() => TimelineRange.Choose(ranges, 10 * Day)).Message,
-            StringComparison.Ordinal
-        );
+        Assert.Equal([6, 9, 10], await FirstDaysAfterCleanupAsync(own, NoonOfDayTen, keepDays: 3));
     }
 
-    /// <summary>Writes a snapshot of one part and a segment for each day. The segments lie in several folders.</summary>
-    private async Task<Timeline> WriteAsync(int number, ulong firstDay, ulong lastDay)
+    [Fact]
+    public async Task A_copy_or_a_restored_cluster_never_deletes_the_history_that_it_came_from()
     {
-        var header = new TimelineHeader((ulong)number, 1, "test", firstDay * Day, IsEncrypted: false, TimelineCause.Restore, 0);
-        Timeline timeline = (await Root.BeginAsync(number, header))!;
-        for (ulong day = firstDay; day <= lastDay; day++)
-        {
-            var snapshot = new SnapshotName(day * Day, (long)day * 400);
-            await timeline.AddPartAsync(snapshot, 0, "state"u8);
-            await timeline.CompleteAsync(snapshot, new SnapshotManifest(1, 5, 0));
-            await timeline.AppendAsync(
-                new Segment
-                {
-                    Number = snapshot.FirstSegment,
-                    CompleteMs = day * Day,
-                    Incarnations = [],
-                    Ends = System.Collections.Immutable.ImmutableSortedDictionary<uint, Core.Consensus.LogPosition>.Empty,
-                }
-            );
-        }
+        await _archive.WriteAsync(1, Days(1, 10));
+        Timeline restored = await _archive.WriteAsync(2, Days(100, 104));
 
-        return timeline;
+        Assert.Equal([1, 102], await FirstDaysAfterCleanupAsync(restored, 104 * Day, keepDays: 1));
+    }
+
+    [Fact]
+    public async Task A_damaged_snapshot_does_not_take_the_place_of_the_one_before_it()
+    {
+        Timeline own = await _archive.WriteAsync(1, Days(1, 10));
+        Directory.Delete(_archive.PathOf($"000001/parts/{6 * Day:D15}"), recursive: true);
+
+        Assert.Equal([5], await FirstDaysAfterCleanupAsync(own, NoonOfDayTen, keepDays: 3));
+    }
+
+    private async Task<List<int>> FirstDaysAfterCleanupAsync(Timeline own, ulong nowMs, int keepDays)
+    {
+        await Retention.ApplyAsync(own, await _archive.Root.ListAsync(Assert.Fail), nowMs, TimeSpan.FromDays(keepDays));
+        return [.. (await _archive.RangesAsync()).Select(range => (int)(range.FromMs!.Value / Day))];
     }
 }

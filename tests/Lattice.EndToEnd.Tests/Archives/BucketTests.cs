@@ -62,7 +62,7 @@ public sealed class BucketTests
         Assert.Contains("not in the key file", locked.Errors, StringComparison.Ordinal);
         Assert.Equal(records, cluster.Succeed("backup", "list", backup, "kept/"));
 
-        // The next archiver deletes the record of the first verification, and reads the time of the second.
+        // The next archiver finds its timeline beside the backups, and reads the time of the verification.
         cluster[1].Kill();
         cluster.Start(1);
         cluster.WaitUntilHealthy();

@@ -42,7 +42,8 @@ public sealed class EncryptedBackupTests
         cluster.Start(1);
         cluster.WaitUntilHealthy();
         Assert.Equal(records, cluster.Succeed("scan", "kept/"));
-        Assert.Empty(Directory.GetDirectories(temporary, "lattice-backup-*"));
+        Assert.Empty(Directory.GetFileSystemEntries(temporary, "lattice-backup-*"));
+        Assert.Equal(64, cluster.Run("backup", "1", key, "--key-file", key).ExitCode);
 
         string Changed(byte[] content)
         {

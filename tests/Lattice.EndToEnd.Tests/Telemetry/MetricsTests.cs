@@ -24,6 +24,7 @@ public sealed class MetricsTests(MeasuredCluster measured) : IClassFixture<Measu
         "lattice_application_requests_total counter",
         "lattice_application_size_bytes gauge",
         "lattice_archive_age_seconds gauge",
+        "lattice_archive_failing gauge",
         "lattice_archive_verification_age_seconds gauge",
         "lattice_credential_expiry_timestamp_seconds gauge",
         "lattice_etcd_quota_bytes gauge",

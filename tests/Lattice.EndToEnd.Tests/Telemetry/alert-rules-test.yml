@@ -391,7 +391,18 @@ tests:
         values: '5x10 60+60x19'
       - series: 'lattice_archive_verification_age_seconds{instance="n2", job="lattice"}'
         values: '172500+60x30'
+      - series: 'lattice_archive_failing{instance="n2", job="lattice"}'
+        values: '0x4 1x25'
     alert_rule_test:
+      - eval_time: 10m
+        alertname: LatticeArchiveFailing
+      - eval_time: 25m
+        alertname: LatticeArchiveFailing
+        exp_alerts:
+          - exp_labels: {severity: "warning", instance: "n2", job: "lattice"}
+            exp_annotations:
+              summary: 'n2 reports a failure of the archive'
+              runbook_url: docs/operations/alerts.md#latticearchivefailing
       - eval_time: 10m
         alertname: LatticeArchiveBehind
       - eval_time: 20m

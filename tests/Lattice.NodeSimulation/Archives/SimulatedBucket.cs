@@ -12,8 +12,34 @@ internal sealed class SimulatedBucket(SimulatedCluster cluster, SeededRandom ran
 
     public bool IsAway { get; set; }
 
+    public IReadOnlyCollection<string> Names => _objects.Keys;
+
+    /// <summary>Gets the name and the content of each new object.</summary>
+    public Action<string, byte[]>? Created { get; set; }
+
+    /// <summary>Deletes an object behind the back of the nodes.</summary>
+    public void Lose(string name) => _objects.Remove(name);
+
     /// <param name="process">Null for the operator, whose requests always succeed at once.</param>
     public IArchiveTarget Connect(NodeProcess? process) => new Connection(this, process);
+
+    private bool Create(string name, byte[] content)
+    {
+        if (!_objects.TryAdd(name, content))
+        {
+            return false;
+        }
+
+        Created?.Invoke(name, content);
+        return true;
+    }
+
+    private string[] List(string folder)
+    {
+        string prefix = folder.Length == 0 ? "" : folder + "/";
+        IEnumerable<string> below = _objects.Keys.Where(name => name.StartsWith(prefix, StringComparison.Ordinal));
+        return [.. below.Select(name => name[prefix.Length..].Split('/')[0]).Distinct()];
+    }
 
     private Task<T> RunAsync<T>(NodeProcess? process, Func<T> request, CancellationToken cancellation)
     {
@@ -40,23 +66,13 @@ internal sealed class SimulatedBucket(SimulatedCluster cluster, SeededRandom ran
     private sealed class Connection(SimulatedBucket bucket, NodeProcess? process) : IArchiveTarget
     {
         public Task<bool> CreateAsync(string name, ArraySegment<byte> content, CancellationToken cancellation) =>
-            bucket.RunAsync(process, () => bucket._objects.TryAdd(name, [.. content]), cancellation);
+            bucket.RunAsync(process, () => bucket.Create(name, [.. content]), cancellation);
 
         public Task<byte[]?> ReadAsync(string name, CancellationToken cancellation) =>
             bucket.RunAsync(process, () => bucket._objects.GetValueOrDefault(name)?.ToArray(), cancellation);
 
         public Task<IReadOnlyList<string>> ListAsync(string folder, CancellationToken cancellation) =>
-            bucket.RunAsync<IReadOnlyList<string>>(
-                process,
-                () =>
-                    [
-                        .. bucket
-                            ._objects.Keys.Where(name => name.StartsWith(folder + "/", StringComparison.Ordinal))
-                            .Select(name => name[(folder.Length + 1)..].Split('/')[0])
-                            .Distinct(),
-                    ],
-                cancellation
-            );
+            bucket.RunAsync<IReadOnlyList<string>>(process, () => bucket.List(folder), cancellation);
 
         public Task DeleteAsync(string name, CancellationToken cancellation) =>
             bucket.RunAsync(process, () => bucket._objects.Remove(name), cancellation);

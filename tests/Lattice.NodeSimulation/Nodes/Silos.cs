@@ -1,6 +1,6 @@
 using Lattice.Core.Groups;
 using Lattice.Core.Startup;
-using Lattice.NodeSimulation.Archives;
+using Lattice.Node.Hosting;
 
 namespace Lattice.NodeSimulation.Nodes;
 
@@ -24,8 +24,8 @@ internal sealed class Silos
 
     public SimulatedCluster Cluster { get; }
 
-    /// <summary>Null: the nodes have none.</summary>
-    public SimulatedArchive? Archive { get; init; }
+    /// <summary>Returns the settings of the archive for a new process. Null: the nodes have none.</summary>
+    public Func<NodeProcess, ArchivePolicy>? Archive { get; init; }
 
     /// <summary>The processes that the membership lists. Some may have died.</summary>
     public SortedDictionary<int, SimulatedNode> Members { get; } = [];

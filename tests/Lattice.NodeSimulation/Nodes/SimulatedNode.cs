@@ -57,7 +57,7 @@ internal sealed class SimulatedNode : IHostApplicationLifetime, INodeCredentials
             .AddSingleton(Host)
             .AddSingleton(Meter)
             .AddSingleton(devices.Lamport)
-            .AddSingleton(Describe(options) with { Archive = silos.Archive?.PolicyOf(process) })
+            .AddSingleton(Describe(options) with { Archive = silos.Archive?.Invoke(process) })
             .AddSingleton<TimeProvider>(Clock)
             .AddSingleton<BackgroundTimeProvider>(Clock)
             .AddSingleton<BackgroundWork, PooledWork>()

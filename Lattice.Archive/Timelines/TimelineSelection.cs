@@ -1,0 +1,86 @@
+using Lattice.Archive.Format;
+
+namespace Lattice.Archive.Timelines;
+
+/// <summary>
+/// Finds the timeline that a restore means. Timelines follow each other in time, unless the clocks were set back or a copy of the cluster
+/// wrote to the same target. Then only an operator knows which one is right.
+/// </summary>
+internal static class TimelineSelection
+{
+    /// <summary>Returns the timeline that has a moment.</summary>
+    /// <param name="ranges">The timelines, the oldest first.</param>
+    /// <exception cref="ArchiveException">None has it, or the choice is not certain.</exception>
+    public static Timeline At(IReadOnlyList<TimelineRange> ranges, ulong atMs)
+    {
+        // If the end of a timeline cannot be read, the replay finds out how far it gets.
+        TimelineRange found = ranges.LastOrDefault(range => range.Contains(atMs))
+            ?? ranges.LastOrDefault(range => range.FromMs <= atMs && range.Damage is not null)
+            ?? throw new ArchiveException($"The archive does not have {Moment.Text(atMs)}. {Nearest(ranges, atMs)}");
+        TimelineRange[] choices = [.. ranges.Where(other => other == found || Contests(other, found, atMs))];
+        return choices.Length == 1 ? found.Timeline : throw Ambiguous(Moment.Text(atMs), choices);
+    }
+
+    /// <summary>Returns the last timeline, and the earlier ones that were still written after it had begun.</summary>
+    /// <exception cref="ArchiveException">No timeline has a segment.</exception>
+    public static TimelineRange[] Current(IReadOnlyList<TimelineRange> ranges)
+    {
+        TimelineRange last = ranges.LastOrDefault(range => range.HasSegments)
+            ?? throw new ArchiveException("The archive has no writes yet. Check the target, and 'lattice status'.");
+        return [.. ranges.Where(range => range == last || (range.ToMs > last.Timeline.Header.BeganMs && !range.IsReplacedBy(ranges)))];
+    }
+
+    /// <summary>Returns the end of the archive. Never falls back on an earlier moment or timeline, but names it.</summary>
+    /// <exception cref="ArchiveException">The end cannot be restored, or several timelines are <see cref="Current"/>.</exception>
+    public static (Timeline Timeline, ulong AtMs) Latest(IReadOnlyList<TimelineRange> ranges)
+    {
+        TimelineRange[] current = Current(ranges);
+        if (current is not [var only])
+        {
+            throw Ambiguous("The latest moment", current);
+        }
+
+        if (!only.IsRestorable)
+        {
+            string cause = only.Damage ?? $"Timeline {only.Timeline.Number} is the last one, and has no complete snapshot.";
+            throw new ArchiveException($"{cause} 'lattice archive list' shows the moments that can be restored.");
+        }
+
+        return (only.Timeline, only.ToMs!.Value);
+    }
+
+    /// <summary>A later timeline must begin after the moment, and an earlier one must end before it.</summary>
+    private static bool Contests(TimelineRange other, TimelineRange found, ulong atMs) =>
+        other.Timeline.Number > found.Timeline.Number ? other.HasSegments && other.Timeline.Header.BeganMs <= atMs : other.ToMs >= atMs;
+
+    private static ArchiveException Ambiguous(string moment, IEnumerable<TimelineRange> choices) =>
+        new(
+            $"{moment} is ambiguous: the clocks of the cluster were set back, or a copy of it wrote to this target. "
+                + $"Choose with --timeline:{string.Concat(choices.Select(choice => $"\n  {Describe(choice)}"))}"
+        );
+
+    private static string Describe(TimelineRange range)
+    {
+        TimelineHeader header = range.Timeline.Header;
+        string origin = header.Cause switch
+        {
+            TimelineCause.First => "the first one",
+            TimelineCause.Restore => "begun by a restored cluster or a copy",
+            TimelineCause.Clock => $"begun when the clocks were set back in timeline {header.Replaces}",
+            _ => $"continues timeline {header.Replaces}",
+        };
+        string moments = range.IsRestorable
+            ? $"has {Moment.Text(range.FromMs!.Value)} to {Moment.Text(range.ToMs!.Value)}"
+            : $"began at {Moment.Text(header.BeganMs)}, and its end cannot be restored";
+        return $"timeline {range.Timeline.Number} ({origin}) {moments}";
+    }
+
+    private static string Nearest(IEnumerable<TimelineRange> ranges, ulong atMs)
+    {
+        TimelineRange[] usable = [.. ranges.Where(range => range.IsRestorable)];
+        return usable.Where(range => range.ToMs < atMs).Max(range => range.ToMs) is { } before
+                ? $"The last moment before it that can be restored is {Moment.Text(before)}."
+            : usable.Min(range => range.FromMs) is { } first ? $"The first moment that can be restored is {Moment.Text(first)}."
+            : "It has no complete snapshot yet. Check the target, and 'lattice status'.";
+    }
+}

@@ -1,0 +1,64 @@
+using Lattice.Archive.Format;
+using Lattice.Archive.Timelines;
+
+namespace Lattice.Node.Archiving;
+
+/// <summary>
+/// The last timeline of a cluster's present history. A restored cluster has none, because its nodes have new incarnations.
+/// </summary>
+/// <param name="Last">The last segment that can be read.</param>
+/// <param name="HasDamagedEnd">Whether later segments exist.</param>
+internal sealed record OwnTimeline(Timeline Timeline, Segment Last, bool HasDamagedEnd)
+{
+    private const int MostStepsBack = 3;
+
+    /// <param name="timelines">All timelines of the target, the oldest first.</param>
+    public static async Task<OwnTimeline?> FindAsync(IEnumerable<Timeline> timelines, ArchivedCluster cluster)
+    {
+        var replaced = new HashSet<int>();
+        foreach (Timeline timeline in timelines.Reverse())
+        {
+            // A timeline without a segment replaces none: its writer failed at its beginning.
+            if (await timeline.FindLastAsync() is not { } number)
+            {
+                continue;
+            }
+
+            replaced.Add(timeline.Header.Replaces);
+            if (
+                !replaced.Contains(timeline.Number)
+                && await ReadBackFromAsync(timeline, number) is { } last
+                && last.Incarnations.Intersect(cluster.Incarnations).Any()
+            )
+            {
+                return new OwnTimeline(timeline, last, HasDamagedEnd: last.Number != number);
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns the latest time that the timeline mentions.</summary>
+    public async Task<ulong> FindLatestTimeAsync()
+    {
+        IEnumerable<ulong> snapshots = (await Timeline.ListSnapshotsAsync()).Select(snapshot => snapshot.TakenMs);
+        return snapshots.Concat(Last.Entries.Select(entry => entry.TimeMs)).Append(Last.CompleteMs).Max();
+    }
+
+    private static async Task<Segment?> ReadBackFromAsync(Timeline timeline, long last)
+    {
+        for (long number = last; number >= Math.Max(0, last - MostStepsBack); number--)
+        {
+            try
+            {
+                return await timeline.ReadAsync(number);
+            }
+            catch (ArchiveException)
+            {
+                // It is damaged, or has a key that this node lacks. An earlier one tells whose timeline it is.
+            }
+        }
+
+        return null;
+    }
+}

@@ -1,0 +1,74 @@
+using Lattice.Archive.Targets;
+using Lattice.Archive.Timelines;
+using Lattice.Node.Hosting;
+using Lattice.Node.Status;
+using Microsoft.Extensions.Hosting;
+
+namespace Lattice.Node.Archiving;
+
+/// <summary>
+/// Checks on the nodes that do not archive that they could take over: they reach the target, find the cluster's timeline there, and can
+/// read its end. So a directory that is not shared, or a wrong key, shows before a failover.
+/// </summary>
+internal sealed class TargetProbe(NodeInfo node, ArchivedCluster cluster, ArchiveState state, ArchiveLog log) : BackgroundService
+{
+    private long? _passedAt;
+    private int _failures;
+
+    private ArchivePolicy Policy => node.Archive!;
+
+    /// <inheritdoc/>
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        while (node.Archive is not null && !stoppingToken.IsCancellationRequested)
+        {
+            state.ReadKeys();
+            if (cluster.IsArchiver)
+            {
+                (_failures, state.ProbeFailure) = (0, null);
+            }
+            else if (state.NewestMs > 0 && (_passedAt is not { } last || cluster.Time.GetElapsedTime(last) >= Policy.CleanupInterval))
+            {
+                Note(await FindFailureAsync(stoppingToken), stoppingToken);
+            }
+
+            await Task.Delay(Policy.Interval, cluster.Time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private void Note(string? failure, CancellationToken stopping)
+    {
+        _passedAt = failure is null ? cluster.Time.GetTimestamp() : null;
+        _failures = failure is null ? 0 : _failures + 1;
+
+        // A single failure may be the beginning of a new timeline.
+        if (_failures != 1 && !stopping.IsCancellationRequested)
+        {
+            log.ReportProbe(failure);
+        }
+    }
+
+    private async Task<string?> FindFailureAsync(CancellationToken stopping)
+    {
+        ulong claimedMs = state.NewestMs;
+        try
+        {
+            using IArchiveTarget target = Policy.OpenTarget();
+            var root = new ArchiveRoot(new ObjectStore(target, cluster.Time, stopping), Policy.LoadKeys);
+            OwnTimeline? own = await OwnTimeline.FindAsync(await root.ListAsync(damaged: static _ => { }), cluster);
+            if (own is null || own.Last.CompleteMs < claimedMs)
+            {
+                return $"Node {node.Node} cannot read in {Policy.Address} what another node has archived there. All nodes need the same "
+                    + "keys and the same target. A directory has to be shared: check that its volume is mounted on each node.";
+            }
+
+            state.SeenTimeline = own.Timeline.Number;
+            return null;
+        }
+        catch (Exception e)
+        {
+            // Whatever the target's SDK throws, the node goes on.
+            return $"Node {node.Node} cannot read {Policy.Address}: {e.Message}";
+        }
+    }
+}

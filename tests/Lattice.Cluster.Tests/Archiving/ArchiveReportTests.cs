@@ -1,0 +1,50 @@
+using Lattice.Grains;
+using Lattice.Node.Status;
+
+namespace Lattice.Cluster.Tests.Archiving;
+
+public sealed class ArchiveReportTests
+{
+    [Fact]
+    public void The_status_names_nodes_whose_settings_differ_but_not_those_of_an_earlier_version()
+    {
+        var usual = new NodeStatus
+        {
+            Node = 1,
+            Reachable = true,
+            ArchivedUntilMs = 1,
+            ArchiveTarget = "s3://bucket/a",
+            ArchiveKeyIds = ["k1"],
+            ArchiveKeepDays = 14,
+        };
+        NodeStatus[] nodes =
+        [
+            usual,
+            usual with
+            {
+                Node = 2,
+                ArchiveTarget = "s3://bucket/a/",
+            },
+            usual with
+            {
+                Node = 3,
+                ArchiveKeyIds = [],
+                ArchiveKeepDays = 1,
+            },
+            new NodeStatus
+            {
+                Node = 4,
+                Reachable = true,
+                ArchivedUntilMs = 1,
+            },
+        ];
+
+        Assert.Equal(
+            [
+                "[archive] key_file differs: node 1, 2 has the keys k1; node 3 has no key. Make it the same on all nodes.",
+                "[archive] keep_days differs: node 1, 2 has 14; node 3 has 1. Make it the same on all nodes.",
+            ],
+            ArchiveReport.Of(nodes, clockMs: 1)!.Failures
+        );
+    }
+}

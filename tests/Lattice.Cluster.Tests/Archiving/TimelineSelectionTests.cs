@@ -1,0 +1,70 @@
+using Lattice.Archive.Format;
+using Lattice.Archive.Timelines;
+using static Lattice.Cluster.Tests.Archiving.WrittenTimelines;
+
+namespace Lattice.Cluster.Tests.Archiving;
+
+public sealed class TimelineSelectionTests : IDisposable
+{
+    private readonly WrittenTimelines _archive = new();
+
+    public void Dispose() => _archive.Dispose();
+
+    [Fact]
+    public async Task The_future_of_a_replaced_timeline_is_never_taken_for_the_present()
+    {
+        await _archive.WriteAsync(1, [1, 2, 9], TimelineCause.First);
+        await _archive.WriteAsync(2, [3, 4], TimelineCause.Clock);
+        TimelineRange[] ranges = await _archive.RangesAsync();
+
+        Assert.Equal(1, TimelineSelection.At(ranges, 2 * Day).Number);
+        AssertListsBothChoices(() => TimelineSelection.At(ranges, 4 * Day));
+        AssertListsBothChoices(() => TimelineSelection.At(ranges, 5 * Day));
+        (Timeline timeline, ulong atMs) = TimelineSelection.Latest(ranges);
+        Assert.Equal((2, (4 * Day) + (Day / 2)), (timeline.Number, atMs));
+    }
+
+    [Fact]
+    public async Task The_past_of_a_timeline_whose_clocks_were_behind_is_not_taken_for_an_earlier_time()
+    {
+        await _archive.WriteAsync(1, Days(5, 9), TimelineCause.First);
+        await _archive.WriteAsync(2, [1, 10], TimelineCause.Clock);
+        TimelineRange[] ranges = await _archive.RangesAsync();
+
+        AssertListsBothChoices(() => TimelineSelection.At(ranges, 3 * Day));
+        Assert.Equal(2, TimelineSelection.At(ranges, 10 * Day).Number);
+    }
+
+    [Fact]
+    public async Task The_timeline_of_a_copy_is_never_chosen_by_chance()
+    {
+        await _archive.WriteAsync(1, Days(1, 10), TimelineCause.First);
+        await _archive.WriteAsync(2, [8]);
+        TimelineRange[] ranges = await _archive.RangesAsync();
+
+        Assert.Equal(1, TimelineSelection.At(ranges, Day).Number);
+        AssertListsBothChoices(() => TimelineSelection.At(ranges, 8 * Day));
+        AssertListsBothChoices(() => TimelineSelection.Latest(ranges));
+        Assert.Equal([1, 2], TimelineSelection.Current(ranges).Select(range => range.Timeline.Number));
+    }
+
+    [Fact]
+    public async Task The_latest_moment_is_never_one_of_an_abandoned_timeline()
+    {
+        await _archive.WriteAsync(1, Days(1, 3), TimelineCause.First);
+        await _archive.WriteAsync(2, [4]);
+        Assert.Equal(2, TimelineSelection.Latest(await _archive.RangesAsync()).Timeline.Number);
+
+        Directory.Delete(_archive.PathOf("000002/snapshots"), recursive: true);
+        TimelineRange[] ranges = await _archive.RangesAsync();
+
+        Assert.Contains(
+            "no complete snapshot",
+            Assert.Throws<ArchiveException>(() => TimelineSelection.Latest(ranges)).Message,
+            StringComparison.Ordinal
+        );
+    }
+
+    private static void AssertListsBothChoices(Func<object> choose) =>
+        Assert.Matches(@"Choose with --timeline:\n  timeline 1 .*\n  timeline 2 ", Assert.Throws<ArchiveException>(choose).Message);
+}
