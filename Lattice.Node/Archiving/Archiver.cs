@@ -60,7 +60,11 @@ internal sealed class Archiver(
         using IArchiveTarget target = Policy.OpenTarget();
         var root = new ArchiveRoot(new ObjectStore(target, cluster.Time, ended.Token), Policy.LoadKeys);
         state.ReadKeys();
-        TimelineChoice choice = await TimelineChoice.FindAsync(root, cluster, state, _ended);
+        if (await TimelineChoice.FindAsync(root, cluster, state, _ended) is not { } choice)
+        {
+            return;
+        }
+
         WithdrawClaim(choice);
         ClusterCapture? first = null;
         if (choice.Cause is not null && (first = await CaptureAsync(stopping)) is null)

@@ -16,17 +16,26 @@ internal sealed record TimelineChoice(OwnTimeline? Own, TimelineCause? Cause, in
     // More than the clocks of two archivers differ.
     private static readonly TimeSpan ClockTolerance = TimeSpan.FromSeconds(5);
 
+    // The time from the header of a timeline to its first segment, on a slow target.
+    private static readonly TimeSpan LongestBeginning = TimeSpan.FromSeconds(10);
+
     public static bool IsClockSetBack(ulong earlierMs, ulong nowMs) => nowMs < Moment.Before(earlierMs, ClockTolerance);
 
+    /// <summary>Returns null while a former archiver may still be beginning a timeline, which this node would then continue.</summary>
     /// <param name="ended">The last timeline that this node could not continue; null: none.</param>
     /// <exception cref="ArchiveException">The target belongs to another cluster, or this node lacks a key.</exception>
-    public static async Task<TimelineChoice> FindAsync(ArchiveRoot root, ArchivedCluster cluster, ArchiveState state, TimelineEnd? ended)
+    public static async Task<TimelineChoice?> FindAsync(ArchiveRoot root, ArchivedCluster cluster, ArchiveState state, TimelineEnd? ended)
     {
         // A directory may be empty only while its volume is not mounted. Afterwards, the numbers must not collide.
         int next = Math.Max(await root.NextNumberAsync(), state.SeenTimeline + 1);
         List<Timeline> timelines = await root.ListAsync(damaged: static _ => { });
         RequireOwnTarget(timelines, cluster);
         RequireEncryptionToContinue(timelines, root);
+        if (timelines is [.., var last] && await IsBeginningAsync(last, cluster.NowMs))
+        {
+            return null;
+        }
+
         OwnTimeline? own = await OwnTimeline.FindAsync(timelines, cluster);
         if (own is not { HasDamagedEnd: false })
         {
@@ -39,6 +48,10 @@ internal sealed record TimelineChoice(OwnTimeline? Own, TimelineCause? Cause, in
             : TimelineCause.Restore;
         return new TimelineChoice(own, cause, next);
     }
+
+    private static async Task<bool> IsBeginningAsync(Timeline timeline, ulong nowMs) =>
+        (Moment.ToTime(nowMs) - Moment.ToTime(timeline.Header.BeganMs)).Duration() < LongestBeginning
+        && await timeline.FindLastAsync() is null;
 
     private static async Task<TimelineCause?> FindEndAsync(OwnTimeline own, ArchiveRoot root, ArchivedCluster cluster, TimelineEnd? ended)
     {
