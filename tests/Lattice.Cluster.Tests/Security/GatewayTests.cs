@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Orleans.Configuration;
 
 namespace Lattice.Cluster.Tests.Security;
@@ -12,8 +13,10 @@ public sealed class GatewayTests
     public async Task A_node_does_not_connect_to_an_address_that_only_a_client_names()
     {
         await using var cluster = new InProcessCluster(nodes: 1);
-        await cluster.StartAsync();
-        await cluster.WaitUntilLedAsync();
+        using var log = new RecordedLog();
+        await using InProcessNode node = await InProcessNode.StartAsync(cluster.Settings(1), silo =>
+            silo.ConfigureLogging(logging => logging.AddProvider(log).AddFilter<RecordedLog>("Lattice", LogLevel.Warning))
+        );
 
         // A client states the address at which it found the gateway. Here that is the forwarder's, to which a node that trusted
         // it would connect.
@@ -25,9 +28,17 @@ public sealed class GatewayTests
             client.Configure<ClusterOptions>(o => (o.ClusterId, o.ServiceId) = ("test", "test"));
         });
         using IHost host = builder.Build();
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(3));
-        await Assert.ThrowsAnyAsync<Exception>(() => host.StartAsync(deadline.Token).WaitAsync(deadline.Token));
+        using var giveUp = new CancellationTokenSource();
+        Task connecting = host.StartAsync(giveUp.Token).WaitAsync(giveUp.Token);
 
+        string refusal = $"a node at {forwarder.Address}, which is not in this cluster";
+        await Eventually.HoldsAsync(
+            () => log.Entries.Any(entry => entry.Contains(refusal, StringComparison.Ordinal)),
+            TimeSpan.FromSeconds(60),
+            "the node refuses the address"
+        );
+        await giveUp.CancelAsync();
+        await Assert.ThrowsAnyAsync<Exception>(() => connecting);
         string[] calls = [.. forwarder.Openings];
         Assert.NotEmpty(calls);
         Assert.All(calls, said => Assert.Contains("sys.client", said, StringComparison.Ordinal));
