@@ -6,7 +6,7 @@ using Lattice.Node.Status;
 
 namespace Lattice.Node.Archiving;
 
-/// <summary>Decides when a timeline needs a snapshot, and adds it. One call runs at a time. The properties are thread-safe.</summary>
+/// <summary>Decides when a timeline needs a snapshot, and adds it. One upload runs at a time. The properties are thread-safe.</summary>
 internal sealed class SnapshotSchedule(
     ArchivedCluster cluster,
     SnapshotBarrier barrier,

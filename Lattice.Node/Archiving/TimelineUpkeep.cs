@@ -4,7 +4,10 @@ using Lattice.Node.Hosting;
 
 namespace Lattice.Node.Archiving;
 
-/// <summary>Checks a timeline, adds snapshots to it and deletes old objects, one task at a time, while its log is written.</summary>
+/// <summary>
+/// Checks a timeline, adds snapshots to it and deletes old objects, while its log is written. The last two may take hours, so the checks
+/// go on beside them.
+/// </summary>
 internal sealed class TimelineUpkeep(
     ArchivedCluster cluster,
     ArchivePolicy policy,
@@ -17,9 +20,14 @@ internal sealed class TimelineUpkeep(
     private readonly Chore _checking = new("The check of the target");
     private readonly Chore _cleaning = new("The deletion of old objects");
     private readonly Chore _capturing = new("A snapshot");
+    private Task _check = Task.CompletedTask;
+    private Task _change = Task.CompletedTask;
+
+    // The status relies on a snapshot only after a check.
+    private volatile bool _needsCheck = true;
 
     /// <summary>Ends without an exception.</summary>
-    public Task Running { get; private set; } = Task.CompletedTask;
+    public Task Running => Task.WhenAll(_check, _change);
 
     /// <inheritdoc cref="SnapshotSchedule.Capture"/>
     public ulong Capture => snapshots.Capture;
@@ -39,35 +47,47 @@ internal sealed class TimelineUpkeep(
     public bool WaitsForSegment(Segment archived) => !(snapshots.LatestMs <= archived.CompleteMs);
 
     /// <summary>Uploads the snapshot with which the timeline began.</summary>
-    public void Start(ClusterCapture first) => Running = RunAsync(_capturing, () => snapshots.AddFirstAsync(first));
+    public void Start(ClusterCapture first)
+    {
+        (_needsCheck, _checking.EndedAt) = (false, cluster.Time.GetTimestamp());
+        _change = RunAsync(_capturing, () => AddFirstSnapshotAsync(first));
+    }
 
     /// <summary>Starts what is due.</summary>
     /// <param name="archived">The last segment that the target has confirmed.</param>
     public void Continue(Segment archived)
     {
-        if (!Running.IsCompleted)
+        if (!_check.IsCompleted)
         {
             return;
         }
 
-        // Taken while this node is known to archive. If it is paused later, it deletes nothing that its successor writes.
-        ulong nowMs = cluster.NowMs;
-        if (HasRested(_checking, _checking.Failure is null ? policy.CleanupInterval : RetryPause))
+        // Read first: a change that ends just now may need a check before the next one.
+        bool isChanging = !_change.IsCompleted;
+        if (_needsCheck || HasRested(_checking, _checking.Failure is null ? policy.CleanupInterval : RetryPause))
         {
-            Running = RunAsync(_checking, () => CheckAsync(archived));
+            _needsCheck = false;
+            _check = RunAsync(_checking, () => CheckAsync(archived));
         }
-        else if (_checking.Failure is not null)
+        else if (!isChanging && _checking.Failure is null)
         {
             // Nothing is deleted or added in a target whose content is unknown.
+            StartChangeIfDue(archived);
         }
-        else if (HasRested(_cleaning, policy.CleanupInterval))
+    }
+
+    private void StartChangeIfDue(Segment archived)
+    {
+        // Taken while this node is known to archive. If it is paused later, it deletes nothing that its successor writes.
+        ulong nowMs = cluster.NowMs;
+        if (HasRested(_cleaning, policy.CleanupInterval))
         {
             // Before a snapshot, which fails if the target is full.
-            Running = RunAsync(_cleaning, () => CleanAsync(nowMs));
+            _change = RunAsync(_cleaning, () => CleanAsync(nowMs));
         }
         else if (HasRested(_capturing, RetryPause) && (check.IsBroken || snapshots.IsDue(archived, nowMs)))
         {
-            Running = RunAsync(_capturing, () => AddSnapshotAsync(archived));
+            _change = RunAsync(_capturing, () => AddSnapshotAsync(archived));
         }
     }
 
@@ -94,12 +114,23 @@ internal sealed class TimelineUpkeep(
         await check.RunAsync(archived);
     }
 
+    private async Task AddFirstSnapshotAsync(ClusterCapture first)
+    {
+        try
+        {
+            await snapshots.AddFirstAsync(first);
+        }
+        finally
+        {
+            _needsCheck = true;
+        }
+    }
+
     private async Task AddSnapshotAsync(Segment archived)
     {
         if (await snapshots.TryAddAsync(archived))
         {
-            // The status relies on a snapshot only after a check.
-            _checking.EndedAt = null;
+            _needsCheck = true;
         }
     }
 
@@ -112,7 +143,7 @@ internal sealed class TimelineUpkeep(
         await root.DeleteVerificationsAsync(Math.Min(await root.FindVerificationAsync(nowMs), Moment.Before(nowMs, keep)));
     }
 
-    /// <summary>A kind of task. Its time is used only while no task runs.</summary>
+    /// <summary>A kind of task. Its time is used only while none of its kind runs.</summary>
     private sealed class Chore(string name)
     {
         private volatile string? _failure;

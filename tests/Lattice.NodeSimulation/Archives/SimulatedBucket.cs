@@ -12,6 +12,12 @@ internal sealed class SimulatedBucket(SimulatedCluster cluster, SeededRandom ran
 
     public bool IsAway { get; set; }
 
+    /// <summary>While it is set, the parts of snapshots are on their way, like those of a large cluster.</summary>
+    public bool HoldsParts { get; set; }
+
+    /// <summary>Number of uploads that <see cref="HoldsParts"/> has delayed.</summary>
+    public int HeldParts { get; private set; }
+
     public IReadOnlyCollection<string> Names => _objects.Keys;
 
     /// <summary>Gets the name and the content of each new object.</summary>
@@ -22,6 +28,20 @@ internal sealed class SimulatedBucket(SimulatedCluster cluster, SeededRandom ran
 
     /// <param name="process">Null for the operator, whose requests always succeed at once.</param>
     public IArchiveTarget Connect(NodeProcess? process) => new Connection(this, process);
+
+    private async Task<bool> UploadAsync(NodeProcess? process, string name, byte[] content, CancellationToken cancellation)
+    {
+        if (HoldsParts && process is not null && name.Contains("/parts/", StringComparison.Ordinal))
+        {
+            HeldParts++;
+            while (HoldsParts)
+            {
+                await cluster.DelayAsync(200).WaitAsync(cancellation);
+            }
+        }
+
+        return await RunAsync(process, () => Create(name, content), cancellation);
+    }
 
     private bool Create(string name, byte[] content)
     {
@@ -66,7 +86,7 @@ internal sealed class SimulatedBucket(SimulatedCluster cluster, SeededRandom ran
     private sealed class Connection(SimulatedBucket bucket, NodeProcess? process) : IArchiveTarget
     {
         public Task<bool> CreateAsync(string name, ArraySegment<byte> content, CancellationToken cancellation) =>
-            bucket.RunAsync(process, () => bucket.Create(name, [.. content]), cancellation);
+            bucket.UploadAsync(process, name, [.. content], cancellation);
 
         public Task<byte[]?> ReadAsync(string name, CancellationToken cancellation) =>
             bucket.RunAsync(process, () => bucket._objects.GetValueOrDefault(name)?.ToArray(), cancellation);

@@ -100,6 +100,7 @@ internal sealed class ArchiveLife
             ("lost objects of today", () =>
                 Lose([.. _bucket.Names.OrderBy(name => _createdMs[name]).TakeLast(12).Where(_ => _random.Chance(0.3))])
             ),
+            ("a lost segment during a long snapshot", LoseSegmentDuringSnapshot),
             ("an emptied target", () => Lose([.. _bucket.Names])),
             ("a rule of the bucket", ExpireObjects),
             ("a new key", ChangeKey),
@@ -217,6 +218,31 @@ internal sealed class ArchiveLife
         Array.ForEach(names, _bucket.Lose);
         Cluster.Await("the loss", () => _checks.ForgiveLossAsync());
         _site.Wait(Site.Round);
+    }
+
+    /// <summary>The status must not wait for the upload to learn of the loss.</summary>
+    private void LoseSegmentDuringSnapshot()
+    {
+        (int heldBefore, _bucket.HoldsParts) = (_bucket.HeldParts, true);
+        Lapse(TimeSpan.FromHours(25));
+        Cluster.Await("the upload of a snapshot", async () =>
+        {
+            while (_bucket.HeldParts == heldBefore)
+            {
+                await Cluster.DelayAsync(200);
+            }
+        });
+        Write();
+        _site.WaitForArchive(NodesMs);
+        Lose([_bucket.Names.Where(name => name.Contains("/log/", StringComparison.Ordinal)).MaxBy(name => _createdMs[name])!]);
+        Write();
+        _site.Wait(2 * Site.Round);
+        if (_site.NewestMs is > 0 and var untilMs)
+        {
+            Cluster.Await("the check of the status", () => _checks.CheckStatusAsync(untilMs));
+        }
+
+        _bucket.HoldsParts = false;
     }
 
     /// <summary>A rule that leaves three days more than <c>keep_days</c> must not cost a promised moment.</summary>
