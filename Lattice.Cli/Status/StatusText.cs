@@ -97,6 +97,19 @@ internal static class StatusText
             _ => "catching up",
         };
 
+    /// <summary>The size on disk is only an estimate of what is sent: it lacks the latest writes, and is compressed.</summary>
+    private static string Copies(ClusterView view, NodeView node)
+    {
+        return string.Concat(node.Status.Groups.Where(group => group.CopiedBytes > 0).Select(Describe));
+
+        string Describe(GroupStatus copy)
+        {
+            long size = view.Nodes.SelectMany(n => n.Status.Groups).Where(g => g.Group == copy.Group).Max(g => g.StateBytes);
+            string total = size > copy.CopiedBytes ? $" of about {HumanText.Bytes(size)}" : "";
+            return $"   copies group {copy.Group}: {HumanText.Bytes(copy.CopiedBytes)}{total}";
+        }
+    }
+
     private static string Led(IReadOnlyList<uint> groups) =>
         groups.Count switch
         {
@@ -129,6 +142,7 @@ internal static class StatusText
             return $"{line.TrimEnd()}   {What(incident)} in group {incident.Group}";
         }
 
+        line = node.Condition == NodeCondition.CatchingUp ? line + Copies(view, node) : line;
         return node.Condition switch
         {
             NodeCondition.CatchingUp when node.GroupsWithoutVote is [_, ..] groups =>

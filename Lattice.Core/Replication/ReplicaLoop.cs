@@ -384,5 +384,5 @@ internal sealed class ReplicaLoop : IDisposable
     }
 
     /// <summary>The status as it is now, in the loop.</summary>
-    public ReplicaStatus GetStatus() => _reporter.GetStatus(_applier, _requests, IsFenced);
+    public ReplicaStatus GetStatus() => _reporter.GetStatus(_applier, _requests, _installation, IsFenced);
 }

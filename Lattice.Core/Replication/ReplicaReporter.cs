@@ -78,7 +78,7 @@ internal sealed class ReplicaReporter(
         }
     }
 
-    public ReplicaStatus GetStatus(EntryApplier applier, ClientRequests requests, bool fenced) =>
+    public ReplicaStatus GetStatus(EntryApplier applier, ClientRequests requests, SnapshotInstallation installation, bool fenced) =>
         new()
         {
             Group = components.Group,
@@ -101,6 +101,7 @@ internal sealed class ReplicaReporter(
             AgreedIndex = applier.Exchange?.AgreedIndex ?? 0,
             Serves = !fenced && applier.MayServe,
             Verification = fenced ? VerificationState.Diverged : applier.Exchange?.State ?? VerificationState.Off,
+            CopiedBytes = installation.CopiedBytes,
             WaitingWrites = requests.WaitingWrites,
             ClockAheadMs = requests.ClockAheadMs,
             DroppedMessages = inbox.DroppedMessages,

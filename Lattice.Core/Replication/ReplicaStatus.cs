@@ -63,6 +63,9 @@ public sealed record ReplicaStatus
     /// <summary>Last entry after which another replica had the same digest.</summary>
     public ulong AgreedIndex { get; init; }
 
+    /// <summary>Bytes that have arrived of a copy of the leader's state; 0 without one.</summary>
+    public long CopiedBytes { get; init; }
+
     /// <summary>Writes that are not in an entry yet.</summary>
     public int WaitingWrites { get; init; }
 

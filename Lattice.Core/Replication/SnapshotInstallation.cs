@@ -50,6 +50,9 @@ internal sealed class SnapshotInstallation(
     /// </summary>
     public bool IsUnfinished => _unfinished is not null;
 
+    /// <inheritdoc cref="SnapshotReceiver.StoredBytes"/>
+    public long CopiedBytes => _receiver.StoredBytes;
+
     /// <summary>Handles a chunk of a snapshot stream.</summary>
     public void Take(Message chunk)
     {

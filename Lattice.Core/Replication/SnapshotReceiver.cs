@@ -32,6 +32,9 @@ internal sealed class SnapshotReceiver(IStateEngine engine) : IDisposable
     private ulong _completedStream;
     private ulong _completedChunks;
 
+    /// <summary>Bytes of the present stream that are stored; 0 without one.</summary>
+    public long StoredBytes { get; private set; }
+
     /// <param name="wants">Whether the snapshot advances the replica. If the log already has its position, the log must stay:
     /// later entries may be acknowledged, and a reset would lose them. <see cref="Stored"/> checks it again before the end,
     /// since the log continues to grow.</param>
@@ -83,6 +86,7 @@ internal sealed class SnapshotReceiver(IStateEngine engine) : IDisposable
         _metadata = null;
         _stream = 0;
         _next = 0;
+        StoredBytes = 0;
     }
 
     /// <summary>The reply while a chunk is being stored.</summary>
@@ -94,6 +98,7 @@ internal sealed class SnapshotReceiver(IStateEngine engine) : IDisposable
         switch (outcome)
         {
             case StoreOutcome.Added:
+                StoredBytes += chunk.Data.Length;
                 return new TakenChunk(Reply(chunk, ++_next));
             case StoreOutcome.Damaged:
                 // The chunk was corrupted in transit. Its rows are invisible; the sender restarts the stream.

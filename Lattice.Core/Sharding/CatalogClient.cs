@@ -11,6 +11,7 @@ namespace Lattice.Core.Sharding;
 internal sealed class CatalogClient(Func<ReadOnlyMemory<byte>, Task<Outcome>> send, Func<Task> pause)
 {
     private static readonly byte[] Key = Encoding.UTF8.GetBytes(SystemCatalog.Key);
+    private static readonly byte[] CancelledKey = Encoding.UTF8.GetBytes(CancelledMove.Key);
 
     /// <summary>Changes the catalog; repeats the change if another one was faster.</summary>
     /// <param name="change">Returns the new catalog; null if nothing is to change.</param>
@@ -41,12 +42,17 @@ internal sealed class CatalogClient(Func<ReadOnlyMemory<byte>, Task<Outcome>> se
     /// <summary>Reads the current catalog. The one that this node has applied may be older.</summary>
     public async Task<SystemCatalog> ReadAsync() => SystemCatalog.Decode((await ReadRecordAsync().ConfigureAwait(false)).Value.Span);
 
-    private async Task<LatticeRecord> ReadRecordAsync()
+    /// <summary>Whether an operator has cancelled a move.</summary>
+    public async Task<bool> IsCancelledAsync(SlotMoveOrder order) =>
+        await FindAsync(CancelledKey).ConfigureAwait(false) is { } record && CancelledMove.Names(record.Value.Span, order.Id);
+
+    private async Task<LatticeRecord> ReadRecordAsync() =>
+        await FindAsync(Key).ConfigureAwait(false) ?? throw new InvalidOperationException("The system group has no catalog.");
+
+    private async Task<LatticeRecord?> FindAsync(byte[] key)
     {
-        CommandResult read = await ExecuteAsync(new Command([Condition.IsAbsent(Key)], [])).ConfigureAwait(false);
-        return read.Status == CommandStatus.ConditionFailed && read.Records[0] is { } record
-            ? record
-            : throw new InvalidOperationException("The system group has no catalog.");
+        CommandResult read = await ExecuteAsync(new Command([Condition.IsAbsent(key)], [])).ConfigureAwait(false);
+        return read.Status == CommandStatus.ConditionFailed ? read.Records[0] : null;
     }
 
     private async Task<CommandResult> ExecuteAsync(Command command)

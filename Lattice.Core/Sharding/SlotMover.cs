@@ -37,6 +37,9 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
     // As much as the clock of a group may change with its leader.
     private const ulong ClockToleranceMs = 500;
 
+    // Each look for an operator's cancellation costs an entry of the system group.
+    private const int PagesPerLook = 32;
+
     private readonly SlotSet _slots = SlotSet.Of(order.Contains);
 
     // Reported only after the slots are back, because a pause follows the report.
@@ -118,6 +121,11 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
             return await DropOrderAsync(to).ConfigureAwait(false);
         }
 
+        if (await catalog.IsCancelledAsync(order).ConfigureAwait(false))
+        {
+            return await DropOrderAsync(to).ConfigureAwait(false);
+        }
+
         if (_failure is not null)
         {
             return !_isCancelled || await DropOrderAsync(to).ConfigureAwait(false);
@@ -160,7 +168,11 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
         SlotTable? given = null;
         while (given is null)
         {
-            if (receiving is null || !await CheckClocksAsync(receiving).ConfigureAwait(false))
+            if (
+                receiving is null
+                || await catalog.IsCancelledAsync(order).ConfigureAwait(false)
+                || !await CheckClocksAsync(receiving).ConfigureAwait(false)
+            )
             {
                 return false;
             }
@@ -262,10 +274,16 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
         return await target.ReplaceAsync(receiving, owning, []).ConfigureAwait(false) is not null;
     }
 
+    /// <summary>Copies all records once. Returns the target's new table; null if the move was interrupted or cancelled.</summary>
     private async Task<SlotTable?> CopyAsync(SlotTable? receiving, MoveJournal journal)
     {
-        while (journal.Next is not null && receiving is not null)
+        for (long pages = 1; journal.Next is not null && receiving is not null; pages++)
         {
+            if (pages % PagesPerLook == 0 && await catalog.IsCancelledAsync(order).ConfigureAwait(false))
+            {
+                return null;
+            }
+
             List<Operation> page = await ReadAsync(group => SlotReader.ReadRecords(group.State, journal)).ConfigureAwait(false);
             receiving = await ImportAsync(receiving, journal, page).ConfigureAwait(false);
             if (receiving is not null)

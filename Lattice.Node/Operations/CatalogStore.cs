@@ -50,6 +50,22 @@ internal sealed class CatalogStore(SystemRecordStore store, ReplicaHost host)
         _ = failure is null ? await ReadAsync("the change takes effect when it has one") : throw new OperationFailedException(failure);
     }
 
+    /// <summary>Asks the leader of a move's source to drop the order.</summary>
+    /// <exception cref="OperationFailedException">That was not committed.</exception>
+    public async Task CancelMoveAsync(ulong id)
+    {
+        string? failure = await store.ChangeAsync(
+            CancelledMove.Key,
+            SystemValue.None,
+            value => CancelledMove.Names(value.Span, id) ? null : CancelledMove.Encode(id),
+            Timeout
+        );
+        if (failure is not null)
+        {
+            throw new OperationFailedException($"A move that has begun may continue. {failure}");
+        }
+    }
+
     private async Task<SystemValue> ReadAsync(string consequence) =>
         await store.ReadAsync(SystemCatalog.Key, Timeout)
         ?? throw new OperationFailedException(

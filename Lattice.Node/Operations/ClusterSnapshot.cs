@@ -134,6 +134,9 @@ internal sealed class GroupObservation
     /// <summary>Replicas that responded, by node id.</summary>
     public SortedDictionary<int, GroupMembership> Replicas { get; }
 
+    /// <summary>Size of the largest replica that responded.</summary>
+    public long Bytes => Replicas.Values.Select(replica => replica.Bytes).DefaultIfEmpty().Max();
+
     /// <summary>Voters that responded and can vote.</summary>
     public IReadOnlyList<int> AvailableVoters => [.. Members.Voters.Where(v => Replicas.GetValueOrDefault(v) is { IsAble: true })];
 

@@ -6,8 +6,8 @@ internal static class CopyTime
     // Far below any working cluster, so that only a copy that is stuck exceeds the limit.
     private const long SlowestBytesPerSecond = 256 << 10;
 
-    /// <summary>The limit for a cluster without data.</summary>
-    public static readonly TimeSpan Shortest = TimeSpan.FromMinutes(30);
+    // The limit for a cluster without data.
+    private static readonly TimeSpan Shortest = TimeSpan.FromMinutes(30);
 
     /// <summary>Fails an operation that has waited for longer than the size of the cluster's data explains.</summary>
     /// <param name="waited">The time since the copy began.</param>
@@ -17,7 +17,7 @@ internal static class CopyTime
     {
         // A group that no node reports on may have any size.
         bool isSizeKnown = groups.Count > 0 && groups.All(group => group.Replicas.Count > 0);
-        long bytes = groups.Sum(group => group.Replicas.Values.Select(replica => replica.Bytes).DefaultIfEmpty().Max());
+        long bytes = groups.Sum(group => group.Bytes);
         if (isSizeKnown && waited > Shortest + TimeSpan.FromSeconds(bytes / SlowestBytesPerSecond))
         {
             throw new OperationFailedException(

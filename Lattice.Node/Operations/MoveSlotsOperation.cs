@@ -26,6 +26,8 @@ internal sealed class MoveSlotsOperation(
     private const int CatchUpFactor = 16;
 
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan CancellationTimeout = TimeSpan.FromSeconds(20);
 
     private readonly ulong _id = BinaryPrimitives.ReadUInt64LittleEndian(request.Id.ToByteArray());
     private SlotMoveOrder? _move;
@@ -76,12 +78,40 @@ internal sealed class MoveSlotsOperation(
     }
 
     /// <inheritdoc/>
-    public Task<string> RollBackAsync(StepProgress progress, CancellationToken cancellation) =>
-        Task.FromResult("Slots that began to move continue to move to their new group. To return them, merge the groups after that.");
+    public async Task<string> RollBackAsync(StepProgress progress, CancellationToken cancellation)
+    {
+        // Even if the order is not in the catalog: the write of the first step may still be on its way.
+        await store.CancelMoveAsync(_id);
+        await store.ChangeAsync(static _ => null);
+        var poll = new RetryTimer(time, CancellationTimeout, cancellation);
+        while (FindOrder() is { } move)
+        {
+            _move = move;
+            progress.Report($"waiting for the leader of group {move.From}");
+            if (!await poll.NextAsync())
+            {
+                throw new OperationFailedException(
+                    $"The leader of group {move.From} has not ended the move yet. It does so as soon as it can, unless the slots have "
+                        + "changed their owner already. 'lattice status' shows the move until then."
+                );
+            }
+        }
 
-    private static IEnumerable<int> SlotsOf(SlotMoveOrder move) => Enumerable.Range(0, SlotHash.Slots).Where(move.Contains);
+        progress.Report("");
+        return _move switch
+        {
+            null => "No slots are moving. 'lattice status --verbose' shows those of each group.",
+            _ when HasArrived(_move) => $"That was too late: the slots are in group {_move.To}. A merge or a split returns them.",
+            _ => $"The slots stay in group {_move.From}, and group {_move.To} deletes its copy of their records.",
+        };
+    }
 
     private static OperationPlan Refused(string why) => new() { Refusal = why };
+
+    private SlotMoveOrder? FindOrder() => host.Catalog.Moves.FirstOrDefault(order => order.Id == _id);
+
+    private bool HasArrived(SlotMoveOrder move) =>
+        Enumerable.Range(0, SlotHash.Slots).Where(move.Contains).Any(slot => host.Catalog.GroupOf(slot) == move.To);
 
     // Without a replica here, the leader of the source finds the difference.
     private TimeSpan ClockAhead(uint group) =>
@@ -136,34 +166,36 @@ internal sealed class MoveSlotsOperation(
     {
         // After a failure of the node that planned the move, this one may not have applied it yet.
         await store.ChangeAsync(static _ => null);
-        long began = time.GetTimestamp();
-        var poll = new RetryTimer(time, Timeout.InfiniteTimeSpan, cancellation);
-        while (host.Catalog.Moves.FirstOrDefault(order => order.Id == _id) is { } move)
+        if (FindOrder() is { } move)
         {
             _move = move;
-            progress.Report($"moving slots from group {move.From} to group {move.To}");
-
-            // The sizes are read now, because a new group had no replica at the beginning.
-            if (time.GetElapsedTime(began) is var waited && waited > CopyTime.Shortest)
-            {
-                CopyTime.ThrowIfOverdue(waited, (await observer.GetSnapshotAsync()).Groups, $"The move of slots from group {move.From}");
-            }
-
-            await poll.NextAsync();
+            await FollowAsync(move, progress, cancellation);
         }
 
         progress.Report("");
-        if (
-            _move is { } ended
-            && host.Catalog is var now
-            && now.LastMove == _id
-            && !SlotsOf(ended).Any(slot => now.GroupOf(slot) == ended.To)
-        )
+        if (_move is { } ended && host.Catalog.LastMove == _id && !HasArrived(ended))
         {
             throw new OperationFailedException(
                 $"The move was cancelled, and the slots stay in group {ended.From}. The log of its leader has the reason, for example "
                     + "clocks that differ."
             );
+        }
+    }
+
+    private async Task FollowAsync(SlotMoveOrder move, StepProgress progress, CancellationToken cancellation)
+    {
+        var estimate = new MoveProgress(move, host.Catalog);
+        progress.Report(estimate.Detail);
+        var poll = new RetryTimer(time, Timeout.InfiniteTimeSpan, cancellation);
+        for (TimeSpan observedAt = TimeSpan.Zero; FindOrder() is not null; await poll.NextAsync())
+        {
+            if (poll.Elapsed - observedAt >= ProgressInterval)
+            {
+                IReadOnlyList<GroupObservation> groups = (await observer.GetSnapshotAsync()).Groups;
+                observedAt = poll.Elapsed;
+                estimate.Report(progress, groups);
+                CopyTime.ThrowIfOverdue(observedAt, groups, $"The move of slots from group {move.From}");
+            }
         }
     }
 }

@@ -94,6 +94,7 @@ internal sealed class NodeStatusSource(
             LastIndex = replica.LastIndex,
             LogBytes = replica.LogBytes,
             StateBytes = host.Placement.UsageOf(replica.Group).Bytes,
+            CopiedBytes = replica.CopiedBytes,
             Voters = [.. replica.Configuration.Voters],
             Learners = [.. replica.Configuration.Learners],
             Verification = replica.Verification.ToString(),

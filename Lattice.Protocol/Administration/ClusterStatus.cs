@@ -251,6 +251,10 @@ public sealed record GroupStatus
     /// <summary>Estimated size of the state on disk in bytes, without the latest megabytes; 0 from earlier versions.</summary>
     [Id(15)]
     public long StateBytes { get; init; }
+
+    /// <summary>Bytes that have arrived of a copy of the leader's state; 0 without one, and from earlier versions.</summary>
+    [Id(16)]
+    public long CopiedBytes { get; init; }
 }
 
 /// <summary>Connection of a node to a peer.</summary>

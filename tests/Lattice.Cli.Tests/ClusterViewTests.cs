@@ -343,6 +343,17 @@ public sealed class ClusterViewTests
     }
 
     [Fact]
+    public void A_node_that_receives_a_copy_shows_how_much_has_arrived()
+    {
+        ClusterStatus status = Statuses
+            .Healthy()
+            .With(1, g => g with { StateBytes = 2L << 30 })
+            .With(3, g => g with { Role = "Learner", CopiedBytes = 600 << 20 });
+
+        Assert.Contains("   copies group 1: 600 MiB of about 2 GiB", StatusText.Render(ClusterView.Of(status)), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_running_nonmember_makes_the_cluster_degraded()
     {
         NodeStatus outside = Statuses.Node(4, "Removed", dataRole: "Removed");

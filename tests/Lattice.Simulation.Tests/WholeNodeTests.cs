@@ -28,6 +28,7 @@ public sealed class WholeNodeTests
         "operations: MergeGroups Done",
         "operations: RemoveNode Done",
         "operations: SplitGroup cancelled",
+        "operations: moves of slots ended by a cancellation",
         "repairs: bad nodes emptied",
         "restores: from one backup",
         "restores: from partial backups",

@@ -104,6 +104,54 @@ public sealed class SlotMoveTests(ITestOutputHelper output)
         await wait.WaitAsync(Timeout);
     }
 
+    [Fact]
+    public async Task A_cancelled_split_leaves_the_slots_in_their_group_and_can_be_repeated()
+    {
+        await using var cluster = new InProcessCluster(nodes: 1) { Configure = c => c with { Shards = 1 } };
+        await cluster.StartAsync();
+        await cluster.WaitUntilLedAsync();
+        await WaitForNewestFeaturesAsync(cluster);
+        await using LatticeClient client = await cluster.ConnectAsync();
+        await Task.WhenAll(Keys.Select(key => client.PutAsync(key, "0")));
+
+        // Like a backup, the barrier holds the end of the move back.
+        await WriteBarrierAsync(Operation.Put(SystemKeys.Barrier, "test"u8.ToArray(), TimeSpan.FromMinutes(5)));
+        var split = new OperationRequest
+        {
+            Id = Guid.NewGuid(),
+            Kind = OperationKind.SplitGroup,
+            Group = 1,
+            Who = "test",
+        };
+        await client.Administration.StartOperationAsync(split);
+        await Eventually.HoldsAsync(() => cluster[1].Host.StatusOf(2)?.Slots?.Move is { Digest: var d } && d != 0, Timeout, "a copy");
+        await client.Administration.CancelOperationAsync(split.Id, "test");
+        OperationReport? ended = await Eventually.HoldsAsync(
+            () => client.Administration.FindOperationAsync(split.Id),
+            report => report!.HasEnded,
+            Timeout,
+            "the split has ended"
+        );
+
+        Assert.Contains("The slots stay in group 1", ended!.Failure, StringComparison.Ordinal);
+        Assert.Null(cluster[1].Host.Catalog.NextMove);
+        Assert.Equal(0, cluster[1].Host.Catalog.CountSlots()[2]);
+        await WriteBarrierAsync(Operation.Delete(SystemKeys.Barrier));
+        await RunAsync(client, OperationKind.SplitGroup, group: 1);
+        Assert.Equal(Keys, await AllKeysAsync(client));
+
+        async Task WriteBarrierAsync(Operation operation)
+        {
+            var request = new ShardRequest
+            {
+                Payload = WriteBatch.Encode([new Command([], [operation]) { Step = TransactionStep.Execute }]),
+                TimeoutMs = 30_000,
+            };
+            ShardReply reply = await cluster[1].Services.GetRequiredService<ShardRouter>().WriteOwnAsync(1, request);
+            Assert.Equal(CommandStatus.Done, WriteBatch.DecodeResults(reply.Payload)[0].Status);
+        }
+    }
+
     /// <param name="cluster">The cluster.</param>
     /// <param name="client">Writes and scans.</param>
     private async Task SplitAndMergeAsync(InProcessCluster cluster, LatticeClient client)

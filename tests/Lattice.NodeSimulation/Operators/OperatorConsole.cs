@@ -72,6 +72,11 @@ internal sealed class OperatorConsole(Silos silos, SeededRandom random)
         {
             _cluster.Coverage.Count($"operations: {report.Request.Kind} {(report.CancelledBy is null ? report.State : "cancelled")}");
             _cluster.Coverage.Count("operations: resumed on another node", report.Resumptions);
+            if (report.Failure?.Contains("The slots stay in group", StringComparison.Ordinal) == true)
+            {
+                _cluster.Coverage.Count("operations: moves of slots ended by a cancellation");
+            }
+
             if (report.Failure?.Contains("An unexpected error", StringComparison.Ordinal) == true)
             {
                 throw new SimulationFailure($"'{report.Request.Title}' failed: {report.Failure}");
