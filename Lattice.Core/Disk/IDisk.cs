@@ -56,7 +56,9 @@ public interface IDisk
     long TotalBytes(string path);
 
     /// <summary>Size of all files below a directory, in bytes; 0 if the disk does not count them.</summary>
-    long UsedBytes(string directory) => 0;
+    /// <param name="directory">The directory.</param>
+    /// <param name="linkName">Files with this name do not count, because it is the second name of another one.</param>
+    long UsedBytes(string directory, string linkName) => 0;
 }
 
 public enum DiskFileMode

@@ -114,11 +114,11 @@ public sealed class PhysicalDisk : IDisk
     }
 
     /// <inheritdoc/>
-    public long UsedBytes(string directory) =>
+    public long UsedBytes(string directory, string linkName) =>
         // A file that is deleted during the enumeration has the length 0.
         new FileSystemEnumerable<long>(
             directory,
-            static (ref entry) => entry.IsDirectory ? 0 : entry.Length,
+            (ref entry) => entry.IsDirectory || entry.FileName.SequenceEqual(linkName) ? 0 : entry.Length,
             new EnumerationOptions { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.None }
         ).Sum();
 }

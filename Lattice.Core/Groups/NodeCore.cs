@@ -4,6 +4,7 @@ using Lattice.Core.Consensus;
 using Lattice.Core.Log;
 using Lattice.Core.Replication;
 using Lattice.Core.Sharding;
+using Lattice.Core.Snapshots;
 using Lattice.Core.Startup;
 using Lattice.Core.State;
 using Lattice.Core.Storage;
@@ -56,7 +57,7 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
         Space = new DiskSpace(devices.Disk, options.DataDirectory, options.ReserveBytes);
         Space.Look();
         Hold = new LogHold(options.MaxHeldLogBytes, wal, Space);
-        Sizes = new GroupSizes(this, devices.Engine.Value, () => devices.Disk.UsedBytes(options.DataDirectory));
+        Sizes = new GroupSizes(this, devices.Engine.Value, () => devices.Disk.UsedBytes(options.DataDirectory, SnapshotFile.LatestName));
         Checkpoints = new StateCheckpoints(this, options, _engine);
         _bootstrap = new CatalogBootstrap(options);
         _levels = new FeatureLevelController(options, devices.Time);

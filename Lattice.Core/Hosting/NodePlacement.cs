@@ -26,11 +26,11 @@ public sealed class NodePlacement : IDisposable
     private readonly DiskTaskThread _sizes;
     private readonly CancellationTokenSource _stop = new();
 
-    internal NodePlacement(NodeCore core, ReplicaHostDevices devices, ScrubThread scrub, Action<Exception> fatal)
+    internal NodePlacement(NodeCore core, ReplicaHostDevices devices, string dataDirectory, ScrubThread scrub, Action<Exception> fatal)
     {
         _engine = devices.Engine.Value;
         _core = core;
-        _reclaimer = new SpaceReclaimer(core, _engine, scrub);
+        _reclaimer = new SpaceReclaimer(core, _engine, scrub, new UnfreedBytesFile(devices.Disk, dataDirectory));
         _usage = new GroupUsageMeter(core, _reclaimer, devices.Time);
         _updates = new DiskTaskThread("lattice-placement", fatal);
         _compactions = new DiskTaskThread("lattice-reclaim", fatal);

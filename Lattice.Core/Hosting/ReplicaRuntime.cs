@@ -79,7 +79,7 @@ internal sealed class ReplicaRuntime
             devices.Engine.Value
         );
         Administration = new NodeAdministration(host, Storage, options.Node, devices, log, new LogCompaction(Core, ballast, _time));
-        Placement = new NodePlacement(Core, devices, Storage.Scrub, FailDiverged);
+        Placement = new NodePlacement(Core, devices, options.Node.DataDirectory, Storage.Scrub, FailDiverged);
         Evidence = new NodeEvidence(Core, Fatal);
     }
 

@@ -12,7 +12,7 @@ namespace Lattice.Core.Maintenance;
 /// Compacts the rows of groups that have lost slots or many records, were replaced by a snapshot, or have moved away. Without further
 /// writes, the engine would keep deleted rows on disk, and count them in the group's size.
 /// </summary>
-internal sealed class SpaceReclaimer(NodeCore core, IStateEngine engine, ScrubThread scrub)
+internal sealed class SpaceReclaimer(NodeCore core, IStateEngine engine, ScrubThread scrub, UnfreedBytesFile unfreedFile)
 {
     // Deletions are worth a compaction from this size and this share of their group on.
     private const long FewestRemovedBytes = 16 << 20;
@@ -29,6 +29,7 @@ internal sealed class SpaceReclaimer(NodeCore core, IStateEngine engine, ScrubTh
     // Number of slots whose records may be on disk, by group.
     private readonly ConcurrentDictionary<uint, int> _onDisk = new();
     private volatile int[] _slots = [];
+    private bool _hasResumed;
 
     /// <summary>Whether the group's size includes records of slots that have moved away. Thread-safe.</summary>
     public bool IsShrinking(uint group) =>
@@ -52,6 +53,8 @@ internal sealed class SpaceReclaimer(NodeCore core, IStateEngine engine, ScrubTh
     /// <returns>False: it has to be called again.</returns>
     public bool Run(CancellationToken cancellation)
     {
+        ResumeOnce();
+        RememberUnfreed();
         int[] slots = _slots;
         bool isDone = true;
         foreach ((uint group, int onDisk) in _onDisk.Where(pair => pair.Key < slots.Length && slots[pair.Key] < pair.Value))
@@ -69,8 +72,43 @@ internal sealed class SpaceReclaimer(NodeCore core, IStateEngine engine, ScrubTh
             FreeRemovedRecords(replica, cancellation);
         }
 
+        RememberUnfreed();
         return isDone;
     }
+
+    /// <summary>Takes over the work that the node's former process has left.</summary>
+    private void ResumeOnce()
+    {
+        if (_hasResumed)
+        {
+            return;
+        }
+
+        _hasResumed = true;
+        Dictionary<uint, long> unfreed = unfreedFile.Read();
+        foreach (uint group in core.Catalog.Groups.Select(record => record.Id))
+        {
+            if (core.Find(group) is { } replica)
+            {
+                GarbageOf(replica).RemovedAtCompaction = -unfreed.GetValueOrDefault(group);
+            }
+            else if (
+                engine.ApproximateStoredBytes(StateKeys.EpochStart(group, 1), StateKeys.EpochStart(group, uint.MaxValue))
+                >= FewestReplacedBytes
+            )
+            {
+                // The group has moved away.
+                _onDisk.AddOrUpdate(group, 1, static (_, slots) => Math.Max(1, slots));
+            }
+        }
+    }
+
+    private void RememberUnfreed() =>
+        unfreedFile.Write(
+            core.Replicas.Select(replica => (replica.Group, Bytes: UnfreedBytes(replica))).Where(each => each.Bytes >= FewestRemovedBytes)
+        );
+
+    private long UnfreedBytes(Replica replica) => replica.Loop.State.RemovedBytes - GarbageOf(replica).RemovedAtCompaction;
 
     private void FreeReplacedState(Replica replica, CancellationToken cancellation)
     {
@@ -151,6 +189,7 @@ internal sealed class SpaceReclaimer(NodeCore core, IStateEngine engine, ScrubTh
 
         public long RemovedAtLastRun { get; set; }
 
+        /// <summary>Negative if the former process had not freed its deletions.</summary>
         public long RemovedAtCompaction { get; set; }
     }
 }

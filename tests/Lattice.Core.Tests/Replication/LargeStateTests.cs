@@ -1,4 +1,5 @@
 using Lattice.Core.Maintenance;
+using Lattice.Core.Storage;
 using static Lattice.Core.Tests.Replication.SingleHost;
 
 namespace Lattice.Core.Tests.Replication;
@@ -82,5 +83,29 @@ public sealed class LargeStateTests
         var state = new DirectoryInfo(node.Folder.File("state"));
         await UntilAsync(() => state.GetFiles().Where(file => file.Exists).Sum(file => file.Length) < 0.7 * Bytes, "the state has shrunk");
         Assert.Equal(valueBytes, (await node.GetAsync(19))!.Value.Length);
+    }
+
+    [Fact]
+    public async Task The_space_of_deletions_returns_although_the_node_stopped_before_their_compaction()
+    {
+        const int Bytes = 40_000_000;
+        const int ValueBytes = 20_000;
+        await using var node = new SingleHost();
+        await node.StartAsync();
+        await node.PutAsync(Enumerable.Range(0, Bytes / ValueBytes), ValueBytes);
+        node.Host.Administration.CompactLog(0);
+
+        // The compaction waits for older snapshots, such as that of a backup.
+        IStateSnapshot backup = node.Engine.Snapshot();
+        await node.DeleteAsync(Enumerable.Range(0, Bytes / ValueBytes).Where(i => i % 20 < 9));
+        node.Host.Administration.CompactLog(0);
+        await UntilAsync(() => File.Exists(node.Folder.File("unfreed")), "the node has noticed the deletions");
+        await node.StopAsync(beforeEngine: backup);
+        Assert.True(StateBytes() > Bytes);
+        await node.StartAsync();
+
+        await UntilAsync(() => StateBytes() < 0.7 * Bytes, "the state has shrunk");
+
+        long StateBytes() => new DirectoryInfo(node.Folder.File("state")).GetFiles().Where(file => file.Exists).Sum(file => file.Length);
     }
 }

@@ -32,6 +32,8 @@ internal sealed class SingleHost : IAsyncDisposable
 
     public ReplicaHost Host => _host!;
 
+    public IStateEngine Engine => _engine!.Value;
+
     public static byte[] Key(int number) => Encoding.ASCII.GetBytes($"key/{number:D8}");
 
     public static Task UntilAsync(Func<bool> condition, string what) => Eventually.HoldsAsync(condition, Timeout, what);
@@ -80,6 +82,16 @@ internal sealed class SingleHost : IAsyncDisposable
             (await Host.QueryAsync(1, QueryBatch.EncodeGets([Key(record)]), linearizable: true).ConfigureAwait(false)).Result
         )[0];
 
+    /// <param name="beforeEngine">Is disposed when the node has stopped, while its engine is still open.</param>
+    public async Task StopAsync(IDisposable? beforeEngine = null)
+    {
+        await (_host?.DisposeAsync() ?? ValueTask.CompletedTask);
+        beforeEngine?.Dispose();
+        _engine?.Value.Dispose();
+        _meter?.Dispose();
+        (_host, _engine, _meter) = (null, null, null);
+    }
+
     public async ValueTask DisposeAsync()
     {
         await StopAsync();
@@ -93,14 +105,6 @@ internal sealed class SingleHost : IAsyncDisposable
             Outcome outcome = await Host.WriteAsync(1, records.Aggregate(new WriteBatchBuilder(), add).Build()).ConfigureAwait(false);
             Assert.Equal(OutcomeKind.Done, outcome.Kind);
         }
-    }
-
-    private async Task StopAsync()
-    {
-        await (_host?.DisposeAsync() ?? ValueTask.CompletedTask);
-        _engine?.Value.Dispose();
-        _meter?.Dispose();
-        (_host, _engine, _meter) = (null, null, null);
     }
 
     private sealed class NoPeers : IReplicaTransport

@@ -143,7 +143,7 @@ internal sealed class SimulatedDisk(SeededRandom random, PowerSwitch power, Cove
         return Capacity == long.MaxValue ? Capacity : Math.Max(0, Capacity - Used);
     }
 
-    public long UsedBytes(string directory) => Used;
+    public long UsedBytes(string directory, string linkName) => Used;
 
     public long TotalBytes(string path)
     {
