@@ -39,6 +39,23 @@ internal static partial class MallocOptions
         }
     }
 
+    /// <summary>Returns the memory that was kept to the system.</summary>
+    public static void Trim()
+    {
+        try
+        {
+            _ = ReleaseFreeMemory(keptBytes: 0);
+        }
+        catch (EntryPointNotFoundException)
+        {
+            // The C library is not glibc.
+            return;
+        }
+    }
+
+    [LibraryImport("libc", EntryPoint = "malloc_trim")]
+    private static partial int ReleaseFreeMemory(nuint keptBytes);
+
     [LibraryImport("libc", EntryPoint = "mallopt")]
     private static partial int SetOption(int option, int value);
 }

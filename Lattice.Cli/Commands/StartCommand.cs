@@ -50,6 +50,7 @@ internal static class StartCommand
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static async Task<int> RunServerAsync(NodeSettings settings, TextWriter errors, CancellationToken cancellation)
     {
+        using var trimmer = MemoryTrimmer.Start(MemoryBudget.Of(settings).Bytes);
         using var metrics = MetricsEndpoint.Of(settings);
         return await LatticeServer.RunAsync(settings, errors, metrics.Map, cancellation);
     }
