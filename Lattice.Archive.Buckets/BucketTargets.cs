@@ -46,6 +46,10 @@ internal static class BucketTargets
             }
         }
 
+        // The SDK of AWS announces a list of all the places in which it has looked for credentials.
+        private static string FirstLineOf(string cause) =>
+            cause.Split('\n')[0].Split(" The credential providers used")[0].TrimEnd('\r', ' ', '.', ':');
+
         private async Task<T> RunAsync<T>(Func<IArchiveTarget, Task<T>> request)
         {
             try
@@ -55,11 +59,7 @@ internal static class BucketTargets
             catch (Exception e) when (e is not OperationCanceledException)
             {
                 string cause = (e as AggregateException)?.InnerException?.Message ?? e.Message;
-                throw new IOException(
-                    cause.Split('\n')[0].TrimEnd('\r', ' ', '.', ':')
-                        + ". Check the bucket, the network, and the credentials in the environment.",
-                    e
-                );
+                throw new IOException(FirstLineOf(cause) + ". Check the bucket, the network, and the credentials in the environment.", e);
             }
         }
     }

@@ -131,6 +131,9 @@ public static class SiloBuilderExtensions
         silo.Services.AddHostedService<DivergentDataCleanup>();
         silo.Services.AddSingleton<FatalReason>();
         silo.Services.AddSingleton<IFatalErrorHandler, SiloFatalErrors>();
+        silo.Services.AddSingleton<ArchiverLifetime>();
+        silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(services => services.GetRequiredService<ArchiverLifetime>());
+        silo.Services.AddSingleton<IHostedService>(services => services.GetRequiredService<ArchiverLifetime>());
         silo.Services.AddSingleton<ReplicaHostLifetime>();
         silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(services => services.GetRequiredService<ReplicaHostLifetime>());
         silo.Services.AddSingleton<IHostedService>(services => services.GetRequiredService<ReplicaHostLifetime>());

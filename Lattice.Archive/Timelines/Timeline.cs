@@ -91,6 +91,24 @@ internal sealed class Timeline(ObjectStore store, Func<ArchiveKeys> keys, int nu
     /// <exception cref="ArchiveException">The last segment cannot be read.</exception>
     public async Task<ulong?> FindEndAsync() => await FindLastAsync() is { } last ? (await ReadAsync(last)).CompleteMs : null;
 
+    /// <summary>Returns the last <see cref="Segment.CompleteMs"/> up to a time; null if every segment has a later one.</summary>
+    /// <exception cref="ArchiveException">A segment cannot be read.</exception>
+    public async Task<ulong?> FindEndUntilAsync(ulong untilMs)
+    {
+        ulong? found = null;
+        foreach ((long first, long last) in await ListSegmentsAsync(0))
+        {
+            for ((long low, long high) = (first, last); low <= high; )
+            {
+                long middle = low + ((high - low) / 2);
+                ulong completeMs = (await ReadAsync(middle)).CompleteMs;
+                (low, high, found) = completeMs <= untilMs ? (middle + 1, high, completeMs) : (low, middle - 1, found);
+            }
+        }
+
+        return found;
+    }
+
     /// <summary>Returns the complete snapshots, the oldest first.</summary>
     public async Task<SnapshotName[]> ListSnapshotsAsync() =>
         [

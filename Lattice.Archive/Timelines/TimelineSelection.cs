@@ -11,14 +11,27 @@ internal static class TimelineSelection
     /// <summary>Returns the timeline that has a moment.</summary>
     /// <param name="ranges">The timelines, the oldest first.</param>
     /// <exception cref="ArchiveException">None has it, or the choice is not certain.</exception>
-    public static Timeline At(IReadOnlyList<TimelineRange> ranges, ulong atMs)
+    public static async Task<Timeline> AtAsync(IReadOnlyList<TimelineRange> ranges, ulong atMs)
     {
         // If the end of a timeline cannot be read, the replay finds out how far it gets.
         TimelineRange found = ranges.LastOrDefault(range => range.Contains(atMs))
             ?? ranges.LastOrDefault(range => range.FromMs <= atMs && range.Damage is not null)
             ?? throw new ArchiveException($"The archive does not have {Moment.Text(atMs)}. {Nearest(ranges, atMs)}");
-        TimelineRange[] choices = [.. ranges.Where(other => other == found || Contests(other, found, atMs))];
-        return choices.Length == 1 ? found.Timeline : throw Ambiguous(Moment.Text(atMs), choices);
+        TimelineRange[] choices =
+        [
+            .. ranges.Where(other => other == found || Contests(other, found, atMs) || IsRival(other, found, ranges)),
+        ];
+        if (choices.Length > 1)
+        {
+            throw Ambiguous(Moment.Text(atMs), choices);
+        }
+
+        if (FindCorrection(found, ranges) is { } correction && found.ToMs > correction.Timeline.Header.BeganMs)
+        {
+            await RequireRightClocksAsync(found.Timeline, correction.Timeline, atMs);
+        }
+
+        return found.Timeline;
     }
 
     /// <summary>Returns the last timeline, and the earlier ones that were still written after it had begun.</summary>
@@ -52,6 +65,39 @@ internal static class TimelineSelection
     /// <summary>A later timeline must begin after the moment, and an earlier one must end before it.</summary>
     private static bool Contests(TimelineRange other, TimelineRange found, ulong atMs) =>
         other.Timeline.Number > found.Timeline.Number ? other.HasSegments && other.Timeline.Header.BeganMs <= atMs : other.ToMs >= atMs;
+
+    /// <summary>
+    /// Whether an earlier timeline was still written after another had begun. Then two clusters ran, and the earlier one may still run,
+    /// although it has not archived the moment yet.
+    /// </summary>
+    private static bool IsRival(TimelineRange other, TimelineRange found, IReadOnlyList<TimelineRange> ranges) =>
+        other.Timeline.Number < found.Timeline.Number
+        && other.ToMs > found.Timeline.Header.BeganMs
+        && FindCorrection(other, ranges) is null
+        && !Lineage.Of(found.Timeline, ranges.Select(range => range.Timeline)).Contains(other.Timeline);
+
+    /// <summary>Returns the timeline that began when the clocks were set back in another one; null if there is none.</summary>
+    private static TimelineRange? FindCorrection(TimelineRange range, IEnumerable<TimelineRange> ranges) =>
+        ranges.FirstOrDefault(other =>
+            other.HasSegments && other.Timeline.Header is { Cause: TimelineCause.Clock } header && header.Replaces == range.Timeline.Number
+        );
+
+    /// <summary>
+    /// Writes under clocks that were ahead have later times than the correction. So the timeline lacks them at their true moments, which
+    /// lie between its last segment before the jump and the correction.
+    /// </summary>
+    private static async Task RequireRightClocksAsync(Timeline timeline, Timeline correction, ulong atMs)
+    {
+        if (await timeline.FindEndUntilAsync(correction.Header.BeganMs) is var rightMs && !(atMs <= rightMs))
+        {
+            throw new ArchiveException(
+                $"The clocks of the cluster may have been wrong at {Moment.Text(atMs)}, so writes before that moment may have later times. "
+                    + (rightMs is { } last ? $"The last certain moment before it is {Moment.Text(last)}. " : "")
+                    + $"The clocks were set back to {Moment.Text(correction.Header.BeganMs)}. To restore by their times anyway, add "
+                    + $"--timeline {timeline.Number}."
+            );
+        }
+    }
 
     private static ArchiveException Ambiguous(string moment, IEnumerable<TimelineRange> choices) =>
         new(

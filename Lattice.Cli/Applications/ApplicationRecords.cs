@@ -28,9 +28,7 @@ internal static class ApplicationRecords
     public static RecordRole RoleOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
         Encoding.Latin1.GetString(key).Split('/') switch
         {
-            [_, "members", _] when Has(value, "{\"format\":"u8, "\"silos\":["u8) => RecordRole.Live,
-            [_, "directory", _, _, ..] when Has(value, "{\"grain\":"u8, "\"activation\":"u8) => RecordRole.Live,
-            [_, "directory-cleanup", _, var silo] when IsSilo(silo) => RecordRole.Live,
+            var parts when LeadsToSilos(parts, value) => RecordRole.Live,
             [_, IndexKeys.PlainFolder or IndexKeys.UniqueFolder, _, _, _, .. var rest] => rest switch
             {
                 ["progress"] when Has(value, "{\"kinds\":"u8, "\"outlived\":"u8) => RecordRole.Live,
@@ -41,6 +39,19 @@ internal static class ApplicationRecords
             [_, "streams", ['{', ..], [.., '}'], "last" or "delivered" or "base"]
                 when long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out _) => RecordRole.QueuePosition,
             _ => RecordRole.Other,
+        };
+
+    /// <summary>Whether a record is of the membership or the grain directory, by which a silo would find and call other silos.</summary>
+    public static bool LeadsToSilos(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
+        LeadsToSilos(Encoding.Latin1.GetString(key).Split('/'), value);
+
+    private static bool LeadsToSilos(string[] key, ReadOnlySpan<byte> value) =>
+        key switch
+        {
+            [_, "members", _] => Has(value, "{\"format\":"u8, "\"silos\":["u8),
+            [_, "directory", _, _, ..] => Has(value, "{\"grain\":"u8, "\"activation\":"u8),
+            [_, "directory-cleanup", _, var silo] => IsSilo(silo),
+            _ => false,
         };
 
     private static bool Has(ReadOnlySpan<byte> json, ReadOnlySpan<byte> start, ReadOnlySpan<byte> field) =>

@@ -34,6 +34,11 @@ internal sealed class ArchiveVerification(Shell shell, OpenArchive source, Func<
             }
         }
 
+        if (_hasUnreadableObjects && ReadsAll)
+        {
+            await WithdrawRecordsAsync();
+        }
+
         TimelineRange[] allCurrent = TimelineSelection.Current(await source.ListAllAsync());
         if (!current.SequenceEqual(allCurrent))
         {
@@ -85,6 +90,19 @@ internal sealed class ArchiveVerification(Shell shell, OpenArchive source, Func<
                     $"lattice: {cause} Restore it or its key. Or delete it, so that 'archive list' shows the hole."
                 );
             }
+        }
+    }
+
+    /// <summary>Otherwise the next verification would skip the damaged objects, which an earlier one has found intact.</summary>
+    private async Task WithdrawRecordsAsync()
+    {
+        try
+        {
+            await source.Root.DeleteVerificationsAsync(beforeMs: ulong.MaxValue);
+        }
+        catch (IOException e)
+        {
+            await shell.Error.WriteLineAsync($"lattice: A verification without --all will not find this damage: {e.Message}");
         }
     }
 

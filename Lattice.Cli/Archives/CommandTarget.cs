@@ -69,7 +69,15 @@ internal static class CommandTarget
         string file = Path.Combine(shell.Paths.ConfigurationDirectory, "environment");
         try
         {
-            return File.Exists(file) ? File.ReadAllLines(file) : [];
+            string[] lines = File.Exists(file) ? File.ReadAllLines(file) : [];
+            if (Array.FindIndex(lines, line => line.TrimStart().StartsWith("export ", StringComparison.Ordinal)) is >= 0 and var index)
+            {
+                shell.Error.WriteLine(
+                    $"lattice: Line {index + 1} of {file} is ignored, by systemd too. Write NAME=VALUE without 'export'."
+                );
+            }
+
+            return lines;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

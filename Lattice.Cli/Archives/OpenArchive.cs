@@ -22,6 +22,7 @@ internal sealed class OpenArchive : IDisposable
     private readonly Shell _shell;
     private readonly IArchiveTarget _target;
     private readonly TransferProgress _progress;
+    private readonly CancellationToken _cancellation;
     private List<TimelineRange>? _all;
     private string? _scratch;
     private DataDirectoryLock? _held;
@@ -31,7 +32,7 @@ internal sealed class OpenArchive : IDisposable
     {
         var keys = new Lazy<ArchiveKeys>(() => ArchiveKeys.Load(keyFile));
         (_shell, Address, _target) = (shell, address, CommandTarget.Open(shell, address));
-        _progress = new TransferProgress(shell, "Replaying");
+        (_progress, _cancellation) = (new TransferProgress(shell, "Replaying"), cancellation);
         Root = new ArchiveRoot(new ObjectStore(_target, TimeProvider.System, cancellation), () => keys.Value);
     }
 
@@ -98,7 +99,7 @@ internal sealed class OpenArchive : IDisposable
         }
 
         (Timeline timeline, ulong foundMs) =
-            atMs == TimeArgument.Latest ? TimelineSelection.Latest(ranges) : (TimelineSelection.At(ranges, atMs), atMs);
+            atMs == TimeArgument.Latest ? TimelineSelection.Latest(ranges) : (await TimelineSelection.AtAsync(ranges, atMs), atMs);
         return new ArchivedMoment(timeline, foundMs);
     }
 
@@ -143,14 +144,26 @@ internal sealed class OpenArchive : IDisposable
         using RestoredState state = await RestoreAsync(moment);
         using var output = new PartialFile(file ?? Exported);
         using var backup = new BackupArchiveWriter(output, ManifestOf(state));
+        var progress = new TransferProgress(_shell, "Writing the state");
+        long bytes = 0;
         foreach (ReadOnlyMemory<byte> part in state.Parts())
         {
             backup.Append(part.Span);
+            Advance(bytes += part.Length);
         }
 
-        BackupArchive.VerifyWritten(backup.Finish(), backup);
+        progress.Done();
+        progress = new TransferProgress(_shell, "Checking it") { ExpectedBytes = bytes };
+        BackupArchive.VerifyWritten(backup.Finish(), backup, Advance);
+        progress.Done();
         output.Commit();
         return ReplayReport.Of(state);
+
+        void Advance(long done)
+        {
+            _cancellation.ThrowIfCancellationRequested();
+            progress.Report(done);
+        }
     }
 
     public void Dispose()

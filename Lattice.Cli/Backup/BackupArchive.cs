@@ -91,9 +91,15 @@ internal static class BackupArchive
     /// <param name="backup">The backup.</param>
     /// <param name="directory">Target directory.</param>
     /// <param name="free">Free bytes on the directory's volume.</param>
+    /// <param name="openSnapshot">Opens the extracted file for its check.</param>
     /// <exception cref="BackupDamagedException">The file is damaged, truncated or not a backup.</exception>
     /// <exception cref="IOException">The unpacked snapshot needs more than the free space. Nothing was written.</exception>
-    public static (Content Content, string Snapshot) Extract(BackupFile backup, string directory, long free) => Guard(backup, () =>
+    public static (Content Content, string Snapshot) Extract(
+        BackupFile backup,
+        string directory,
+        long free,
+        Func<string, IDiskFile> openSnapshot
+    ) => Guard(backup, () =>
         {
             string unfinished = Path.Combine(directory, "snapshot.unfinished");
             Content content;
@@ -105,7 +111,7 @@ internal static class BackupArchive
 
             string snapshot = Path.Combine(directory, content.Manifest.Snapshot);
             File.Move(unfinished, snapshot);
-            CheckSnapshot(content.Manifest, SnapshotFile.Verify(new PhysicalDisk(), snapshot));
+            CheckSnapshot(content.Manifest, SnapshotFile.Verify(openSnapshot(snapshot), snapshot));
             return (content, snapshot);
         });
 
@@ -115,7 +121,8 @@ internal static class BackupArchive
         string directory,
         int node,
         ImmutableSortedSet<int>? newMembers,
-        string? copyName = null
+        Func<string, IDiskFile> openSnapshot,
+        ClusterCopy? copy = null
     ) => Guard(backup, () =>
         {
             (BackupManifest manifest, SnapshotFileReader all) = Open(backup);
@@ -123,11 +130,11 @@ internal static class BackupArchive
             using (all)
             using (FileStream file = PrivateFile.Open(snapshot))
             {
-                SnapshotShare.Write(all, node, newMembers, file.Write, copyName);
+                SnapshotShare.Write(all, node, newMembers, file.Write, copy);
                 file.Flush(flushToDisk: true);
             }
 
-            CheckSnapshot(copyName is null ? manifest : manifest.OfCopy(copyName), SnapshotFile.Verify(new PhysicalDisk(), snapshot));
+            CheckSnapshot(copy is null ? manifest : manifest.OfCopy(copy.Name), SnapshotFile.Verify(openSnapshot(snapshot), snapshot));
             return (new Content(manifest, new FileInfo(snapshot).Length), snapshot);
         });
 

@@ -78,7 +78,7 @@ internal sealed record BackupManifest
     /// <summary>Returns it with the name and the id that a copy of the cluster gets.</summary>
     public BackupManifest OfCopy(string name)
     {
-        ulong id = SnapshotShare.IdOfCopy(ulong.Parse(ClusterId, NumberStyles.HexNumber, CultureInfo.InvariantCulture), name);
+        ulong id = ClusterCopy.IdOf(ulong.Parse(ClusterId, NumberStyles.HexNumber, CultureInfo.InvariantCulture), name);
         return this with { Cluster = name, ClusterId = id.ToString("x16", CultureInfo.InvariantCulture) };
     }
 }

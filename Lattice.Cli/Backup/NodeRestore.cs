@@ -1,5 +1,7 @@
 using System.Globalization;
+using Lattice.Cli.Applications;
 using Lattice.Core.Disk;
+using Lattice.Core.Maintenance;
 using Lattice.Core.Reports;
 using Lattice.Core.Snapshots;
 using Lattice.Silo.Configuration;
@@ -17,7 +19,7 @@ internal readonly record struct RestoreOptions(bool Force, bool NewMembers, bool
 /// Replaces a node's data by a backup. The new data directory is prepared and verified beside the old one, and then swapped with
 /// it. It has no identity file: the node starts as a new incarnation, without a vote until it has caught up with the others.
 /// </summary>
-internal static class NodeRestore
+internal sealed class NodeRestore(RestoreProgress progress)
 {
     private static readonly PhysicalDisk Disk = new();
 
@@ -27,8 +29,10 @@ internal static class NodeRestore
     /// <param name="options">Options of the command.</param>
     /// <param name="now">Current time.</param>
     /// <exception cref="CommandFailedException">The restore was refused. Nothing was changed.</exception>
-    public static RestoreReport Run(NodeSettings settings, BackupFile archive, RestoreOptions options, DateTimeOffset now)
+    /// <exception cref="OperationCanceledException">The command was interrupted. Nothing was changed.</exception>
+    public RestoreReport Run(NodeSettings settings, BackupFile archive, RestoreOptions options, DateTimeOffset now)
     {
+        archive = progress.Watch(archive);
         string data = Path.TrimEndingDirectorySeparator(Path.GetFullPath(settings.Storage.DataDirectory));
 
         // A link to another volume is kept.
@@ -73,7 +77,7 @@ internal static class NodeRestore
     }
 
     /// <summary>Creates the data directory first, for its lock: it blocks a second restore and the start of the node.</summary>
-    private static RestoreReport CreateAndReplace(
+    private RestoreReport CreateAndReplace(
         NodeSettings settings,
         string data,
         BackupFile archive,
@@ -102,7 +106,7 @@ internal static class NodeRestore
             RemoveUnused(report.Aside!);
             return report with { Aside = null };
         }
-        catch (CommandFailedException)
+        catch (Exception e) when (e is CommandFailedException or OperationCanceledException)
         {
             held.AllowRemoval();
             RemoveUnused(data);
@@ -138,7 +142,7 @@ internal static class NodeRestore
         }
     }
 
-    private static RestoreReport Replace(
+    private RestoreReport Replace(
         NodeSettings settings,
         string data,
         DataDirectoryLock held,
@@ -168,6 +172,7 @@ internal static class NodeRestore
             Disk.SyncDirectory(snapshots);
             Disk.SyncDirectory(prepared);
             CopyOwner(Directory.Exists(data) ? data : Path.GetDirectoryName(data)!, prepared);
+            progress.ThrowIfInterrupted();
             held.AllowRemoval();
             string? former = DirectorySwap.Replace(prepared, data, UnusedName(aside));
             SyncRestored(settings.Node, data);
@@ -179,7 +184,7 @@ internal static class NodeRestore
             ClearStaging(prepared, aside);
             throw new CommandFailedException(ExitCodes.Negative, $"{e.Message} Nothing was changed.", e);
         }
-        catch (CommandFailedException)
+        catch (Exception e) when (e is CommandFailedException or OperationCanceledException)
         {
             ClearStaging(prepared, aside);
             throw;
@@ -195,7 +200,7 @@ internal static class NodeRestore
         }
     }
 
-    private static (BackupArchive.Content Content, string Snapshot) Extract(
+    private (BackupArchive.Content Content, string Snapshot) Extract(
         NodeSettings settings,
         BackupFile archive,
         BackupManifest? announced,
@@ -210,13 +215,14 @@ internal static class NodeRestore
                 snapshots,
                 settings.Node,
                 [settings.Node, .. settings.Cluster.Peers.Select(p => p.Id)],
-                options.IsCopy ? settings.Cluster.Name : null
+                progress.OpenSnapshot,
+                options.IsCopy ? new ClusterCopy(settings.Cluster.Name, ApplicationRecords.LeadsToSilos) : null
             );
         }
 
         return announced is { IsOfCluster: true }
-            ? BackupArchive.ExtractShare(archive, snapshots, settings.Node, newMembers: null)
-            : BackupArchive.Extract(archive, snapshots, Disk.FreeBytes(snapshots));
+            ? BackupArchive.ExtractShare(archive, snapshots, settings.Node, newMembers: null, progress.OpenSnapshot)
+            : BackupArchive.Extract(archive, snapshots, Disk.FreeBytes(snapshots), progress.OpenSnapshot);
     }
 
     private static void SyncRestored(int node, string data)

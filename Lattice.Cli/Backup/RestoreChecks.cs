@@ -43,7 +43,7 @@ internal static class RestoreChecks
             throw Refused($"A copy must not write to {address}. Give it another [archive] target or none, and the source with --from.");
         }
 
-        ulong id = options.IsCopy ? SnapshotShare.IdOfCopy(cluster.Id, settings.Cluster.Name) : cluster.Id;
+        ulong id = options.IsCopy ? ClusterCopy.IdOf(cluster.Id, settings.Cluster.Name) : cluster.Id;
         RequireId(settings, id.ToString("x16", CultureInfo.InvariantCulture), source, options);
     }
 

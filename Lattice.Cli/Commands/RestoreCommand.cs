@@ -60,7 +60,7 @@ internal static class RestoreCommand
                 if (parsed.GetValue(file) is { } path)
                 {
                     using var backup = new BackupLocation(shell, parsed, path, cancellation) { Settings = settings };
-                    RestoreReport report = NodeRestore.Run(settings, backup.Fetch(), options, TimeProvider.System.GetUtcNow());
+                    RestoreReport report = Restore(backup.Fetch());
                     return Print(shell, settings, report, (options, parsed.GetValue(json)));
                 }
 
@@ -71,14 +71,14 @@ internal static class RestoreCommand
                 TimelineHeader header = moment.Timeline.Header;
                 RestoreChecks.RequireFit(settings, (header.ClusterName, header.ClusterId), source.Address, options);
                 ReplayReport replay = await source.ExportAsync(moment);
-                cancellation.ThrowIfCancellationRequested();
-                RestoreReport restored = NodeRestore.Run(
-                    settings,
-                    BackupFile.At(source.Exported),
-                    options,
-                    TimeProvider.System.GetUtcNow()
-                );
+                RestoreReport restored = Restore(BackupFile.At(source.Exported));
                 return Print(shell, settings, restored with { File = source.Address }, (options, parsed.GetValue(json)), replay);
+
+                RestoreReport Restore(BackupFile backup)
+                {
+                    using var progress = new RestoreProgress(shell, cancellation);
+                    return new NodeRestore(progress).Run(settings, backup, options, TimeProvider.System.GetUtcNow());
+                }
             }
         );
         return command;

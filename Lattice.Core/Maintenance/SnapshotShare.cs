@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.IO.Hashing;
 using System.Text;
 using Lattice.Core.Catalog;
 using Lattice.Core.Consensus;
@@ -22,24 +21,19 @@ public static class SnapshotShare
     // Orleans' membership table, with the addresses of the nodes that a copy must not contact.
     private static readonly byte[] SilosKey = "cluster/silos"u8.ToArray();
 
-    /// <summary>
-    /// Returns the id of a copy of a cluster. It depends only on the arguments, so that all nodes of the copy agree on it.
-    /// </summary>
-    public static ulong IdOfCopy(ulong source, string name) => (XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(name), (long)source) >> 1) | 1;
-
     /// <summary>Writes a snapshot file with the groups that a node stores.</summary>
     /// <param name="all">A snapshot of all groups.</param>
     /// <param name="node">Id of the node.</param>
     /// <param name="newMembers">The nodes of the restored cluster; null: those of the snapshot.</param>
     /// <param name="write">Appends bytes to the file.</param>
-    /// <param name="copyName">With new members: the result is a cluster of its own, with this name and another id.</param>
+    /// <param name="copy">With new members: the result is a cluster of its own, with another name and id.</param>
     /// <exception cref="SnapshotCorruptException">The snapshot is damaged.</exception>
     public static void Write(
         SnapshotFileReader all,
         int node,
         ImmutableSortedSet<int>? newMembers,
         Action<ReadOnlySpan<byte>> write,
-        string? copyName = null
+        ClusterCopy? copy = null
     )
     {
         SnapshotSection system = all.Sections.FirstOrDefault(section => section.Group == SystemCatalog.Group)
@@ -51,10 +45,10 @@ public static class SnapshotShare
         Dictionary<uint, ImmutableSortedSet<int>>? placed = newMembers is null ? null : Place(catalog, newMembers);
         Dictionary<byte[], byte[]?> changes = NodeRecords.ToDictionary(key => key, byte[]? (_) => null, ByteKeyComparer.Instance);
         SnapshotFileInfo info = all.Info;
-        if (copyName is not null)
+        if (copy is not null)
         {
-            info = info with { ClusterId = IdOfCopy(former.ClusterId, copyName), ClusterName = copyName };
-            changes[Encoding.UTF8.GetBytes(SystemCatalog.Key)] = (catalog with { ClusterId = info.ClusterId, Name = copyName }).Encode();
+            info = info with { ClusterId = ClusterCopy.IdOf(former.ClusterId, copy.Name), ClusterName = copy.Name };
+            changes[Encoding.UTF8.GetBytes(SystemCatalog.Key)] = (catalog with { ClusterId = info.ClusterId, Name = copy.Name }).Encode();
             changes[SilosKey] = null;
         }
 
@@ -70,21 +64,35 @@ public static class SnapshotShare
             }
             else if (section == system)
             {
-                file.Add(section, SnapshotRewrite.WithRecords(all, section, Members(newMembers!), changes));
+                file.Add(section, SnapshotRewrite.WithRecords(all, section, Members(newMembers!), ChangeSystemRecord));
             }
             else if (placed.TryGetValue(section.Group, out ImmutableSortedSet<int>? voters) && voters.Contains(node))
             {
-                file.Add(section, SnapshotRewrite.WithMembers(all, section, Members(voters)));
+                file.Add(
+                    section,
+                    copy is null
+                        ? SnapshotRewrite.WithMembers(all, section, Members(voters))
+                        : SnapshotRewrite.WithRecords(all, section, Members(voters), Omit)
+                );
             }
         }
 
         file.Finish();
 
+        bool ChangeSystemRecord(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, out byte[]? replacement) =>
+            changes.TryGetValue(key.ToArray(), out replacement);
+
+        bool Omit(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, out byte[]? replacement)
+        {
+            replacement = null;
+            return copy!.Omits(key, value);
+        }
+
         // No incarnation is accepted, so the first leader is elected by a recovery, which needs all nodes and skips used revisions.
         Configuration Members(ImmutableSortedSet<int> voters) =>
             new()
             {
-                ClusterId = copyName is null ? former.ClusterId : info.ClusterId,
+                ClusterId = copy is null ? former.ClusterId : info.ClusterId,
                 Voters = voters,
                 Incarnations = voters.ToImmutableSortedDictionary(voter => voter, _ => 0UL),
                 Removed = former.Removed.Union(former.Incarnations.Keys).Except(newMembers!),

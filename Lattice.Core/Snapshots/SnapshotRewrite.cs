@@ -3,8 +3,15 @@ using Lattice.Core.Consensus;
 using Lattice.Core.State;
 using Lattice.Core.Storage;
 using Lattice.Protocol;
+using ZstdSharp;
 
 namespace Lattice.Core.Snapshots;
+
+/// <summary>Decides whether a record changes in a snapshot.</summary>
+/// <param name="key">The record's key.</param>
+/// <param name="value">Its value.</param>
+/// <param name="replacement">The new value; null removes the record.</param>
+internal delegate bool RecordChange(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, out byte[]? replacement);
 
 /// <summary>
 /// Changes the snapshot of a group. The digest is adjusted by the change and never computed again, so it still detects damaged rows.
@@ -15,31 +22,58 @@ internal static class SnapshotRewrite
     public static IEnumerable<ReadOnlyMemory<byte>> WithMembers(SnapshotFileReader file, SnapshotSection section, Configuration members) =>
         file.Blocks(section).Skip(1).Prepend(Header(file.ReadHeader(section), members, removed: 0));
 
-    /// <summary>The blocks of a small group with other members and other values of some records. Holds the group in memory.</summary>
-    /// <param name="values">By key. Null removes the record.</param>
+    /// <summary>The blocks of a group with other members and changed records. Memory use does not depend on its size.</summary>
     public static IEnumerable<ReadOnlyMemory<byte>> WithRecords(
         SnapshotFileReader file,
         SnapshotSection section,
         Configuration members,
-        IReadOnlyDictionary<byte[], byte[]?> values
+        RecordChange change
     )
     {
-        var rows = new ChangedRows(section.Group, values);
+        // The header comes first, and has the digest. So the group is read twice.
+        var trial = new ChangedRows(section.Group, change);
+        foreach (byte[] _ in RowBytes(file, section, trial)) { }
+
+        return trial.HasChanges
+            ? RowBlocks(file, section, change).Prepend(Header(file.ReadHeader(section), members, trial.Removed))
+            : WithMembers(file, section, members);
+    }
+
+    private static IEnumerable<ReadOnlyMemory<byte>> RowBlocks(SnapshotFileReader file, SnapshotSection section, RecordChange change)
+    {
+        var rows = new ChangedRows(section.Group, change);
+        using var compressor = new Compressor(GroupSnapshot.CompressionLevel);
+        byte[] scratch = new byte[SnapshotBlock.MaxContent];
+        var checksum = new XxHash128();
+        uint number = 1;
+        foreach (byte[] content in RowBytes(file, section, rows))
+        {
+            checksum.Append(content);
+            yield return SnapshotBlock.Encode(SnapshotBlockKind.Rows, number++, content, compressor, scratch);
+        }
+
+        yield return Block(SnapshotBlockKind.End, number, new SnapshotEnd(rows.Count, checksum.GetCurrentHashAsUInt128()).Encode());
+    }
+
+    /// <summary>The changed rows, in pieces that fit into a block.</summary>
+    private static IEnumerable<byte[]> RowBytes(SnapshotFileReader file, SnapshotSection section, ChangedRows rows)
+    {
         using var parser = new SnapshotParser(section.Group, section.Position, rows);
         foreach (ReadOnlyMemory<byte> block in file.Blocks(section))
         {
             parser.Add(block.Span);
+            foreach (byte[] piece in rows.Stream.ToArray().Chunk(SnapshotBlock.MaxContent))
+            {
+                yield return piece;
+            }
+
+            rows.Stream.Clear();
         }
 
-        yield return Header(parser.Header!, members, rows.Removed);
-        byte[] stream = rows.Stream.ToArray();
-        uint number = 1;
-        foreach (byte[] content in stream.Chunk(SnapshotBlock.MaxContent))
+        if (!parser.IsComplete)
         {
-            yield return Block(SnapshotBlockKind.Rows, number++, content);
+            throw new SnapshotCorruptException($"The snapshot of group {section.Group} has no end.");
         }
-
-        yield return Block(SnapshotBlockKind.End, number, new SnapshotEnd(rows.Count, XxHash128.HashToUInt128(stream)).Encode());
     }
 
     private static ReadOnlyMemory<byte> Header(SnapshotHeader header, Configuration members, UInt128 removed)
@@ -52,7 +86,7 @@ internal static class SnapshotRewrite
     private static ReadOnlyMemory<byte> Block(SnapshotBlockKind kind, uint number, byte[] content) =>
         SnapshotBlock.Encode(kind, number, content, compressor: null, scratch: []);
 
-    private sealed class ChangedRows(uint group, IReadOnlyDictionary<byte[], byte[]?> values) : ISnapshotRows
+    private sealed class ChangedRows(uint group, RecordChange change) : ISnapshotRows
     {
         public WireWriter Stream { get; } = new();
 
@@ -61,15 +95,18 @@ internal static class SnapshotRewrite
         /// <summary>Sum of the hashes of the former records, less those of the new ones.</summary>
         public UInt128 Removed { get; private set; }
 
+        public bool HasChanges { get; private set; }
+
         public void Row(RowKind kind, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
         {
-            if (kind != RowKind.Record || !values.TryGetValue(key.ToArray(), out byte[]? changed))
+            if (kind != RowKind.Record || !change(key, value[StateRecord.HeaderSize..], out byte[]? changed))
             {
                 Add(kind, key, value);
                 return;
             }
 
             var former = new RowView(value);
+            HasChanges = true;
             Removed += former.Hash;
             if (changed is not null)
             {

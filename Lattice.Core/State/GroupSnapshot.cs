@@ -16,7 +16,7 @@ namespace Lattice.Core.State;
 public sealed class GroupSnapshot : IDisposable
 {
     // Fast rather than small: the stream competes with the group's work.
-    private const int CompressionLevel = 1;
+    internal const int CompressionLevel = 1;
 
     private readonly IStateSnapshot _view;
     private readonly SnapshotHeader _header;

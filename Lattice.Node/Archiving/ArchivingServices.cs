@@ -4,6 +4,7 @@ namespace Lattice.Node.Archiving;
 
 internal static class ArchivingServices
 {
+    /// <summary>The host starts and stops the <see cref="Archiver"/> itself.</summary>
     public static IServiceCollection AddArchiving(this IServiceCollection services) =>
         services
             .AddSingleton<ArchiveSource>()
@@ -13,6 +14,6 @@ internal static class ArchivingServices
             .AddSingleton<FlushRequests>()
             .AddSingleton<SnapshotRequests>()
             .AddSingleton<FlushAtStop>()
-            .AddHostedService<Archiver>()
+            .AddSingleton<Archiver>()
             .AddHostedService<TargetProbe>();
 }

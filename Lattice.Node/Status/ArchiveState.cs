@@ -33,12 +33,12 @@ internal sealed class ArchiveState
         meter.CreateObservableGauge(
             "lattice_archive_age_seconds",
             () => AgeOf(NewestMs),
-            description: "Age of the newest moment that the archive can restore. Absent without an archive."
+            description: "Age of the newest moment that the archive can restore, or else the uptime. Absent without an archive."
         );
         meter.CreateObservableGauge(
             "lattice_archive_verification_age_seconds",
             () => AgeOf(VerifiedMs),
-            description: "Time since 'lattice archive verify' last restored the newest moment. Absent without an archive."
+            description: "Time since the last 'lattice archive verify' that the node knows, or else the uptime. Absent without an archive."
         );
         meter.CreateObservableGauge(
             "lattice_archive_failing",

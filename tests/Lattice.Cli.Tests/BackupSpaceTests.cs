@@ -2,6 +2,7 @@ using System.Formats.Tar;
 using System.IO.Compression;
 using System.Text.Json;
 using Lattice.Cli.Backup;
+using Lattice.Silo.Configuration;
 
 namespace Lattice.Cli.Tests;
 
@@ -33,11 +34,39 @@ public sealed class BackupSpaceTests : IDisposable
         Assert.InRange(new FileInfo(archive).Length, 1, Unpacked / 10);
 
         IOException refused = Assert.Throws<IOException>(() =>
-            BackupArchive.Extract(BackupFile.At(archive), _folder.Path, free: Unpacked - 1)
+            BackupArchive.Extract(BackupFile.At(archive), _folder.Path, free: Unpacked - 1, _ =>
+                throw new InvalidOperationException("Nothing is extracted.")
+            )
         );
 
         Assert.Contains("has 4194304 bytes when it is unpacked, but only 4194303 are free", refused.Message, StringComparison.Ordinal);
         Assert.Equal(0, Directory.GetFiles(_folder.Path).Where(f => f != archive).Sum(f => new FileInfo(f).Length));
+    }
+
+    [Fact]
+    public void An_interrupted_restore_leaves_no_directory()
+    {
+        string archive = Path.Combine(_folder.Path, "node1.tar.gz");
+        Write(archive, new byte[1 << 20]);
+        var paths = new LatticePaths(_folder.Path);
+        string generated = SettingsTemplate.Generate(1, SettingsTemplate.DefaultPeers(1), membership: null, paths);
+        NodeSettings settings = SettingsFile.Parse(generated, "node1.toml", node: 1, paths).Settings!;
+        var shell = new Shell
+        {
+            Out = TextWriter.Null,
+            Error = TextWriter.Null,
+            OpenInput = () => Stream.Null,
+            OpenOutput = () => Stream.Null,
+            IsTerminal = false,
+            Paths = paths,
+        };
+        using var progress = new RestoreProgress(shell, new CancellationToken(canceled: true));
+
+        Assert.Throws<OperationCanceledException>(() =>
+            new NodeRestore(progress).Run(settings, BackupFile.At(archive), default, DateTimeOffset.UnixEpoch)
+        );
+
+        Assert.Empty(Directory.GetFileSystemEntries(Path.GetDirectoryName(settings.Storage.DataDirectory)!));
     }
 
     private static void Write(string archive, byte[] snapshot)

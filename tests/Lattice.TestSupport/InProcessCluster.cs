@@ -56,6 +56,9 @@ public sealed class InProcessCluster : IAsyncDisposable
             _ => $"provider = \"postgresql\"\nconnection = \"{database.Connection}\"",
         };
 
+    /// <summary>Adds what an application has to the silos that start from now on.</summary>
+    public Action<ISiloBuilder>? ConfigureSilo { get; set; }
+
     public string DataOf(int node) => _folder.File($"node-{node}");
 
     public NodeSettings Settings(int node)
@@ -94,7 +97,7 @@ public sealed class InProcessCluster : IAsyncDisposable
     public async Task StartAsync(params int[] nodes)
     {
         InProcessNode[] started = await Task.WhenAll(
-            (nodes.Length > 0 ? nodes : [.. Nodes]).Select(node => InProcessNode.StartAsync(Settings(node)))
+            (nodes.Length > 0 ? nodes : [.. Nodes]).Select(node => InProcessNode.StartAsync(Settings(node), ConfigureSilo))
         );
         foreach (InProcessNode node in started)
         {

@@ -88,7 +88,7 @@ internal sealed class ArchivedNodes : IAsyncDisposable
     public static async Task<string> RestoreAsync(string target, string keyFile, ulong atMs)
     {
         using var scratch = new TestFolder();
-        Timeline timeline = TimelineSelection.At(await RangesOfAsync(target, keyFile), atMs);
+        Timeline timeline = await TimelineSelection.AtAsync(await RangesOfAsync(target, keyFile), atMs);
         using RestoredState state = await new PointInTime(timeline, new PhysicalDisk(), scratch.Path, () =>
             RocksDbEngine.Open(scratch.File(Guid.NewGuid().ToString("N")), new RocksDbOptions())
         ).RestoreAsync(atMs);

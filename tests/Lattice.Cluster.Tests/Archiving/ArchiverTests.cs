@@ -1,6 +1,9 @@
 using Lattice.Archive.Format;
+using Lattice.Archive.Timelines;
+using Lattice.Client;
 using Lattice.Core.Maintenance;
 using Lattice.Grains.Requests;
+using Microsoft.Extensions.DependencyInjection;
 using static Lattice.Cluster.Tests.Archiving.ArchivedNodes;
 
 namespace Lattice.Cluster.Tests.Archiving;
@@ -98,6 +101,24 @@ public sealed class ArchiverTests
 
         Assert.Contains("has no [archive] key_file", nodes.State.Failure, StringComparison.Ordinal);
         Assert.Equal(objects, Directory.GetFiles(nodes.Target, "*", SearchOption.AllDirectories));
+    }
+
+    [Fact]
+    [Full(Part.Archive)]
+    public async Task What_a_grain_writes_at_its_deactivation_is_archived_before_its_application_ends()
+    {
+        await using ArchivedNodes nodes = await StartAsync();
+        await nodes.Cluster.StopAsync(1);
+        nodes.Archive = nodes.Archive with { Interval = TimeSpan.FromMinutes(1) };
+        nodes.Cluster.ConfigureSilo = silo => silo.Services.AddLatticeClient(_ => { });
+        await nodes.Cluster.StartAsync(1);
+        await nodes.Cluster[1].Services.GetRequiredService<IGrainFactory>().GetGrain<IFarewellGrain>(0).ActivateAsync();
+        await Eventually.HoldsAsync(() => nodes.State.NewestMs > 0, Deadline, "the archiver continues its timeline");
+
+        await nodes.Cluster.StopAsync(1);
+
+        (_, ulong latestMs) = TimelineSelection.Latest(await RangesOfAsync(nodes.Target, nodes.KeyFile));
+        Assert.Equal("last=words", await nodes.RestoreAsync(latestMs));
     }
 
     private static Task<CompactedLog> CompactAsync(ArchivedNodes nodes) =>

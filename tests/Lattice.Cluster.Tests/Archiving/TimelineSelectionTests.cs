@@ -17,9 +17,9 @@ public sealed class TimelineSelectionTests : IDisposable
         await _archive.WriteAsync(2, [3, 4], TimelineCause.Clock);
         TimelineRange[] ranges = await _archive.RangesAsync();
 
-        Assert.Equal(1, TimelineSelection.At(ranges, 2 * Day).Number);
-        AssertListsBothChoices(() => TimelineSelection.At(ranges, 4 * Day));
-        AssertListsBothChoices(() => TimelineSelection.At(ranges, 5 * Day));
+        Assert.Equal(1, (await TimelineSelection.AtAsync(ranges, 2 * Day)).Number);
+        await AssertListsBothChoicesAsync(() => TimelineSelection.AtAsync(ranges, 4 * Day));
+        await AssertListsBothChoicesAsync(() => TimelineSelection.AtAsync(ranges, 5 * Day));
         (Timeline timeline, ulong atMs) = TimelineSelection.Latest(ranges);
         Assert.Equal((2, (4 * Day) + (Day / 2)), (timeline.Number, atMs));
     }
@@ -31,8 +31,8 @@ public sealed class TimelineSelectionTests : IDisposable
         await _archive.WriteAsync(2, [1, 10], TimelineCause.Clock);
         TimelineRange[] ranges = await _archive.RangesAsync();
 
-        AssertListsBothChoices(() => TimelineSelection.At(ranges, 3 * Day));
-        Assert.Equal(2, TimelineSelection.At(ranges, 10 * Day).Number);
+        await AssertListsBothChoicesAsync(() => TimelineSelection.AtAsync(ranges, 3 * Day));
+        Assert.Equal(2, (await TimelineSelection.AtAsync(ranges, 10 * Day)).Number);
     }
 
     [Fact]
@@ -42,9 +42,9 @@ public sealed class TimelineSelectionTests : IDisposable
         await _archive.WriteAsync(2, [8]);
         TimelineRange[] ranges = await _archive.RangesAsync();
 
-        Assert.Equal(1, TimelineSelection.At(ranges, Day).Number);
-        AssertListsBothChoices(() => TimelineSelection.At(ranges, 8 * Day));
-        AssertListsBothChoices(() => TimelineSelection.Latest(ranges));
+        Assert.Equal(1, (await TimelineSelection.AtAsync(ranges, Day)).Number);
+        await AssertListsBothChoicesAsync(() => TimelineSelection.AtAsync(ranges, 8 * Day));
+        await AssertListsBothChoicesAsync(() => Task.FromResult(TimelineSelection.Latest(ranges)));
         Assert.Equal([1, 2], TimelineSelection.Current(ranges).Select(range => range.Timeline.Number));
     }
 
@@ -65,6 +65,34 @@ public sealed class TimelineSelectionTests : IDisposable
         );
     }
 
-    private static void AssertListsBothChoices(Func<object> choose) =>
-        Assert.Matches(@"Choose with --timeline:\n  timeline 1 .*\n  timeline 2 ", Assert.Throws<ArchiveException>(choose).Message);
+    [Fact]
+    public async Task A_second_cluster_is_not_chosen_because_the_first_has_not_archived_the_moment_yet()
+    {
+        await _archive.WriteAsync(1, Days(1, 8), TimelineCause.First);
+        await _archive.WriteAsync(2, [8, 9]);
+        TimelineRange[] ranges = await _archive.RangesAsync();
+
+        await AssertListsBothChoicesAsync(() => TimelineSelection.AtAsync(ranges, 9 * Day));
+    }
+
+    [Fact]
+    public async Task A_moment_between_a_jump_of_the_clocks_and_their_correction_is_refused()
+    {
+        await _archive.WriteAsync(1, [1, 2, 9], TimelineCause.First);
+        await _archive.WriteAsync(2, [4], TimelineCause.Clock);
+        TimelineRange[] ranges = await _archive.RangesAsync();
+        const ulong BeforeJump = (2 * Day) + (Day / 2);
+
+        ArchiveException refusal = await Assert.ThrowsAsync<ArchiveException>(() => TimelineSelection.AtAsync(ranges, BeforeJump + 1));
+
+        Assert.Contains($"The last certain moment before it is {Moment.Text(BeforeJump)}.", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(1, (await TimelineSelection.AtAsync(ranges, BeforeJump)).Number);
+        Assert.Equal(1, (await TimelineSelection.AtAsync([ranges[0]], 3 * Day)).Number);
+    }
+
+    private static async Task AssertListsBothChoicesAsync(Func<Task> choose) =>
+        Assert.Matches(
+            @"Choose with --timeline:\n  timeline 1 .*\n  timeline 2 ",
+            (await Assert.ThrowsAsync<ArchiveException>(choose)).Message
+        );
 }

@@ -16,9 +16,11 @@ public sealed class ArchiveUpkeepTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task A_copy_of_a_stopped_cluster_has_its_last_write_and_cannot_write_to_its_archive()
+    public async Task A_copy_of_a_stopped_cluster_has_its_last_write_but_neither_its_silos_nor_its_archive()
     {
         using TestCluster production = Start(nodes: 3);
+        production.Succeed("put", "shop/members/shop", """{"format":1,"silos":[]}""");
+        production.Succeed("put", "shop/members/ann", "not a silo");
         production.Succeed("put", "user/ada", "last");
         await Task.WhenAll(production.Nodes.Select(node => Task.Run(() => production[node].Terminate())));
         string[] objects = Objects("");
@@ -37,6 +39,7 @@ public sealed class ArchiveUpkeepTests : IDisposable
         copy.StartAll();
         copy.WaitUntilHealthy();
         Assert.Equal("user/ada\tlast\n", copy.Succeed("scan", "user/"));
+        Assert.Equal("shop/members/ann\tnot a silo\n", copy.Succeed("scan", "shop/"));
         copy.Succeed("admin", "split", "1", "--timeout", "120");
         Eventually.Holds(() => copy.Succeed("status"), text => text.Contains("of another cluster", StringComparison.Ordinal), Deadline);
         Assert.Equal(objects, Objects(""));

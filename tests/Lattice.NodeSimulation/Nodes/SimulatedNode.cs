@@ -8,6 +8,7 @@ using Lattice.Core.Telemetry;
 using Lattice.Core.Threading;
 using Lattice.Grains.Access;
 using Lattice.Node;
+using Lattice.Node.Archiving;
 using Lattice.Node.Hosting;
 using Lattice.Node.Operations;
 using Lattice.Node.Peers;
@@ -134,7 +135,7 @@ internal sealed class SimulatedNode : IHostApplicationLifetime, INodeCredentials
     private async Task RunAsync()
     {
         Host.Layer = Get<SimulatedEtcdHost>();
-        foreach (IHostedService service in Get<IEnumerable<IHostedService>>())
+        foreach (IHostedService service in Get<IEnumerable<IHostedService>>().Append(Get<Archiver>()))
         {
             await service.StartAsync(CancellationToken.None);
         }

@@ -143,7 +143,9 @@ internal sealed class ArchiveLife
     {
         (ulong sentMs, ulong trulySentMs) = (NodesMs, TrueMs);
         _site.Write(++_writes);
-        _era.Add(sentMs, NodesMs, _writes);
+
+        // A write under clocks that are behind gets its true time if it is collected after their correction.
+        _era.Add(sentMs, Math.Max(NodesMs, TrueMs), _writes);
         _checks.Truth.Add(trulySentMs, TrueMs, _writes);
     }
 
@@ -175,7 +177,17 @@ internal sealed class ArchiveLife
             }
         });
         Lapse(TimeSpan.FromDays(_random.Between(1, 16)));
+        ulong startedMs = TrueMs;
         _site.Start();
+
+        // Until then, the present depends on objects from before the stop, which a rule of the bucket may delete.
+        Cluster.Await("the first snapshot after the stop", async () =>
+        {
+            while (!_bucket.Names.Any(name => name.Contains("/snapshots/", StringComparison.Ordinal) && _createdMs[name] >= startedMs))
+            {
+                await Cluster.DelayAsync(200);
+            }
+        });
     }
 
     private void SetClocksWrong(TimeSpan error)
@@ -217,7 +229,9 @@ internal sealed class ArchiveLife
     {
         Array.ForEach(names, _bucket.Lose);
         Cluster.Await("the loss", () => _checks.ForgiveLossAsync());
-        _site.Wait(Site.Round);
+
+        // A check that is under way may miss the loss. In a slow bucket, each takes about as long as the pause between them.
+        _site.Wait(3 * Site.Round);
     }
 
     /// <summary>The status must not wait for the upload to learn of the loss.</summary>
@@ -236,7 +250,7 @@ internal sealed class ArchiveLife
         _site.WaitForArchive(NodesMs);
         Lose([_bucket.Names.Where(name => name.Contains("/log/", StringComparison.Ordinal)).MaxBy(name => _createdMs[name])!]);
         Write();
-        _site.Wait(2 * Site.Round);
+        _site.Wait(Site.Round);
         if (_site.NewestMs is > 0 and var untilMs)
         {
             Cluster.Await("the check of the status", () => _checks.CheckStatusAsync(untilMs));

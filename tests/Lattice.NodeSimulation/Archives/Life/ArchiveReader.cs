@@ -37,7 +37,7 @@ internal sealed class ArchiveReader(SimulatedCluster cluster, SimulatedBucket bu
     /// <summary>Chooses as a restore without <c>--timeline</c> does.</summary>
     /// <exception cref="ArchiveException">It refuses.</exception>
     public async Task<Timeline> ChooseAsync(ulong atMs) =>
-        TimelineSelection.At(await TimelineRange.OfAllAsync(await TimelinesAsync()), atMs);
+        await TimelineSelection.AtAsync(await TimelineRange.OfAllAsync(await TimelinesAsync()), atMs);
 
     /// <summary>Returns the application's number at a moment, and that moment as a backup.</summary>
     /// <exception cref="ArchiveException">It cannot be restored.</exception>

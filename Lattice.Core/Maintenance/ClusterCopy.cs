@@ -1,0 +1,16 @@
+using System.IO.Hashing;
+using System.Text;
+
+namespace Lattice.Core.Maintenance;
+
+/// <summary>Selects records by their keys and values.</summary>
+public delegate bool RecordFilter(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value);
+
+/// <summary>A cluster of its own that is restored from the snapshot of another one.</summary>
+/// <param name="Name">Name of the copy.</param>
+/// <param name="Omits">The records of the data groups that the copy does not get.</param>
+public sealed record ClusterCopy(string Name, RecordFilter Omits)
+{
+    /// <summary>Returns the id of a copy. It depends only on the arguments, so that all nodes of the copy agree on it.</summary>
+    public static ulong IdOf(ulong source, string name) => (XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(name), (long)source) >> 1) | 1;
+}
