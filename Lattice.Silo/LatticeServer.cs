@@ -361,6 +361,7 @@ public static class LatticeServer
 
             // Opened before any port, so that errors in the data are reported first.
             Readiness readiness = app.Services.GetRequiredService<Readiness>();
+            SecurityWiring.CheckAgainstCluster(app.Services);
             HealthListener.Restrict(app);
             HttpGuard.Use(app);
             HealthListener.Map(app, readiness);

@@ -165,6 +165,8 @@ public static class SiloBuilderExtensions
             DataDirectory = settings.Storage.DataDirectory,
             SyncOnWrite = settings.Storage.SyncOnWrite,
             Archive = settings.Archive.Policy,
+            Protections = [.. settings.Security.ListProtections()],
+            AllowsDowngrade = settings.Security.AllowsDowngrade,
             AllowDrills = settings.Verification.AllowDrills,
             Settings = SettingsPrinter.OfReports(settings),
             StartedAt = TimeProvider.System.GetUtcNow(),

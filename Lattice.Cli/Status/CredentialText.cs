@@ -10,7 +10,7 @@ namespace Lattice.Cli.Status;
 /// <summary>Formats warnings about certificates and tokens. Empty if there are none.</summary>
 internal static class CredentialText
 {
-    /// <summary>Returns a line for each credential that expires soon, and one if nodes accept different tokens.</summary>
+    /// <summary>Returns a line for each credential that expires soon, one if nodes accept different tokens, and the warnings.</summary>
     public static string Of(ClusterView view)
     {
         var text = new StringBuilder();
@@ -33,6 +33,11 @@ internal static class CredentialText
                 CultureInfo.InvariantCulture,
                 $"Tokens differ between {string.Join(" and ", tokens.Select(Names))}: copy the right tokens file to all nodes\n"
             );
+        }
+
+        foreach (string warning in view.SecurityWarnings)
+        {
+            text.Append("Security: ").Append(warning.ReplaceLineEndings(" ")).Append('\n');
         }
 
         return text.ToString();

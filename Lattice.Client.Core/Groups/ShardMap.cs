@@ -155,8 +155,8 @@ internal sealed class ShardMap(IGatewayPool pool, GatewayCalls calls, LatticeCli
             if (deadline.IsCancellationRequested)
             {
                 throw new LatticeUnavailableException(
-                    $"The cluster '{options.ClusterName}' is not bootstrapped yet. A majority of its nodes must be up at "
-                        + "the same time once: check 'lattice status'."
+                    $"The cluster '{options.ClusterName}' is not bootstrapped yet. All its nodes must be up at the same time "
+                        + "once. 'lattice status' tells which are missing, and how to begin without them."
                 );
             }
 

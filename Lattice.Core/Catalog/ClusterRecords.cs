@@ -12,6 +12,7 @@ internal sealed class ClusterRecords
     private static readonly byte[] CatalogKey = Encoding.UTF8.GetBytes(SystemCatalog.Key);
 
     private readonly PublishedRecord _tokens = new(SystemValue.TokensKey);
+    private readonly PublishedRecord _protections = new(SystemValue.ProtectionsKey);
     private SystemCatalog _catalog = SystemCatalog.Empty;
     private LeaderPreference _preference = LeaderPreference.None;
     private NodeRegistry _registry = NodeRegistry.Empty;
@@ -41,6 +42,9 @@ internal sealed class ClusterRecords
     /// <summary>The cluster's access tokens.</summary>
     public SystemValue Tokens => _tokens.Current;
 
+    /// <summary>The protections that every node needs.</summary>
+    public SystemValue Protections => _protections.Current;
+
     /// <summary>Reads the records again if the system group has applied entries.</summary>
     /// <returns>A new catalog; null: unchanged.</returns>
     public SystemCatalog? Read(StateMachine state)
@@ -53,6 +57,7 @@ internal sealed class ClusterRecords
         Volatile.Write(ref _level, SystemRecord.Read(state, ClusterLevel.Key, static v => ClusterLevel.Decode(v)) ?? ClusterLevel.Unset);
         Volatile.Write(ref _members, state.Configuration);
         _tokens.Renew(state);
+        _protections.Renew(state);
         ulong revision = state.Records.ReadToWrite(CatalogKey).Revision;
         if (revision == _catalogRevision)
         {

@@ -11,6 +11,9 @@ public sealed record SystemValue(ulong Revision, ReadOnlyMemory<byte> Value)
     /// <summary>Key of the record of the cluster's access tokens.</summary>
     public const string TokensKey = "cluster/tokens";
 
+    /// <summary>Key of the record of the protections that every node of the cluster needs.</summary>
+    public const string ProtectionsKey = "cluster/protections";
+
     public static SystemValue None { get; } = new(0, default);
 }
 

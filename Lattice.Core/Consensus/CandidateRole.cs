@@ -79,7 +79,7 @@ internal sealed class CandidateRole : Role
             && _quorum.Count(_voteOf) == VoteResult.Won
         )
         {
-            // A peer stayed silent for the whole wait. A majority has answered, and none of them knows of a cluster.
+            // The operator has given up the silent peers. A majority has answered, and none of them knows of a cluster.
             Core.BecomeCandidate(CampaignKind.Election);
             return;
         }
@@ -136,7 +136,7 @@ internal sealed class CandidateRole : Role
                 Core.BecomeFollower(Core.Term, 0);
                 return true;
             case VoteResult.Won when _isBootstrap && !AllAnswered && (_heardOfCluster || _kind == CampaignKind.PreElection):
-                // A silent peer may belong to a cluster. Wait many timeouts for it or, if a cluster is known, forever.
+                // A silent peer may belong to a cluster. Only an operator ends the wait for it, and only if no cluster is known.
                 return false;
             case VoteResult.Won when _kind == CampaignKind.PreElection:
                 Core.BecomeCandidate(CampaignKind.Election);

@@ -16,18 +16,26 @@ internal sealed class LeaderSearch(RaftCore core)
     // then it waits to join.
     private const int BootstrapRetryInterval = 5;
 
-    // Election timeouts for which a bootstrap waits for a silent peer. That peer may belong to a cluster, start late, and hold data
-    // that the others have lost.
-    private const int SilentPeerTimeouts = 30;
+    // Election timeouts for which an operator's permission to bootstrap lasts. It was given for the peers that were silent then.
+    private const int PermissionTimeouts = 10;
+
+    // Tick until which the bootstrap may leave out silent peers.
+    private long _permittedUntil = -1;
 
     // Consecutive election timeouts without a leader.
     private int _timeouts;
 
-    /// <summary>Whether the bootstrap has waited long enough for silent peers.</summary>
-    public bool MayBootstrapWithoutAll => _timeouts >= SilentPeerTimeouts;
+    /// <summary>
+    /// Whether an operator has permitted a bootstrap without the silent peers. Waiting never does: such a peer may belong to a cluster,
+    /// and hold data that the others have lost.
+    /// </summary>
+    public bool MayBootstrapWithoutAll => core.Ticks < _permittedUntil;
 
     /// <summary>Whether this replica may start a bootstrap now.</summary>
     public bool MayBootstrapNow => core.CanBootstrap && (!core.HeardOfCluster || _timeouts % BootstrapRetryInterval == 0);
+
+    /// <summary>Lets a majority of the peers bootstrap the cluster, unless one of them knows of a cluster.</summary>
+    public void PermitBootstrapWithoutAll() => _permittedUntil = core.Ticks + (PermissionTimeouts * core.Options.ElectionTicks);
 
     /// <summary>Called when there is a leader.</summary>
     public void Ended() => _timeouts = 0;

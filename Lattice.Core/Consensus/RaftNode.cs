@@ -273,7 +273,15 @@ public sealed class RaftNode
     /// <summary>
     /// Recovers the group by decision of the operator, with this replica and the nodes that answer within an election timeout.
     /// Entries held only by silent nodes are lost. Does nothing if there is a leader or if a node with a more advanced log answers.
-    /// See <see cref="RecoveryAnswers"/>.
+    /// See <see cref="RecoveryAnswers"/>. Before the bootstrap, it lets a majority of the peers begin without the silent ones.
     /// </summary>
-    public void ForceRecovery() => _core.Recovery.Force();
+    public void ForceRecovery()
+    {
+        if (_core.CanBootstrap)
+        {
+            _core.Search.PermitBootstrapWithoutAll();
+        }
+
+        _core.Recovery.Force();
+    }
 }

@@ -61,8 +61,11 @@ internal sealed class Strangers(NodeCoreOptions options, IReplicaTransport trans
         {
             throw new NodeStartException(
                 $"The data in {options.DataDirectory} is of another cluster ({own:x16}) than that of node "
-                    + $"{string.Join(", ", others.Order())} ({others.Key:x16}). If a wrong backup was restored, move the directory aside "
-                    + "and start the node again. Otherwise correct the peers in its configuration file."
+                    + $"{string.Join(", ", others.Order())} ({others.Key:x16}). "
+                    + "It may be the only copy of that cluster's data, so keep it. "
+                    + "If the other nodes have lost their data and begun a new cluster, stop them, move their directories aside, and start "
+                    + "this node first. If a wrong backup was restored here, move this directory aside and start the node again. "
+                    + "Otherwise correct the peers in its configuration file."
             );
         }
     }

@@ -125,6 +125,9 @@ public sealed class ReplicaHost : IAsyncDisposable
     /// <summary>The cluster's access tokens, as applied here; the same object until they change.</summary>
     public SystemValue Tokens => Records.Tokens;
 
+    /// <summary>The protections that every node needs, as applied here.</summary>
+    public SystemValue Protections => Records.Protections;
+
     /// <summary>Free space on the node's volume.</summary>
     public VolumeSpace Space => Core.Space.Latest;
 

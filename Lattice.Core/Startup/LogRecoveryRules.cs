@@ -1,4 +1,5 @@
 using Lattice.Core.Consensus;
+using Lattice.Core.Disk;
 using Lattice.Core.Log;
 using Lattice.Core.State;
 
@@ -21,8 +22,7 @@ internal static class LogRecoveryRules
                 $"Group {group} in {directory}: the state ends at entry {applied.Index}, "
                     + $"but the log begins after entry {log.Compacted.Index}. "
                     + "The entries in between are missing, because files in 'state' were deleted or replaced. "
-                    + "Delete the files in 'wal' and 'state', and start the node again: the other nodes then send it the data. "
-                    + "Nothing was changed."
+                    + $"{Remedies.TakeDataFromOthers} Nothing was changed."
             );
         }
 

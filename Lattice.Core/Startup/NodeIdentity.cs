@@ -143,8 +143,7 @@ public sealed class NodeIdentityException : IOException
         : base(
             $"The identity file {file} cannot be used: {what} "
                 + "Without it, the node's earlier votes and acknowledgements are unknown, so the node does not start. Nothing was changed. "
-                + "Restore the file from a backup of the same node, or empty the whole data directory, "
-                + "so that the node joins its cluster again."
+                + $"Restore the file from a backup of the same node. {Remedies.TakeDataFromOthers}"
         )
     {
         File = file;

@@ -37,8 +37,7 @@ internal sealed record StartupIdentity(NodeIdentity Identity, bool MayBootstrap)
                 ? throw new NodeStartException(
                     $"The data directory {options.DataDirectory} contains a log but no file 'identity', "
                         + "so the owner of the log is unknown. "
-                        + "Restore the node from a backup, or move the directory away and start with an empty one: "
-                        + "the other nodes then send the data. Nothing was changed."
+                        + $"{Remedies.TakeDataFromOthers} Nothing was changed."
                 )
                 : New(options, devices, clusterId: 0, isFresh: true);
         }
@@ -78,8 +77,7 @@ internal sealed record StartupIdentity(NodeIdentity Identity, bool MayBootstrap)
                 $"The log in {logDirectory} does not belong to this node's current incarnation "
                     + $"({found.Incarnation:x16}; the log has {logOf?.ToString("x16", CultureInfo.InvariantCulture) ?? "none"}): "
                     + "it was copied here, or belongs to an earlier incarnation. "
-                    + $"Delete the files in {logDirectory}, and start the node again: the other nodes then send it the data. "
-                    + "Nothing was changed."
+                    + $"{Remedies.TakeDataFromOthers} Nothing was changed."
             );
         }
 

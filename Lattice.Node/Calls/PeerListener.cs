@@ -7,6 +7,7 @@ using Lattice.Node.Operations;
 using Lattice.Node.Peers;
 using Lattice.Node.Routing;
 using Lattice.Node.Status;
+using Lattice.Node.Tokens;
 using Lattice.Protocol.Calls;
 using Lattice.Protocol.Streams;
 using Microsoft.Extensions.Logging;
@@ -19,6 +20,7 @@ internal sealed partial class PeerListener(
     PeerLinks links,
     PeerRoutes peers,
     DuplicateNodes duplicates,
+    ProtectionGuard protections,
     GroupRoutes system,
     MajorityRecovery recovery,
     NodeStatusSource status,
@@ -63,7 +65,10 @@ internal sealed partial class PeerListener(
         }
 
         PeerGreeting greeting = PeerGreeting.Decode(frame);
-        if ((peers.Check(greeting) ?? await duplicates.CheckAsync(greeting).ConfigureAwait(false)) is { } problem)
+        string? problem = peers.Check(greeting)
+            ?? await duplicates.CheckAsync(greeting).ConfigureAwait(false)
+            ?? protections.StopIfUnprotected(greeting);
+        if (problem is not null)
         {
             LogNoPeer(remote, problem);
             return false;

@@ -13,4 +13,10 @@ internal interface INodeCredentials
 
     /// <summary>Equal on nodes that accept the same tokens; empty if authentication is off.</summary>
     string TokensFingerprint { get; }
+
+    /// <summary>Files that the node could not use at its next start, each with its remedy.</summary>
+    IReadOnlyList<string> Problems { get; }
+
+    /// <summary>Faults that only affect the commands on this node's host.</summary>
+    IReadOnlyList<string> Warnings { get; }
 }

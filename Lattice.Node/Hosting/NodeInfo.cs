@@ -51,6 +51,12 @@ internal sealed record NodeInfo
     /// <summary>Null: the node's configuration names no archive.</summary>
     public ArchivePolicy? Archive { get; init; }
 
+    /// <summary>The settings of <c>[security]</c> that are on, named as in <see cref="Protection"/>.</summary>
+    public IReadOnlyList<string> Protections { get; init; } = [];
+
+    /// <summary>Whether the node may run without a protection that its cluster requires (<c>[security] allow_downgrade</c>).</summary>
+    public bool AllowsDowngrade { get; init; }
+
     /// <summary>Start time of the process.</summary>
     public required DateTimeOffset StartedAt { get; init; }
 

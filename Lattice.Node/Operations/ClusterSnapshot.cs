@@ -141,7 +141,8 @@ internal sealed class GroupObservation
     public IReadOnlyList<int> AvailableVoters => [.. Members.Voters.Where(v => Replicas.GetValueOrDefault(v) is { IsAble: true })];
 
     /// <summary>The member that can win a forced election. A learner with more entries objects to every voter.</summary>
-    public int ForcedCandidate => MostUpToDate(Members.Voters.Concat(Members.Learners));
+    /// <remarks>If no replica knows a member, as before the bootstrap, it is any node that responded.</remarks>
+    public int ForcedCandidate => MostUpToDate(Members.Voters.Count == 0 ? Replicas.Keys : Members.Voters.Concat(Members.Learners));
 
     /// <summary>Returns what a node reports of one of its replicas.</summary>
     public static GroupMembership Describe(ReplicaStatus replica, GroupUsage usage) =>

@@ -56,6 +56,11 @@ internal sealed class TransferLeadershipOperation(
             };
         }
 
+        if (latest.System.Members.Voters.Count == 0)
+        {
+            return new OperationPlan { Warning = DescribeBootstrap(latest), Confirmation = "yes" };
+        }
+
         if (latest.Leaderless.Count > 0)
         {
             return new OperationPlan { Warning = DescribeDataLoss(latest), Confirmation = "yes" };
@@ -88,6 +93,11 @@ internal sealed class TransferLeadershipOperation(
         string outcome = await moves.RollBackAsync(progress, AgreementTimeout, cancellation);
         return request.IsConfirmed ? $"{outcome} Data that was discarded to elect leaders stays lost." : outcome;
     }
+
+    private static string DescribeBootstrap(ClusterSnapshot latest) =>
+        $"Node {string.Join(", ", latest.Nodes.Keys)} will begin a new, empty cluster, if they are a majority of the peers. "
+        + "A node that does not respond can join it later, but only if it has no data. "
+        + "If there was a cluster before, do not continue: start the node that still has its data, or restore a backup.";
 
     /// <summary>Describes the log position of each replica of the groups without a leader, and the possible data loss.</summary>
     private static string DescribeDataLoss(ClusterSnapshot latest)

@@ -31,6 +31,11 @@ internal sealed record PeerGreeting(string Cluster, int From, int To, string Add
     // A leader's disk may be slow. The caller stops waiting when there is another leader.
     private static readonly TimeSpan CommitTimeout = TimeSpan.FromSeconds(10);
 
+    /// <summary>
+    /// The protections that the sender's cluster requires (<see cref="Hosting.Protection"/>); null from earlier versions.
+    /// </summary>
+    public IReadOnlyList<string>? Requires { get; init; }
+
     /// <summary>Sends this greeting and a request to the first of the peer's addresses that responds.</summary>
     /// <returns>Without a response <see cref="OutcomeKind.NotLeader"/>, or an unknown outcome for a write that may have arrived.</returns>
     public async Task<Outcome> AskAsync(

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
+using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
 using Lattice.Node.Hosting;
 
@@ -10,8 +11,14 @@ namespace Lattice.Node.Peers;
 /// Routes to peers through addresses from configuration files, operators and the peers themselves. They work before Orleans'
 /// membership is available. Raft and the records of the system group depend on that.
 /// </summary>
-internal sealed class PeerRoutes(NodeInfo self, MemberDirectory members, PeerDirectory peers, IPeerConnector connector, TimeProvider time)
-    : IDisposable
+internal sealed class PeerRoutes(
+    NodeInfo self,
+    ReplicaHost host,
+    MemberDirectory members,
+    PeerDirectory peers,
+    IPeerConnector connector,
+    TimeProvider time
+) : IDisposable
 {
     private readonly ConcurrentDictionary<int, AddressedRoute> _routes = new();
 
@@ -77,7 +84,8 @@ internal sealed class PeerRoutes(NodeInfo self, MemberDirectory members, PeerDir
         return null;
     }
 
-    private PeerGreeting Greeting(int to, bool asks) => new(self.ClusterName, self.Node, to, connector.Address, asks);
+    private PeerGreeting Greeting(int to, bool asks) =>
+        new(self.ClusterName, self.Node, to, connector.Address, asks) { Requires = Protection.Decode(host.Protections) };
 
     private IEnumerable<EndPoint> AddressesOf(int node) =>
         members

@@ -84,6 +84,9 @@ internal sealed record ClusterView
     /// <summary>Null: the cluster has no archive.</summary>
     public ArchiveReport? Archive { get; init; }
 
+    /// <inheritdoc cref="SecurityReport"/>
+    public IReadOnlyList<string> SecurityWarnings { get; init; } = [];
+
     /// <summary>Number of groups that hold data.</summary>
     public int DataGroups { get; init; }
 
@@ -180,7 +183,8 @@ internal sealed record ClusterView
                 .OrderBy(v => v.Group),
         ];
 
-        string[] problems = [.. informed.SelectMany(n => n.Problems).Union(RestoreProblems.Find(status, verifiers))];
+        IEnumerable<string> ofCluster = isBootstrapped ? RestoreProblems.Find(status, verifiers) : RestoreProblems.FindAwaitedPeers(status);
+        string[] problems = [.. informed.SelectMany(n => n.Problems).Union(ofCluster)];
         bool complete =
             problems.Length == 0
             && verifiers.TrueForAll(v => v.OpenIncidents.Count == 0)
@@ -213,6 +217,7 @@ internal sealed record ClusterView
             Nodes = nodes,
             Problems = problems,
             Archive = ArchiveReport.Of(informed, clockMs),
+            SecurityWarnings = SecurityReport.Of(reachable),
             DataGroups = data.Count,
             Placement = status.Placement is { } placement ? PlacementReport.Of(placement, groups) : null,
         };

@@ -14,6 +14,7 @@ internal sealed class NodeProblems(
     PeerLinks links,
     DuplicateNodes duplicates,
     RebuildNotice rebuild,
+    INodeCredentials credentials,
     IEtcdHost etcd
 )
 {
@@ -34,8 +35,10 @@ internal sealed class NodeProblems(
 
         foreach (int stranger in status.Strangers.Intersect(members.Members()))
         {
-            yield return $"Node {stranger} has the data of another cluster. If a wrong backup was restored there, move its data directory "
-                + "aside and start it again. Otherwise correct the peers in its configuration file.";
+            yield return $"Node {stranger} has the data of another cluster, and maybe its only copy. If the other nodes have lost their "
+                + $"data and begun anew, stop them, move their data directories aside, and start node {stranger} first. "
+                + "If a wrong backup was restored there, move its data directory aside and start it again. "
+                + "Otherwise correct the peers in its configuration file.";
         }
 
         foreach (int other in status.NodesWithOtherHistory)
@@ -43,9 +46,9 @@ internal sealed class NodeProblems(
             yield return RestoreProblems.CannotJoin(other);
         }
 
-        foreach (string duplicate in duplicates.Problems)
+        foreach (string problem in duplicates.Problems.Concat(credentials.Problems))
         {
-            yield return duplicate;
+            yield return problem;
         }
 
         foreach (IGrouping<uint, int> slots in host.FindUnservedSlots())

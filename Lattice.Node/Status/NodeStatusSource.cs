@@ -50,6 +50,8 @@ internal sealed class NodeStatusSource(
             Verifiers = verifiers.Current(),
             ExpiringCredentials = credentials.Expiring,
             TokensFingerprint = credentials.TokensFingerprint,
+            Protections = node.Protections.ToArray(),
+            SecurityWarnings = credentials.Warnings.ToArray(),
             MembershipFailure = peers.Database?.Failure ?? "",
             Problems = problems.Find(status).ToArray(),
             UncheckedGroups = scrub.UncheckedGroups.ToArray(),

@@ -11,7 +11,18 @@ internal static class RestoreProblems
 
     public static string CannotJoin(int node) =>
         $"Node {node} cannot join: its data is of a history that the cluster left when it was restored or recovered. "
-        + "Stop it, move its data directory aside, and start it again.";
+        + "Stop it, move its data directory aside, and start it again. Keep that directory: it may have the only copy of later writes.";
+
+    /// <summary>A new cluster waits for all its peers.</summary>
+    public static IEnumerable<string> FindAwaitedPeers(ClusterStatus status)
+    {
+        int[] silent = [.. status.Nodes.Where(n => !n.Reachable).Select(n => n.Node)];
+        if (silent.Length > 0 && status.Nodes.FirstOrDefault(n => n.Reachable) is { } running)
+        {
+            yield return $"The running nodes have no data, and wait for node {string.Join(", ", silent)}, which may have some. Start it. "
+                + $"Only for a new cluster, 'lattice admin transfer-leadership {running.Node}' lets a majority begin without it.";
+        }
+    }
 
     public static IEnumerable<string> Find(ClusterStatus status, List<VerifierReport> verifiers)
     {

@@ -25,6 +25,8 @@ internal sealed record StatusReport
 
     public ArchiveReport? Archive { get; init; }
 
+    public IReadOnlyList<string> SecurityWarnings { get; init; } = [];
+
     /// <summary>Creates the report for all nodes or for one of them.</summary>
     public static StatusReport Of(ClusterView view, int? onlyNode = null) =>
         new()
@@ -49,6 +51,7 @@ internal sealed record StatusReport
             Placement = view.Placement,
             Problems = view.Problems,
             Archive = view.Archive,
+            SecurityWarnings = view.SecurityWarnings,
             Nodes = [.. view.Nodes.Where(n => onlyNode is null || n.Status.Node == onlyNode).Select(NodeReport.Of)],
         };
 }

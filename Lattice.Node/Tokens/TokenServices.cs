@@ -5,5 +5,9 @@ namespace Lattice.Node.Tokens;
 internal static class TokenServices
 {
     public static IServiceCollection AddTokens(this IServiceCollection services) =>
-        services.AddSingleton<TokenCollector>().AddSingleton<TokenService>();
+        services
+            .AddSingleton<TokenCollector>()
+            .AddSingleton<TokenService>()
+            .AddSingleton<ProtectionGuard>()
+            .AddHostedService<ProtectionRecorder>();
 }

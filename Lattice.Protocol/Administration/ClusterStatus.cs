@@ -175,6 +175,18 @@ public sealed record NodeStatus
     /// <summary>Bytes that the present or last round of the scrub has checked.</summary>
     [Id(111)]
     public long ScrubbedBytes { get; init; }
+
+    /// <summary>The settings of <c>[security]</c> that protect the node; null from earlier versions.</summary>
+    [Id(120)]
+    public IReadOnlyList<string>? Protections { get; init; }
+
+    /// <summary>Faults of the node's credentials that do not endanger the cluster, each with its remedy.</summary>
+    [Id(121)]
+    public IReadOnlyList<string> SecurityWarnings
+    {
+        get => field ?? [];
+        init;
+    }
 }
 
 /// <summary>Status of a replica of a group.</summary>

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 
 namespace Lattice.Protocol.Tls;
@@ -8,7 +7,7 @@ namespace Lattice.Protocol.Tls;
 internal static class PeerCertificate
 {
     /// <summary>OID of serverAuth. Only certificates of nodes have it, which distinguishes them from clients.</summary>
-    private const string ServerPurpose = "1.3.6.1.5.5.7.3.1";
+    public const string ServerPurpose = "1.3.6.1.5.5.7.3.1";
 
     /// <summary>OID of clientAuth, which every certificate needs to open a connection.</summary>
     public const string ClientPurpose = "1.3.6.1.5.5.7.3.2";
@@ -29,7 +28,7 @@ internal static class PeerCertificate
     public static string? GetRejection(
         X509Certificate? certificate,
         X509Chain? chain,
-        SslPolicyErrors errors,
+        bool isTrusted,
         bool mustBeNode,
         string whose = "its certificate"
     )
@@ -44,7 +43,7 @@ internal static class PeerCertificate
 
         // The name is not checked because nodes are known by their addresses, which change. The cluster's own authority signs a
         // certificate with serverAuth only for nodes.
-        if (errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors))
+        if (!isTrusted)
         {
             DateTime now = DateTime.UtcNow;
             return shown.NotAfter.ToUniversalTime() < now ? $"{name} expired on {Day(shown.NotAfter)}"

@@ -1,12 +1,11 @@
-using System.Net.Security;
 using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using Lattice.Grains.Access;
 
 namespace Lattice.Protocol.Tls;
 
 /// <summary>
-/// Loads the own certificate and the trusted authorities from PEM files. New connections use renewed files within seconds.
+/// Loads the own certificate and the trusted authorities from PEM files. New connections use renewed files within seconds, unless the
+/// peers would reject them.
 /// </summary>
 /// <param name="certificate">File with the certificate, followed by the intermediate certificates; empty: none.</param>
 /// <param name="key">File with the private key.</param>
@@ -18,12 +17,19 @@ internal sealed class TlsFiles(string certificate, string key, string authority,
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
     private readonly Lock _gate = new();
+    private readonly TimeProvider _time = time ?? TimeProvider.System;
     private readonly WatchedFiles _files = new(
         time ?? TimeProvider.System,
         Interval,
         [.. new[] { certificate, key, authority }.Where(file => file.Length > 0)]
     );
+
     private TlsMaterial? _material;
+    private string? _problem;
+    private long _readAt;
+
+    /// <summary>Whether the certificate has to be that of a node.</summary>
+    public bool IsOfNode { get; init; }
 
     /// <summary>The current certificates.</summary>
     /// <exception cref="TlsFilesException">The files are invalid, and no earlier valid version was loaded.</exception>
@@ -33,13 +39,21 @@ internal sealed class TlsFiles(string certificate, string key, string authority,
         {
             lock (_gate)
             {
-                if (_files.HaveChanged() || _material is null)
-                {
-                    Renew();
-                }
-
-                return _material!;
+                return Refresh();
             }
+        }
+    }
+
+    // A certificate that is not valid yet becomes valid without a change of its file.
+    private bool IsRetryDue => _problem is not null && _time.GetElapsedTime(_readAt) >= Interval;
+
+    /// <summary>Returns why the changed files are not used; null if they are.</summary>
+    public string? CheckFiles()
+    {
+        lock (_gate)
+        {
+            Refresh();
+            return _problem;
         }
     }
 
@@ -49,94 +63,71 @@ internal sealed class TlsFiles(string certificate, string key, string authority,
     {
         if (Current.OwnProblem() is { } problem)
         {
-            throw new TlsFilesException(
-                $"The other nodes would reject this one: {problem}. Replace {certificate} and {key}. "
-                    + "If the certificate is right, correct tls_ca or this machine's clock."
-            );
+            throw Rejected(problem);
         }
     }
 
-    private void Renew()
+    private TlsMaterial Refresh()
     {
-        try
+        bool haveChanged = _files.HaveChanged();
+        if (_material is null)
         {
             _material = Read();
         }
-        catch (Exception e) when (e is CryptographicException or IOException or UnauthorizedAccessException or ArgumentException)
+        else if (haveChanged || IsRetryDue)
         {
-            string problem =
-                $"The TLS files {certificate}, {key} and {authority} cannot be used: {e.Message.TrimEnd('.')}. "
-                + "They must be PEM files that this user can read, and the key must belong to the certificate.";
-            if (_material is null)
+            Renew(_material);
+        }
+
+        return _material;
+    }
+
+    private void Renew(TlsMaterial former)
+    {
+        _readAt = _time.GetTimestamp();
+        try
+        {
+            TlsMaterial renewed = Read();
+            if (renewed.OwnProblem(IsOfNode) is { } problem && CanCheck(former))
             {
-                throw new TlsFilesException(problem, e);
+                throw Rejected(problem);
             }
 
-            notRenewed(problem);
+            (_material, _problem) = (renewed, null);
+        }
+        catch (TlsFilesException e)
+        {
+            if (e.Message != _problem)
+            {
+                notRenewed(e.Message);
+            }
+
+            _problem = e.Message;
         }
     }
+
+    /// <summary>A client need not have a certificate, nor trust the authority of its own one.</summary>
+    private bool CanCheck(TlsMaterial former) => IsOfNode || former.OwnProblem(asNode: false) is null;
+
+    private TlsFilesException Rejected(string problem) =>
+        new(
+            $"The other nodes would reject this one: {problem}. Replace {certificate} and {key}. "
+                + "If the certificate is right, correct tls_ca or this machine's clock."
+        );
 
     private TlsMaterial Read()
     {
-        SslStreamCertificateContext? own = null;
-        if (certificate.Length > 0 || key.Length > 0)
+        try
         {
-            var chain = new X509Certificate2Collection();
-            chain.ImportFromPemFile(certificate);
-            own = SslStreamCertificateContext.Create(LoadWithKey(certificate, key), chain, offline: true);
+            return TlsMaterial.Read(certificate, key, authority);
         }
-
-        var authorities = new X509Certificate2Collection();
-        authorities.ImportFromPemFile(authority);
-        return authorities.Count == 0
-            ? throw new CryptographicException($"{authority} holds no certificate")
-            : new TlsMaterial(own, authorities);
-    }
-
-    private static X509Certificate2 LoadWithKey(string certificateFile, string keyFile)
-    {
-        var loaded = X509Certificate2.CreateFromPemFile(certificateFile, keyFile);
-        if (!OperatingSystem.IsWindows())
+        catch (Exception e) when (e is CryptographicException or IOException or UnauthorizedAccessException or ArgumentException)
         {
-            return loaded;
+            throw new TlsFilesException(
+                $"The TLS files {certificate}, {key} and {authority} cannot be used: {e.Message.TrimEnd('.')}. "
+                    + "They must be PEM files that this user can read, and the key must belong to the certificate.",
+                e
+            );
         }
-
-        // Windows does handshakes in another process, which cannot use a key that is only in the memory of this one.
-        using (loaded)
-        {
-            return X509CertificateLoader.LoadPkcs12(loaded.Export(X509ContentType.Pkcs12), password: null);
-        }
-    }
-}
-
-/// <summary>Certificates of a connection.</summary>
-/// <param name="Own">The own certificate; null for a client without one.</param>
-/// <param name="Authorities">Authorities that sign the certificates of peers.</param>
-internal sealed record TlsMaterial(SslStreamCertificateContext? Own, X509Certificate2Collection Authorities)
-{
-    /// <summary>Trusts only the given authorities and none of the machine's trust store.</summary>
-    public X509ChainPolicy Policy()
-    {
-        var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
-        policy.CustomTrustStore.AddRange(Authorities);
-        return policy;
-    }
-
-    /// <summary>
-    /// Returns why nodes reject the own certificate, which has to serve both ends of a connection; null if they accept it.
-    /// </summary>
-    /// <param name="asNode">Whether the certificate has to be that of a node.</param>
-    public string? OwnProblem(bool asNode = true)
-    {
-        if (Own is null)
-        {
-            return "this client has no certificate, which nodes require unless [security] client_certificates is \"optional\"";
-        }
-
-        using var chain = new X509Chain { ChainPolicy = Policy() };
-        chain.ChainPolicy.ExtraStore.AddRange(Own.IntermediateCertificates.ToArray());
-        chain.ChainPolicy.ApplicationPolicy.Add(new Oid(PeerCertificate.ClientPurpose));
-        SslPolicyErrors errors = chain.Build(Own.TargetCertificate) ? SslPolicyErrors.None : SslPolicyErrors.RemoteCertificateChainErrors;
-        return PeerCertificate.GetRejection(Own.TargetCertificate, chain, errors, asNode, whose: "the own certificate");
     }
 }

@@ -50,7 +50,7 @@ internal sealed class TlsHandshake(TlsFiles files)
                 RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
                     peer == TlsPeer.Any
                     || (peer == TlsPeer.OptionalClient && certificate is null)
-                    || (problem = PeerCertificate.GetRejection(certificate, chain, errors, peer == TlsPeer.Node)) is null,
+                    || (problem = material.GetRejection(certificate, chain, errors, peer == TlsPeer.Node)) is null,
             };
             try
             {
@@ -117,7 +117,7 @@ internal sealed class TlsHandshake(TlsFiles files)
                 CertificateChainPolicy = material.Policy(),
                 EnabledSslProtocols = SslProtocols.None,
                 RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
-                    (problem = PeerCertificate.GetRejection(certificate, chain, errors, mustBeNode: true)) is null,
+                    (problem = material.GetRejection(certificate, chain, errors, mustBeNode: true)) is null,
             };
             try
             {

@@ -60,6 +60,12 @@ internal static class SecurityRules
             }
         }
 
+        if (security.AllowsDowngrade)
+        {
+            yield return "security.allow_downgrade: the node starts even without the tokens or the TLS that its cluster requires. "
+                + "Remove this setting when all nodes run with their new settings.";
+        }
+
         if (IsReachable(settings.Self.Gateway) && security is { Tls: null, TokensFile.Length: > 0 })
         {
             yield return $"cluster.peers.gateway: tokens and records cross the network to {settings.Self.Gateway} unencrypted. "

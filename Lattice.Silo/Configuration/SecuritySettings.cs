@@ -1,3 +1,5 @@
+using Lattice.Node.Hosting;
+
 namespace Lattice.Silo.Configuration;
 
 /// <summary><c>[security]</c>: authentication and encryption. Off by default.</summary>
@@ -16,6 +18,23 @@ public sealed record SecuritySettings(
 {
     /// <summary>Whether clients may use TLS without a certificate of their own.</summary>
     public bool AcceptsClientsWithoutCertificate { get; init; }
+
+    /// <summary>Whether the node may run without the tokens or the TLS that its cluster requires.</summary>
+    public bool AllowsDowngrade { get; init; }
+
+    internal IEnumerable<string> ListProtections()
+    {
+        (string Name, bool IsOn)[] all =
+        [
+            (Protection.Tokens, TokensFile.Length > 0),
+            (Protection.ClusterSecret, ClusterSecretFile.Length > 0),
+            (Protection.Tls, Tls is not null),
+            (Protection.ClientCertificates, Tls is not null && !AcceptsClientsWithoutCertificate),
+            (Protection.Https, Http != HttpSecurity.Plain),
+            (Protection.HttpsClientCertificates, Http == HttpSecurity.MutualTls),
+        ];
+        return all.Where(protection => protection.IsOn).Select(protection => protection.Name);
+    }
 }
 
 /// <summary>PEM files for TLS.</summary>

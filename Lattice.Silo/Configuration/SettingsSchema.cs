@@ -305,7 +305,7 @@ internal static class SettingsSchema
             "tokens_file",
             "File with client tokens, for example \"/etc/lattice/tokens.json\". If set, clients must send a token from this "
                 + "file or from the cluster; 'lattice token create' creates both kinds. The file need not exist. Empty: "
-                + "clients need no token."
+                + "clients need no token, which a cluster that has required them permits only with allow_downgrade."
         ),
         Optional(
             "security",
@@ -327,7 +327,11 @@ internal static class SettingsSchema
             )
             .In("Security.Tls.CertificateFile"),
         Optional("security", "tls_key", "PEM file with the private key of tls_certificate.").In("Security.Tls.KeyFile"),
-        Optional("security", "tls_ca", "PEM file with the certificate authority of nodes and clients. It must sign no other certificates.")
+        Optional(
+                "security",
+                "tls_ca",
+                "PEM file with the certificate authority of nodes and clients, a root or an intermediate one. It must sign no other certificates."
+            )
             .In("Security.Tls.AuthorityFile"),
         Choice(
                 "security",
@@ -344,6 +348,14 @@ internal static class SettingsSchema
             "Transport security of the [metrics] endpoint. \"plain\": HTTP. \"tls\": HTTPS. \"mutual-tls\": HTTPS that "
                 + "requires a client certificate signed by tls_ca."
         ),
+        Flag(
+                "security",
+                "allow_downgrade",
+                false,
+                "Let the node run without tokens_file or TLS although its cluster requires them. The requirement ends when no node "
+                    + "has the setting."
+            )
+            .In("Security.AllowsDowngrade"),
         .. ArchiveSettings.Schema,
         .. EtcdSettings.Schema,
         new(

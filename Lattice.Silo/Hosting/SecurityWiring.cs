@@ -1,5 +1,6 @@
 using Lattice.Core.Hosting;
 using Lattice.Node.Hosting;
+using Lattice.Node.Tokens;
 using Lattice.Protocol.Tls;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Requests;
@@ -19,12 +20,12 @@ internal static class SecurityWiring
         silo.Services.AddSingleton<ClusterAddresses>();
         silo.Services.AddSingleton<GatewayGuard>();
         silo.Services.AddSingleton<RequestReceiver>();
-        silo.Services.AddSingleton<INodeCredentials>(services => new NodeCredentials(
-            security,
-            services.GetRequiredService<NodeInfo>(),
-            services.GetRequiredService<TimeProvider>(),
-            services.GetService<TokenStore>()
-        ));
+        silo.Services.AddSingleton<SecurityFileWatch>().AddSingleton<INodeCredentials, NodeCredentials>();
+        if (security.ListProtections().Any())
+        {
+            silo.Services.AddHostedService(services => services.GetRequiredService<SecurityFileWatch>());
+        }
+
         silo.Services.AddHostedService<SecurityWarnings>();
         ConnectionGuards.AddTo(silo.Services, security);
         if (security.TokensFile.Length > 0)
@@ -65,4 +66,7 @@ internal static class SecurityWiring
         services.GetService<ClusterSecret>();
         services.GetService<TokenStore>();
     }
+
+    /// <summary>Opens the node's data, and checks that the node has the protections which its cluster requires.</summary>
+    public static void CheckAgainstCluster(IServiceProvider services) => services.GetService<ProtectionGuard>()?.ThrowIfUnprotected();
 }

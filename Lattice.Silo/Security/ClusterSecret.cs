@@ -62,6 +62,21 @@ internal sealed class ClusterSecret
         }
     }
 
+    /// <summary>Returns why the next start would not have this secret; null if the file still has it.</summary>
+    public string? CheckFile(string path)
+    {
+        try
+        {
+            return CryptographicOperations.FixedTimeEquals(Read(path)._secret, _secret)
+                ? null
+                : $"The secret in {path} has changed. Restore it, or change it on all nodes, stop all of them, and start them together.";
+        }
+        catch (ClusterSecretException)
+        {
+            return $"The secret in {path} is missing, unreadable or too short. Copy the file from another node.";
+        }
+    }
+
     /// <summary>Authenticates the peer of an incoming connection.</summary>
     /// <param name="context">The connection.</param>
     /// <param name="own">Address at which the other nodes reach this one.</param>

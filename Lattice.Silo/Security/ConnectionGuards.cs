@@ -40,7 +40,10 @@ internal static partial class ConnectionGuards
         services.AddSingleton(provided =>
         {
             ILogger logger = provided.GetRequiredService<ILoggerFactory>().CreateLogger(typeof(TlsFiles).FullName!);
-            return new TlsFiles(tls.CertificateFile, tls.KeyFile, tls.AuthorityFile, problem => LogNotRenewed(logger, problem));
+            return new TlsFiles(tls.CertificateFile, tls.KeyFile, tls.AuthorityFile, problem => LogNotRenewed(logger, problem))
+            {
+                IsOfNode = true,
+            };
         });
         services.AddSingleton<TlsEndpoints>();
         services.Configure<SiloConnectionOptions>(o =>

@@ -1,7 +1,6 @@
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Lattice.Grains.Access;
-using Lattice.Silo.Configuration;
+using Lattice.Protocol.Tls;
 
 namespace Lattice.Silo.Security;
 
@@ -11,17 +10,24 @@ internal static class CredentialExpiry
     /// <summary>Time before the expiry at which warnings start.</summary>
     public static readonly TimeSpan Notice = TimeSpan.FromDays(30);
 
-    /// <summary>Returns the certificates in the TLS files, including intermediate ones. Skips files that cannot be read.</summary>
-    public static IEnumerable<ExpiringCredential> OfCertificates(TlsSettings? tls) =>
-        tls is null
-            ? []
-            : Read("certificate", tls.CertificateFile).Concat(Read("authority", tls.AuthorityFile)).DistinctBy(c => (c.Name, c.ExpiresAt));
+    /// <summary>Returns the own certificate, its intermediate ones and the authorities.</summary>
+    public static IEnumerable<ExpiringCredential> OfCertificates(TlsMaterial? tls)
+    {
+        IEnumerable<X509Certificate2> own = tls?.Own is { } chain ? [chain.TargetCertificate, .. chain.IntermediateCertificates] : [];
+        IEnumerable<X509Certificate2> authorities = tls?.Authorities ?? [];
+        return own.Select(certificate => Of("certificate", certificate))
+            .Concat(authorities.Select(certificate => Of("authority", certificate)))
+            .DistinctBy(c => (c.Name, c.ExpiresAt));
+    }
 
-    /// <summary>Returns the valid tokens that have an expiry time.</summary>
+    /// <summary>Returns the valid tokens that have an expiry time. A rotated token has that of its new secret.</summary>
     public static IEnumerable<ExpiringCredential> OfTokens(IEnumerable<TokenRecord> tokens, DateTimeOffset now) =>
         from token in tokens
-        where token.ExpiresAt is not null && token.RefusalAt(now) is null
-        select new ExpiringCredential("token", token.Name, token.ExpiresAt!.Value);
+        where token.RefusalAt(now) is null
+        group token by token.Name into secrets
+        let newest = secrets.MaxBy(secret => secret.CreatedAt)
+        where newest.ExpiresAt is not null
+        select new ExpiringCredential("token", newest.Name, newest.ExpiresAt!.Value);
 
     /// <summary>Returns the credentials that expire soon, ordered by time.</summary>
     public static IEnumerable<ExpiringCredential> Soon(IEnumerable<ExpiringCredential> all, DateTimeOffset now) =>
@@ -33,32 +39,10 @@ internal static class CredentialExpiry
         + FormattableString.Invariant($"{credential.ExpiresAt.UtcDateTime:yyyy-MM-dd HH:mm} UTC. ")
         + (
             credential.Kind == "token"
-                ? "Create a new one with 'lattice token create' and distribute it to its users"
+                ? $"Give it a new secret with 'lattice token rotate {credential.Name}', and distribute that to its users"
                 : "New connections are rejected after that. Replace the file; the node need not be restarted"
         );
 
-    private static ExpiringCredential[] Read(string kind, string file)
-    {
-        var certificates = new X509Certificate2Collection();
-        try
-        {
-            certificates.ImportFromPemFile(file);
-        }
-        catch (Exception e) when (e is CryptographicException or IOException or UnauthorizedAccessException)
-        {
-            // The components that use the file report the error.
-            return [];
-        }
-
-        ExpiringCredential[] found =
-        [
-            .. certificates.Select(c => new ExpiringCredential(kind, c.Subject, new DateTimeOffset(c.NotAfter.ToUniversalTime()))),
-        ];
-        foreach (X509Certificate2 certificate in certificates)
-        {
-            certificate.Dispose();
-        }
-
-        return found;
-    }
+    private static ExpiringCredential Of(string kind, X509Certificate2 certificate) =>
+        new(kind, certificate.Subject, new DateTimeOffset(certificate.NotAfter.ToUniversalTime()));
 }

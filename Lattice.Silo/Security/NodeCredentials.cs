@@ -5,7 +5,6 @@ using Lattice.Core.Telemetry;
 using Lattice.Grains.Access;
 using Lattice.Node.Hosting;
 using Lattice.Protocol.Tls;
-using Lattice.Silo.Configuration;
 
 namespace Lattice.Silo.Security;
 
@@ -15,22 +14,18 @@ internal sealed class NodeCredentials : INodeCredentials, IDisposable
     // Limits the size of a status message.
     private const int MaxInStatus = 10;
 
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
-
-    private readonly TlsSettings? _tls;
+    private readonly TlsFiles? _tls;
     private readonly TokenStore? _tokens;
+    private readonly SecurityFileWatch _files;
     private readonly NodeInfo _node;
     private readonly TimeProvider _time;
-    private readonly WatchedFiles _files;
     private readonly Meter _meter = new(LatticeMeter.Name);
-    private volatile IReadOnlyList<ExpiringCredential> _certificates = [];
     private volatile Fingerprint _fingerprint = new([], "");
 
-    public NodeCredentials(SecuritySettings security, NodeInfo node, TimeProvider time, TokenStore? tokens)
+    public NodeCredentials(SecurityFileWatch files, NodeInfo node, TimeProvider time, TlsFiles? tls = null, TokenStore? tokens = null)
     {
-        (_tls, _tokens, _node, _time) = (security.Tls, tokens, node, time);
-        _files = new WatchedFiles(time, Interval, _tls is null ? [] : [_tls.CertificateFile, _tls.AuthorityFile]);
-        if (_tls is not null || tokens is not null)
+        (_tls, _tokens, _files, _node, _time) = (tls, tokens, files, node, time);
+        if (tls is not null || tokens is not null)
         {
             _meter.CreateObservableGauge(
                 "lattice_credential_expiry_timestamp_seconds",
@@ -48,6 +43,12 @@ internal sealed class NodeCredentials : INodeCredentials, IDisposable
 
     /// <inheritdoc/>
     public IReadOnlyCollection<TokenRecord>? Tokens => _tokens?.Current;
+
+    /// <inheritdoc/>
+    public IReadOnlyList<string> Problems => _files.Problems;
+
+    /// <inheritdoc/>
+    public IReadOnlyList<string> Warnings => _files.Warnings;
 
     /// <inheritdoc/>
     public string TokensFingerprint
@@ -85,15 +86,8 @@ internal sealed class NodeCredentials : INodeCredentials, IDisposable
         return Convert.ToHexStringLower(HMACSHA256.HashData(Encoding.UTF8.GetBytes(cluster), content).AsSpan(0, 8));
     }
 
-    private IEnumerable<ExpiringCredential> All()
-    {
-        if (_files.HaveChanged())
-        {
-            _certificates = [.. CredentialExpiry.OfCertificates(_tls)];
-        }
-
-        return _certificates.Concat(CredentialExpiry.OfTokens(_tokens?.Current ?? [], _time.GetUtcNow()));
-    }
+    private IEnumerable<ExpiringCredential> All() =>
+        CredentialExpiry.OfCertificates(_tls?.Current).Concat(CredentialExpiry.OfTokens(_tokens?.Current ?? [], _time.GetUtcNow()));
 
     private IEnumerable<Measurement<long>> Ends() =>
         All()

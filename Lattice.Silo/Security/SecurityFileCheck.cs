@@ -59,11 +59,24 @@ internal static class SecurityFileCheck
 
         IEnumerable<TokenRecord> tokens = File.Exists(security.TokensFile) ? new TokenFile(security.TokensFile).Read() : [];
         IEnumerable<ExpiringCredential> credentials = CredentialExpiry
-            .OfCertificates(security.Tls)
+            .OfCertificates(TryLoad(security.Tls))
             .Concat(CredentialExpiry.OfTokens(tokens, now));
         foreach (ExpiringCredential credential in CredentialExpiry.Soon(credentials, now))
         {
             yield return $"{CredentialExpiry.Describe(credential, now)}.";
+        }
+    }
+
+    private static TlsMaterial? TryLoad(TlsSettings? tls)
+    {
+        try
+        {
+            return tls is null ? null : new TlsFiles(tls.CertificateFile, tls.KeyFile, tls.AuthorityFile, _ => { }).Current;
+        }
+        catch (TlsFilesException)
+        {
+            // Missing and invalid files are reported as such.
+            return null;
         }
     }
 

@@ -24,6 +24,7 @@ internal sealed partial class TokenStore
     private Dictionary<string, TokenRecord> _ofFile;
     private ClusterTokens _ofCluster = ClusterTokens.None;
     private volatile Reading _known;
+    private volatile string? _fileProblem;
 
     /// <summary>Snapshot of both sources.</summary>
     /// <param name="Cluster">Token record of the system group.</param>
@@ -74,6 +75,13 @@ internal sealed partial class TokenStore
                 return [.. _ofFile.Values.Where(t => t.RevokedAt is not null && !revoked.Contains(t.Hash))];
             }
         }
+    }
+
+    /// <summary>Returns why the changed tokens file is not used; null if it is. Any thread.</summary>
+    public string? CheckFile()
+    {
+        Latest();
+        return _fileProblem;
     }
 
     /// <summary>Returns the record of a token; null: the token is unknown. Any thread.</summary>
@@ -132,10 +140,13 @@ internal sealed partial class TokenStore
                     $"The tokens file {_file.Path} was deleted. Restore it. To lock out the user of a token, use 'lattice "
                         + "token revoke NAME'."
                 );
+            _fileProblem = null;
             LogRead(_file.Path, _ofFile.Count);
         }
         catch (TokenFileException e)
         {
+            _fileProblem = e.Message;
+
             // Logged once for each change.
             LogNotRead(e.Message);
         }

@@ -29,7 +29,7 @@ public sealed class ReplicatedMembershipTests
     /// <summary>Two of three nodes wait for the third one before they bootstrap a cluster without it.</summary>
     [Fact]
     [Trait("Share", "Full")]
-    public async Task A_node_without_a_majority_reports_its_status_and_serves_once_there_is_one()
+    public async Task A_new_node_reports_its_status_alone_and_serves_once_its_peers_run()
     {
         await using var cluster = new InProcessCluster();
         await cluster.StartAsync(1);
@@ -40,10 +40,10 @@ public sealed class ReplicatedMembershipTests
             status => status.Nodes.Count(n => n.Reachable) == 1,
             "the node tells about itself"
         );
-        await cluster.StartAsync(2);
+        await cluster.StartAsync(2, 3);
         await client.PutAsync("key", "value");
 
-        await UntilAllKnowAsync(cluster, 1, 2);
+        await UntilAllKnowAsync(cluster, 1, 2, 3);
         Assert.Equal("value", (await client.GetAsync("key"))!.Text);
     }
 

@@ -104,6 +104,10 @@ internal sealed class SimulatedNode : IHostApplicationLifetime, INodeCredentials
 
     string INodeCredentials.TokensFingerprint => "";
 
+    IReadOnlyList<string> INodeCredentials.Problems => [];
+
+    IReadOnlyList<string> INodeCredentials.Warnings => [];
+
     public static string AddressOf(int node) => new IPEndPoint(IPAddress.Loopback, node).ToString();
 
     public T Get<T>()

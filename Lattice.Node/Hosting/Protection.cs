@@ -1,0 +1,24 @@
+using System.Text;
+using Lattice.Core.Catalog;
+
+namespace Lattice.Node.Hosting;
+
+/// <summary>Names of the settings in <c>[security]</c> that protect a node. Nodes store and exchange them, so they never change.</summary>
+internal static class Protection
+{
+    public const string Tokens = "tokens_file";
+    public const string ClusterSecret = "cluster_secret_file";
+    public const string Tls = "tls_certificate";
+    public const string ClientCertificates = "client_certificates = \"required\"";
+    public const string Https = "http = \"tls\"";
+    public const string HttpsClientCertificates = "http = \"mutual-tls\"";
+
+    /// <summary>The protections that a cluster remembers. Without one of them, a node may serve its records to anyone.</summary>
+    public static IReadOnlyList<string> Remembered { get; } = [Tokens, Tls];
+
+    /// <summary>The record of the system group has one name on each line.</summary>
+    public static string[] Decode(SystemValue record) =>
+        Encoding.UTF8.GetString(record.Value.Span).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+
+    public static byte[] Encode(IEnumerable<string> names) => Encoding.UTF8.GetBytes(string.Join('\n', names));
+}
