@@ -93,6 +93,9 @@ public sealed class LatticeAdminClient
     internal Task<TokenReply> UpdateTokenAsync(TokenChange change, string who, CancellationToken cancellation = default) =>
         CallTokensAsync(AdminCalls.UpdateToken, new UpdateTokenArguments(change, who), cancellation);
 
+    internal Task<TokenReply> RotateTokenAsync(TokenRotation rotation, string who, CancellationToken cancellation = default) =>
+        CallTokensAsync(AdminCalls.RotateToken, new RotateTokenArguments(rotation, who), cancellation);
+
     /// <summary>Returns the usage of all tokens; for a token without a role, only its own.</summary>
     internal Task<TokenUsageReport> UsageAsync(CancellationToken cancellation = default) =>
         _calls.CallAsync(AdminCalls.Usage, NoArguments.Instance, cancellation);

@@ -19,7 +19,7 @@ internal sealed class ClusterLocator(LatticePaths paths, string? configVariable,
         {
             Endpoints = shell.Endpoints,
             EndpointsVariable = Environment.GetEnvironmentVariable(EndpointList.Variable),
-            AuthorityVariable = Environment.GetEnvironmentVariable("LATTICE_TLS_CA"),
+            TlsVariables = ClientCertificate.FromEnvironment(),
         };
 
     /// <summary>Value of <c>--endpoints</c>; null if it is absent.</summary>
@@ -28,8 +28,8 @@ internal sealed class ClusterLocator(LatticePaths paths, string? configVariable,
     /// <summary>Value of <c>LATTICE_ENDPOINTS</c>; null or empty if it is not set.</summary>
     public string? EndpointsVariable { get; init; }
 
-    /// <summary>Value of <c>LATTICE_TLS_CA</c>, for TLS without a client certificate; null or empty if it is not set.</summary>
-    public string? AuthorityVariable { get; init; }
+    /// <summary>The files that <c>LATTICE_TLS_CA</c> and the variables beside it name; null if none is set.</summary>
+    public TlsSettings? TlsVariables { get; init; }
 
     /// <summary>Finds the cluster.</summary>
     /// <param name="config">Value of <c>--config</c>, or null.</param>
@@ -55,7 +55,7 @@ internal sealed class ClusterLocator(LatticePaths paths, string? configVariable,
         )
         {
             Token = OperatorToken.Find(tokenFile, settings.Security),
-            Tls = settings.Security.Tls,
+            Tls = ChooseTls(settings.Security.Tls, isNamed: (config ?? configVariable) is { Length: > 0 }),
         };
     }
 
@@ -108,9 +108,15 @@ internal sealed class ClusterLocator(LatticePaths paths, string? configVariable,
         )
         {
             Token = OperatorToken.Find(tokenFile, settings?.Security ?? NoSecurity),
-            Tls = settings?.Security.Tls ?? (AuthorityVariable is { Length: > 0 } file ? new TlsSettings("", "", file) : null),
+            Tls = ChooseTls(settings?.Security.Tls, isNamed: true),
         };
     }
+
+    /// <summary>A certificate in the environment comes first. It is not meant for a cluster that was only found on this machine.</summary>
+    private TlsSettings? ChooseTls(TlsSettings? configured, bool isNamed) =>
+        !isNamed ? configured
+        : TlsVariables is { CertificateFile.Length: > 0 } ? TlsVariables
+        : configured ?? TlsVariables;
 
     private static NodeSettings Load(string file, LatticePaths from)
     {

@@ -61,7 +61,8 @@ internal sealed class TokenTarget
             return UseFile("this machine has no operator's token, or this user has no permission to read it");
         }
 
-        if (string.IsNullOrEmpty(location.Token))
+        // A certificate may stand for a token.
+        if (string.IsNullOrEmpty(location.Token) && location.Tls is not { CertificateFile.Length: > 0 })
         {
             return UseFile("this machine has no token");
         }
@@ -127,6 +128,10 @@ internal sealed class TokenTarget
             );
     }
 
+    /// <summary>The configuration on an operator's own machine may have only the peers.</summary>
+    private static bool HasCredentials(Shell shell, SecuritySettings security) =>
+        OperatorToken.Find(shell.TokenFile, security) is not null || ClientCertificate.FromEnvironment() is { CertificateFile.Length: > 0 };
+
     private static TokenFile? FileOf(Shell shell, string? config)
     {
         ClusterLocator locator = ClusterLocator.Of(shell);
@@ -150,10 +155,12 @@ internal sealed class TokenTarget
                         + $"Correct them:\n{string.Join('\n', loaded.Errors)}"
                 )
             : settings.Security.TokensFile is { Length: > 0 } file ? new TokenFile(file)
+            : HasCredentials(shell, settings.Security) ? null
             : throw new CommandFailedException(
                 ExitCodes.Negative,
-                $"The configuration '{path}' has no tokens file, so clients need no token. Nothing was changed. "
-                    + "Set tokens_file and cluster_secret_file in [security] of all nodes, for example tokens_file = "
+                $"The configuration '{path}' has no tokens file, and this command has no token. Nothing was changed. "
+                    + $"If the cluster uses tokens, pass the operator's with {OperatorToken.Variable} or --token-file. To switch them on, "
+                    + "set tokens_file and cluster_secret_file in [security] of all nodes, for example tokens_file = "
                     + $"{SettingsTemplate.Quote(Path.Combine(paths.ConfigurationDirectory, "tokens.json"))}, and restart them."
             );
     }

@@ -2,22 +2,24 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
 using Lattice.Cli.Cluster;
+using Lattice.Cli.Output;
 using Lattice.Grains.Access;
 using Lattice.Silo.Security;
 
 namespace Lattice.Cli.Commands;
 
 /// <summary>
-/// <c>lattice token create | update | list | revoke</c>: manages the access tokens of the cluster or of a local tokens file
+/// <c>lattice token create | update | rotate | list | revoke</c>: manages the access tokens of the cluster or of a local tokens file
 /// (<see cref="TokenTarget"/>).
 /// </summary>
 internal static class TokenCommand
 {
     public static Command Create(Shell shell) =>
-        new("token", "Creates, changes, lists and revokes access tokens.")
+        new("token", "Creates, changes, rotates, lists and revokes access tokens.")
         {
             CreateCreate(shell),
             CreateUpdate(shell),
+            CreateRotate(shell),
             CreateList(shell),
             CreateRevoke(shell),
         };
@@ -25,20 +27,7 @@ internal static class TokenCommand
     private static Command CreateCreate(Shell shell)
     {
         Argument<string> name = Name();
-        var expires = new Option<string?>("--expires")
-        {
-            Description = "When it expires: a duration (90d, 12h) or a time (2027-01-31, 2027-01-31T12:00Z). Default: never",
-            HelpName = "WHEN",
-        };
-        expires.Validators.Add(result =>
-        {
-            if (result.Tokens is [var token] && TokenExpiry.Parse(token.Value, DateTimeOffset.UtcNow) is null)
-            {
-                result.AddError(
-                    $"'--expires {token.Value}' is invalid. Use a duration (90d, 12h) or a future time (2027-01-31, 2027-01-31T12:00Z)."
-                );
-            }
-        });
+        Option<string?> expires = TokenExpiry.CreateOption(unlessGiven: "never");
         Option<string?> config = CommonOptions.Config();
         Option<string?> tokensFile = TokensFile();
         var command = new Command("create", "Creates a token and prints it once. All nodes accept it at once, without a restart.") { name };
@@ -55,18 +44,17 @@ internal static class TokenCommand
                     new TokenRecord(wanted.Name, LatticeRole.None, AccessToken.HashOf(token), now, end, null)
                 );
                 TokenTarget target = TokenTarget.Find(shell, parsed.GetValue(config), parsed.GetValue(tokensFile));
-                string where = "the cluster stores only its hash. All nodes accept it.";
-                if (await target.AskAsync(client => client.CreateTokenAsync(record, Shell.Operator, cancellation), cancellation) is null)
+                TokenReply? reply = await target.AskAsync(
+                    client => client.CreateTokenAsync(record, Shell.Operator, cancellation),
+                    cancellation
+                );
+                if (reply is null)
                 {
                     target.File.Add(record, now);
-                    where = $"{target.File.Path} stores only its hash. {CopyAdvice(target)}";
                 }
 
-                await shell.Out.WriteLineAsync(token);
-                await shell.Error.WriteLineAsync(
-                    $"Store it safely: it is shown only once, and {where} Commands read the token from "
-                        + $"{OperatorToken.Variable} or --token-file."
-                );
+                await PrintSecretAsync(shell, token, target, reply);
+                await WarnAsync(shell, wanted, record);
                 return ExitCodes.Success;
             }
         );
@@ -89,14 +77,66 @@ internal static class TokenCommand
             {
                 TokenChange change = permissions.Read(parsed, parsed.GetRequiredValue(name));
                 TokenTarget target = TokenTarget.Find(shell, parsed.GetValue(config), parsed.GetValue(tokensFile));
-                string where = "on all nodes.";
-                if (await target.AskAsync(client => client.UpdateTokenAsync(change, Shell.Operator, cancellation), cancellation) is null)
+                TokenReply? reply = await target.AskAsync(
+                    client => client.UpdateTokenAsync(change, Shell.Operator, cancellation),
+                    cancellation
+                );
+                if (reply is null)
                 {
                     target.File.Update(change, DateTimeOffset.UtcNow);
-                    where = $"in {target.File.Path}. {CopyAdvice(target)}";
                 }
 
+                string where = reply is null ? $"in {target.File.Path}. {CopyAdvice(target)}" : DescribeReach(reply);
                 await shell.Out.WriteLineAsync($"The token '{change.Name}' is changed {where}");
+                IEnumerable<TokenRecord> tokens = reply?.Tokens.Select(listed => listed.Token) ?? target.File.Read();
+                await WarnAsync(shell, change, tokens.LastOrDefault(token => token.Name == change.Name));
+                return ExitCodes.Success;
+            }
+        );
+        return command;
+    }
+
+    private static Command CreateRotate(Shell shell)
+    {
+        Argument<string> name = Name();
+        Option<string?> expires = TokenExpiry.CreateOption(unlessGiven: "after as long as the former secret was valid");
+        var overlap = new Option<TimeSpan>("--keep-former")
+        {
+            Description = "How long the former secret stays valid, such as 1h or 7d; 0 ends it now. Default: 1d",
+            HelpName = "TIME",
+            CustomParser = result => DurationText.Parse(result, leastSeconds: 0, mostDays: 365),
+        };
+        Option<string?> config = CommonOptions.Config();
+        Option<string?> tokensFile = TokensFile();
+        var command = new Command("rotate", "Gives a token a new secret, and prints it once. It keeps its permissions, quotas and leases.")
+        {
+            name,
+            overlap,
+            expires,
+            config,
+            tokensFile,
+        };
+        command.SetAction(
+            async (parsed, cancellation) =>
+            {
+                DateTimeOffset now = DateTimeOffset.UtcNow;
+                string token = AccessToken.Create();
+                var rotation = new TokenRotation(
+                    parsed.GetRequiredValue(name),
+                    AccessToken.HashOf(token),
+                    parsed.GetResult(overlap) is null ? TimeSpan.FromDays(1) : parsed.GetValue(overlap),
+                    parsed.GetValue(expires) is { } given ? TokenExpiry.Parse(given, now) : null
+                );
+                TokenTarget target = TokenTarget.Find(shell, parsed.GetValue(config), parsed.GetValue(tokensFile));
+                TokenReply? reply = await target.AskAsync(
+                    client => client.RotateTokenAsync(rotation, Shell.Operator, cancellation),
+                    cancellation
+                );
+                IReadOnlyList<TokenRecord> entries = reply is null
+                    ? target.File.Rotate(rotation, now)
+                    : [.. reply.Tokens.Select(listed => listed.Token)];
+                await PrintSecretAsync(shell, token, target, reply);
+                await shell.Error.WriteLineAsync(DescribeEnds(successor: entries[0], former: entries.Skip(1)));
                 return ExitCodes.Success;
             }
         );
@@ -184,12 +224,48 @@ internal static class TokenCommand
                         ? $"The token '{revoked}' is revoked in {target.File.Path}. "
                             + $"{target.FileReason}{(target.FileReason.Length > 0 ? " " : "")}Nodes that use this file inform the "
                             + "others. For nodes of earlier versions, copy the file."
-                    : $"The token '{revoked}' is revoked on all nodes."
+                    : $"The token '{revoked}' is revoked {DescribeReach(reply)}"
                 );
                 return ExitCodes.Success;
             }
         );
         return command;
+    }
+
+    private static async Task PrintSecretAsync(Shell shell, string token, TokenTarget target, TokenReply? reply)
+    {
+        string where = reply is null
+            ? $"{target.File.Path} stores only its hash. {CopyAdvice(target)}"
+            : $"the cluster stores only its hash. It is valid {DescribeReach(reply)}";
+        await shell.Out.WriteLineAsync(token);
+        await shell.Error.WriteLineAsync(
+            $"Store it safely: it is shown only once, and {where} Commands read the token from {OperatorToken.Variable} or --token-file."
+        );
+    }
+
+    private static async Task WarnAsync(Shell shell, TokenChange given, TokenRecord? result)
+    {
+        foreach (string warning in TokenWarnings.Of(given, result))
+        {
+            await shell.Error.WriteLineAsync($"lattice: warning: {warning}");
+        }
+    }
+
+    /// <summary>Ends a sentence about a change with the nodes on which it holds.</summary>
+    private static string DescribeReach(TokenReply reply) =>
+        reply.UnconfirmedNodes switch
+        {
+            null => "in the cluster.",
+            [] => "on all nodes.",
+            var nodes => $"in the cluster, but node {string.Join(", ", nodes)} has not confirmed that. "
+                + "A node goes on with the tokens that it knows until it reaches the others.",
+        };
+
+    private static string DescribeEnds(TokenRecord successor, IEnumerable<TokenRecord> former)
+    {
+        string ofSuccessor = successor.ExpiresAt is { } expiry ? $"expires on {Day(expiry)}" : "does not expire";
+        string ofFormer = former.Max(token => token.ExpiresAt) is { } end ? $"ends on {Day(end)}" : "had expired";
+        return $"The new secret {ofSuccessor}. The former one {ofFormer}.";
     }
 
     private static string CopyAdvice(TokenTarget target) =>

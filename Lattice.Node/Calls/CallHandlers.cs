@@ -46,6 +46,7 @@ internal sealed class CallHandlers(
         calls.Map(AdminCalls.CreateToken, (a, caller) => tokens.CreateAsync(a.Token, caller.Describe(a.Who)));
         calls.Map(AdminCalls.CreateExtendedToken, (a, caller) => tokens.CreateAsync(a.Token, caller.Describe(a.Who)));
         calls.Map(AdminCalls.UpdateToken, (a, caller) => tokens.UpdateAsync(a.Change, caller.Describe(a.Who)));
+        calls.Map(AdminCalls.RotateToken, (a, caller) => tokens.RotateAsync(a.Rotation, caller.Describe(a.Who)));
         calls.Map(AdminCalls.Usage, (_, caller) => GetUsageAsync(caller));
         calls.Map(AdminCalls.RevokeToken, (a, caller) => tokens.RevokeAsync(a.Name, caller.Describe(a.Who)));
         calls.Map(AdminCalls.ReadEtcd, (a, _) => etcd.ReadAsync(a));

@@ -33,7 +33,8 @@ internal sealed record ClusterTokens
     public IReadOnlyList<TokenRecord> Created { get; init; } = [];
 
     /// <summary>
-    /// Revoked tokens from tokens files. They are kept until they expire because an old copy of a file may list them as valid.
+    /// Tokens from tokens files that are revoked or rotated. An old copy of a file may list them as valid, so revoked ones are kept until
+    /// they expire. Rotated ones stay, because only their entry here has the time at which they end.
     /// </summary>
     public IReadOnlyList<TokenRecord> RevokedOfFiles { get; init; } = [];
 
@@ -67,10 +68,38 @@ internal sealed record ClusterTokens
     public byte[] Encode() =>
         JsonSerializer.SerializeToUtf8Bytes(this with { Version = All.Any(t => t.IsExtended) ? ExtendedFormat : FirstFormat }, Options);
 
-    /// <summary>Replaces the token with the same hash.</summary>
+    /// <summary>Changes all secrets of a token that are not revoked.</summary>
     /// <returns>The new tokens; null if the record is full.</returns>
-    public ClusterTokens? WithChanged(TokenRecord token) =>
-        (this with { Created = [.. Created.Select(t => t.Hash == token.Hash ? token : t)] }).UnlessTooLarge(this);
+    public ClusterTokens? WithChanged(TokenChange change)
+    {
+        ClusterTokens changed = this with { Created = [.. Created.Select(Apply)], RevokedOfFiles = [.. RevokedOfFiles.Select(Apply)] };
+        return changed.UnlessTooLarge(this);
+
+        TokenRecord Apply(TokenRecord token) => token.Name == change.Name && token.RevokedAt is null ? change.ApplyTo(token) : token;
+    }
+
+    /// <summary>Adds the new secret of a token, and sets the end of its former ones, which may be in tokens files.</summary>
+    /// <returns>The new tokens; null if the record is full.</returns>
+    public ClusterTokens? WithRotated(TokenRecord successor, IEnumerable<TokenRecord> retired, DateTimeOffset now)
+    {
+        if (With(successor, now) is not { } added)
+        {
+            return null;
+        }
+
+        List<TokenRecord> created = [.. added.Created];
+        List<TokenRecord> ofFiles = [.. added.RevokedOfFiles];
+        foreach (TokenRecord former in retired)
+        {
+            if (!TryRestrict(created, former) && !TryRestrict(ofFiles, former))
+            {
+                ofFiles.Add(former);
+            }
+        }
+
+        ClusterTokens rotated = this with { Created = created, RevokedOfFiles = ofFiles };
+        return created.Count + ofFiles.Count > MaxEntries ? null : rotated.UnlessTooLarge(this);
+    }
 
     /// <summary>
     /// Adds a token. Revoked and expired tokens of the same name are removed. If the record is full, so are the oldest ones of
@@ -80,7 +109,7 @@ internal sealed record ClusterTokens
     public ClusterTokens? With(TokenRecord token, DateTimeOffset now)
     {
         List<TokenRecord> created = [.. Created.Where(t => t.Name != token.Name || t.RefusalAt(now) is null)];
-        List<TokenRecord> revoked = [.. RevokedOfFiles.Where(t => !(t.ExpiresAt <= now))];
+        List<TokenRecord> revoked = [.. NeededOfFiles(now)];
         while (created.Count + revoked.Count >= MaxEntries)
         {
             int ended = created.FindIndex(t => t.RefusalAt(now) is not null);
@@ -111,11 +140,7 @@ internal sealed record ClusterTokens
         }
 
         List<TokenRecord> created = [.. Created.Select(t => left.Remove(t.Hash) ? Revoked(t, now) : t)];
-        List<TokenRecord> revoked =
-        [
-            .. RevokedOfFiles.Where(t => !(t.ExpiresAt <= now)),
-            .. left.Values.Select(t => Revoked(t, t.RevokedAt ?? now)),
-        ];
+        List<TokenRecord> revoked = [.. NeededOfFiles(now), .. left.Values.Select(t => Revoked(t, t.RevokedAt ?? now))];
         int surplus = created.Count + revoked.Count - MaxEntries;
         if (surplus > 0)
         {
@@ -130,6 +155,20 @@ internal sealed record ClusterTokens
     /// <summary>Without grants and quotas, a revocation fits into the record, and can be written at every feature level.</summary>
     private static TokenRecord Revoked(TokenRecord token, DateTimeOffset at) =>
         new(token.Name, token.Role, token.Hash, token.CreatedAt, token.ExpiresAt, at);
+
+    private static bool TryRestrict(List<TokenRecord> tokens, TokenRecord restricted)
+    {
+        int place = tokens.FindIndex(token => token.Hash == restricted.Hash);
+        if (place >= 0)
+        {
+            tokens[place] = tokens[place].RestrictedBy(restricted);
+        }
+
+        return place >= 0;
+    }
+
+    private IEnumerable<TokenRecord> NeededOfFiles(DateTimeOffset now) =>
+        RevokedOfFiles.Where(token => token.RevokedAt is null || !(token.ExpiresAt <= now));
 
     private ClusterTokens? UnlessTooLarge(ClusterTokens former) =>
         All.Any(t => t.IsExtended) && Encode().Length > Math.Max(MaxBytesWithGrants, former.Encode().Length) ? null : this;

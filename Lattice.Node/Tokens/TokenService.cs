@@ -18,6 +18,7 @@ internal sealed class TokenService(
     TokenCollector collector,
     ClusterObserver observer,
     PeerDirectory peers,
+    MemberDirectory members,
     AuditTrail audit,
     TimeProvider time
 )
@@ -62,7 +63,7 @@ internal sealed class TokenService(
 
         DateTimeOffset now = time.GetUtcNow();
         TokenRecord[] all = await ListAllAsync();
-        if (all.FirstOrDefault(t => t.Name == change.Name && t.RefusalAt(now) is null) is not { } listed)
+        if (all.LastOrDefault(t => t.Name == change.Name && t.RefusalAt(now) is null) is not { } listed)
         {
             return NotFound($"valid token '{change.Name}'");
         }
@@ -86,9 +87,51 @@ internal sealed class TokenService(
             // An earlier attempt may have removed a grant already.
             changed = change.ApplyTo(stored);
             refusal = TokenRules.Check(changed, known.Created, now);
-            return refusal is not null || changed.DescribeOptions() == stored.DescribeOptions() ? known : known.WithChanged(changed);
+            return refusal is not null || changed.DescribeOptions() == stored.DescribeOptions() ? known : known.WithChanged(change);
         });
-        return refusal is null ? reply : Refused(refusal);
+        return refusal is null ? reply with { Tokens = new[] { new ListedToken(changed, []) } } : Refused(refusal);
+    }
+
+    public async Task<TokenReply> RotateAsync(TokenRotation rotation, string who)
+    {
+        DateTimeOffset now = time.GetUtcNow();
+        TokenRecord[] all = await ListAllAsync();
+        TokenRecord? former = rotation.FindFormer(all);
+        if (GetUnsupportedReply(former is { IsExtended: true }) is { } obstacle)
+        {
+            return obstacle;
+        }
+
+        if (former is null)
+        {
+            return NotFound($"token '{rotation.Name}' that is not revoked");
+        }
+
+        TokenRecord successor = rotation.CreateSuccessor(former, now);
+        TokenRecord[] retired = [.. rotation.Retire(all, now)];
+        string? refusal = TokenRules.CheckSuccessor(successor, all, now);
+        if (refusal is not null)
+        {
+            return Refused(refusal);
+        }
+
+        TokenReply reply = await ChangeAsync($"token rotate {rotation.Name}", who, known =>
+        {
+            if (known.Created.Any(token => token.Hash == successor.Hash))
+            {
+                // An earlier attempt has succeeded.
+                return known;
+            }
+
+            refusal = IsChangedSince(former, known) ? $"The token '{former.Name}' was changed just now. Repeat the command." : null;
+            return refusal is null ? known.WithRotated(successor, retired, now) : known;
+        });
+        return refusal is null
+            ? reply with
+            {
+                Tokens = retired.Prepend(successor).Select(t => new ListedToken(t, [])).ToArray(),
+            }
+            : Refused(refusal);
     }
 
     public async Task<TokenReply> RevokeAsync(string name, string who)
@@ -103,6 +146,12 @@ internal sealed class TokenService(
             : named.All(t => t.RevokedAt is not null) ? new TokenReply { Outcome = TokenOutcome.WasRevoked }
             : await ChangeAsync($"token revoke {name}", who, known => known.WithRevoked(named, time.GetUtcNow()));
     }
+
+    /// <summary>A new secret must not bring back what a concurrent command has revoked or removed.</summary>
+    private static bool IsChangedSince(TokenRecord listed, ClusterTokens known) =>
+        known.All.Any(stored =>
+            stored.Hash == listed.Hash && (stored.RevokedAt is not null || stored.DescribeOptions() != listed.DescribeOptions())
+        );
 
     private async Task<TokenRecord[]> ListAllAsync() => [.. (await collector.AskAsync()).Select(listed => listed.Token)];
 
@@ -169,32 +218,30 @@ internal sealed class TokenService(
         if (isChanged)
         {
             _ = audit.NoteAsync(new AuditEvent(time.GetUtcNow(), who, what, "done", "", Guid.Empty));
-            await WaitUntilAppliedAsync();
         }
 
-        return new TokenReply();
+        return new TokenReply { UnconfirmedNodes = await WaitUntilAppliedAsync() };
     }
 
     /// <summary>
     /// Waits until all nodes have applied the change, except those that membership lists as dead, so that the caller can rely on it.
     /// The timeout limits the delay by a stalled node.
     /// </summary>
-    private async Task WaitUntilAppliedAsync()
+    /// <returns>The members that have not confirmed it.</returns>
+    private async Task<int[]> WaitUntilAppliedAsync()
     {
-        ulong committed = 0;
-        await observer.WaitForAsync(
-            snapshot =>
-            {
-                committed = committed == 0 ? snapshot.System.Replicas.Values.Max(r => (ulong?)r.Commit) ?? 0 : committed;
-                return Task.FromResult(
-                    committed > 0
-                        && snapshot.System.Replicas.Values.All(r => r.Applied >= committed)
-                        && peers.Known.All(peer => snapshot.System.Replicas.ContainsKey(peer.Node))
-                );
-            },
-            AppliedTimeout,
-            CancellationToken.None
-        );
+        // Only a leader is sure to know that the change is committed.
+        ulong? committed = null;
+        int[] confirmed = [];
+        await observer.WaitUntilAsync(HaveAllApplied, AppliedTimeout, CancellationToken.None);
+        return members.Members().Except(confirmed).Order().ToArray();
+
+        bool HaveAllApplied(ClusterSnapshot snapshot)
+        {
+            committed ??= snapshot.System.Replicas.GetValueOrDefault(snapshot.System.Leader)?.Commit;
+            confirmed = [.. snapshot.System.Replicas.Where(replica => replica.Value.Applied >= committed).Select(replica => replica.Key)];
+            return peers.Known.All(peer => confirmed.Contains(peer.Node));
+        }
     }
 
     private static TokenReply NotFound(string what) =>

@@ -37,9 +37,15 @@ public sealed record TokenReply
     [Id(1)]
     public string Message { get; init; } = "";
 
-    /// <summary>The tokens, in the response to a request for the list.</summary>
+    /// <summary>All tokens for a list, the changed one for an update, and for a rotation the new secret and then the former ones.</summary>
     [Id(2)]
     public IReadOnlyList<ListedToken> Tokens { get; init; } = [];
+
+    /// <summary>
+    /// After a change: the members that have not confirmed it, and apply it when they reach the others. Null from earlier versions.
+    /// </summary>
+    [Id(3)]
+    public IReadOnlyList<int>? UnconfirmedNodes { get; init; }
 }
 
 /// <summary>A token in a list.</summary>

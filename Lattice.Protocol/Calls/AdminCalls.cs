@@ -33,6 +33,7 @@ internal static class AdminCalls
     // Nodes of earlier versions would ignore the additional properties of the token, but they reject this name.
     public static readonly AdminCall<CreateTokenArguments, TokenReply> CreateExtendedToken = new("ITokenGrain.CreateExtended");
     public static readonly AdminCall<UpdateTokenArguments, TokenReply> UpdateToken = new("ITokenGrain.Update");
+    public static readonly AdminCall<RotateTokenArguments, TokenReply> RotateToken = new("ITokenGrain.Rotate");
     public static readonly AdminCall<NoArguments, TokenUsageReport> Usage = new("ITokenGrain.Usage", LatticeRole.None);
     public static readonly AdminCall<RevokeTokenArguments, TokenReply> RevokeToken = new("ITokenGrain.Revoke");
     public static readonly AdminCall<EtcdRead, EtcdResult> ReadEtcd = new("IEtcdGrain.Read", LatticeRole.Read);
@@ -72,6 +73,8 @@ internal sealed record CreateTokenArguments(TokenRecord Token, string Who);
 
 internal sealed record UpdateTokenArguments(TokenChange Change, string Who);
 
+internal sealed record RotateTokenArguments(TokenRotation Rotation, string Who);
+
 internal sealed record RevokeTokenArguments(string Name, string Who);
 
 /// <summary>JSON of the arguments and results of calls, without reflection.</summary>
@@ -94,6 +97,7 @@ internal sealed record RevokeTokenArguments(string Name, string Who);
 [JsonSerializable(typeof(CancelArguments))]
 [JsonSerializable(typeof(CreateTokenArguments))]
 [JsonSerializable(typeof(UpdateTokenArguments))]
+[JsonSerializable(typeof(RotateTokenArguments))]
 [JsonSerializable(typeof(RevokeTokenArguments))]
 [JsonSerializable(typeof(OperationRequest))]
 [JsonSerializable(typeof(bool))]

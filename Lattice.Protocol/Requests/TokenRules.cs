@@ -11,7 +11,11 @@ internal static class TokenRules
     /// <param name="now">The time.</param>
     public static string? Check(TokenRecord token, IEnumerable<TokenRecord> present, DateTimeOffset now)
     {
-        TokenRecord[] others = [.. present.Where(other => other.Hash != token.Hash && other.RefusalAt(now) is null)];
+        TokenRecord[] valid = [.. present.Where(other => other.RefusalAt(now) is null)];
+
+        // After a rotation, an existing token shares its name with its former secret.
+        bool exists = valid.Any(other => other.Hash == token.Hash && other.Name == token.Name);
+        TokenRecord[] others = [.. valid.Where(other => exists ? other.Name != token.Name : other.Hash != token.Hash)];
         string? problem =
             !TokenRecord.IsName(token.Name) ? "a name has 1 to 64 letters, digits, '-', '_' and '.'"
             : !TokenRecord.IsHash(token.Hash) ? "its hash must have 64 hexadecimal digits"
@@ -19,8 +23,8 @@ internal static class TokenRules
             : token.FindProblem();
         return problem is not null ? $"The token '{token.Name}' is not valid: {problem}. Nothing was changed."
             : others.Any(other => other.Name == token.Name)
-                ? $"The token '{token.Name}' already exists. Choose another name, or revoke it first with "
-                    + $"'lattice token revoke {token.Name}'. Nothing was changed."
+                ? $"The token '{token.Name}' already exists. Choose another name, or give it a new secret with "
+                    + $"'lattice token rotate {token.Name}'. Nothing was changed."
             : others.FirstOrDefault(other => token.Certificate is not null && other.Certificate == token.Certificate) is { } holder
                 ? $"The certificate '{token.Certificate}' already stands for the token '{holder.Name}'. Nothing was changed."
             : others.FirstOrDefault(other => OwnerTag.Of(other.Name) == OwnerTag.Of(token.Name)) is { } twin
@@ -28,6 +32,10 @@ internal static class TokenRules
                     + "Choose another name. Nothing was changed."
             : null;
     }
+
+    /// <summary>Returns why the new secret of a rotation is rejected; null if it is valid.</summary>
+    public static string? CheckSuccessor(TokenRecord successor, IEnumerable<TokenRecord> present, DateTimeOffset now) =>
+        Check(successor, present.Where(other => other.Name != successor.Name), now);
 
     /// <summary>Applies a change.</summary>
     /// <returns>The changed token, or why the change is rejected.</returns>

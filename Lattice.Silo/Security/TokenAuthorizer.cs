@@ -91,7 +91,7 @@ internal sealed class TokenAuthorizer(TokenStore tokens, AccessLog log, RefusalA
             AccessRefusal.TokenExpired => (
                 AccessReason.TokenExpired,
                 $"the token '{bearer!.Name}' expired on {Day(bearer.ExpiresAt)}",
-                $"Create a new one: 'lattice token create {bearer.Name} {bearer.DescribeOptions()}'."
+                $"Use its new secret if it was rotated. Otherwise an operator creates one with 'lattice token rotate {bearer.Name}'."
             ),
             AccessRefusal.OutsideGrant => (
                 AccessReason.OutsideGrant,

@@ -138,16 +138,42 @@ public sealed class TokenFile(string path)
     internal void Update(TokenChange change, DateTimeOffset now) =>
         Change(tokens =>
         {
-            TokenRecord token = tokens.FirstOrDefault(t => t.Name == change.Name && t.RefusalAt(now) is null)
+            TokenRecord token = tokens.LastOrDefault(t => t.Name == change.Name && t.RefusalAt(now) is null)
                 ?? throw new TokenFileException(
                     $"The tokens file {Path} has no valid token '{change.Name}'; 'lattice token list' lists the existing ones. "
                         + "Nothing was changed."
                 );
-            (TokenRecord changed, string? rejection) = TokenRules.Apply(change, token, tokens, now);
+            (_, string? rejection) = TokenRules.Apply(change, token, tokens, now);
             return rejection is null
-                ? [.. tokens.Select(t => t.Hash == token.Hash ? changed : t)]
+                ? [.. tokens.Select(t => t.Name == token.Name && t.RevokedAt is null ? change.ApplyTo(t) : t)]
                 : throw new TokenFileException(rejection);
         });
+
+    /// <summary>Gives the token of a name a new secret.</summary>
+    /// <returns>The new entry, then those of the former secrets.</returns>
+    /// <exception cref="TokenFileException">There is no such token, or the file cannot be changed.</exception>
+    internal IReadOnlyList<TokenRecord> Rotate(TokenRotation rotation, DateTimeOffset now)
+    {
+        TokenRecord[] entries = [];
+        Change(tokens =>
+        {
+            TokenRecord former = rotation.FindFormer(tokens)
+                ?? throw new TokenFileException(
+                    $"The tokens file {Path} has no token '{rotation.Name}' that is not revoked; 'lattice token list' lists the existing "
+                        + "ones. Nothing was changed."
+                );
+            TokenRecord successor = rotation.CreateSuccessor(former, now);
+            if (TokenRules.CheckSuccessor(successor, tokens, now) is { } problem)
+            {
+                throw new TokenFileException(problem);
+            }
+
+            TokenRecord[] retired = [.. rotation.Retire(tokens, now)];
+            entries = [successor, .. retired];
+            return [.. tokens.Where(t => t.Name != rotation.Name || t.RevokedAt is not null), .. retired, successor];
+        });
+        return entries;
+    }
 
     private IReadOnlyList<TokenRecord> Checked(IReadOnlyList<TokenRecord> tokens) =>
         tokens.FirstOrDefault(t => t.FindProblem() is not null) is { } invalid

@@ -6,7 +6,7 @@ import { showGroups } from "./groups.js";
 import { History } from "./history.js";
 import { showLoad } from "./load.js";
 import { showNodes } from "./nodes.js";
-import { showNotice } from "./notice.js";
+import { showNotice, showRejection } from "./notice.js";
 import { showOperations } from "./operations.js";
 import { showUsage } from "./usage.js";
 import { showVerdict } from "./verdict.js";
@@ -18,11 +18,23 @@ const TIMEOUT_MS = 3000;
 const history = new History();
 let last = null;
 let silentSince = null;
+let rejection = null;
 let isLooking = false;
 let next = 0;
 
+class Rejection extends Error {
+  constructor(status) {
+    super(`HTTP ${status}`);
+    this.status = status;
+  }
+}
+
 async function ask() {
   const answer = await fetch(`api/cluster?after=${history.askAfter()}`, { signal: AbortSignal.timeout(TIMEOUT_MS) });
+  if (answer.status === 401 || answer.status === 403) {
+    throw new Rejection(answer.status);
+  }
+
   if (!answer.ok) {
     throw new Error(await answer.text());
   }
@@ -36,24 +48,31 @@ async function look() {
   }
 
   isLooking = true;
+  rejection = null;
   clearTimeout(next);
   try {
     last = await ask();
     history.add(last);
     silentSince = null;
   } catch (failure) {
-    // The node has stopped, hangs or is starting. The page shows this and retries.
+    // The node rejects the token, has stopped, hangs or is starting. The page shows this and retries.
+    rejection = failure instanceof Rejection ? failure.status : null;
     silentSince ??= Date.now();
     console.info(`The node did not answer: ${failure.message}`);
   }
 
   isLooking = false;
-  next = setTimeout(look, PAUSE_MS);
+  // The node logs each rejection, so the page asks again only when it is reloaded or becomes visible.
+  next = rejection === null ? setTimeout(look, PAUSE_MS) : 0;
   render();
 }
 
 function render() {
-  showNotice(document.getElementById("notice"), last, silentSince);
+  if (rejection === null) {
+    showNotice(document.getElementById("notice"), last, silentSince);
+  } else {
+    showRejection(document.getElementById("notice"), rejection);
+  }
   if (last === null) {
     return;
   }

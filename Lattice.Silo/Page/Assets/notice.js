@@ -1,4 +1,4 @@
-// Message for the time in which the node that serves the page does not answer.
+// Messages for the time in which the node that serves the page does not answer, or rejects the token.
 
 import { el, show } from "./dom.js";
 import { clock } from "./format.js";
@@ -24,4 +24,10 @@ export function showNotice(container, last, silentSince) {
     ` The data below is from ${clock(last.at)} and may be outdated.`,
     others.length === 0 ? "" : " Status pages of other nodes: ",
     others.map((load, i) => [i > 0 ? ", " : "", el("a", { href: `${location.protocol}//${load.page}/` }, `node ${load.node}`)]).flat()));
+}
+
+export function showRejection(container, status) {
+  show(container, el("p", { class: "notice" }, status === 403
+    ? "This token has no role, so it may not see the cluster's status. The Data tab shows the records of its grants."
+    : "This node no longer accepts the token. Reload the page to log in with another one."));
 }

@@ -12,6 +12,6 @@ export function showVerdict(report, isOld) {
   document.title = `${sign} ${cluster}: ${word}`;
   show(document.getElementById("cluster"), cluster);
   show(document.getElementById("health"), el("span", { class: `state ${kind}` }, el("span", { "aria-hidden": "true" }, `${sign} `), word));
-  show(document.getElementById("majority"), isOld ? "" : [report.majority, ...report.status.problems].join(" · "));
+  show(document.getElementById("majority"), isOld ? "" : [report.majority, ...report.status.problems, ...report.status.securityWarnings].join(" · "));
   show(document.getElementById("seen"), `Seen from node ${report.node}, ${clock(report.at)}`);
 }
