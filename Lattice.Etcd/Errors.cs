@@ -65,6 +65,13 @@ internal static class Errors
     public static bool Is(this RpcException error, RpcException other) =>
         error.StatusCode == other.StatusCode && error.Status.Detail == other.Status.Detail;
 
+    public static RpcException OverShare(string owner, string limit) =>
+        Of(
+            StatusCode.ResourceExhausted,
+            $"lattice: The {owner} would exceed {limit} with its etcd keys, their history and its leases. Nothing was done. "
+                + "Delete keys, and let an operator compact the history or raise the limit."
+        );
+
     public static RpcException Unsupported(string remedy) => Of(StatusCode.Unimplemented, $"lattice: not supported. {remedy}");
 
     public static RpcException Of(StatusCode code, string message) => new(new Status(code, message));

@@ -4,6 +4,7 @@ using Lattice.Etcd.Keys;
 using Lattice.Etcd.Mvcc;
 using Lattice.Etcd.Sequencing;
 using Lattice.Etcd.Storage;
+using Lattice.Grains.Requests;
 using Lattice.Protocol.Threading;
 using Microsoft.Extensions.Logging;
 
@@ -53,6 +54,11 @@ internal sealed class EtcdLayer : IAsyncDisposable
     public KeySpace Space { get; }
 
     public ReadBarrier Barrier { get; }
+
+    public ReadTurns RangeReads { get; } = new();
+
+    /// <summary>Divides the watchers of this node among tokens and users.</summary>
+    public FairShare WatcherShares { get; } = new(WatchSession.MaxWatchersPerNode);
 
     public bool IsIsolated => _follower.IsIsolated;
 

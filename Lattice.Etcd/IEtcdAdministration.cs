@@ -67,5 +67,8 @@ internal sealed record Principal(string Name, Role Role, KeyRanges Readable, Key
 {
     public static Principal Anyone { get; } = new("", Role.Admin, KeyRanges.All, KeyRanges.All);
 
+    /// <summary>The token's part of the key space; null if it may write all keys, and for users.</summary>
+    public SpaceShare? Share { get; init; }
+
     public string Description => Name.Length > 0 ? Name : "an etcd client";
 }

@@ -167,6 +167,7 @@ public static class SiloBuilderExtensions
             Archive = settings.Archive.Policy,
             Protections = [.. settings.Security.ListProtections()],
             AllowsDowngrade = settings.Security.AllowsDowngrade,
+            ShowsTokensInMetrics = settings.ShowsTokens,
             AllowDrills = settings.Verification.AllowDrills,
             Settings = SettingsPrinter.OfReports(settings),
             StartedAt = TimeProvider.System.GetUtcNow(),

@@ -52,7 +52,7 @@ internal static class UsageCommand
     private static Table TableOf(TokenUsageReport report)
     {
         Table table = new Table().NoBorder().AddColumn("TOKEN");
-        foreach (string title in (string[])["RECORDS", "SIZE", "QUOTA", "REQUESTS/S", "QUOTA", "REQUESTS", "REJECTED"])
+        foreach (string title in (string[])["RECORDS", "SIZE", "QUOTA", "REQUESTS/S", "QUOTA", "REQUESTS", "REJECTED", "ETCD"])
         {
             table.AddColumn(title, column => column.RightAligned().PadLeft(1));
         }
@@ -67,7 +67,8 @@ internal static class UsageCommand
                 Number(usage.RequestsPerSecond),
                 Number(usage.QuotaRequests),
                 Number(usage.Requests),
-                Number(usage.Rejected)
+                Number(usage.Rejected),
+                Size(usage.EtcdBytes)
             );
         }
 

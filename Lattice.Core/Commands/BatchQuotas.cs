@@ -3,7 +3,8 @@ using Lattice.Grains.Requests;
 namespace Lattice.Core.Commands;
 
 /// <summary>
-/// Finds the commands that a quota rejects. Deletes always pass, and so do the commands that keep a lease or finish a transaction.
+/// Finds the commands that a quota rejects. Deletes always pass, and so do the commands that keep a lease or a lock, or
+/// finish a transaction.
 /// </summary>
 internal static class BatchQuotas
 {
@@ -16,7 +17,7 @@ internal static class BatchQuotas
         {
             for (int i = 0; i < reader.Count && reader.TryRead(command); i++)
             {
-                if (Grows(command, batch) || (!onlyGrowing && IsOtherRequest(command, batch)))
+                if (Grows(command, batch) || (!onlyGrowing && IsOtherRequest(command, batch) && !RenewsLock(command, batch)))
                 {
                     found.Add(i);
                 }
@@ -45,6 +46,12 @@ internal static class BatchQuotas
 
         return false;
     }
+
+    /// <summary>Locks and elections extend the time to live of their record, if it still has their revision.</summary>
+    private static bool RenewsLock(ParsedCommand command, ReadOnlySpan<byte> batch) =>
+        command.Conditions is [{ Kind: ConditionKind.RevisionEquals } guard]
+        && command.Operations is [{ Kind: OperationKind.Expire } renewal]
+        && batch[guard.Key].SequenceEqual(batch[renewal.Key]);
 
     /// <summary>Whether a command only reads or changes expiries. In a transaction over groups, another part may delete.</summary>
     private static bool IsOtherRequest(ParsedCommand command, ReadOnlySpan<byte> batch)

@@ -94,6 +94,11 @@ internal sealed class ClientRequests
                 _inbox.WriteDone(input.Payload.Length);
                 input.Completed!(Outcome.Failed(OutcomeKind.ShuttingDown));
                 break;
+            case ReplicaInputKind.Write when _raft.Role == RaftRole.Leader && _state.SystemRecords.Locked.ExceedsShare(input.Payload.Span):
+                _inbox.WriteDone(input.Payload.Length);
+                Refused(1, RefusalCause.Overloaded);
+                input.Completed!(Outcome.Failed(OutcomeKind.Overloaded, _raft.Leader));
+                break;
             case ReplicaInputKind.Write:
                 _writes.Add(input.Payload, input.Completed!, input.Caller);
                 break;

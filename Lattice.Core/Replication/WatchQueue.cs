@@ -12,8 +12,6 @@ namespace Lattice.Core.Replication;
 /// </summary>
 internal sealed class WatchQueue(StateMachine state, HistoryRetention retention, IReplicaContext context, TimeProvider time)
 {
-    private const int MaxWaiting = 16_384;
-
     // A new watch waits this long for the group to record its topic.
     private const int TopicWaitMs = 500;
 
@@ -63,7 +61,7 @@ internal sealed class WatchQueue(StateMachine state, HistoryRetention retention,
         {
             completed(Refusal(RefusalReason.Malformed, "The query for changes is malformed.", leader));
         }
-        else if (_waiting.Count >= MaxWaiting)
+        else if (_waiting.Count >= ChangeQuery.MaxWaiting)
         {
             completed(Outcome.Failed(OutcomeKind.Overloaded, leader));
         }
@@ -133,7 +131,7 @@ internal sealed class WatchQueue(StateMachine state, HistoryRetention retention,
                 TryAnswer(replaced, isDue: true, leader);
             }
 
-            if (_feeds.Count < MaxWaiting)
+            if (_feeds.Count < ChangeQuery.MaxWaiting)
             {
                 _feeds.Add(query.Feed, (isAnswered ? null : waiter, query.Watchers, waiter.ArrivedAt));
             }

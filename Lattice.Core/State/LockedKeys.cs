@@ -7,16 +7,59 @@ namespace Lattice.Core.State;
 /// <summary>The keys that have intents in the committed state. Reads wait for them, since their transaction may have committed.</summary>
 internal sealed class LockedKeys(Dictionary<byte[], UInt128> transactions)
 {
+    private readonly Dictionary<OwnerTag, long> _ofOwners = [];
+
     public LockedKeys()
         : this(new Dictionary<byte[], UInt128>(ByteKeyComparer.Instance)) { }
 
     /// <summary>The transaction of each key.</summary>
-    public Dictionary<byte[], UInt128> Transactions => transactions;
+    public IReadOnlyDictionary<byte[], UInt128> Transactions => transactions;
 
     public int Count => transactions.Count;
 
     public static string Message(ReadOnlySpan<byte> key) =>
         $"A transaction over several groups has locked the key {CommandRules.Show(key)}. Repeat the request.";
+
+    public void Lock(byte[] key, UInt128 transaction)
+    {
+        Unlock(key);
+        transactions.Add(key, transaction);
+        _ofOwners.AddOrRemove(OwnerTag.Of(transaction), 1);
+    }
+
+    public void Unlock(byte[] key)
+    {
+        if (transactions.Remove(key, out UInt128 transaction))
+        {
+            _ofOwners.AddOrRemove(OwnerTag.Of(transaction), -1);
+        }
+    }
+
+    /// <summary>
+    /// Whether a batch would lock keys for a token that already has as many locked as are still free. A batch that also unlocks keys
+    /// may pass, or the token would wait for itself.
+    /// </summary>
+    public bool ExceedsShare(ReadOnlySpan<byte> batch)
+    {
+        if (Count < StateLimits.MaxLockedKeys / 2 || !WriteBatchReader.TryReadHeader(batch, out WriteBatchReader reader))
+        {
+            return false;
+        }
+
+        var command = new ParsedCommand();
+        bool exceeds = false;
+        for (int i = 0; i < reader.Count && reader.TryRead(command); i++)
+        {
+            if (command.Phase is TransactionPhase.Commit or TransactionPhase.Abort)
+            {
+                return false;
+            }
+
+            exceeds |= command.Transaction != 0 && LockedBy(OwnerTag.Of(command.Transaction)) >= StateLimits.MaxLockedKeys - Count;
+        }
+
+        return exceeds;
+    }
 
     public bool Contains(ReadOnlySpan<byte> key) => Count > 0 && transactions.GetAlternateLookup<ReadOnlySpan<byte>>().ContainsKey(key);
 
@@ -36,5 +79,8 @@ internal sealed class LockedKeys(Dictionary<byte[], UInt128> transactions)
         return first;
     }
 
+    /// <summary>Returns the keys for a reader. The copy does not know their owners.</summary>
     public LockedKeys Copy() => new(new Dictionary<byte[], UInt128>(transactions, ByteKeyComparer.Instance));
+
+    private long LockedBy(OwnerTag owner) => _ofOwners.GetValueOrDefault(owner);
 }

@@ -105,10 +105,10 @@ internal sealed class SystemRecordIndex(RecordStore store)
         switch (SystemKeys.KindOf(key))
         {
             case SystemKind.Intent when after.Exists:
-                Locked.Transactions[SystemKeys.LockedKey(key).ToArray()] = Intent.TransactionOf(after.ValueStart);
+                Locked.Lock(SystemKeys.LockedKey(key).ToArray(), Intent.TransactionOf(after.ValueStart));
                 break;
             case SystemKind.Intent:
-                Locked.Transactions.Remove(SystemKeys.LockedKey(key).ToArray());
+                Locked.Unlock(SystemKeys.LockedKey(key).ToArray());
                 break;
             case SystemKind.Transaction when after is { Exists: true, ExpiryMs: 0 }:
                 _committed.Add(SystemKeys.TransactionOf(key));

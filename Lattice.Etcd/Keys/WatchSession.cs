@@ -1,4 +1,5 @@
 using Lattice.Etcd.Mvcc;
+using Lattice.Grains.Requests;
 
 namespace Lattice.Etcd.Keys;
 
@@ -8,8 +9,10 @@ namespace Lattice.Etcd.Keys;
 /// </summary>
 internal sealed class WatchSession(KeySpace space, Func<long, ResponseHeader> header) : IDisposable
 {
+    public const int MaxWatchersPerNode = 250_000;
+
     private const long NoWatcher = -1;
-    private const int MaxWatchersPerNode = 250_000;
+
     private const int MaxRangeBytes = 16 << 10;
     private const long MaxPendingBytes = 64 << 20;
 
@@ -28,6 +31,9 @@ internal sealed class WatchSession(KeySpace space, Func<long, ResponseHeader> he
     public Signal Changed { get; } = new();
 
     public IEnumerable<Watcher> Watchers => _watchers.Values;
+
+    /// <summary>The stream's token or user, with the shares of all; null without authentication.</summary>
+    public (string Name, FairShare Shares)? Owner { get; init; }
 
     public static EtcdRange RangeOf(WatchCreateRequest request) =>
         new(request.Key.IsEmpty ? EtcdRange.Zero : request.Key, request.RangeEnd);
@@ -51,6 +57,7 @@ internal sealed class WatchSession(KeySpace space, Func<long, ResponseHeader> he
                 : request.WatchId != 0 && _watchers.ContainsKey(request.WatchId) ? "mvcc: duplicate watch ID provided on the WatchStream"
                 : space.Watchers.Count >= MaxWatchersPerNode ? Errors.TooManyRequests.Status.Detail
                 : request.CalculateSize() > MaxRangeBytes ? Errors.RequestTooLarge.Status.Detail
+                : Owner is var (name, shares) && !shares.TryTake(name) ? Errors.TooManyRequests.Status.Detail
                 : "";
             response.Canceled = response.CancelReason.Length > 0;
             if (!response.Canceled)
@@ -80,7 +87,7 @@ internal sealed class WatchSession(KeySpace space, Func<long, ResponseHeader> he
                 return null;
             }
 
-            space.Watchers.Remove(watcher);
+            Remove(watcher);
             watcher.Pending.Clear();
             return new WatchResponse
             {
@@ -157,11 +164,17 @@ internal sealed class WatchSession(KeySpace space, Func<long, ResponseHeader> he
         {
             foreach (Watcher watcher in _watchers.Values)
             {
-                space.Watchers.Remove(watcher);
+                Remove(watcher);
             }
 
             _watchers.Clear();
         }
+    }
+
+    private void Remove(Watcher watcher)
+    {
+        space.Watchers.Remove(watcher);
+        Owner?.Shares.Release(Owner.Value.Name);
     }
 
     private long NewId()

@@ -1,3 +1,5 @@
+using Lattice.Grains.Requests;
+
 namespace Lattice.Etcd.Mvcc;
 
 /// <param name="Compacted">Oldest revision that can be read; -1 before the first compaction.</param>
@@ -15,6 +17,7 @@ internal sealed class Store
     private const int LeaseOverhead = 200;
 
     private readonly Dictionary<long, Lease> _leases = [];
+    private readonly Dictionary<string, long> _leasesOfOwners = new(StringComparer.Ordinal);
     private readonly Stack<(long Id, Lease? Before)> _leaseChanges = [];
     private readonly List<Mutation> _mutations = [];
 
@@ -38,6 +41,10 @@ internal sealed class Store
 
     public Savepoint Savepoint => new(Latest, _mutations.Count, _leaseChanges.Count, MutationBytes);
 
+    /// <summary>Returns the part of <see cref="Bytes"/> that a token's keys, their history and its leases take.</summary>
+    public long BytesOf(SpaceShare share) =>
+        share.Prefixes.Sum(Index.BytesUnder) + (LeaseOverhead * _leasesOfOwners.GetValueOrDefault(share.Owner));
+
     public void Apply(Mutation mutation)
     {
         _mutations.Add(mutation);
@@ -52,12 +59,11 @@ internal sealed class Store
                 Delete([.. Index.Range(range).Select(version => version.Checked().Key)], mutation.Revision);
                 break;
             case Mutation.KindOneofCase.Grant:
-                _leases.Add(mutation.Grant.ID, mutation.Grant);
+                AddLease(mutation.Grant);
                 _leaseChanges.Push((mutation.Grant.ID, null));
                 break;
             case Mutation.KindOneofCase.Revoke:
-                _leases.Remove(mutation.Revoke, out Lease? revoked);
-                _leaseChanges.Push((mutation.Revoke, revoked));
+                _leaseChanges.Push((mutation.Revoke, RemoveLease(mutation.Revoke)));
                 Delete(Index.KeysOf(mutation.Revoke), mutation.Revision);
                 break;
             case Mutation.KindOneofCase.Compact:
@@ -96,10 +102,10 @@ internal sealed class Store
         while (_leaseChanges.Count > to.LeaseChanges)
         {
             (long id, Lease? before) = _leaseChanges.Pop();
-            _leases.Remove(id);
+            RemoveLease(id);
             if (before is not null)
             {
-                _leases.Add(id, before);
+                AddLease(before);
             }
         }
     }
@@ -128,13 +134,29 @@ internal sealed class Store
         );
         foreach (Lease lease in part.Leases)
         {
-            _leases.Add(lease.ID, lease);
+            AddLease(lease);
         }
 
         foreach (KeyValue version in part.Versions)
         {
             Index.Append(version, isChange: version.ModRevision >= part.Compacted);
         }
+    }
+
+    private void AddLease(Lease lease)
+    {
+        _leases.Add(lease.ID, lease);
+        _leasesOfOwners.AddOrRemove(lease.Owner, 1);
+    }
+
+    private Lease? RemoveLease(long id)
+    {
+        if (_leases.Remove(id, out Lease? lease))
+        {
+            _leasesOfOwners.AddOrRemove(lease.Owner, -1);
+        }
+
+        return lease;
     }
 
     private void Put(PutRequest put, long revision)

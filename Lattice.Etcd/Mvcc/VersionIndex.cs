@@ -14,6 +14,7 @@ internal sealed class VersionIndex
     private readonly SortedSet<History> _keys = new(Comparer<History>.Create(static (a, b) => a.Key.Span.SequenceCompareTo(b.Key.Span)));
     private readonly Dictionary<long, SortedSet<ByteString>> _leased = [];
     private readonly List<Change> _changes = [];
+    private readonly PrefixSizes _prefixes = new();
 
     /// <summary>The changes from the compacted revision on, in order.</summary>
     public IReadOnlyList<Change> Changes => _changes;
@@ -38,11 +39,11 @@ internal sealed class VersionIndex
             return Get(range.Key, revision) is { } version ? [version] : [];
         }
 
-        var first = new History(range.Key);
-        return _keys.Max is { } last && _keys.Comparer.Compare(first, last) <= 0
-            ? _keys.GetViewBetween(first, last).TakeWhile(key => range.Contains(key.Key)).Select(key => key.At(revision)).OfType<KeyValue>()
-            : [];
+        return KeysFrom(range.Key).TakeWhile(key => range.Contains(key.Key)).Select(key => key.At(revision)).OfType<KeyValue>();
     }
+
+    /// <summary>Returns the part of <see cref="Bytes"/> that belongs to the keys with a prefix.</summary>
+    public long BytesUnder(ByteString prefix) => _prefixes.Get(prefix, Measure);
 
     public ByteString[] KeysOf(long lease) => _leased.TryGetValue(lease, out SortedSet<ByteString>? keys) ? [.. keys] : [];
 
@@ -80,10 +81,10 @@ internal sealed class VersionIndex
             versions = new History(version.Key) { version };
             _versions.Add(version.Key, versions);
             _keys.Add(versions);
-            Bytes += KeyOverhead;
+            Count(version.Key, KeyOverhead);
         }
 
-        Bytes += SizeOf(version);
+        Count(version.Key, SizeOf(version));
         Replace(previous, version);
         if (isChange)
         {
@@ -138,11 +139,28 @@ internal sealed class VersionIndex
         return low;
     }
 
+    private void Count(ByteString key, long bytes)
+    {
+        Bytes += bytes;
+        _prefixes.Add(key, bytes);
+    }
+
+    private long Measure(ByteString prefix) =>
+        KeysFrom(prefix).TakeWhile(key => key.Key.Span.StartsWith(prefix.Span)).Sum(key => KeyOverhead + key.Sum(v => (long)SizeOf(v)));
+
+    private IEnumerable<History> KeysFrom(ByteString key)
+    {
+        var first = new History(key);
+        return _keys.Max is { } last && _keys.Comparer.Compare(first, last) <= 0
+            ? _keys.GetViewBetween(first, last)
+            : Enumerable.Empty<History>();
+    }
+
     private void Remove(History versions, int first, int count)
     {
         for (int i = first; i < first + count; i++)
         {
-            Bytes -= SizeOf(versions[i]);
+            Count(versions.Key, -SizeOf(versions[i]));
         }
 
         versions.RemoveRange(first, count);
@@ -150,7 +168,7 @@ internal sealed class VersionIndex
         {
             _versions.Remove(versions.Key);
             _keys.Remove(versions);
-            Bytes -= KeyOverhead;
+            Count(versions.Key, -KeyOverhead);
         }
         else if (versions.Count < versions.Capacity / 4)
         {

@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Lattice.Etcd.Mvcc;
+using Lattice.Grains.Requests;
 
 namespace Lattice.Etcd.Sequencing;
 
@@ -82,9 +83,9 @@ internal sealed class ProposalExecutor
                 _ when proposal.AuthRevision != 0 && proposal.AuthRevision != _store.Latest.Users.State.Revision =>
                     throw Errors.OldAuthRevision,
                 _ when !MayUseLeases(proposal) => throw Errors.PermissionDenied,
-                Proposal.KindOneofCase.Operation => Write(proposal.Operation, before),
+                Proposal.KindOneofCase.Operation => Write(proposal.Operation, proposal.Share, before),
                 Proposal.KindOneofCase.Compact => Compact(proposal.Compact),
-                Proposal.KindOneofCase.Grant => Grant(proposal.Grant, proposal.Caller?.Name ?? ""),
+                Proposal.KindOneofCase.Grant => Grant(proposal.Grant, proposal.Caller?.Name ?? "", proposal.Share),
                 Proposal.KindOneofCase.Revoke => Revoke(proposal.Revoke),
                 Proposal.KindOneofCase.Renew => Renew(proposal.Renew),
                 Proposal.KindOneofCase.TimeToLive => TimeToLive(proposal.TimeToLive),
@@ -143,7 +144,7 @@ internal sealed class ProposalExecutor
         return fitsAlone ? new Reply { Retry = true } : Errors.RequestTooLarge.ToReply();
     }
 
-    private Reply Write(RequestOp request, Savepoint before)
+    private Reply Write(RequestOp request, SpaceShare? share, Savepoint before)
     {
         bool puts = request.Contains(static op => op.RequestPut is not null);
         if (puts && _store.Latest.Alarm != 0)
@@ -157,6 +158,11 @@ internal sealed class ProposalExecutor
             return tooLarge;
         }
 
+        if (puts)
+        {
+            ThrowIfExceeded(share);
+        }
+
         if (puts && _store.Bytes > _options.QuotaBytes)
         {
             _store.Rollback(before);
@@ -164,6 +170,26 @@ internal sealed class ProposalExecutor
         }
 
         return new Reply { Operation = response };
+    }
+
+    /// <summary>Checks the state after a token's mutations. Its rejection raises no alarm, so other tokens go on writing.</summary>
+    private void ThrowIfExceeded(SpaceShare? share)
+    {
+        if (share is null)
+        {
+            return;
+        }
+
+        long own = _store.BytesOf(share);
+        if (share.QuotaBytes > 0 && own > share.QuotaBytes)
+        {
+            throw Errors.OverShare(share.Owner, FormattableString.Invariant($"its quota of {share.QuotaBytes:N0} bytes"));
+        }
+
+        if (FairShare.IsExceeded(own, _store.Bytes, _options.QuotaBytes))
+        {
+            throw Errors.OverShare(share.Owner, "its share of [etcd] quota_mb");
+        }
     }
 
     private Reply NoSpace()
@@ -188,7 +214,7 @@ internal sealed class ProposalExecutor
         return new Reply();
     }
 
-    private Reply Grant(LeaseGrantRequest request, string owner)
+    private Reply Grant(LeaseGrantRequest request, string owner, SpaceShare? share)
     {
         if (_store.Latest.Alarm != 0 || _store.Bytes > _options.QuotaBytes)
         {
@@ -212,6 +238,7 @@ internal sealed class ProposalExecutor
         }
 
         _store.Apply(new Mutation { Grant = lease });
+        ThrowIfExceeded(share);
         _timers.Restart(lease);
         return new Reply
         {

@@ -11,9 +11,11 @@ internal sealed record Call(Gatekeeper? Gate, string Method, Credentials Client,
     /// <summary>A call that the node's gateway has authorized.</summary>
     public static Call Authorized { get; } = new(null, "", default, false, CancellationToken.None);
 
+    /// <summary>The caller of a call that is authorized already.</summary>
+    public Principal Caller { get; init; } = Principal.Anyone;
+
     /// <inheritdoc cref="Gatekeeper.AuthorizeAsync"/>
-    public ValueTask<Principal> DemandAsync(Role role, KeyCheck? keys = null) =>
-        Gate?.AuthorizeAsync(this, role, keys) ?? new(Principal.Anyone);
+    public ValueTask<Principal> DemandAsync(Role role, KeyCheck? keys = null) => Gate?.AuthorizeAsync(this, role, keys) ?? new(Caller);
 
     /// <summary>Authorizes and executes a proposal. The sequencer checks its leases, and that the users have not changed since.</summary>
     public async Task<Reply> ProposeAsync(EtcdLayer layer, Proposal proposal, Role role, KeyCheck? keys = null)
@@ -22,6 +24,7 @@ internal sealed record Call(Gatekeeper? Gate, string Method, Credentials Client,
         {
             Principal caller = await DemandAsync(role, keys);
             (proposal.AuthRevision, proposal.Caller) = (caller.AuthRevision, LeaseAccess.CallerOf(proposal, caller));
+            proposal.Share = proposal is { Operation: null, Grant: null } ? null : caller.Share;
             try
             {
                 return await layer.ProposeAsync(proposal, Cancellation, caller.Name);

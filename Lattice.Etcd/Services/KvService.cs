@@ -65,16 +65,16 @@ internal sealed class KvService(EtcdLayer layer)
 
         while (true)
         {
-            ulong authorizedAt = (await call.DemandAsync(Role.Read, keys)).AuthRevision;
-            Reply reply = await ReadAsync(request, call.Cancellation);
-            if (authorizedAt == 0 || authorizedAt == layer.Space.Users?.State.Revision)
+            Principal caller = await call.DemandAsync(Role.Read, keys);
+            Reply reply = await ReadAsync(request, caller, call.Cancellation);
+            if (caller.AuthRevision == 0 || caller.AuthRevision == layer.Space.Users?.State.Revision)
             {
                 return reply;
             }
         }
     }
 
-    private async Task<Reply> ReadAsync(RequestOp request, CancellationToken cancellation)
+    private async Task<Reply> ReadAsync(RequestOp request, Principal caller, CancellationToken cancellation)
     {
         // A transaction that only compares is linearizable.
         bool isSerializable =
@@ -86,15 +86,30 @@ internal sealed class KvService(EtcdLayer layer)
                 await layer.Barrier.PassAsync(cancellation);
             }
 
-            lock (layer.Space.Lock)
+            bool takesTurn = caller.Name.Length > 0 && request.Contains(static op => !op.RequestRange.RangeEnd.IsEmpty);
+            Reply? reply = takesTurn
+                ? await layer.RangeReads.RunAsync(caller.Name, () => TryRead(request), cancellation)
+                : TryRead(request);
+            if (reply is not null)
             {
-                if (layer.Space.Position is not null)
-                {
-                    Store store = layer.Space.Store;
-                    ResponseOp response = new Transaction(store, store.Committed, MaxResponseBytes).Execute(request);
-                    return new Reply { Revision = store.Committed.Revision, Operation = response };
-                }
+                return reply;
             }
+        }
+    }
+
+    /// <summary>Returns null while the key space is being loaded.</summary>
+    private Reply? TryRead(RequestOp request)
+    {
+        lock (layer.Space.Lock)
+        {
+            if (layer.Space.Position is null)
+            {
+                return null;
+            }
+
+            Store store = layer.Space.Store;
+            ResponseOp response = new Transaction(store, store.Committed, MaxResponseBytes).Execute(request);
+            return new Reply { Revision = store.Committed.Revision, Operation = response };
         }
     }
 }

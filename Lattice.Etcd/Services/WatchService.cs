@@ -42,7 +42,8 @@ internal sealed class WatchService(EtcdLayer layer)
 
     private async Task WatchAsync(IAsyncEnumerable<WatchRequest> requests, Send<WatchResponse> send, Call call)
     {
-        using var session = new WatchSession(layer.Space, layer.Header);
+        string owner = (await call.DemandAsync(Role.Read)).Name;
+        using var session = new WatchSession(layer.Space, layer.Header) { Owner = owner.Length > 0 ? (owner, layer.WatcherShares) : null };
         await using var reader = new RequestReader<WatchRequest>(requests, call.Cancellation);
         await using ITimer ticks = TimeProvider.System.CreateTimer(_ => session.Changed.Pulse(), null, Tick, Tick);
         await using CancellationTokenRegistration ending = call.Cancellation.Register(session.Changed.Pulse);

@@ -50,7 +50,7 @@ internal sealed class CallDispatcher
         try
         {
             // Not on the thread that reads the connection: a handler may count files.
-            var caller = new Caller(bearer?.Name, bearer?.Role == LatticeRole.None);
+            var caller = new Caller(bearer);
             byte[] result = await Task.Run(() => known.Handle(request.Arguments, caller)).ConfigureAwait(false);
             return new ShardReply { Status = ShardStatus.Ok, Payload = result };
         }

@@ -50,7 +50,7 @@ internal sealed class CallHandlers(
         calls.Map(AdminCalls.Usage, (_, caller) => GetUsageAsync(caller));
         calls.Map(AdminCalls.RevokeToken, (a, caller) => tokens.RevokeAsync(a.Name, caller.Describe(a.Who)));
         calls.Map(AdminCalls.ReadEtcd, (a, _) => etcd.ReadAsync(a));
-        calls.Map(AdminCalls.WriteEtcd, (a, _) => etcd.WriteAsync(a));
+        calls.Map(AdminCalls.WriteEtcd, (a, caller) => etcd.WriteAsync(a, caller.Bearer));
         calls.Map(AdminCalls.CompactEtcd, (a, _) => etcd.CompactAsync(a.Revision));
         calls.Map(AdminCalls.ImportEtcd, ImportEtcdAsync);
         return calls;

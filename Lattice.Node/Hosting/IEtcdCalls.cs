@@ -1,3 +1,4 @@
+using Lattice.Grains.Access;
 using Lattice.Protocol.Calls;
 
 namespace Lattice.Node.Hosting;
@@ -7,7 +8,9 @@ internal interface IEtcdCalls
 {
     Task<EtcdResult> ReadAsync(EtcdRead read);
 
-    Task<EtcdResult> WriteAsync(EtcdWrite write);
+    /// <param name="write">The authorized write.</param>
+    /// <param name="bearer">The token whose quota it uses; null if authentication is off.</param>
+    Task<EtcdResult> WriteAsync(EtcdWrite write, TokenRecord? bearer = null);
 
     Task<EtcdResult> CompactAsync(long revision);
 

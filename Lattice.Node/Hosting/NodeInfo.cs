@@ -57,6 +57,9 @@ internal sealed record NodeInfo
     /// <summary>Whether the node may run without a protection that its cluster requires (<c>[security] allow_downgrade</c>).</summary>
     public bool AllowsDowngrade { get; init; }
 
+    /// <summary>Whether the metrics have the name and usage of each token (<c>[metrics] show_tokens</c>).</summary>
+    public bool ShowsTokensInMetrics { get; init; } = true;
+
     /// <summary>Start time of the process.</summary>
     public required DateTimeOffset StartedAt { get; init; }
 

@@ -62,6 +62,12 @@ internal sealed class NodeProblems(
             yield return $"etcd's keys cannot be loaded. {damage} Restore the cluster from a backup.";
         }
 
+        if (etcd.IsFull)
+        {
+            yield return "etcd's key space has reached [etcd] quota_mb, and rejects all puts. Delete keys or compact the history with "
+                + "'etcdctl compaction REVISION', then run 'etcdctl alarm disarm'.";
+        }
+
         // Every round of a recovery begins with all nodes silent.
         ReplicaStatus[] leaderless = [.. status.Replicas.Where(replica => replica.Leader == 0)];
         foreach (int silent in leaderless.SelectMany(r => r.SilentMembers).Distinct().Where(id => id != node.Node && !links.Of(id).Alive))

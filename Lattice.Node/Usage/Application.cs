@@ -6,6 +6,12 @@ internal sealed class Application(TimeProvider time)
     // A rate is the mean over one to two such periods.
     private static readonly TimeSpan RatePeriod = TimeSpan.FromSeconds(2);
 
+    // The requests of other nodes use up at most this many seconds of the quota.
+    private const double MaxChargedSeconds = 8;
+
+    // More than the last batch that the quota has admitted.
+    private const double MaxOverdraft = 1000;
+
     private readonly Lock _gate = new();
     private long _requests;
     private long _rejected;
@@ -45,12 +51,23 @@ internal sealed class Application(TimeProvider time)
         }
     }
 
+    /// <summary>Takes requests that come before all others, from the quota of the next seconds.</summary>
+    public bool TryOverdraw(int requests, long quota)
+    {
+        lock (_gate)
+        {
+            bool hasRoom = Refill(quota) + requests <= (MaxChargedSeconds * quota) + MaxOverdraft;
+            _used += hasRoom ? requests : 0;
+            return hasRoom;
+        }
+    }
+
     /// <summary>Takes requests from the quota that other nodes have accepted. They delay the next ones by at most some seconds.</summary>
     public void Charge(long requests, long quota)
     {
         lock (_gate)
         {
-            _used = Math.Max(Refill(quota), Math.Min(_used + requests, 8.0 * quota));
+            _used = Math.Max(Refill(quota), Math.Min(_used + requests, MaxChargedSeconds * quota));
         }
     }
 

@@ -52,6 +52,7 @@ internal sealed class ClusterUsage(NodeInfo self, ReplicaHost host, LocalUsage l
                     {
                         Records = own.Records is null ? null : byName[own.Name].Sum(usage => usage.Records),
                         Bytes = own.Bytes is null ? null : byName[own.Name].Sum(usage => usage.Bytes),
+                        EtcdBytes = byName[own.Name].Max(usage => usage.EtcdBytes),
                         Requests = byName[own.Name].Sum(usage => usage.Requests),
                         RequestsPerSecond = Math.Round(byName[own.Name].Sum(usage => usage.RequestsPerSecond), 1),
                         Rejected = byName[own.Name].Sum(usage => usage.Rejected),

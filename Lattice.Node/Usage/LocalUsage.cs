@@ -8,7 +8,7 @@ using Lattice.Node.Hosting;
 namespace Lattice.Node.Usage;
 
 /// <summary>The requests that this node has served for each token, and the tokens' records in its replicas. Thread-safe.</summary>
-internal sealed class LocalUsage(ReplicaHost host, INodeCredentials credentials, TimeProvider time)
+internal sealed class LocalUsage(ReplicaHost host, INodeCredentials credentials, IEtcdHost etcd, TimeProvider time)
 {
     private static readonly Comparer<byte[]> KeyOrder = Comparer<byte[]>.Create((a, b) => a.AsSpan().SequenceCompareTo(b));
 
@@ -49,6 +49,7 @@ internal sealed class LocalUsage(ReplicaHost host, INodeCredentials credentials,
                 {
                     Records = prefixes.Count > 0 ? sum.Records : null,
                     Bytes = prefixes.Count > 0 ? sum.Bytes : null,
+                    EtcdBytes = etcd.BytesOf(token),
                     QuotaBytes = token.QuotaBytes,
                     Requests = application.Requests,
                     RequestsPerSecond = application.MeasureRate(),

@@ -7,6 +7,7 @@ namespace Lattice.Node.Usage;
 
 /// <summary>Keeps the figures current against which quotas are checked, and publishes them as metrics.</summary>
 internal sealed class UsageTracker(
+    NodeInfo node,
     LocalUsage local,
     ClusterUsage cluster,
     INodeCredentials credentials,
@@ -35,7 +36,11 @@ internal sealed class UsageTracker(
             return;
         }
 
-        AddMetrics();
+        if (node.ShowsTokensInMetrics)
+        {
+            AddMetrics();
+        }
+
         Task[] loops = [RepeatAsync(CountAsync, stoppingToken), RepeatAsync(AskPeersAsync, stoppingToken), RepeatAsync(Sum, stoppingToken)];
         await await Task.WhenAny(loops).ConfigureAwait(false);
     }
@@ -88,10 +93,10 @@ internal sealed class UsageTracker(
         }
 
         Dictionary<int, TokenUsageReport?> answers = await cluster.AskPeersAsync().ConfigureAwait(false);
-        foreach ((int node, TokenUsageReport? answer) in answers.ToArray())
+        foreach ((int peer, TokenUsageReport? answer) in answers.ToArray())
         {
-            TokenUsageReport? former = _ofPeers.GetValueOrDefault(node);
-            answers[node] = answer ?? (former is null ? null : former with { IsComplete = false });
+            TokenUsageReport? former = _ofPeers.GetValueOrDefault(peer);
+            answers[peer] = answer ?? (former is null ? null : former with { IsComplete = false });
             foreach ((ApplicationUsage now, ApplicationUsage before) in Pair(answer, former))
             {
                 if (now.QuotaRequests is { } quota)
@@ -121,6 +126,12 @@ internal sealed class UsageTracker(
             () => Measure(usage => usage.Bytes),
             "By",
             "Size of the keys and values of these records."
+        );
+        meter.CreateObservableGauge(
+            "lattice_application_etcd_size_bytes",
+            () => Measure(usage => usage.EtcdBytes),
+            "By",
+            "Size of the token's etcd keys, their history and its etcd leases."
         );
         meter.CreateObservableGauge(
             "lattice_application_quota_bytes",

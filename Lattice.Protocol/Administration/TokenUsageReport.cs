@@ -35,4 +35,8 @@ internal sealed record ApplicationUsage([property: Id(0)] string Name)
     /// <summary>Requests that a quota has rejected since the nodes started.</summary>
     [Id(7)]
     public long Rejected { get; init; }
+
+    /// <summary>Size of the token's etcd keys, their history and its etcd leases; null if no node has loaded that key space.</summary>
+    [Id(8)]
+    public long? EtcdBytes { get; init; }
 }

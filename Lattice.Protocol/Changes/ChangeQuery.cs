@@ -11,6 +11,9 @@ internal sealed record ChangeQuery(ReadOnlyMemory<byte> Topic, ulong From)
     public const int MaxTopicBytes = 32;
     public const int MaxRanges = 64;
 
+    /// <summary>Queries that may wait for changes in one replica.</summary>
+    public const int MaxWaiting = 16_384;
+
     /// <summary>How long the replica may wait for a change.</summary>
     public ushort WaitMs { get; init; }
 

@@ -15,10 +15,12 @@ internal readonly record struct OwnerTag(uint Value)
 
     public static OwnerTag Of(string token) => new(Math.Max(1, (uint)(XxHash3.HashToUInt64(Encoding.UTF8.GetBytes(token)) >> RandomBits)));
 
+    public static OwnerTag Of(UInt128 transaction) => new((uint)(transaction >> (64 + RandomBits)));
+
     /// <summary>Turns a random number into an id of this owner.</summary>
     public ulong Mark(ulong random) => Value == 0 ? random : ((ulong)Value << RandomBits) | (random & ((1UL << RandomBits) - 1));
 
-    public bool Owns(UInt128 transaction) => transaction >> (64 + RandomBits) == Value;
+    public bool Owns(UInt128 transaction) => this == Of(transaction);
 
     /// <summary>The beginning of the keys of the owner's leases or attachments.</summary>
     public byte[] PrefixOf(SystemKind kind) =>

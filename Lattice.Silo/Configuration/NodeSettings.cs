@@ -66,6 +66,12 @@ public sealed record NodeSettings
     /// <summary><c>[metrics] show_data</c></summary>
     internal bool ShowsData { get; init; }
 
+    /// <summary><c>[metrics] show_tokens</c></summary>
+    internal bool ShowsTokens { get; init; } = true;
+
+    /// <summary><c>[network] gateway_on_all_addresses</c></summary>
+    internal bool HasGatewayOnAllAddresses { get; init; }
+
     /// <summary><c>[telemetry] orleans_dashboard</c></summary>
     public required bool OrleansDashboard { get; init; }
 

@@ -47,9 +47,12 @@ internal static class SecurityRules
     public static IEnumerable<string> Warnings(NodeSettings settings)
     {
         SecuritySettings security = settings.Security;
+        string gateway = settings.HasGatewayOnAllAddresses
+            ? HostPort.Format("0.0.0.0", HostPort.Parse(settings.Self.Gateway).Port)
+            : settings.Self.Gateway;
         foreach (
             (string key, string address) in (IEnumerable<(string, string)>)
-                [("cluster.peers.address", settings.Self.Address), ("cluster.peers.gateway", settings.Self.Gateway)]
+                [("cluster.peers.address", settings.Self.Address), ("cluster.peers.gateway", gateway)]
         )
         {
             if (IsReachable(address) && security.Tls is null && security.TokensFile.Length == 0)
@@ -66,9 +69,9 @@ internal static class SecurityRules
                 + "Remove this setting when all nodes run with their new settings.";
         }
 
-        if (IsReachable(settings.Self.Gateway) && security is { Tls: null, TokensFile.Length: > 0 })
+        if (IsReachable(gateway) && security is { Tls: null, TokensFile.Length: > 0 })
         {
-            yield return $"cluster.peers.gateway: tokens and records cross the network to {settings.Self.Gateway} unencrypted. "
+            yield return $"cluster.peers.gateway: tokens and records cross the network to {gateway} unencrypted. "
                 + "Set tls_certificate, tls_key and tls_ca in [security].";
         }
 

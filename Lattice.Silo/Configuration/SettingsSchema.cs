@@ -266,6 +266,14 @@ internal static class SettingsSchema
                     + "Never more than half of the files that the process may open."
             )
             .In("MaxConnections"),
+        Flag(
+                "network",
+                "gateway_on_all_addresses",
+                false,
+                "Let the gateway listen on all addresses of the host, also on 127.0.0.1 for a forwarded port. Otherwise it listens "
+                    + "only on its address in the peers."
+            )
+            .In("HasGatewayOnAllAddresses"),
         Choice(
             "ai",
             "provider",
@@ -330,7 +338,8 @@ internal static class SettingsSchema
         Optional(
                 "security",
                 "tls_ca",
-                "PEM file with the certificate authority of nodes and clients, a root or an intermediate one. It must sign no other certificates."
+                "PEM file with the certificate authority of nodes and clients, a root or an intermediate one. "
+                    + "It must sign no other certificates."
             )
             .In("Security.Tls.AuthorityFile"),
         Choice(
@@ -369,6 +378,8 @@ internal static class SettingsSchema
             Property = "MetricsAddress",
         },
         Flag("metrics", "show_data", false, "Show keys and values on the status page.").In("ShowsData"),
+        Flag("metrics", "show_tokens", true, "Show the name, size and requests of each token in /metrics, which needs no token.")
+            .In("ShowsTokens"),
         new(
             "metrics",
             "health_address",

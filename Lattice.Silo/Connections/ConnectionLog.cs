@@ -28,6 +28,9 @@ internal enum RefusalReason
 
     /// <summary>Requests and replies of all clients exceeded the limit of the node, and this client had the most.</summary>
     Memory,
+
+    /// <summary>The client's token has its share of the port's connections.</summary>
+    Token,
 }
 
 /// <summary>Counts open and rejected connections by port, and logs rejections at most once a second.</summary>
@@ -93,6 +96,7 @@ internal sealed partial class ConnectionLog
                     + "tokens_file is set",
             RefusalReason.Unread => "it did not read its replies, which fill the node's memory",
             RefusalReason.Memory => "requests and replies of all clients fill the node's memory, and it had the most",
+            RefusalReason.Token => $"the port is nearly full, and its last connections are for tokens that have few. {Remedy(port)}",
             RefusalReason.Descriptors =>
                 $"the process may open {limits!.OpenFiles} files and reserves the last {limits!.Reserved} for its log, its "
                     + $"state and other nodes. {Remedy(port)}",

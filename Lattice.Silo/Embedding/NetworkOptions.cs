@@ -10,4 +10,7 @@ public sealed class NetworkOptions : OptionsSection
 
     /// <summary><c>max_connections</c>: Maximum number of client connections.</summary>
     public int? MaxConnections { get; set; }
+
+    /// <summary><c>gateway_on_all_addresses</c>: Whether the gateway listens on all addresses of the host.</summary>
+    public bool? GatewayOnAllAddresses { get; set; }
 }

@@ -55,11 +55,14 @@ internal sealed class EtcdAdministration(
         return authorizer!.Authorize(IdentityOf(client), demand, out TokenRecord? bearer)?.Refusal switch
         {
             null when Permissions.Of(bearer!) is var granted => new Principal(
-                $"token '{bearer!.Name}'",
+                SpaceShares.OwnerOf(bearer!),
                 granted.IsAdministrator ? Role.Admin : required,
                 granted.Readable,
                 granted.Writable
-            ),
+            )
+            {
+                Share = SpaceShares.Of(bearer!),
+            },
             AccessRefusal.TokenMissing => throw Errors.UserEmpty,
             AccessRefusal.RoleTooLow or AccessRefusal.OutsideGrant => throw Errors.PermissionDenied,
             _ => throw Errors.InvalidToken,

@@ -3,6 +3,7 @@ using Grpc.Core;
 using Lattice.Etcd;
 using Lattice.Etcd.Protos;
 using Lattice.Etcd.Services;
+using Lattice.Grains.Access;
 using Lattice.Node.Hosting;
 using Lattice.Protocol.Calls;
 
@@ -32,7 +33,7 @@ internal sealed class EtcdCalls(EtcdLayer layer) : IEtcdCalls
             return new EtcdResult(range.Header.Revision, rows) { HasMore = rows.Length < range.Count };
         });
 
-    public Task<EtcdResult> WriteAsync(EtcdWrite write) =>
+    public Task<EtcdResult> WriteAsync(EtcdWrite write, TokenRecord? bearer = null) =>
         TranslateErrorsAsync(async () =>
         {
             ByteString key = Bytes(write.Key);
@@ -57,7 +58,8 @@ internal sealed class EtcdCalls(EtcdLayer layer) : IEtcdCalls
                 );
             }
 
-            TxnResponse txn = await _kv.TxnAsync(request, Call.Authorized).ConfigureAwait(false);
+            Principal caller = Principal.Anyone with { Share = bearer is null ? null : SpaceShares.Of(bearer) };
+            TxnResponse txn = await _kv.TxnAsync(request, Call.Authorized with { Caller = caller }).ConfigureAwait(false);
             return new EtcdResult(txn.Header.Revision, [])
             {
                 HasChanged = txn.Succeeded && txn.Responses[0].ResponseDeleteRange?.Deleted != 0,

@@ -1,6 +1,7 @@
 using System.Net;
 using Lattice.Core.Groups;
 using Lattice.Core.Hosting;
+using Lattice.Grains.Access;
 using Lattice.Node.Hosting;
 using Lattice.Protocol.Calls;
 using Lattice.Silo.Configuration;
@@ -44,15 +45,19 @@ internal sealed class EtcdHost(NodeSettings settings, ReplicaHost replicas, ISer
 
     public string? Damage => _runtime?.Damage;
 
+    public bool IsFull => _runtime?.IsFull == true;
+
     private IEtcdCalls Calls => Load()?.Calls ?? throw new SiloUnavailableException("The node is starting or stopping.");
 
     public Task<EtcdResult> ReadAsync(EtcdRead read) => Task.Run(() => Calls.ReadAsync(read));
 
-    public Task<EtcdResult> WriteAsync(EtcdWrite write) => Task.Run(() => Calls.WriteAsync(write));
+    public Task<EtcdResult> WriteAsync(EtcdWrite write, TokenRecord? bearer = null) => Task.Run(() => Calls.WriteAsync(write, bearer));
 
     public Task<EtcdResult> CompactAsync(long revision) => Task.Run(() => Calls.CompactAsync(revision));
 
     public Task<EtcdResult> ImportAsync(EtcdImport import) => Task.Run(() => Calls.ImportAsync(import));
+
+    public long? BytesOf(TokenRecord token) => _runtime?.BytesOf(token);
 
     public bool FlipBit() => _runtime?.FlipBit() == true;
 

@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 using Lattice.Core.Telemetry;
 using Lattice.Etcd;
 using Lattice.Etcd.Transport;
+using Lattice.Grains.Access;
 using Lattice.Node.Hosting;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Connections;
@@ -54,6 +55,17 @@ internal sealed class EtcdRuntime : IAsyncDisposable
         [MethodImpl(MethodImplOptions.NoInlining)]
         get => _layer.Space.Damage;
     }
+
+    public bool IsFull
+    {
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        // Without the lock, so that a long read does not delay the status.
+        get => _layer.Space.Store.Committed.Alarm != 0;
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    public long? BytesOf(TokenRecord token) =>
+        !_layer.IsLoading && SpaceShares.Of(token) is { } share ? _layer.Space.Read(store => store.BytesOf(share)) : null;
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     public Task<string?> VerifyAsync() => _layer.VerifyAsync();

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using Lattice.Core.Threading;
 using Lattice.Grains;
 using Lattice.Node.Hosting;
@@ -63,7 +64,7 @@ internal static class OrleansWiring
         {
             (o.AdvertisedIPAddress, o.SiloPort, o.GatewayPort) = (siloAddress, siloPort, gatewayPort);
             o.SiloListeningEndpoint = new IPEndPoint(siloAddress, siloPort);
-            o.GatewayListeningEndpoint = new IPEndPoint(HostAddress.Resolve(gatewayHost), gatewayPort);
+            o.GatewayListeningEndpoint = new IPEndPoint(ListeningAddress(HostAddress.Resolve(gatewayHost), settings), gatewayPort);
         });
         silo.Configure<SocketConnectionOptions>(o => o.NoDelay = settings.TcpNoDelay);
         silo.Configure<ClusterMembershipOptions>(DetectFailures);
@@ -77,6 +78,11 @@ internal static class OrleansWiring
             AddDatabase(silo, settings);
         }
     }
+
+    private static IPAddress ListeningAddress(IPAddress gateway, NodeSettings settings) =>
+        !settings.HasGatewayOnAllAddresses ? gateway
+        : gateway.AddressFamily == AddressFamily.InterNetworkV6 ? IPAddress.IPv6Any
+        : IPAddress.Any;
 
     /// <summary>Sets when other silos are declared dead.</summary>
     public static void DetectFailures(ClusterMembershipOptions o)

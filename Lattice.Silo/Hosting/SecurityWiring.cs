@@ -45,6 +45,9 @@ internal static class SecurityWiring
             });
             silo.Services.AddHostedService<TokenFileWatch>();
             silo.Services.AddSingleton<RefusalAudit>();
+            silo.Services.AddSingleton(services =>
+                SessionShares.Of(services.GetRequiredService<NodeInfo>(), services.GetRequiredService<TimeProvider>())
+            );
             silo.Services.AddSingleton<TokenAuthorizer>().AddSingleton<Quotas>().AddSingleton<FairQueue>().AddSingleton<RequestGate>();
             silo.Services.AddHostedService(services => services.GetRequiredService<RefusalAudit>());
             silo.AddIncomingGrainCallFilter<AccessFilter>();

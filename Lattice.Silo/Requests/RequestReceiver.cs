@@ -1,5 +1,6 @@
 using Lattice.Core.Telemetry;
 using Lattice.Grains.Connections;
+using Lattice.Grains.Requests;
 using Lattice.Node.Calls;
 using Lattice.Node.HomeGroups;
 using Lattice.Node.Routing;
@@ -10,6 +11,7 @@ using Lattice.Silo.Security;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
 using Orleans.Runtime.Messaging;
+using RefusalReason = Lattice.Silo.Connections.RefusalReason;
 
 namespace Lattice.Silo.Requests;
 
@@ -27,6 +29,7 @@ internal sealed partial class RequestReceiver : IConnectionMiddleware
     private readonly ConnectionLog _connections;
     private readonly ILogger _logger;
     private readonly (TokenAuthorizer? Authorizer, RequestGate? Gate) _access;
+    private readonly FairShare _shares;
     private int _open;
 
     public RequestReceiver(
@@ -38,6 +41,7 @@ internal sealed partial class RequestReceiver : IConnectionMiddleware
         LatticeMeter meter,
         AccessLog log,
         ConnectionLog connections,
+        PortGuards ports,
         ILogger<RequestReceiver> logger,
         TokenAuthorizer? authorizer = null,
         RequestGate? gate = null
@@ -45,6 +49,7 @@ internal sealed partial class RequestReceiver : IConnectionMiddleware
     {
         (_router, _homes, _calls, _topology) = (router, homes, calls, topology);
         (_log, _connections, _logger, _access) = (log, connections, logger, (authorizer, gate));
+        _shares = new FairShare(ports.MaxClients);
         long scarceBytes = MemoryBudget.Of(settings).ConnectionBytes;
         Memory = new ConnectionMemory(scarceBytes, maxBytes: 4 * scarceBytes);
         meter.CreateObservableGauge(
@@ -84,7 +89,9 @@ internal sealed partial class RequestReceiver : IConnectionMiddleware
             _access.Gate,
             memory,
             LogFailed,
-            Unread
+            Unread,
+            _shares,
+            () => _connections.Refused(NodePort.Clients, RefusalReason.Token, context.RemoteEndPoint)
         );
         Interlocked.Increment(ref _open);
         try

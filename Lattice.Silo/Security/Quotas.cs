@@ -9,6 +9,9 @@ namespace Lattice.Silo.Security;
 /// <summary>Counts the requests of tokens, and rejects those that exceed a quota.</summary>
 internal sealed class Quotas(LocalUsage usage)
 {
+    // Beyond this, a token cannot use records that look like membership tables to escape its quota.
+    private const long MaxExcessBytes = 256 << 20;
+
     /// <summary>Counts a batch; returns the rejection if a quota is reached.</summary>
     /// <param name="token">The client's token.</param>
     /// <param name="isWrite">Whether it is a write batch.</param>
@@ -18,21 +21,30 @@ internal sealed class Quotas(LocalUsage usage)
     {
         requests = isWrite ? RequestCount.OfWrites(batch) : RequestCount.OfQueries(batch);
         Application application = usage.Of(token.Name);
-        if (isWrite && application.Bytes >= token.QuotaBytes && BatchQuotas.FindLimited(batch, onlyGrowing: true) is { Count: > 0 } growing)
+        if (isWrite && application.Bytes - token.QuotaBytes is >= 0 and long excess && FindGrowing(batch, excess) is [_, ..] growing)
         {
-            application.CountRejected(growing.Count);
-            return OverBytes(token, application.Bytes, [.. growing]);
+            application.CountRejected(growing.Length);
+            return OverBytes(token, application.Bytes, growing);
         }
 
         // A session begins with an empty query, which a delete needs too. A watch counts once, when it begins.
         bool isFree = !isWrite && (RequestCount.IsEmptyQuery(batch) || ChangeQuery.Continues(batch));
         if (!isFree && token.QuotaRequests is { } quota && !application.TryTake(requests, quota))
         {
-            int[]? limited = isWrite ? [.. BatchQuotas.FindLimited(batch, onlyGrowing: false)] : null;
-            if (limited is not [])
+            int[] limited = isWrite ? [.. BatchQuotas.FindLimited(batch, onlyGrowing: false)] : [.. Enumerable.Range(0, requests)];
+            List<int> membership = isWrite ? MembershipRequests.InWrites(batch) : MembershipRequests.InQueries(batch);
+
+            // The client repeats the rest of a rejected batch, so membership takes from the quota only when it comes alone.
+            int[] rejected = [.. limited.Except(membership)];
+            if (rejected.Length == 0 && membership.Count > 0 && !application.TryOverdraw(membership.Count, quota))
             {
-                application.CountRejected(limited?.Length ?? requests);
-                return OverRequests(token, limited);
+                rejected = limited;
+            }
+
+            if (rejected.Length > 0)
+            {
+                application.CountRejected(rejected.Length);
+                return OverRequests(token, isWrite || rejected.Length < requests ? rejected : null);
             }
         }
 
@@ -52,6 +64,12 @@ internal sealed class Quotas(LocalUsage usage)
 
         application.CountAccepted(1);
         return null;
+    }
+
+    private static int[] FindGrowing(ReadOnlySpan<byte> batch, long excessBytes)
+    {
+        List<int> membership = excessBytes < MaxExcessBytes ? MembershipRequests.InWrites(batch) : [];
+        return [.. BatchQuotas.FindLimited(batch, onlyGrowing: true).Except(membership)];
     }
 
     private static AccessRefusedException OverBytes(TokenRecord token, long bytes, int[] requests) =>

@@ -2,19 +2,23 @@ using System.Runtime.CompilerServices;
 using Lattice.Core.Commands;
 using Lattice.Grains;
 using Lattice.Grains.Access;
+using Lattice.Grains.Requests;
+using Lattice.Protocol.Changes;
 
 namespace Lattice.Silo.Security;
 
 /// <summary>
-/// Every read and write of a client with a token passes here, on the node that it has reached: permissions, quotas, then its turn. Nodes
-/// trust what other nodes forward.
+/// Every read and write of a client with a token passes here, on the node that it has reached: permissions, quotas, shares, then its
+/// turn. Nodes trust what other nodes forward.
 /// </summary>
-internal sealed class RequestGate(TokenAuthorizer authorizer, Quotas quotas, FairQueue queue, TimeProvider time)
+internal sealed class RequestGate(TokenAuthorizer authorizer, Quotas quotas, FairQueue queue, SessionShares sessions, TimeProvider time)
 {
     private static readonly TimeSpan WatchCheckInterval = TimeSpan.FromMilliseconds(500);
 
     // A client that repeats a rejected request at once would otherwise take as much of the node as before.
     private static readonly TimeSpan QuotaPause = TimeSpan.FromMilliseconds(50);
+
+    private readonly FairShare _longPolls = new(ChangeQuery.MaxWaiting);
 
     /// <summary>Executes a batch if the client may send it.</summary>
     /// <returns>The reply, or else the rejection.</returns>
@@ -38,13 +42,33 @@ internal sealed class RequestGate(TokenAuthorizer authorizer, Quotas quotas, Fai
 
         if (!isWrite && RequestCount.IsLongPoll(batch.Span))
         {
-            return await WatchAsync(client, demand, execute(request).AsTask()).ConfigureAwait(false);
+            if (!_longPolls.TryTake(bearer!.Name, group))
+            {
+                return (FairQueue.Overloaded, null);
+            }
+
+            try
+            {
+                return await WatchAsync(client, demand, execute(request).AsTask()).ConfigureAwait(false);
+            }
+            finally
+            {
+                _longPolls.Release(bearer.Name, group);
+            }
         }
 
         if (quotas.Admit(bearer!, isWrite, batch.Span, out int requests) is { } exceeded)
         {
             await Task.Delay(QuotaPause, time).ConfigureAwait(false);
             return (null, exceeded);
+        }
+
+        if (isWrite && !sessions.TryUse(bearer!.Name, group, batch.Span))
+        {
+            return (
+                new ShardReply { Status = ShardStatus.Overloaded, Message = "The token has too many sessions. Nothing was done." },
+                null
+            );
         }
 
         using FairQueue.Turn turn = await queue.EnterAsync(bearer!.Name, group, isWrite, requests, request).ConfigureAwait(false);

@@ -176,3 +176,32 @@ groups:
         annotations:
           summary: "A {{ $labels.kind }} of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}"
           runbook_url: docs/operations/alerts.md#latticecredentialexpires
+
+      - alert: LatticeEtcdSpaceLow
+        expr: max(lattice_etcd_size_bytes / lattice_etcd_quota_bytes) > 0.8
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "etcd's key space is {{ $value | humanizePercentage }} full"
+          runbook_url: docs/operations/alerts.md#latticeetcdspacelow
+
+      - alert: LatticeQuotaNearlyFull
+        expr: >-
+          max by (token) (lattice_application_size_bytes / lattice_application_quota_bytes) > 0.9
+          or max by (token) (lattice_application_etcd_size_bytes / lattice_application_quota_bytes) > 0.9
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The token {{ $labels.token }} uses {{ $value | humanizePercentage }} of its quota of bytes"
+          runbook_url: docs/operations/alerts.md#latticequotanearlyfull
+
+      - alert: LatticeQuotaRejects
+        expr: sum by (token) (rate(lattice_application_rejected_total[2m])) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A quota rejects requests of the token {{ $labels.token }}"
+          runbook_url: docs/operations/alerts.md#latticequotarejects

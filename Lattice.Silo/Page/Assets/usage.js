@@ -13,7 +13,7 @@ export function showUsage(container, { usage }) {
     el("table", null,
       el("thead", null, el("tr", null,
         el("th", { scope: "col" }, "Token"),
-        ["Records", "Size", "Requests", "Rejected by a quota"].map(title => el("th", { scope: "col", class: "number" }, title)))),
+        ["Records", "Size", "Size in etcd", "Requests", "Rejected by a quota"].map(title => el("th", { scope: "col", class: "number" }, title)))),
       el("tbody", null, (usage?.applications ?? []).map(row))),
     usage?.isComplete === false ? el("p", { class: "quiet" }, "A node did not answer or is still counting. The figures may be too low.") : null);
 }
@@ -23,6 +23,7 @@ function row(application) {
     el("th", { scope: "row" }, application.name),
     cell(application.records, null, count),
     cell(application.bytes, application.quotaBytes, bytes),
+    cell(application.etcdBytes, typeof application.etcdBytes === "number" ? application.quotaBytes : null, bytes),
     cell(application.requestsPerSecond, application.quotaRequests, rate),
     cell(application.rejected, null, count));
 }

@@ -13,8 +13,12 @@ internal sealed class RawConversation : IDisposable
     private readonly NetworkStream _stream;
     private readonly PipeReader _input;
 
-    public RawConversation(IPEndPoint gateway)
+    public RawConversation(IPEndPoint gateway, IPAddress? from = null)
     {
+        if (from is not null)
+        {
+            _socket.Bind(new IPEndPoint(from, 0));
+        }
         _socket.Connect(gateway);
         _stream = new NetworkStream(_socket);
         _input = PipeReader.Create(_stream);

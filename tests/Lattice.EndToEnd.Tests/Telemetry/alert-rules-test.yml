@@ -484,3 +484,58 @@ tests:
             exp_annotations:
               summary: 'A certificate of n1 ends in 10d 0h 0m 0s'
               runbook_url: docs/operations/alerts.md#latticecredentialexpires
+
+  # etcd's key space grows from half to nine tenths of its quota in the sixth minute.
+  - interval: 1m
+    input_series:
+      - series: 'lattice_etcd_size_bytes{instance="n1", job="lattice"}'
+        values: '50x5 90x10'
+      - series: 'lattice_etcd_quota_bytes{instance="n1", job="lattice"}'
+        values: '100x16'
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: LatticeEtcdSpaceLow
+      - eval_time: 12m
+        alertname: LatticeEtcdSpaceLow
+        exp_alerts:
+          - exp_labels: {severity: "warning"}
+            exp_annotations:
+              summary: "etcd's key space is 90% full"
+              runbook_url: docs/operations/alerts.md#latticeetcdspacelow
+
+  # One token nears its quota with etcd's keys and has requests rejected. Another one has room.
+  - interval: 1m
+    input_series:
+      - series: 'lattice_application_quota_bytes{instance="n1", job="lattice", token="shop"}'
+        values: '100x20'
+      - series: 'lattice_application_size_bytes{instance="n1", job="lattice", token="shop"}'
+        values: '10x20'
+      - series: 'lattice_application_etcd_size_bytes{instance="n1", job="lattice", token="shop"}'
+        values: '95x20'
+      - series: 'lattice_application_quota_bytes{instance="n1", job="lattice", token="bank"}'
+        values: '100x20'
+      - series: 'lattice_application_size_bytes{instance="n1", job="lattice", token="bank"}'
+        values: '80x20'
+      - series: 'lattice_application_rejected_total{instance="n1", job="lattice", token="shop"}'
+        values: '0+60x20'
+      - series: 'lattice_application_rejected_total{instance="n1", job="lattice", token="bank"}'
+        values: '7x20'
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: LatticeQuotaNearlyFull
+      - eval_time: 6m
+        alertname: LatticeQuotaNearlyFull
+        exp_alerts:
+          - exp_labels: {token: "shop", severity: "warning"}
+            exp_annotations:
+              summary: 'The token shop uses 95% of its quota of bytes'
+              runbook_url: docs/operations/alerts.md#latticequotanearlyfull
+      - eval_time: 9m
+        alertname: LatticeQuotaRejects
+      - eval_time: 15m
+        alertname: LatticeQuotaRejects
+        exp_alerts:
+          - exp_labels: {token: "shop", severity: "warning"}
+            exp_annotations:
+              summary: 'A quota rejects requests of the token shop'
+              runbook_url: docs/operations/alerts.md#latticequotarejects

@@ -34,6 +34,10 @@ internal sealed class SimulatedEtcdHost : IEtcdHost, IReplicaLayer
 
     public Task<ReadOnlyMemory<byte>> AnswerAsync(ReadOnlyMemory<byte> message) => _layer.Value.AnswerAsync(message);
 
+    public bool IsFull => _layer.IsValueCreated && _layer.Value.Space.State.Alarm != 0;
+
+    public long? BytesOf(Grains.Access.TokenRecord token) => null;
+
     public bool FlipBit() => _layer.Value.FlipBit();
 
     public string? Verify() => throw new NotSupportedException("The scrub needs a thread.");

@@ -1,8 +1,8 @@
-{{- if .Values.prometheus.rules -}}
+{{- if and (include "lattice.enabled" .) .Values.prometheus.rules -}}
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ include "lattice.name" . }}
   labels: {{ toJson .Values.prometheus.labels }}
 spec:
   {{- .Files.Get "prometheus-alerts.yml" | fromYaml | toYaml | nindent 2 }}

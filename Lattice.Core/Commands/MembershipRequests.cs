@@ -1,0 +1,72 @@
+using Lattice.Grains.Requests;
+using Lattice.Protocol;
+
+namespace Lattice.Core.Commands;
+
+/// <summary>
+/// Recognizes the requests with which the silos of an Orleans application keep their membership. They read and replace one record,
+/// <c>SERVICE/members/CLUSTER</c>. Other silos would declare a silo dead whose quota rejects them.
+/// </summary>
+internal static class MembershipRequests
+{
+    /// <summary>Returns the numbers of the commands that replace a membership table.</summary>
+    public static List<int> InWrites(ReadOnlySpan<byte> batch)
+    {
+        var found = new List<int>();
+        var command = new ParsedCommand();
+        if (WriteBatchReader.TryReadHeader(batch, out WriteBatchReader reader))
+        {
+            for (int i = 0; i < reader.Count && reader.TryRead(command); i++)
+            {
+                if (ReplacesTable(command, batch))
+                {
+                    found.Add(i);
+                }
+            }
+        }
+
+        return found;
+    }
+
+    /// <summary>Returns the numbers of the queries that get a membership table.</summary>
+    public static List<int> InQueries(ReadOnlySpan<byte> batch)
+    {
+        var found = new List<int>();
+        var reader = new WireReader(batch);
+        uint count = reader.U8() == QueryBatch.Version ? reader.U32() : 0;
+        for (int i = 0; i < count && !reader.Failed; i++)
+        {
+            switch ((QueryKind)reader.U8())
+            {
+                case QueryKind.Get:
+                    if (IsTableKey(batch[reader.Bytes16()]))
+                    {
+                        found.Add(i);
+                    }
+
+                    break;
+                case QueryKind.Scan:
+                    reader.Bytes16();
+                    reader.Bytes16();
+                    reader.Raw(sizeof(uint) + sizeof(uint) + sizeof(bool));
+                    break;
+                case QueryKind.CheckSlots:
+                    reader.U64();
+                    break;
+                default:
+                    return [];
+            }
+        }
+
+        return found;
+    }
+
+    private static bool ReplacesTable(ParsedCommand command, ReadOnlySpan<byte> batch) =>
+        command.Conditions is [{ Kind: ConditionKind.RevisionEquals } unchanged]
+        && command.Operations is [{ Kind: OperationKind.Put } put]
+        && batch[unchanged.Key].SequenceEqual(batch[put.Key])
+        && IsTableKey(batch[put.Key])
+        && batch[put.Value].StartsWith("{\"format\":"u8);
+
+    private static bool IsTableKey(ReadOnlySpan<byte> key) => key[..(key.LastIndexOf((byte)'/') + 1)].EndsWith("/members/"u8);
+}
