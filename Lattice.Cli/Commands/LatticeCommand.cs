@@ -33,6 +33,7 @@ internal static class LatticeCommand
             ImportCommand.Create(shell),
             EtcdCommand.Create(shell),
             AdminCommand.Create(shell),
+            CertCommand.Create(shell),
             TokenCommand.Create(shell),
             UsageCommand.Create(shell),
             BackupCommand.Create(shell),

@@ -55,7 +55,7 @@ internal static class PeerCertificate
         return mustBeNode && !IsOfNode(shown) ? $"{name} is not that of a node: it lacks the purpose serverAuth" : null;
     }
 
-    private static bool IsOfNode(X509Certificate2 certificate)
+    public static bool IsOfNode(X509Certificate2 certificate)
     {
         foreach (X509Extension extension in certificate.Extensions)
         {

@@ -50,8 +50,8 @@ public sealed class ArchitectureTests
         ["Lattice.Orleans"] =
             "Connections Membership Directories Streams Reminders States Indexes Storage Journals Transactions Moves Hosting",
         ["Lattice.Cli"] =
-            "Output Cluster Configuration Operations Benchmark Applications Import Status Transactions Backup Archives Dev Monitoring "
-            + "Commands",
+            "Output Cluster Configuration Certificates Operations Benchmark Applications Import Status Transactions Backup Archives Dev "
+            + "Monitoring Commands",
     };
 
     private static readonly TimeSpan RegexTimeout = TimeSpan.FromSeconds(10);

@@ -13,8 +13,9 @@ namespace Lattice.EndToEnd.Tests.Manual;
 public sealed partial class SecuredSetupTests : IDisposable
 {
     private const string Page = "docs/operations/security.md";
-    private const string InAuthority = "cd /root/lattice-authority\n";
+    private const string Folder = "/root/lattice-setup";
     private static readonly int[] Nodes = [1, 2, 3];
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
 
     private readonly NamespacedMachine _machine;
     private readonly ServiceManager _services;
@@ -28,42 +29,20 @@ public sealed partial class SecuredSetupTests : IDisposable
         foreach (int node in Nodes)
         {
             AsRoot(node, "deploy/install.sh --binary /usr/local/bin/lattice");
-            AsRoot(
-                node,
-                $"lattice config generate {node} /etc/lattice/node{node}.toml "
-                    + $"--peer 1=10.0.1.11:5001 --peer 2=10.0.1.12:5001 --peer 3=10.0.1.13:5001"
-            );
         }
     }
 
     [Fact]
     public void The_documented_secured_setup_serves_operators_applications_and_monitoring_and_rejects_others()
     {
-        if (MarkdownPage.CodeBelow(Page, "## Set up") is not [var authority, var settings, var tokens, var check])
-        {
-            throw new InvalidOperationException($"The set-up in {Page} has other steps than this test.");
-        }
-
-        AsRoot(1, authority);
+        SetUp();
         foreach (int node in Nodes)
         {
-            AsRoot(node, $"edit /etc/lattice/node{node}.toml {string.Join(' ', Keys(For(node, settings)).Select(k => $"'{k}'"))}");
+            Assert.Equal(
+                $"/etc/lattice/node{node}.toml: valid",
+                AsRoot(node, $"lattice config validate /etc/lattice/node{node}.toml").Trim()
+            );
         }
-
-        AsRoot(1, tokens);
-        foreach (int node in Nodes)
-        {
-            string said = AsRoot(node, For(node, check));
-            Assert.Equal($"/etc/lattice/node{node}.toml: valid", said.Trim());
-        }
-
-        Parallel.ForEach(Nodes, node => AsRoot(1, $"systemctl start lattice@{node}"));
-        Eventually.Holds(
-            () => AsOperator(2, "lattice status"),
-            r => r.Output.Contains("Healthy", StringComparison.Ordinal),
-            TimeSpan.FromSeconds(60),
-            Journals
-        );
 
         foreach (string line in MarkdownPage.CodeBelow(Page, "## Verify").SelectMany(b => b.Split('\n')))
         {
@@ -81,13 +60,49 @@ public sealed partial class SecuredSetupTests : IDisposable
 
         foreach (string block in MarkdownPage.CodeBelow(Page, "### Applications"))
         {
-            AsRoot(1, InAuthority + block);
+            AsRoot(1, block);
         }
 
-        string metrics = AsRoot(1, InAuthority + MarkdownPage.CodeBelow(Page, "### Prometheus, browsers and probes")[0]);
+        string metrics = AsRoot(1, MarkdownPage.CodeBelow(Page, "### Prometheus, browsers and probes")[0]);
         Assert.Equal(2, metrics.Split('\n').Count(l => l.StartsWith("lattice_errors_divergences", StringComparison.Ordinal)));
         AsRoot(1, "for n in 1 2 3; do curl http://node$n:9101/health/ready; done");
         AssertPrometheusReadsAllNodes();
+    }
+
+    [Fact]
+    public void Tokens_certificates_and_the_authority_are_rotated_under_load_without_an_error()
+    {
+        // Each write has a new connection, with the files and the token of that moment.
+        const string Application = """
+            export LATTICE_TLS_CA=ca.crt LATTICE_TLS_CERT=tls.crt LATTICE_TLS_KEY=tls.key
+            for ((n = 0; ; n++)); do
+                [[ ! -e /var/operator/stop ]] || exit 0
+                cd -P /var/operator/shop
+                lattice put shop/$n value --endpoints node$((n % 3 + 1)):30001 --token-file ../../shop-token --timeout 30 \
+                    >/dev/null 2>>../../writes && echo ok >>../../writes
+            done
+            """;
+        SetUp();
+        AsRoot(1, $"lattice cert client {Folder} shop; lattice token create shop --allow write:shop/ >/var/operator/shop-token");
+        AsRoot(1, $"cd /var/operator; mkdir shop.0; cp -r {Folder}/clients/shop shop.0/files; ln -s shop.0/files shop; touch writes");
+        using Process application = Process.Start(_machine.Enter("bash", "-c", Application))!;
+
+        Rotate("cd /var/operator; lattice token rotate shop --keep-former 1d >rotated; mv rotated shop-token");
+        foreach (string heading in (string[])["### The operator's token", "### Certificates", "### The authority"])
+        {
+            foreach (string step in MarkdownPage.CodeBelow(Page, heading))
+            {
+                Rotate(step);
+            }
+        }
+
+        // Connections between nodes outlast a rotation, so only a restart shows that the new files work for them.
+        AsRoot(1, "touch /var/operator/stop");
+        Assert.True(application.WaitForExit(Timeout));
+        AsRoot(1, "systemctl restart lattice@3");
+        WaitUntilHealthy();
+        Assert.All(Writes(), line => Assert.Equal("ok", line));
+        Assert.Equal("1", AsRoot(2, "grep -c BEGIN /etc/lattice/ca.crt").Trim());
     }
 
     public void Dispose()
@@ -103,22 +118,43 @@ public sealed partial class SecuredSetupTests : IDisposable
             .Replace("lattice@1", $"lattice@{node}", StringComparison.Ordinal)
             .Replace("10.0.1.11", $"10.0.1.1{node}", StringComparison.Ordinal);
 
-    /// <summary>The keys of a TOML fragment as <c>section.key=value</c>.</summary>
-    private static IEnumerable<string> Keys(string toml)
+    private void SetUp()
     {
-        string section = "";
-        foreach (string line in toml.Split('\n').Select(l => l.Trim()).Where(l => l.Length > 0))
-        {
-            if (line.StartsWith('['))
-            {
-                section = line.Trim('[', ']');
-            }
-            else
-            {
-                yield return $"{section}.{line.Replace(" = ", "=", StringComparison.Ordinal)}";
-            }
-        }
+        AsRoot(1, MarkdownPage.CodeBelow(Page, "## Set up")[0]);
+        WaitUntilHealthy();
     }
+
+    private void WaitUntilHealthy() =>
+        Eventually.Holds(
+            () => AsOperator(2, "lattice status"),
+            r => r.Output.Contains("Healthy", StringComparison.Ordinal) && !r.Output.Contains("Security:", StringComparison.Ordinal),
+            Timeout,
+            Journals
+        );
+
+    /// <summary>
+    /// Follows one step of a rotation, gives the application its files, and waits until the nodes have theirs and it has written.
+    /// </summary>
+    private void Rotate(string commands)
+    {
+        const string HandOver = $"""
+            cd /var/operator
+            version=$(mktemp -d shop.XXXX)
+            cp -r {Folder}/clients/shop $version/files
+            ln -s $version/files next
+            mv -T next shop
+            """;
+        AsRoot(1, $"{commands}\n{HandOver}");
+        string expected = AsRoot(1, $"for n in 1 2 3; do openssl x509 -noout -serial -in {Folder}/hosts/node$n/tls.crt; done");
+        const string Served =
+            "for n in 1 2 3; do openssl s_client -connect node$n:9001 </dev/null 2>/dev/null | openssl x509 -noout -serial; done";
+        Eventually.Holds(() => AsRoot(1, Served), served => served == expected, Timeout);
+        int written = Writes().Length;
+        Eventually.Holds(() => Writes().Length, count => count >= written + 6, Timeout, pause: TimeSpan.FromMilliseconds(200));
+        WaitUntilHealthy();
+    }
+
+    private string[] Writes() => File.ReadAllLines(_machine.PathOf("/var/operator/writes"));
 
     private string AsRoot(int node, string commands)
     {
@@ -159,7 +195,7 @@ public sealed partial class SecuredSetupTests : IDisposable
 
         AsRoot(
             1,
-            "mkdir -p /etc/prometheus; cp /root/lattice-authority/ca.pem /etc/prometheus/lattice-ca.pem; "
+            $"mkdir -p /etc/prometheus; cp {Folder}/authority/ca.crt /etc/prometheus/lattice-ca.pem; "
                 + "cp deploy/prometheus/* /etc/prometheus"
         );
         File.WriteAllText(_machine.PathOf("/etc/prometheus/prometheus.yml"), configuration);

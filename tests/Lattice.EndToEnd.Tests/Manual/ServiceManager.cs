@@ -47,7 +47,7 @@ internal sealed class ServiceManager : IDisposable
         while (reader.ReadLine() is { } line && line != "end")
         {
             string[] words = line.Split(' ');
-            new Thread(() => Answer(words[0], words[1], words.Length > 2 ? words[2] : "")) { IsBackground = true, Name = line }.Start();
+            new Thread(() => Answer(words[0], words[1], string.Join(' ', words[2..]))) { IsBackground = true, Name = line }.Start();
         }
     }
 
@@ -57,6 +57,7 @@ internal sealed class ServiceManager : IDisposable
         {
             "count-active" => (0, $"{_services.Values.Count(s => s.IsActive)}"),
             "start" => Of(unit).Start(),
+            "enable" when unit.Split(' ') is ["--now", var started] => Of(started).Start(),
             "stop" => (Of(unit).Stop(), ""),
             "restart" => Restart(Of(unit)),
             "kill" => (Of(unit).Kill(), ""),

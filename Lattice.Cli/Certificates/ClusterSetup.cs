@@ -1,0 +1,126 @@
+using System.Security.Cryptography;
+using Lattice.Grains.Access;
+using Lattice.Silo.Configuration;
+using Lattice.Silo.Security;
+
+namespace Lattice.Cli.Certificates;
+
+/// <summary>Writes all files that the nodes of a secured cluster need.</summary>
+/// <param name="folder">Where they go.</param>
+/// <param name="paths">Where the hosts will have them.</param>
+/// <param name="days">Lifetime of the certificates.</param>
+/// <param name="aliases">Further names of every node, such as that of a load balancer.</param>
+internal sealed class ClusterSetup(SetupFolder folder, LatticePaths paths, int days, IReadOnlyList<string> aliases)
+{
+    private const string SecretFile = "cluster.secret";
+    private const string TokensFile = "tokens.json";
+    private const string OperatorTokenFile = "operator.token";
+    private const int FirstMetricsPort = 9001;
+    private const int FirstHealthPort = 9101;
+
+    private static readonly string[] SharedFiles = [SecretFile, TokensFile, OperatorTokenFile];
+
+    private readonly DateTimeOffset _now = DateTimeOffset.UtcNow;
+
+    public static string HostOf(PeerSettings peer) => HostPort.Parse(peer.Address).Host;
+
+    /// <summary>Creates the authority, and a folder for each host.</summary>
+    public void CreateHosts(IReadOnlyList<PeerSettings> peers)
+    {
+        using Authority authority = CreateAuthority();
+        string[] hosts = [.. peers.Select(HostOf).Distinct(StringComparer.OrdinalIgnoreCase)];
+        string first = folder.FolderOfHost(hosts[0]);
+        CreateSharedFiles(first);
+        foreach (string host in hosts)
+        {
+            WriteHost(authority, host, peers, sharedFrom: first);
+        }
+    }
+
+    /// <summary>Creates the authority, and the files of the secret that all pods of a release mount.</summary>
+    public void CreateSecret(string release, string space)
+    {
+        using Authority authority = CreateAuthority();
+        folder.WriteCertificate(folder.Secret, authority.Issue(CertificateHolder.OfPods(release, space, aliases), _now, days));
+        CreateSharedFiles(folder.Secret);
+    }
+
+    /// <summary>Creates the folder of a further host. Its peers are those of the configuration that has the most.</summary>
+    public void AddHost(PeerSettings peer)
+    {
+        using Authority authority = folder.ReadAuthority();
+        NodeSettings? existing = folder
+            .Hosts.SelectMany(host => Directory.GetFiles(host, "node*.toml"))
+            .Select(file => SettingsFile.Load(file, node: null, paths).Settings)
+            .MaxBy(settings => settings?.Cluster.Peers.Count ?? 0);
+        if (existing is null)
+        {
+            throw Rejected($"'{folder.Root}' has no host with a valid configuration. The pods of the chart share one certificate.");
+        }
+
+        if (Directory.Exists(folder.FolderOfHost(HostOf(peer))))
+        {
+            throw Rejected($"'{folder.FolderOfHost(HostOf(peer))}' exists. 'lattice cert renew' replaces its certificate.");
+        }
+
+        PeerSettings[] peers = [.. existing.Cluster.Peers.Where(other => other.Id != peer.Id).Append(peer).OrderBy(other => other.Id)];
+        WriteHost(authority, HostOf(peer), peers, sharedFrom: Path.GetDirectoryName(existing.File)!);
+    }
+
+    private static CommandFailedException Rejected(string why) => new(ExitCodes.Negative, $"{why} Nothing was written.");
+
+    private Authority CreateAuthority()
+    {
+        var authority = Authority.Create(_now);
+        folder.WriteAuthorities(authority, others: []);
+        return authority;
+    }
+
+    private void CreateSharedFiles(string holder)
+    {
+        SetupFolder.Write(Path.Combine(holder, SecretFile), RandomNumberGenerator.GetHexString(64, lowercase: true) + '\n');
+        string token = new TokenFile(Path.Combine(holder, TokensFile)).Create("operator", LatticeRole.Admin, expires: null, _now);
+        SetupFolder.Write(Path.Combine(holder, OperatorTokenFile), token + '\n');
+    }
+
+    private void WriteHost(Authority authority, string host, IReadOnlyList<PeerSettings> peers, string sharedFrom)
+    {
+        IEnumerable<PeerSettings> own = peers.Where(peer => HostOf(peer).Equals(host, StringComparison.OrdinalIgnoreCase));
+        List<(string Name, string Content)> files =
+        [
+            .. own.Select((peer, place) => ($"node{peer.Id}.toml", Configure(peer, place, peers))),
+            .. SharedFiles.Select(name => (name, File.ReadAllText(Path.Combine(sharedFrom, name)))),
+        ];
+        string target = folder.FolderOfHost(host);
+        folder.WriteCertificate(target, authority.Issue(CertificateHolder.OfHost(host, aliases), _now, days));
+        files.ForEach(file => SetupFolder.Write(Path.Combine(target, file.Name), file.Content));
+    }
+
+    /// <param name="node">The node.</param>
+    /// <param name="place">Its place among the nodes of its host, from 0.</param>
+    /// <param name="peers">All nodes.</param>
+    private string Configure(PeerSettings node, int place, IReadOnlyList<PeerSettings> peers)
+    {
+        var values = new Dictionary<string, object>(StringComparer.Ordinal)
+        {
+            ["security.tokens_file"] = OnHost(TokensFile),
+            ["security.operator_token_file"] = OnHost(OperatorTokenFile),
+            ["security.cluster_secret_file"] = OnHost(SecretFile),
+            ["security.tls_certificate"] = OnHost(SetupFolder.CertificateFile),
+            ["security.tls_key"] = OnHost(SetupFolder.KeyFile),
+            ["security.tls_ca"] = OnHost(SetupFolder.AuthorityFile),
+            ["security.http"] = "tls",
+            ["metrics.address"] = HostPort.Format(HostOf(node), FirstMetricsPort + place),
+            ["metrics.health_address"] = HostPort.Format(HostOf(node), FirstHealthPort + place),
+        };
+        string text = SettingsTemplate.Generate(node.Id, peers, membership: null, paths, values);
+        if (SettingsFile.Parse(text, $"node{node.Id}.toml", node.Id, paths).Errors is [_, ..] errors)
+        {
+            throw Rejected($"The configuration would be invalid. Correct the peers:\n{string.Join('\n', errors)}\n");
+        }
+
+        return text;
+    }
+
+    private string OnHost(string name) => Path.Combine(paths.ConfigurationDirectory, name);
+}
