@@ -7,7 +7,7 @@
 #   LATTICE_ZONE         zone of the node (default: none)
 #   LATTICE_SETTINGS     any other settings, one on each line, as 'TABLE.KEY = VALUE' with the value as in TOML
 #   LATTICE_SECRETS      folder with these files, as far as they exist (default /run/secrets/lattice): tokens.json, operator.token, cluster.secret,
-#                        and for TLS tls.crt, tls.key and ca.crt
+#                        and for TLS tls.crt, tls.key and ca.crt. With either of the first two, clients need a token
 # A file mounted as /etc/lattice/nodeN.toml is used unchanged instead; only LATTICE_NODE is needed then.
 set -euo pipefail
 
@@ -69,12 +69,18 @@ if [[ ! -e $config ]]; then
     set_key metrics address 0.0.0.0:9001
     set_key metrics health_address 0.0.0.0:9101
     set_key cluster name "${LATTICE_NAME:-lattice}"
+
+    # 'kubectl port-forward' connects to 127.0.0.1.
+    set_toml network gateway_on_all_addresses true
     [[ -z ${LATTICE_ZONE:-} ]] || set_key node zone "$LATTICE_ZONE"
     secrets=${LATTICE_SECRETS:-/run/secrets/lattice}
     for file in tokens_file=tokens.json operator_token_file=operator.token cluster_secret_file=cluster.secret \
         tls_certificate=tls.crt tls_key=tls.key tls_ca=ca.crt; do
         [[ ! -e $secrets/${file#*=} ]] || set_key security "${file%%=*}" "$secrets/${file#*=}"
     done
+    # The cluster may store all tokens itself, so a missing list does not switch them off.
+    [[ ! -e $secrets/operator.token ]] || set_key security tokens_file "$secrets/tokens.json"
+
     while read -r setting; do
         if [[ $setting =~ ^([a-z_]+)\.([a-z_]+)\ *=\ *(.+)$ ]]; then
             set_toml "${BASH_REMATCH[@]:1}"

@@ -12,10 +12,8 @@ fi
 cat <<'HEADER'
 # Three nodes as a StatefulSet: pod lattice-K is node K+1. Written by deploy/helm/manifest.sh from the Helm chart, which has more options.
 # docs/kubernetes.md describes both. On a machine with the lattice binary and kubectl:
-#   umask 077 && mkdir access
-#   openssl rand -hex 32 > access/cluster.secret
-#   lattice token create operator --role admin --tokens-file access/tokens.json > access/operator.token
-#   kubectl create secret generic lattice-access --from-file=access
+#   lattice cert init lattice-setup --chart lattice
+#   kubectl create secret generic lattice-access --from-file=lattice-setup/secret
 #   kubectl apply -f lattice.yaml
 #   kubectl exec lattice-0 -- lattice status
 # Both containers need the same 'image' and 'env'. If you have added LATTICE_MEMBERSHIP, keep it when you take over a newer version of this file.

@@ -4,7 +4,8 @@ set -uo pipefail
 
 usage() {
     cat <<'END'
-Usage: weekly-maintenance.sh [--keep-entries COUNT] [--backups DIR] [--keep-days DAYS] [--bucket S3-URL] [--dry-run] [NODE ...]
+Usage: weekly-maintenance.sh [--keep-entries COUNT] [--backups DIR] [--keep-days DAYS] [--bucket S3-URL] [--key-file FILE]
+                             [--dry-run] [NODE ...]
 
 For each given node, or all members: writes a snapshot, compacts the log, makes and checks a backup, links it as
 DIR/latest/nodeN.tar.gz and DIR/nodeN-latest.tar.gz, and copies it to the bucket. Then deletes backups older than DAYS, but
@@ -15,6 +16,7 @@ backup of the cluster instead, linked as DIR/latest/cluster.tar.gz and DIR/clust
   --backups DIR          folder of the backups (default /var/backups)
   --keep-days DAYS       age at which backups are deleted (default 30)
   --bucket S3-URL        for example s3://lattice-backups/weekly (default: $LATTICE_BACKUP_BUCKET; without one, nothing is copied)
+  --key-file FILE        encrypts the backups, here and in the bucket (default: $LATTICE_BACKUP_KEY_FILE; without one, they are not encrypted)
   --dry-run              shows what would be done
 
 Exit code 0: done; 1: a step failed, the others were done; 64: invalid command line.
@@ -25,6 +27,7 @@ keep_entries=100000
 backups=/var/backups
 keep_days=30
 bucket=${LATTICE_BACKUP_BUCKET:-}
+key_file=${LATTICE_BACKUP_KEY_FILE:-}
 dry_run=false
 nodes=()
 
@@ -34,6 +37,7 @@ while (($#)); do
         --backups) backups=${2:?--backups needs a folder}; shift ;;
         --keep-days) keep_days=${2:?--keep-days needs a number}; shift ;;
         --bucket) bucket=${2:?--bucket needs an address}; shift ;;
+        --key-file) key_file=${2:?--key-file needs a file}; shift ;;
         --dry-run) dry_run=true ;;
         --help | -h) usage; exit 0 ;;
         *)
@@ -74,7 +78,8 @@ done
 # back_up NAME SOURCE
 back_up() {
     local file=$backups/weekly/$1-$day.tar.gz
-    run lattice backup "$2" "$file" && run lattice backup verify "$file" && {
+    local key=(${key_file:+--key-file "$key_file"})
+    run lattice backup "$2" "$file" "${key[@]}" && run lattice backup verify "$file" "${key[@]}" && {
         run ln -sfn "../weekly/${file##*/}" "$backups/latest/$1.tar.gz"
         run ln -sfn "weekly/${file##*/}" "$backups/$1-latest.tar.gz"
         [[ -z $bucket ]] || run aws s3 cp "$file" "$bucket/"

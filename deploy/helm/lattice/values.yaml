@@ -1,10 +1,35 @@
-# docs/kubernetes.md has the procedures. NAME stands for the name of the release.
+# docs/kubernetes.md has the procedures. NAME stands for the name of the release, or for fullnameOverride.
+
+# false renders nothing, for the condition of a parent chart.
+enabled: true
+
+# Set it only at the installation: with another name, the pods get new, empty volumes.
+fullnameOverride: ""
+
+# The labels that select the pods. Empty: those of the installed release; for a new one 'app: NAME', and for a new subchart
+# app.kubernetes.io/name and app.kubernetes.io/instance.
+selectorLabels: {}
 
 # Pod NAME-K is node K + 1. The cluster has to be told of a change: see "Add or remove a node".
 nodes: 3
 
 image: lattice
+# Empty: the default of Kubernetes.
+imagePullPolicy: ""
 imagePullSecrets: []
+
+# Added to the pods of the nodes.
+podLabels: {}
+podAnnotations: {}
+
+priorityClassName: ""
+
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 990
+  runAsGroup: 990
+  fsGroup: 990
+  seccompProfile: { type: RuntimeDefault }
 
 # Of each node. Kubernetes does not allow a change after the installation; resize the claims themselves.
 storage:
@@ -25,7 +50,7 @@ placement:
   tolerations: []
 
 secrets:
-  # Has cluster.secret, tokens.json and operator.token. Empty: NAME-access.
+  # Has cluster.secret, tokens.json and operator.token, as 'lattice cert init --chart NAME' writes them. Empty: NAME-access.
   access: ""
   # Has tls.crt, tls.key and ca.crt, as cert-manager writes them. Empty: those of the secret above, if it has them.
   tls: ""
@@ -33,6 +58,8 @@ secrets:
 # Serves etcd's API on port 2379.
 etcd:
   enabled: false
+  # Older history is compacted. 0: never, for a client that compacts it, such as Kubernetes.
+  keepMinutes: 60
 
 # The continuous archive (docs/operations/archive.md). Credentials come from serviceAccountName or env.
 archive:

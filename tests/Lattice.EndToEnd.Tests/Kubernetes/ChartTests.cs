@@ -12,6 +12,7 @@ public sealed class ChartTests
         "--set nodes=5,etcd.enabled=true,secrets.tls=certificate,placement.zones=required,placement.nodeSelector.disk=fast,"
         + "archive.target=s3://bucket/lattice,serviceAccountName=archiver,onDivergence=rebuild,"
         + "placement.tolerations[0].operator=Exists,imagePullSecrets[0].name=registry,storage.className=fast,settings.cluster.replicas=3,"
+        + "podLabels.team=shop,podAnnotations.owner=shop,imagePullPolicy=Always,podSecurityContext.fsGroupChangePolicy=OnRootMismatch,"
         + "env[0].name=TZ,env[0].value=UTC,prometheus.serviceMonitor=true,prometheus.rules=true,prometheus.labels.release=main";
 
     // Without the schemas of the Prometheus Operator.
@@ -125,5 +126,36 @@ public sealed class ChartTests
         const string Resize = "helm -n strict upgrade state deploy/helm/lattice --reset-then-reuse-values --set nodes=";
         Assert.Contains("could lose its majority", server.Run($"{Resize}3").Errors, StringComparison.Ordinal);
         Run($"{Resize}4");
+
+        // The pods could not take TLS one by one.
+        const string AddTls = "helm upgrade lattice deploy/helm/lattice --reset-then-reuse-values --set secrets.tls=certificate";
+        Assert.Contains("replaced together", server.Run(AddTls).Errors, StringComparison.Ordinal);
+        Run($"kubectl delete statefulset lattice; {AddTls}");
+
+        // A subchart of the last release keeps its selector, and a new one gets a selector that its parent's pods do not have.
+        Run(
+            """
+            parent=$(mktemp -d)
+            mkdir $parent/charts
+            printf 'apiVersion: v2\nname: shop\nversion: 1.0.0\n' >$parent/Chart.yaml
+            released=$(mktemp -d)
+            git archive 4310e46b deploy | tar -x -C $released
+            cp -rL $released/deploy/helm/lattice $parent/charts
+            helm install former $parent
+            rm -r $parent/charts/lattice $released
+            cp -rL deploy/helm/lattice $parent/charts
+            helm upgrade former $parent
+            helm install shop $parent --set lattice.fullnameOverride=state,lattice.priorityClassName=high
+            helm install without $parent --set lattice.enabled=false
+            rm -r $parent
+            """
+        );
+        const string Selector = "-o jsonpath={.spec.selector.matchLabels}";
+        Assert.Equal("""{"app":"former"}""", Run($"kubectl get statefulset former {Selector}"));
+        Assert.Equal(
+            """{"app.kubernetes.io/instance":"state","app.kubernetes.io/name":"lattice"}""",
+            Run($"kubectl get statefulset state {Selector}")
+        );
+        Assert.Equal("former lattice state", Run("kubectl get statefulsets -o jsonpath={.items[*].metadata.name}"));
     }
 }

@@ -49,16 +49,14 @@ public sealed class PodTests : IDisposable
     [Fact]
     public void A_node_is_added_and_removed_while_etcd_and_TLS_are_on()
     {
-        Run(
-            """
-            key='-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes'
-            openssl req -x509 $key -subj /CN=authority -keyout ca.key -out ca.crt
-            openssl req $key -subj /CN=lattice -keyout tls.key | openssl x509 -req -CA ca.crt -CAkey ca.key -days 90 -out tls.crt \
-                -extfile <(printf 'extendedKeyUsage=serverAuth,clientAuth\nsubjectAltName=DNS:*.lattice\n')
-            """
-        );
-        Install("etcd.enabled=true,secrets.tls=certificate", beforeHelm: "install -g 990 -m 440 ca.crt tls.* /var/secrets/access");
-        const string Etcdctl = "etcdctl --cacert ca.crt --cert tls.crt --key tls.key --user any:$(cat access/operator.token)";
+        Install("etcd.enabled=true");
+        const string Etcdctl =
+            "cd lattice-setup/secret; etcdctl --cacert ca.crt --cert tls.crt --key tls.key --user any:$(cat operator.token)";
+        const string Curl = "cd lattice-setup/secret; curl -fsS --cacert ca.crt --cert tls.crt --key tls.key";
+        Assert.Contains("etcdserver", Run($"{Curl} https://lattice-0.lattice:2379/version"), StringComparison.Ordinal);
+
+        // 'kubectl port-forward' connects to this address in the pod.
+        Lattice("put forwarded value --endpoints 127.0.0.1:30001 --config /etc/lattice/node1.toml");
         Run($"{Etcdctl} --endpoints https://lattice-0.lattice:2379 put key value");
         IReadOnlyList<string> steps = MarkdownPage.CodeBelow("docs/kubernetes.md", "## Add or remove a node");
 
@@ -94,11 +92,10 @@ public sealed class PodTests : IDisposable
 
     public void Dispose() => _machine.Dispose();
 
-    private void Install(string values, string beforeHelm = "true") =>
+    private void Install(string values) =>
         Run(
             MarkdownPage
                 .CodeBelow("docs/kubernetes.md", "## Install")[0]
-                .Replace("helm install", $"umask 022; {beforeHelm}; helm install", StringComparison.Ordinal)
                 .Replace("--set ", $"--set {values} --set ", StringComparison.Ordinal)
         );
 

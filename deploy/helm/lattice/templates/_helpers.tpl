@@ -1,6 +1,45 @@
-{{/* Selects the pods. A StatefulSet cannot change it. */}}
+{{/* A release that was installed without this value may be upgraded with its former values. */}}
+{{- define "lattice.enabled" -}}
+{{- if ne (toString .Values.enabled) "false" }}true{{ end }}
+{{- end }}
+
+{{/* Name of all objects, and so of the pods, their volumes and their addresses. */}}
+{{- define "lattice.name" -}}
+{{ .Values.fullnameOverride | default .Release.Name }}
+{{- end }}
+
+{{/*
+Selects the pods. A StatefulSet cannot change its selector, so an installed release keeps the one of its service.
+In a subchart, 'app: RELEASE' could also be a label of the parent's pods.
+*/}}
 {{- define "lattice.labels" -}}
-{ app: {{ .Release.Name | quote }} }
+{{- $name := include "lattice.name" . }}
+{{- $installed := dig "spec" "selector" dict (lookup "v1" "Service" .Release.Namespace $name) }}
+{{- if .Values.selectorLabels }}{{ toJson .Values.selectorLabels }}
+{{- else if $installed }}{{ toJson $installed }}
+{{- else if .Chart.IsRoot }}{ app: {{ quote $name }} }
+{{- else }}{ app.kubernetes.io/name: lattice, app.kubernetes.io/instance: {{ quote $name }} }
+{{- end }}
+{{- end }}
+
+{{/* Stops an upgrade that the pods could not follow one by one. */}}
+{{- define "lattice.checkUpgrade" -}}
+{{- $name := include "lattice.name" . }}
+{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- $nodes := dig "spec" "replicas" 0 $running | int }}
+{{- if lt (add1 .Values.nodes) $nodes }}
+{{- fail (printf "The cluster has %d nodes, and could lose its majority with nodes=%v. Remove one at a time, each after 'lattice admin remove-node'." $nodes .Values.nodes) }}
+{{- end }}
+{{- $mountsTls := false }}
+{{- range dig "spec" "template" "spec" "volumes" list $running }}
+{{- if and (eq .name "access") .projected }}{{ $mountsTls = true }}{{ end }}
+{{- end }}
+{{- if and $nodes (ne $mountsTls (not (empty .Values.secrets.tls))) }}
+{{- $access := lookup "v1" "Secret" .Release.Namespace (include "lattice.access" .) }}
+{{- if not (dig "data" "tls.crt" "" $access) }}
+{{- fail (printf "Nodes with and without TLS do not connect, so all pods have to be replaced together. Run 'kubectl -n %s delete statefulset %s --cascade=foreground', which keeps the volumes, and repeat this command. The cluster is down in between." .Release.Namespace $name) }}
+{{- end }}
+{{- end }}
 {{- end }}
 
 {{- define "lattice.ports" -}}
@@ -11,7 +50,7 @@
 
 {{- define "lattice.peers" -}}
 {{- range $pod := until (int .Values.nodes) }}
-{{- if $pod }} {{ end }}{{ add1 $pod }}={{ $.Release.Name }}-{{ $pod }}.{{ $.Release.Name }}:5001
+{{- if $pod }} {{ end }}{{ add1 $pod }}={{ include "lattice.name" $ }}-{{ $pod }}.{{ include "lattice.name" $ }}:5001
 {{- end }}
 {{- end }}
 
@@ -19,6 +58,9 @@
 {{- define "lattice.settings" -}}
 {{- if .Values.etcd.enabled }}
 etcd.address = "0.0.0.0:2379"
+{{- with .Values.etcd.keepMinutes }}
+etcd.keep_minutes = {{ toJson . }}
+{{- end }}
 {{- end }}
 {{- if ne .Values.onDivergence "halt" }}
 verification.on_divergence = {{ toJson .Values.onDivergence }}
@@ -38,7 +80,7 @@ archive.key_file = "/run/secrets/lattice/archive.key"
 {{- end }}
 
 {{- define "lattice.access" -}}
-{{ .Values.secrets.access | default (printf "%s-access" .Release.Name) }}
+{{ .Values.secrets.access | default (printf "%s-access" (include "lattice.name" .)) }}
 {{- end }}
 
 {{/* What the pods of the nodes and of the job have in common. */}}
@@ -47,12 +89,12 @@ automountServiceAccountToken: false
 {{- with .Values.serviceAccountName }}
 serviceAccountName: {{ quote . }}
 {{- end }}
+{{- with .Values.priorityClassName }}
+priorityClassName: {{ quote . }}
+{{- end }}
 securityContext:
-  runAsNonRoot: true
-  runAsUser: 990
-  runAsGroup: 990
-  fsGroup: 990
-  seccompProfile: { type: RuntimeDefault }
+  {{- /* 'helm upgrade --reuse-values' does not see the defaults of new values. */}}
+  {{- .Values.podSecurityContext | default (dict "runAsNonRoot" true "runAsUser" 990 "runAsGroup" 990 "fsGroup" 990 "seccompProfile" (dict "type" "RuntimeDefault")) | toYaml | nindent 2 }}
 {{- with .Values.imagePullSecrets }}
 imagePullSecrets: {{ toJson . }}
 {{- end }}
@@ -67,6 +109,9 @@ tolerations: {{ toJson . }}
 {{/* Both containers need the node's configuration and volume. */}}
 {{- define "lattice.container" -}}
 image: {{ .Values.image | quote }}
+{{- with .Values.imagePullPolicy }}
+imagePullPolicy: {{ . }}
+{{- end }}
 env:
   - name: LATTICE_PEERS
     value: {{ include "lattice.peers" . | quote }}

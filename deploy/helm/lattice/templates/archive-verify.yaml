@@ -1,8 +1,8 @@
-{{- if and .Values.archive.target .Values.archive.verifySchedule -}}
+{{- if and (include "lattice.enabled" .) .Values.archive.target .Values.archive.verifySchedule -}}
 apiVersion: batch/v1
 kind: CronJob
 metadata:
-  name: {{ .Release.Name | trunc 45 | trimSuffix "-" }}-verify
+  name: {{ include "lattice.name" . | trunc 45 | trimSuffix "-" }}-verify
 spec:
   schedule: {{ quote .Values.archive.verifySchedule }}
   concurrencyPolicy: Forbid
@@ -15,13 +15,16 @@ spec:
       template:
         metadata:
           # Not those of the nodes: the service and the disruption budget must not count this pod.
-          labels: { lattice-verify: {{ quote .Release.Name }} }
+          labels: { lattice-verify: {{ include "lattice.name" . | quote }} }
         spec:
           restartPolicy: Never
           {{- include "lattice.pod" . | nindent 10 }}
           containers:
             - name: verify
               image: {{ quote .Values.image }}
+              {{- with .Values.imagePullPolicy }}
+              imagePullPolicy: {{ . }}
+              {{- end }}
               args:
                 - archive
                 - verify

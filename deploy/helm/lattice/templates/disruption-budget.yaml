@@ -1,8 +1,8 @@
-{{- if .Values.disruptionBudget -}}
+{{- if and (include "lattice.enabled" .) .Values.disruptionBudget -}}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ include "lattice.name" . }}
 spec:
   maxUnavailable: 1
   selector:

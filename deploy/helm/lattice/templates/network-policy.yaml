@@ -1,8 +1,8 @@
-{{- if .Values.networkPolicy.enabled -}}
+{{- if and (include "lattice.enabled" .) .Values.networkPolicy.enabled -}}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ include "lattice.name" . }}
 spec:
   podSelector:
     matchLabels: {{ include "lattice.labels" . }}

@@ -1,11 +1,11 @@
-{{- if .Values.prometheus.serviceMonitor -}}
+{{- if and (include "lattice.enabled" .) .Values.prometheus.serviceMonitor -}}
 {{- if ne (dig "security" "http" "plain" .Values.settings) "plain" }}
 {{- fail "prometheus.serviceMonitor reads the metrics without TLS. With settings.security.http, write a ServiceMonitor with your certificates." }}
 {{- end -}}
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ include "lattice.name" . }}
   labels: {{ toJson .Values.prometheus.labels }}
 spec:
   selector:

@@ -1,7 +1,8 @@
+{{- if include "lattice.enabled" . -}}
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ include "lattice.name" . }}
   labels: {{ include "lattice.labels" . }}
 spec:
   clusterIP: None
@@ -12,3 +13,4 @@ spec:
     {{- range $name, $port := include "lattice.ports" . | fromYaml }}
     - { name: {{ $name }}, port: {{ $port }} }
     {{- end }}
+{{- end }}

@@ -1,14 +1,12 @@
-{{- $running := dig "spec" "replicas" 0 (lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name) | int }}
-{{- if lt (add1 .Values.nodes) $running }}
-{{- fail (printf "The cluster has %d nodes, and could lose its majority with nodes=%v. Remove one at a time, each after 'lattice admin remove-node'." $running .Values.nodes) }}
-{{- end }}
+{{- if include "lattice.enabled" . -}}
+{{- include "lattice.checkUpgrade" . }}
 {{- $access := include "lattice.access" . -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ include "lattice.name" . }}
 spec:
-  serviceName: {{ .Release.Name }}
+  serviceName: {{ include "lattice.name" . }}
   replicas: {{ .Values.nodes }}
   # Together: a majority has to be there before any of them is ready.
   podManagementPolicy: Parallel
@@ -19,11 +17,11 @@ spec:
     matchLabels: {{ include "lattice.labels" . }}
   template:
     metadata:
-      labels: {{ include "lattice.labels" . }}
+      labels:
+        {{- merge (include "lattice.labels" . | fromYaml) (.Values.podLabels | default dict) | toYaml | nindent 8 }}
       annotations:
-        prometheus.io/scrape: "true"
-        prometheus.io/port: "9001"
-        kubectl.kubernetes.io/default-container: lattice
+        {{- $annotations := dict "prometheus.io/scrape" "true" "prometheus.io/port" "9001" "kubectl.kubernetes.io/default-container" "lattice" }}
+        {{- mergeOverwrite $annotations (.Values.podAnnotations | default dict) | toYaml | nindent 8 }}
     spec:
       terminationGracePeriodSeconds: 30
       {{- include "lattice.pod" . | nindent 6 }}
@@ -83,7 +81,7 @@ spec:
           secret: { secretName: {{ $access }}, defaultMode: 0440 }
           {{- end }}
         - name: stopped
-          configMap: { name: {{ .Release.Name }}-stopped, optional: true }
+          configMap: { name: {{ include "lattice.name" . }}-stopped, optional: true }
   volumeClaimTemplates:
     - metadata: { name: data }
       spec:
@@ -93,3 +91,4 @@ spec:
         {{- end }}
         resources:
           requests: { storage: {{ .Values.storage.size }} }
+{{- end }}
