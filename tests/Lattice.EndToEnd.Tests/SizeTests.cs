@@ -88,6 +88,10 @@ public sealed class SizeTests(ITestOutputHelper output)
             {
                 return records;
             }
+            catch (LatticeTimeoutException e) when (e.Message.Contains("free", StringComparison.Ordinal))
+            {
+                // The volumes filled between two attempts of a write, so its outcome is unknown. The next writes are refused outright.
+            }
         }
     }
 
