@@ -137,7 +137,7 @@ public sealed class OperatorPageTests(ITestOutputHelper output)
     {
         Assert.NotEmpty(page.Requests);
         Assert.All(page.Requests, request => Assert.StartsWith(address, request, StringComparison.Ordinal));
-        Assert.Empty(page.Errors);
+        Assert.True(page.Errors.Count == 0, string.Join('\n', page.Errors));
         Assert.Equal(
             "",
             await page.EvaluateAsync(

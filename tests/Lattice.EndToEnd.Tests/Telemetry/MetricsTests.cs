@@ -18,6 +18,7 @@ public sealed class MetricsTests(MeasuredCluster measured) : IClassFixture<Measu
     private static readonly string[] OfOtherClusters =
     [
         "lattice_access_denied_total counter",
+        "lattice_application_etcd_size_bytes gauge",
         "lattice_application_quota_bytes gauge",
         "lattice_application_records gauge",
         "lattice_application_rejected_total counter",

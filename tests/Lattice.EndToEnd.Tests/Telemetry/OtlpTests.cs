@@ -54,10 +54,11 @@ public sealed class OtlpTests
         ActivitySource.AddActivityListener(listener);
         using var application = new ActivitySource("Application");
         string trace;
+        ActivityContext context;
         await using (TestStore store = await TestStore.ConnectAsync(cluster))
         {
             using Activity request = application.StartActivity("request")!;
-            trace = request.TraceId.ToHexString();
+            (trace, context) = (request.TraceId.ToHexString(), request.Context);
             for (int i = 0; i < 8; i++)
             {
                 await store.PutAsync($"key-{i}", "value");
@@ -75,7 +76,20 @@ public sealed class OtlpTests
             Timeout,
             cluster.Logs
         );
-        Assert.Contains(collector.Spans, s => s.Trace == trace && s.Scope == "Microsoft.Orleans.Application");
+
+        // A node forwards a write only if a client that knows no leader yet happens to ask a follower.
+        await Eventually.HoldsAsync(
+            async () =>
+            {
+                await using TestStore store = await TestStore.ConnectAsync(cluster);
+                using Activity again = application.StartActivity("again", ActivityKind.Internal, context)!;
+                await Task.WhenAll(Enumerable.Range(0, 8).Select(i => store.PutAsync($"key-{i}", "value")));
+                return collector.Spans.Any(s => s.Trace == trace && s.Scope == "Microsoft.Orleans.Application");
+            },
+            isForwarded => isForwarded,
+            Timeout,
+            "the trace has a call between nodes"
+        );
         Assert.DoesNotContain(collector.Spans, s => s.Trace != trace);
 
         // A node sends the remaining data when it stops, at the latest.
