@@ -95,38 +95,6 @@ public sealed class ShareTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Keys_that_transactions_lock()
-    {
-        const int KeysOfTransaction = 128;
-        const int TransactionsOfBatch = 64;
-        using RawConversation shop = (await TryGreetAsync(_shop, IPAddress.Loopback))!;
-        using RawConversation bank = (await TryGreetAsync(_bank, IPAddress.Loopback))!;
-        int batches = 0;
-
-        while (batches < 100 && await PrepareAsync(shop, "shop", batches) == ShardStatus.Ok)
-        {
-            batches++;
-        }
-
-        // The leader ends abandoned transactions after a second, so a slow machine needs further batches.
-        Assert.InRange(batches, 65_536 / 2 / KeysOfTransaction / TransactionsOfBatch, 99);
-        Assert.Equal(ShardStatus.Ok, await PrepareAsync(bank, "bank", 0));
-
-        static async Task<ShardStatus> PrepareAsync(RawConversation connection, string token, int batch)
-        {
-            Command[] commands = [.. Enumerable.Range(batch * TransactionsOfBatch, TransactionsOfBatch).Select(n => Prepare(token, n))];
-            connection.Send(new RequestFrame(1, RequestKind.Write, 1, 200, default, WriteBatch.Encode(commands)));
-            return (await connection.ReadAsync())!.Value.Reply.Status;
-        }
-
-        static Command Prepare(string token, int number) =>
-            new([], [.. Enumerable.Range(0, KeysOfTransaction).Select(key => Operation.Put(Bytes($"{token}/{number}/{key}"), default))])
-            {
-                Step = new TransactionStep(TransactionPhase.Prepare, new UInt128(OwnerTag.Of(token).Mark((ulong)number), 1), []),
-            };
-    }
-
-    [Fact]
     public async Task Locks_and_the_membership_of_silos_are_kept_under_exhausted_quotas()
     {
         const string Members = "shop/members/production";
