@@ -138,12 +138,7 @@ internal sealed class WatchHub(ShardMap map, Lazy<GroupRouter> router, LatticeCl
     }
 
     /// <summary>The first segment of the range's keys, or else their first byte. So many watches share few topics.</summary>
-    public static byte[] TopicOf(KeyRange range)
-    {
-        ReadOnlySpan<byte> prefix = range.CommonPrefix;
-        prefix = prefix[..Math.Min(prefix.Length, ChangeQuery.MaxTopicBytes)];
-        return prefix.IsEmpty ? [] : prefix[..(prefix[1..].IndexOfAny("/:"u8) + 2)].ToArray();
-    }
+    public static byte[] TopicOf(KeyRange range) => ChangeQuery.TopicOf(range.CommonPrefix).ToArray();
 
     private async Task<WatchCursor> BeginAsync(Topology known, uint group, KeyRange range, CancellationToken cancellation)
     {

@@ -1,3 +1,4 @@
+using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
 using Lattice.Protocol;
 using Lattice.Protocol.Changes;
@@ -10,14 +11,30 @@ internal static class ChangeRecords
     // Watchers get whole records.
     private const int FullBytes = 128 << 10;
 
-    public static IEnumerable<byte[]> Encode(IReadOnlyList<StoredChange> changes)
+    // A record counts for the share of each of its topics, so those with several stay small.
+    private const int FullBytesIfMixed = 4 << 10;
+
+    /// <summary>Divides changes into records, and keeps their order.</summary>
+    /// <param name="changes">The changes of an entry.</param>
+    /// <param name="level">Feature level of the entry.</param>
+    public static IEnumerable<byte[]> Encode(IReadOnlyList<StoredChange> changes, int level)
     {
         for (int next = 0; next < changes.Count; )
         {
             var writer = new WireWriter(1024);
+            StoredChange first = changes[next];
+            bool isMixed = false;
             while (next < changes.Count && writer.Length < FullBytes)
             {
-                changes[next++].WriteTo(writer);
+                StoredChange change = changes[next];
+                isMixed |= level >= FeatureLevels.HistoryShares && !change.Topic.SequenceEqual(first.Topic);
+                if (isMixed && writer.Length + change.ContentBytes > FullBytesIfMixed)
+                {
+                    break;
+                }
+
+                change.WriteTo(writer);
+                next++;
             }
 
             yield return writer.ToArray();

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using Lattice.Core.Commands;
 using Lattice.Core.Storage;
 using Lattice.Grains.Requests;
@@ -23,17 +22,24 @@ internal sealed class ChangeHistory(RecordStore store)
 
     private static readonly Comparer<Header> ByRevision = Comparer<Header>.Create((a, b) => a.Revision.CompareTo(b.Revision));
 
-    // The records before _first are deleted.
+    // Deleted records stay until they are half of the list. All before _first are deleted.
     private readonly List<Header> _records = [];
+    private readonly HistoryShares _shares = new();
     private int _first;
+    private int _deleted;
 
-    // Revision of the last deleted record.
-    private ulong _trimmed;
+    private TrimMarks _marks = TrimMarks.None;
+    private ulong _marksRevision;
 
     // Waiting queries all read the same record.
     private (ulong Revision, List<StoredChange> Changes) _lastRead;
 
-    private readonly record struct Header(ulong Revision, int Bytes);
+    private readonly record struct Header(ulong Revision, int Bytes, HistoryShares.Claim[] Claims)
+    {
+        public bool IsDeleted => Bytes == 0;
+
+        public static Header Deleted(ulong revision) => new(revision, 0, []);
+    }
 
     public TopicTable Topics { get; private set; } = TopicTable.Empty;
 
@@ -58,14 +64,15 @@ internal sealed class ChangeHistory(RecordStore store)
                 Version = Math.Max(Version, after.Revision);
                 break;
             case SystemKind.Trimmed:
-                _trimmed = BinaryPrimitives.TryReadUInt64LittleEndian(after.ValueSpan, out ulong trimmed) ? trimmed : 0;
+                (_marks, _marksRevision) = (TrimMarks.Decode(after.ValueSpan), after.Revision);
                 break;
             case SystemKind.Changes when after.Exists:
-                _records.Add(new Header(after.Revision, RecordOverhead + after.ValueLength));
-                (Bytes, AddedBytes, Version) = (Bytes + _records[^1].Bytes, AddedBytes + _records[^1].Bytes, after.Revision);
+                int bytes = RecordOverhead + after.ValueLength;
+                _records.Add(new Header(after.Revision, bytes, _shares.Add(after.Value, after.Revision, bytes)));
+                (Bytes, AddedBytes, Version) = (Bytes + bytes, AddedBytes + bytes, after.Revision);
                 break;
             case SystemKind.Changes:
-                RemoveUpTo(before.Revision);
+                Remove(before.Revision);
                 break;
         }
     }
@@ -77,13 +84,18 @@ internal sealed class ChangeHistory(RecordStore store)
     public ChangePage Read(ChangeQuery query, ulong from, ulong revision)
     {
         // A replica that is behind the watch may not know the topic yet.
-        ulong oldest = Topics.Find(query.Topic.Span) is { } topic ? Math.Max(topic.Since, _trimmed) + 1 : revision + 2;
-        int next = _records.BinarySearch(_first, _records.Count - _first, new Header(Math.Max(from, oldest), 0), ByRevision);
+        ulong oldest = Topics.Find(query.Topic.Span) is { } topic ? Math.Max(topic.Since, _marks.Of(topic.Prefix)) + 1 : revision + 2;
+        int next = Search(Math.Max(from, oldest));
         next = next < 0 ? ~next : next;
         var found = new List<(ChangePosition, StoredChange)>();
         for (long bytes = 0; next < _records.Count && bytes < PageBytes; next++)
         {
-            (ulong record, int size) = _records[next];
+            if (_records[next].IsDeleted)
+            {
+                continue;
+            }
+
+            (ulong record, int size, _) = _records[next];
             int before = found.Count;
             if (_lastRead.Revision != record)
             {
@@ -107,29 +119,73 @@ internal sealed class ChangeHistory(RecordStore store)
     }
 
     /// <summary>Commands that delete the oldest records: those up to a revision, and those beyond a size.</summary>
-    public List<Command> Trim(ulong upTo, long maxBytes)
+    /// <param name="upTo">The revision.</param>
+    /// <param name="maxBytes">The size.</param>
+    /// <param name="keepsShares">Whether records that are within a share stay until they are too old.</param>
+    public List<Command> Trim(ulong upTo, long maxBytes, bool keepsShares)
     {
-        var revisions = new List<ulong>();
+        var deleted = new List<Header>();
+
         long left = Bytes;
-        for (int i = _first; i < _records.Count && i - _first < DeletesPerBatch && (left > maxBytes || _records[i].Revision <= upTo); i++)
+        for (int i = _first; i < _records.Count && deleted.Count < DeletesPerBatch; i++)
         {
-            revisions.Add(_records[i].Revision);
-            left -= _records[i].Bytes;
+            Header record = _records[i];
+            bool isOld = record.Revision <= upTo;
+            if (!isOld && left <= maxBytes)
+            {
+                break;
+            }
+
+            bool isKept = !isOld && keepsShares && _shares.IsWithinShare(record.Claims, maxBytes);
+            if (!isKept && !record.IsDeleted)
+            {
+                deleted.Add(record);
+                left -= record.Bytes;
+            }
         }
 
-        return [.. revisions.Chunk(DeletesPerCommand).Select(Delete)];
+        return deleted.Count == 0 ? [] : Delete(deleted, MarksWithout(deleted, ofAllUpTo: keepsShares ? upTo : ulong.MaxValue));
     }
 
-    // The condition keeps a delayed command from lowering the mark.
-    private static Command Delete(ulong[] revisions)
+    /// <summary>Raises the marks first. The conditions keep delayed commands from lowering them, or deleting beyond them.</summary>
+    private List<Command> Delete(List<Header> records, TrimMarks marks)
     {
-        byte[] last = new byte[sizeof(ulong)];
-        BinaryPrimitives.WriteUInt64LittleEndian(last, revisions[^1]);
-        return new Command(
-            [Condition.Exists(SystemKeys.Changes(revisions[^1]))],
-            [.. revisions.Select(revision => Operation.Delete(SystemKeys.Changes(revision))), Operation.Put(SystemKeys.Trimmed, last)]
-        );
+        byte[] value = marks.Encode();
+        byte[] key = SystemKeys.Trimmed;
+        Condition isUnchanged = _marksRevision == 0 ? Condition.IsAbsent(key) : Condition.HasRevision(key, _marksRevision);
+        var raise = new Command([isUnchanged], [Operation.Put(key, value)]);
+        Condition isRaised = Condition.HasValue(key, value);
+        IEnumerable<Operation> deletes = records.Select(record => Operation.Delete(SystemKeys.Changes(record.Revision)));
+        return [raise, .. deletes.Chunk(DeletesPerCommand).Select(chunk => new Command([isRaised], chunk))];
     }
+
+    /// <summary>Records up to a revision raise the mark of all topics, and later ones only the marks of their own topics.</summary>
+    private TrimMarks MarksWithout(List<Header> deleted, ulong ofAllUpTo)
+    {
+        ulong ofAll = _marks.OfAll;
+        var lastOfSegments = new Dictionary<HistoryShares.Segment, ulong>();
+        foreach ((ulong revision, _, HistoryShares.Claim[] claims) in deleted)
+        {
+            if (revision <= ofAllUpTo)
+            {
+                ofAll = Math.Max(ofAll, revision);
+                continue;
+            }
+
+            foreach (HistoryShares.Claim claim in claims)
+            {
+                lastOfSegments[claim.Segment] = revision;
+            }
+        }
+
+        IEnumerable<(byte[] Topic, ulong Mark)> ofTopics = Topics.Topics.Select(topic => (topic.Prefix, MarkOf(topic.Prefix)));
+        return new TrimMarks(ofAll, [.. ofTopics.Where(own => own.Mark > ofAll)]);
+
+        ulong MarkOf(byte[] topic) =>
+            lastOfSegments.Where(last => last.Key.Overlaps(topic)).Select(last => last.Value).Append(_marks.Of(topic)).Max();
+    }
+
+    private int Search(ulong revision) => _records.BinarySearch(_first, _records.Count - _first, Header.Deleted(revision), ByRevision);
 
     private ReadOnlyMemory<byte> ReadValue(ulong revision)
     {
@@ -144,17 +200,26 @@ internal sealed class ChangeHistory(RecordStore store)
         return new StateRecord(row).Value;
     }
 
-    private void RemoveUpTo(ulong revision)
+    private void Remove(ulong revision)
     {
-        while (_first < _records.Count && _records[_first].Revision <= revision)
+        int place = Search(revision);
+        if (place < 0)
         {
-            Bytes -= _records[_first++].Bytes;
+            // Only a record that a client wrote before the prefix was reserved can be out of order.
+            return;
+        }
+        Bytes -= _records[place].Bytes;
+        _shares.Remove(_records[place].Claims);
+        _records[place] = Header.Deleted(revision);
+        while (_first < _records.Count && _records[_first].IsDeleted)
+        {
+            _first++;
         }
 
-        if (_first > _records.Count / 2)
+        if (++_deleted > _records.Count / 2)
         {
-            _records.RemoveRange(0, _first);
-            (_first, _lastRead) = (0, default);
+            _records.RemoveAll(static record => record.IsDeleted);
+            (_first, _deleted, _lastRead) = (0, 0, default);
         }
     }
 }

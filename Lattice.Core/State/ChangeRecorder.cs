@@ -14,10 +14,11 @@ internal sealed class ChangeRecorder(UncommittedRecords records, SlotOwnership s
     // Number of effects that were examined.
     private int _seen;
     private long _previousBytes;
+    private int _level;
 
     private TopicTable Topics => _topics ??= ReadTopics();
 
-    public void BeginEntry() => (_seen, _previousBytes) = (records.Effects.Count, 0);
+    public void BeginEntry(int level) => (_seen, _previousBytes, _level) = (records.Effects.Count, 0, level);
 
     /// <summary>Called after a command that may have changed the topics.</summary>
     public void ReloadTopics() => _topics = null;
@@ -68,7 +69,7 @@ internal sealed class ChangeRecorder(UncommittedRecords records, SlotOwnership s
     {
         if (_changes.Count > 0)
         {
-            foreach (byte[] value in ChangeRecords.Encode(_changes))
+            foreach (byte[] value in ChangeRecords.Encode(_changes, _level))
             {
                 byte[] key = SystemKeys.Changes(++revision);
                 records.Put(key, records.Read(key), revision, 0, value);

@@ -59,7 +59,7 @@ internal sealed class CommandExecutor(StateLimits limits, SlotOwnership slots, U
     {
         (_hasSystemRecords, _rewritten) = (entry.Level >= FeatureLevels.SystemRecords, 0);
         ClockMs = Math.Max(ClockMs, entry.TimeMs);
-        _changes.BeginEntry();
+        _changes.BeginEntry(entry.Level);
 
         // During a move, two groups have a record. Only its owner may remove it, or watchers would see its expiry twice or never.
         if (slots.Table?.Move is null)

@@ -34,6 +34,9 @@ public static class FeatureLevels
     /// <summary>Tokens with grants, quotas or a certificate; users, roles and imports of the etcd endpoint.</summary>
     public const int Permissions = 4;
 
+    /// <summary>Each watched prefix keeps a share of the history, so change records are deleted out of order.</summary>
+    public const int HistoryShares = 5;
+
 #if LATTICE_NEXT
     // The next version, as built by the tests of upgrades (-p:LatticeNext=true). Every entry contains the level at which it was
     // written, so the current version rejects entries of the next one.
@@ -42,13 +45,13 @@ public static class FeatureLevels
     public const int Oldest = 2;
 
     /// <summary>Highest level that this binary supports.</summary>
-    public const int Newest = 5;
+    public const int Newest = 6;
 #else
     /// <summary>Lowest level that this binary supports.</summary>
     public const int Oldest = 1;
 
     /// <summary>Highest level that this binary supports.</summary>
-    public const int Newest = 4;
+    public const int Newest = 5;
 #endif
 
     public static LevelRange OfThisBinary => new(Oldest, Newest);

@@ -64,9 +64,9 @@ internal sealed class ModelChanges(ModelRecords records, SlotOwnership slots)
         }
     }
 
-    public void End(ref ulong revision)
+    public void End(ref ulong revision, int level)
     {
-        foreach (byte[] value in _changes.Count == 0 ? [] : ChangeRecords.Encode(_changes))
+        foreach (byte[] value in _changes.Count == 0 ? [] : ChangeRecords.Encode(_changes, level))
         {
             revision++;
             records.Put(SystemKeys.Changes(revision), revision, 0, value);

@@ -100,7 +100,7 @@ internal sealed class ReferenceModel
                 results.Add(ExecuteBatch(payload.Batches[i], entry.Index, i, payload.Level));
             }
 
-            _changes.End(ref _revision);
+            _changes.End(ref _revision, payload.Level);
         }
 
         return new ModelEntry(_records.Effects, results, _revision, _clockMs, _difference + _records.DigestDifference, members);

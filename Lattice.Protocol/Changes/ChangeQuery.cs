@@ -76,6 +76,16 @@ internal sealed record ChangeQuery(ReadOnlyMemory<byte> Topic, ulong From)
         return reader.AtEnd && ranges.Count <= MaxRanges && query.Topic.Length <= MaxTopicBytes ? query : null;
     }
 
+    /// <summary>
+    /// Returns the topic of a key or prefix: its first segment, up to <c>/</c> or <c>:</c>, or else its first byte. The layout of change
+    /// records depends on it.
+    /// </summary>
+    public static ReadOnlySpan<byte> TopicOf(ReadOnlySpan<byte> key)
+    {
+        ReadOnlySpan<byte> start = key[..Math.Min(key.Length, MaxTopicBytes)];
+        return start.IsEmpty ? [] : start[..(start[1..].IndexOfAny("/:"u8) + 2)];
+    }
+
     public byte[] Encode()
     {
         var writer = new WireWriter();

@@ -26,6 +26,12 @@ internal readonly record struct StoredChange(StoredChangeKind Kind, ReadOnlyMemo
     /// <summary>Expiry and value of the replaced record; null if there was none, or they are omitted.</summary>
     public (ulong ExpiryMs, ReadOnlyMemory<byte> Value)? Previous { get; init; }
 
+    /// <summary>The first segment of the key; empty for a move.</summary>
+    public ReadOnlySpan<byte> Topic => ChangeQuery.TopicOf(Key.Span);
+
+    /// <summary>Size of the key and both values.</summary>
+    public int ContentBytes => Key.Length + Value.Length + (Previous?.Value.Length ?? 0);
+
     public static StoredChange Moved(SlotSet slots, uint target, ulong revision)
     {
         var writer = new WireWriter();

@@ -1,5 +1,7 @@
 using Lattice.Client;
 using Lattice.Core.Catalog;
+using Lattice.Core.State;
+using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
 using Lattice.Simulation.Cluster;
 
@@ -127,6 +129,77 @@ public sealed class WatchTests
             Assert.Equal(await s.Client.PutAsync("k/{a}quiet", "1"), (await first).Revision);
             await Assert.ThrowsAsync<LatticeWatchExpiredException>(async () => await s.Client.WatchAsync(Watched, start).FirstAsync());
         });
+    }
+
+    [Theory]
+    [InlineData(FeatureLevels.Permissions, false)]
+    [InlineData(FeatureLevels.HistoryShares, true)]
+    public void A_watcher_can_be_away_while_another_prefix_floods_the_history(int level, bool isKept)
+    {
+        const int HistoryBytes = 200_000;
+        var s = new ClientScenario(settings => settings with { KeepChangesBytes = HistoryBytes }, new LevelRange(1, level));
+
+        var tokens = new Dictionary<string, WatchToken>();
+        var written = new List<ulong>();
+        s.Run(async () =>
+        {
+            foreach (string prefix in new[] { "bank/", "bank", "shop/", "" })
+            {
+                tokens[prefix] = await s.Client.GetWatchTokenAsync(KeyRange.Prefix(prefix));
+            }
+
+            for (int i = 0; i < 20; i++)
+            {
+                // The small write shares its entry with large ones.
+                Task flood = Task.WhenAll(
+                    Enumerable.Range(0, 10).Select(key => s.Client.PutAsync($"shop/{{a}}{key}", new string('x', 9_000)))
+                );
+                written.Add(await s.Client.PutAsync("bank/{a}", $"{i}"));
+                await flood;
+            }
+        });
+        s.Until(() => HistoryOfTag(s).Bytes <= HistoryBytes);
+        AssertWatches();
+
+        // The shares are found again in the stored records.
+        s.ReplaceAll(_ => { });
+        s.Run(() => Task.WhenAll(Enumerable.Range(0, 50).Select(key => s.Client.PutAsync($"shop/{{a}}{key}", new string('y', 9_000)))));
+        s.Until(() => HistoryOfTag(s).Bytes <= HistoryBytes);
+        AssertWatches();
+
+        void AssertWatches()
+        {
+            foreach (string prefix in tokens.Keys)
+            {
+                if (isKept && prefix.StartsWith('b'))
+                {
+                    s.Run(async () => Assert.Equal(written, await ReadAsync(prefix)));
+                }
+                else
+                {
+                    Assert.Throws<LatticeWatchExpiredException>(() => s.Run(() => ReadAsync(prefix)));
+                }
+            }
+        }
+
+        async Task<List<ulong>> ReadAsync(string prefix) =>
+            await s.Client.WatchAsync(prefix, tokens[prefix]).Take(written.Count).Select(change => change.Revision).ToListAsync();
+    }
+
+    [Fact]
+    public void Changes_within_a_share_are_deleted_when_they_are_old()
+    {
+        var s = new ClientScenario(settings => settings with { KeepChanges = TimeSpan.FromSeconds(5), KeepChangesBytes = 50_000 });
+
+        s.Run(async () =>
+        {
+            await s.Client.GetWatchTokenAsync(KeyRange.All);
+            await s.Client.PutAsync("bank/{a}", "1");
+            await Task.WhenAll(Enumerable.Range(0, 100).Select(key => s.Client.PutAsync($"shop/{{a}}{key}", new string('x', 5_000))));
+        });
+
+        Assert.NotEqual(0, HistoryOfTag(s).Bytes);
+        s.Until(() => HistoryOfTag(s).IsEmpty);
     }
 
     [Fact]
@@ -320,4 +393,6 @@ public sealed class WatchTests
             await Assert.ThrowsAsync<LatticeRequestException>(() => s.Client.DeleteAsync(SystemKeys.Topics));
         });
     }
+
+    private static ChangeHistory HistoryOfTag(ClientScenario s) => s.StateOf(s.GroupOf("{a}")).SystemRecords.History;
 }
