@@ -21,6 +21,9 @@ internal interface IEtcdAdministration
     /// <exception cref="Grpc.Core.RpcException">It is rejected.</exception>
     Principal Authorize(Credentials client, string method, Role required, KeyCheck? keys);
 
+    /// <summary>Counts a connection for a token or user. Returns false, and closes it, if that exceeds the share.</summary>
+    bool TryClaim(IFeatureCollection connection, string owner);
+
     /// <summary>Counts a request of a token. Returns the reason if its quota rejects it.</summary>
     string? Admit(Credentials client, bool isLimited);
 
@@ -67,7 +70,7 @@ internal sealed record Principal(string Name, Role Role, KeyRanges Readable, Key
 {
     public static Principal Anyone { get; } = new("", Role.Admin, KeyRanges.All, KeyRanges.All);
 
-    /// <summary>The token's part of the key space; null if it may write all keys, and for users.</summary>
+    /// <summary>Its part of the key space; null if it may write all keys.</summary>
     public SpaceShare? Share { get; init; }
 
     public string Description => Name.Length > 0 ? Name : "an etcd client";

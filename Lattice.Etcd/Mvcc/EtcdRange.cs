@@ -18,6 +18,17 @@ internal readonly record struct EtcdRange(ByteString Key, ByteString End)
     public (byte[] From, byte[] To) Bounds =>
         IsSingle ? (Key.ToByteArray(), [.. Key.Span, 0]) : (Key.Span is [0] ? [] : Key.ToByteArray(), IsUnbounded ? [] : End.ToByteArray());
 
+    /// <summary>The longest prefix that all keys of the range are known to have.</summary>
+    public ByteString CommonPrefix
+    {
+        get
+        {
+            int common = IsUnbounded ? 0 : Key.Span.CommonPrefixLength(End.Span);
+            bool endsAfterKey = !IsUnbounded && Key.Span[common..] is [var last] && End.Span[common..] is [var next] && next == last + 1;
+            return IsSingle || endsAfterKey ? Key : ByteString.CopyFrom(Key.Span[..common]);
+        }
+    }
+
     public bool IsIn(KeyRanges keys) =>
         keys.IsAll || (IsSingle ? keys.Contains(Key.Span) : keys.Covers(Key.Span, IsUnbounded ? [] : End.Span));
 

@@ -56,22 +56,43 @@ internal sealed class Users(AuthState state)
             ? user
             : null;
 
-    // As in etcd, the permission to write does not include the one to read.
     private Principal PrincipalOf(StoredUser user)
     {
-        Permission[] permissions = [.. state.Roles.Where(role => user.Roles.Contains(role.Name)).SelectMany(role => role.KeyPermission)];
-        return user.Roles.Contains(Root)
-            ? Anyone with
-            {
-                Name = Describe(user.Name),
-            }
-            : new Principal(Describe(user.Name), Role.Write, KeysFor(PermissionType.Read), KeysFor(PermissionType.Write), state.Revision);
+        string name = Describe(user.Name);
+        if (user.Roles.Contains(Root))
+        {
+            return Anyone with { Name = name };
+        }
 
-        KeyRanges KeysFor(PermissionType type) =>
-            new(
-                permissions
-                    .Where(permission => permission.PermType == type || permission.PermType == PermissionType.Readwrite)
-                    .Select(permission => new EtcdRange(permission.Key, permission.RangeEnd).Bounds)
-            );
+        EtcdRange[] readable = RangesOf(user, PermissionType.Read);
+        EtcdRange[] writable = RangesOf(user, PermissionType.Write);
+        return new Principal(name, Role.Write, KeysOf(readable), KeysOf(writable), state.Revision) { Share = ShareOf(name, writable) };
+    }
+
+    // As in etcd, the permission to write does not include the one to read.
+    private EtcdRange[] RangesOf(StoredUser user, PermissionType type) =>
+        [
+            .. state
+                .Roles.Where(role => user.Roles.Contains(role.Name))
+                .SelectMany(role => role.KeyPermission)
+                .Where(permission => permission.PermType == type || permission.PermType == PermissionType.Readwrite)
+                .Select(permission => new EtcdRange(permission.Key, permission.RangeEnd)),
+        ];
+
+    private static KeyRanges KeysOf(EtcdRange[] ranges) => new(ranges.Select(range => range.Bounds));
+
+    /// <summary>Returns null if a range that the user may write has no prefix.</summary>
+    private static SpaceShare? ShareOf(string owner, EtcdRange[] writable)
+    {
+        var share = new SpaceShare { Owner = owner };
+        foreach (ByteString prefix in writable.Select(range => range.CommonPrefix).Order(KeyComparer.Instance))
+        {
+            if (share.Prefixes is not [.., var last] || !prefix.Span.StartsWith(last.Span))
+            {
+                share.Prefixes.Add(prefix);
+            }
+        }
+
+        return share.Prefixes is [{ IsEmpty: true }] ? null : share;
     }
 }

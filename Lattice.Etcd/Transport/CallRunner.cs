@@ -68,7 +68,11 @@ internal sealed class CallRunner(EtcdLayer layer, Gatekeeper gate, CancellationT
 
         if (route.Role != Role.None)
         {
-            await call.DemandAsync(route.Role);
+            Principal caller = await call.DemandAsync(route.Role);
+            if (caller.Name.Length > 0 && !gate.Administration.TryClaim(http.Features, caller.Name))
+            {
+                throw Errors.Of(StatusCode.Unavailable, $"lattice: the {caller.Name} has its share of this node's connections");
+            }
         }
 
         return call;

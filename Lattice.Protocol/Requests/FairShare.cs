@@ -1,8 +1,8 @@
 namespace Lattice.Grains.Requests;
 
 /// <summary>
-/// Divides a bounded resource among tokens. One of them may use most of it, but the last tenth is only for those that have less than a
-/// tenth. Thread-safe.
+/// Divides a bounded resource among tokens. Each may have nine times as much as is still free. So one alone gets nine tenths, and
+/// something is left for the next however many are greedy. Thread-safe.
 /// </summary>
 /// <param name="limit">Size of the resource, or of each of its parts.</param>
 internal sealed class FairShare(long limit)
@@ -12,7 +12,7 @@ internal sealed class FairShare(long limit)
     private readonly Dictionary<uint, long> _totals = [];
 
     /// <summary>Whether a token has more than its share.</summary>
-    public static bool IsExceeded(long own, long total, long limit) => own > limit / 10 && total > limit - (limit / 10);
+    public static bool IsExceeded(long own, long total, long limit) => own > 9 * (limit - total);
 
     /// <summary>Takes one unit unless that exceeds the token's share. The owner of the resource checks its limit.</summary>
     /// <param name="token">Name of the token.</param>

@@ -63,6 +63,8 @@ internal sealed partial class ConnectionLog
     /// <summary>Changes the number of open connections.</summary>
     public void Count(NodePort port, int change) => Interlocked.Add(ref _open[(int)port], change);
 
+    public long CountRefused(NodePort port, RefusalReason reason) => Interlocked.Read(ref _refused[((int)port * Reasons) + (int)reason]);
+
     /// <summary>Counts and logs a rejected or closed connection.</summary>
     /// <param name="port">Port of the connection.</param>
     /// <param name="reason">Reason for the rejection.</param>

@@ -1,13 +1,14 @@
 using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
+using Lattice.Grains.Requests;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 
 namespace Lattice.Silo.Connections;
 
 /// <summary>
-/// Limits the connections of one listener, in total and per remote address, and closes connections that send nothing. It runs
+/// Limits the connections of one listener, in total, per remote address and per token, and closes those that send nothing. It runs
 /// before all other connection handlers, including TLS.
 /// </summary>
 /// <param name="port">Port of the listener.</param>
@@ -20,6 +21,7 @@ internal sealed class PortGuard(NodePort port, ConnectionLimits limits, Connecti
 
     private readonly Lock _gate = new();
     private readonly Dictionary<IPAddress, int> _open = [];
+    private readonly FairShare _shares = new(limits.Of(port));
     private int _total;
 
     /// <summary>Handles a connection. Kestrel closes it when this method returns.</summary>
@@ -34,6 +36,12 @@ internal sealed class PortGuard(NodePort port, ConnectionLimits limits, Connecti
 
         try
         {
+            using var share = new ConnectionShare(_shares, () =>
+            {
+                log.Refused(port, RefusalReason.Token, context.RemoteEndPoint);
+                context.Abort();
+            });
+            context.Features.Set(share);
             if (await HasSpokenAsync(context).ConfigureAwait(false))
             {
                 await next(context).ConfigureAwait(false);

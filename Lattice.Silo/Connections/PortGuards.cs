@@ -12,9 +12,6 @@ internal sealed class PortGuards(NodeSettings settings, ConnectionLog log)
 
     private readonly ConnectionLimits _limits = new(OpenFileLimit.Value, OpenFileLimit.CountOpen(), settings.MaxConnections);
 
-    /// <summary>Number of connections that the gateway accepts.</summary>
-    public int MaxClients => _limits.Of(NodePort.Clients);
-
     /// <summary>Guards the silo port and the gateway. Must be registered before all other connection middleware.</summary>
     public static void Configure(ISiloBuilder silo)
     {

@@ -10,6 +10,7 @@ using Lattice.Node.Operations;
 using Lattice.Node.Peers;
 using Lattice.Protocol.Peers;
 using Lattice.Protocol.Threading;
+using Lattice.Silo.Connections;
 using Lattice.Silo.Security;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -73,6 +74,8 @@ internal sealed class EtcdAdministration(
             : keys?.Invoke(granted.Readable, granted.Writable) is { } action ? new Violation(action)
             : null;
     }
+
+    public bool TryClaim(IFeatureCollection connection, string owner) => connection.Get<ConnectionShare>()?.TryClaim(owner) != false;
 
     public string? Admit(Credentials client, bool isLimited) =>
         authorizer?.Find(IdentityOf(client)) is { } token ? quotas!.Admit(token, isLimited)?.Message : null;

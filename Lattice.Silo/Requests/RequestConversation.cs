@@ -11,6 +11,7 @@ using Lattice.Node.HomeGroups;
 using Lattice.Node.Routing;
 using Lattice.Protocol.Calls;
 using Lattice.Protocol.Streams;
+using Lattice.Silo.Connections;
 using Lattice.Silo.Security;
 using Microsoft.AspNetCore.Connections;
 
@@ -30,8 +31,6 @@ namespace Lattice.Silo.Requests;
 /// <param name="memory">Counts the requests and replies of the connection.</param>
 /// <param name="failed">Called on an unexpected exception.</param>
 /// <param name="unread">Called if the client does not read its replies. The connection is closed afterwards.</param>
-/// <param name="connections">Divides the gateway's connections among the tokens.</param>
-/// <param name="overShare">Called if the token has its share of them. The connection is closed afterwards.</param>
 internal sealed class RequestConversation(
     ConnectionContext context,
     ShardRouter router,
@@ -42,9 +41,7 @@ internal sealed class RequestConversation(
     RequestGate? gate,
     ConnectionMemory.Account memory,
     Action<Exception> failed,
-    Action unread,
-    FairShare connections,
-    Action overShare
+    Action unread
 )
 {
     // A client has few concurrent requests for each group. More than this number wait in the network, because each reply may have
@@ -72,7 +69,7 @@ internal sealed class RequestConversation(
     private int _inFlight;
     private int _longPolls;
     private ClientIdentity _client = new(null, null, "");
-    private string? _countedToken;
+
     private bool _followsSlots;
     private Func<bool>? _isAdministrator;
 
@@ -91,11 +88,6 @@ internal sealed class RequestConversation(
         }
         finally
         {
-            if (_countedToken is not null)
-            {
-                connections.Release(_countedToken);
-            }
-
             _outbox.End();
         }
     }
@@ -132,16 +124,9 @@ internal sealed class RequestConversation(
         string? token = greeting.Payload.IsEmpty ? null : Encoding.UTF8.GetString(greeting.Payload.Span);
         _client = ClientIdentity.Of(token, context.Features, context.RemoteEndPoint);
         AccessRefusedException? refused = RefusalOf(new Demand("Greeting", LatticeRole.None), out TokenRecord? bearer);
-        if (refused is null && bearer is not null)
+        if (refused is null && bearer is not null && context.Features.Get<ConnectionShare>()?.TryClaim(bearer.Name) == false)
         {
-            if (!connections.TryTake(bearer.Name))
-            {
-                // As with a full port, the client tries another node.
-                overShare();
-                return false;
-            }
-
-            _countedToken = bearer.Name;
+            return false;
         }
 
         _outbox.Send(refused is null ? TopologyFor(greeting, bearer) : Refused(greeting, refused));

@@ -1,6 +1,5 @@
 using Lattice.Core.Telemetry;
 using Lattice.Grains.Connections;
-using Lattice.Grains.Requests;
 using Lattice.Node.Calls;
 using Lattice.Node.HomeGroups;
 using Lattice.Node.Routing;
@@ -29,7 +28,7 @@ internal sealed partial class RequestReceiver : IConnectionMiddleware
     private readonly ConnectionLog _connections;
     private readonly ILogger _logger;
     private readonly (TokenAuthorizer? Authorizer, RequestGate? Gate) _access;
-    private readonly FairShare _shares;
+
     private int _open;
 
     public RequestReceiver(
@@ -41,7 +40,6 @@ internal sealed partial class RequestReceiver : IConnectionMiddleware
         LatticeMeter meter,
         AccessLog log,
         ConnectionLog connections,
-        PortGuards ports,
         ILogger<RequestReceiver> logger,
         TokenAuthorizer? authorizer = null,
         RequestGate? gate = null
@@ -49,7 +47,7 @@ internal sealed partial class RequestReceiver : IConnectionMiddleware
     {
         (_router, _homes, _calls, _topology) = (router, homes, calls, topology);
         (_log, _connections, _logger, _access) = (log, connections, logger, (authorizer, gate));
-        _shares = new FairShare(ports.MaxClients);
+
         long scarceBytes = MemoryBudget.Of(settings).ConnectionBytes;
         Memory = new ConnectionMemory(scarceBytes, maxBytes: 4 * scarceBytes);
         meter.CreateObservableGauge(
@@ -89,9 +87,7 @@ internal sealed partial class RequestReceiver : IConnectionMiddleware
             _access.Gate,
             memory,
             LogFailed,
-            Unread,
-            _shares,
-            () => _connections.Refused(NodePort.Clients, RefusalReason.Token, context.RemoteEndPoint)
+            Unread
         );
         Interlocked.Increment(ref _open);
         try

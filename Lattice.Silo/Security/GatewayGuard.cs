@@ -65,7 +65,7 @@ internal sealed class GatewayGuard(
     public async Task OnConnectionAsync(ConnectionContext context, ConnectionDelegate next)
     {
         IDuplexPipe transport = context.Transport;
-        Func<string, bool>? isValid = authorizer is null ? null : authorizer.IsValid;
+        Func<string, bool>? isValid = authorizer is null ? null : token => Identify(token, context);
         var inspector = new ClientFrameInspector(
             client => callers.Add(client, context.RemoteEndPoint),
             _ownGrains.Value,
@@ -104,6 +104,18 @@ internal sealed class GatewayGuard(
                 callers.Remove(client, context.RemoteEndPoint);
             }
         }
+    }
+
+    /// <summary>Returns whether a token is valid. The connection then counts for its share, or is closed.</summary>
+    private bool Identify(string token, ConnectionContext context)
+    {
+        if (authorizer!.FindValid(token) is not { } bearer)
+        {
+            return false;
+        }
+
+        context.Features.Get<ConnectionShare>()?.TryClaim(bearer.Name);
+        return true;
     }
 
     private sealed record Pipes(PipeReader Input, PipeWriter Output) : IDuplexPipe;

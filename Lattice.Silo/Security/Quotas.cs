@@ -21,7 +21,8 @@ internal sealed class Quotas(LocalUsage usage)
     {
         requests = isWrite ? RequestCount.OfWrites(batch) : RequestCount.OfQueries(batch);
         Application application = usage.Of(token.Name);
-        if (isWrite && application.Bytes - token.QuotaBytes is >= 0 and long excess && FindGrowing(batch, excess) is [_, ..] growing)
+        int[] growing = isWrite ? FindGrowingBeyondQuota(batch, application.Bytes, token.QuotaBytes) : [];
+        if (growing.Length > 0)
         {
             application.CountRejected(growing.Length);
             return OverBytes(token, application.Bytes, growing);
@@ -66,9 +67,14 @@ internal sealed class Quotas(LocalUsage usage)
         return null;
     }
 
-    private static int[] FindGrowing(ReadOnlySpan<byte> batch, long excessBytes)
+    private static int[] FindGrowingBeyondQuota(ReadOnlySpan<byte> batch, long usedBytes, long? quotaBytes)
     {
-        List<int> membership = excessBytes < MaxExcessBytes ? MembershipRequests.InWrites(batch) : [];
+        if (quotaBytes is not { } quota || usedBytes < quota)
+        {
+            return [];
+        }
+
+        List<int> membership = usedBytes - quota < MaxExcessBytes ? MembershipRequests.InWrites(batch) : [];
         return [.. BatchQuotas.FindLimited(batch, onlyGrowing: true).Except(membership)];
     }
 

@@ -22,8 +22,9 @@ internal readonly record struct Demand(string Call, LatticeRole Role, Func<Permi
 /// </summary>
 internal sealed class TokenAuthorizer(TokenStore tokens, AccessLog log, RefusalAudit audit, NodeInfo node, TimeProvider time)
 {
-    /// <summary>Whether a token is valid. Logs nothing.</summary>
-    public bool IsValid(string token) => tokens.Find(token) is { } bearer && RefusalOf(bearer, new Demand("", LatticeRole.None)) is null;
+    /// <summary>Returns the record of a token if it is valid. Logs nothing.</summary>
+    public TokenRecord? FindValid(string token) =>
+        tokens.Find(token) is { } bearer && RefusalOf(bearer, new Demand("", LatticeRole.None)) is null ? bearer : null;
 
     /// <summary>Returns the client's token, even if it is revoked or has expired; null if it is missing or unknown.</summary>
     public TokenRecord? Find(ClientIdentity client) =>

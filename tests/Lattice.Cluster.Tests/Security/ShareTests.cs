@@ -7,8 +7,11 @@ using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Changes;
 using Lattice.Protocol.Streams;
+using Lattice.Silo.Connections;
 using Lattice.Silo.Security;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Orleans.Configuration;
 
 namespace Lattice.Cluster.Tests.Security;
 
@@ -52,6 +55,9 @@ public sealed class ShareTests : IAsyncLifetime
             }
 
             Assert.InRange(open.Count, MaxConnections / 2 + 1, MaxConnections - (MaxConnections / 10));
+            await AssertOrleansClientIsClosedAsync(_shop);
+            using IHost orleansOfBank = CreateOrleansClient(_bank);
+            await orleansOfBank.StartAsync().WaitAsync(TokenCluster.Timeout);
             using RawConversation? bank = await TryGreetAsync(_bank, IPAddress.Loopback);
             Assert.NotNull(bank);
         }
@@ -86,7 +92,7 @@ public sealed class ShareTests : IAsyncLifetime
 
         change.SetResult(await Served(new ShardRequest { Payload = default }));
 
-        Assert.Equal(ChangeQuery.MaxWaiting / 10, (await Task.WhenAll(waiting)).Count(status => status == ShardStatus.Overloaded));
+        Assert.Equal(ChangeQuery.MaxWaiting * 9 / 10, (await Task.WhenAll(waiting)).Count(status => status == ShardStatus.Ok));
         Assert.Equal(ShardStatus.Ok, await ofBank);
         Assert.Equal(ShardStatus.Ok, await WatchAsync(_shop, "shop/"));
 
@@ -136,6 +142,32 @@ public sealed class ShareTests : IAsyncLifetime
             execute
         );
         return reply?.Status ?? throw rejection!;
+    }
+
+    /// <summary>The client keeps trying, as it does at a full port.</summary>
+    private async Task AssertOrleansClientIsClosedAsync(string token)
+    {
+        ConnectionLog log = _cluster.Nodes[1].Services.GetRequiredService<ConnectionLog>();
+        long Closed() => log.CountRefused(NodePort.Clients, Silo.Connections.RefusalReason.Token);
+        long before = Closed();
+        using IHost client = CreateOrleansClient(token);
+        Task starting = client.StartAsync();
+        starting.Ignore();
+
+        await Eventually.HoldsAsync(() => Closed() > before, TokenCluster.Timeout, "its connection is closed");
+        Assert.False(starting.IsCompletedSuccessfully);
+    }
+
+    private IHost CreateOrleansClient(string token)
+    {
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
+        builder.UseOrleansClient(client =>
+            client
+                .UseStaticClustering(Gateway)
+                .Configure<ClusterOptions>(o => (o.ClusterId, o.ServiceId) = ("test", "test"))
+                .UseLatticeCredentials(token)
+        );
+        return builder.Build();
     }
 
     private async Task<RawConversation?> TryGreetAsync(string token, IPAddress from)
