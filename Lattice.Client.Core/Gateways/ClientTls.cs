@@ -22,8 +22,8 @@ internal static class ClientTls
         new(
             null,
             $"The connection to the gateway {gateway} failed: {problem}. Nothing was done. "
-                + "Check this client's certificate, key and authority ([security] tls_certificate, tls_key and "
-                + "tls_ca of the configuration, or LatticeClientOptions.Tls in an application), and whether the "
-                + "cluster uses TLS."
+                + "Check the node's certificate, and this client's certificate, key and authority "
+                + "([security] tls_certificate, tls_key and tls_ca of the configuration, or LatticeClientOptions.Tls in an application), "
+                + "and whether the cluster uses TLS."
         );
 }

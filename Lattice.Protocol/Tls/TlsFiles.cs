@@ -93,6 +93,15 @@ internal sealed class TlsFiles(string certificate, string key, string authority,
                 throw Rejected(problem);
             }
 
+            // After the former certificate has expired, nothing is lost by a change.
+            if (IsOfNode && former.OwnProblem() is null && !renewed.SharesTrustWith(former))
+            {
+                throw new TlsFilesException(
+                    $"{certificate} and {authority} are of another authority than the files in use, so nodes with those would reject this "
+                        + "one. To change the authority, first add the new one to tls_ca on all nodes, or restart all nodes together."
+                );
+            }
+
             (_material, _problem) = (renewed, null);
         }
         catch (TlsFilesException e)

@@ -66,6 +66,11 @@ internal sealed record TlsMaterial(SslStreamCertificateContext? Own, X509Certifi
         return PeerCertificate.GetRejection(Own.TargetCertificate, chain, isTrusted, asNode, whose: "the own certificate");
     }
 
+    /// <summary>Whether one of two sets of a node trusts the certificate of the other, as in each step of a rotation.</summary>
+    public bool SharesTrustWith(TlsMaterial other) =>
+        (this with { Authorities = other.Authorities }).OwnProblem() is null
+        || (other with { Authorities = Authorities }).OwnProblem() is null;
+
     private static bool IsRoot(X509Certificate2 authority) =>
         authority.SubjectName.RawData.AsSpan().SequenceEqual(authority.IssuerName.RawData);
 

@@ -91,6 +91,27 @@ public sealed class AuthorityTests : IDisposable
         Assert.Equal("CN=right", files.Current.Own!.TargetCertificate.Subject);
     }
 
+    [Theory]
+    [InlineData(false, "CN=node")]
+    [InlineData(true, "CN=renewed")]
+    public void A_node_changes_to_another_authority_only_while_it_also_trusts_the_former_one(bool trustsFormer, string used)
+    {
+        var time = new ManualTime();
+        var files = new TlsFiles(_folder.File("node.crt"), _folder.File("node.key"), _folder.File("ca.crt"), _ => { }, time)
+        {
+            IsOfNode = true,
+        };
+        files.RequireAccepted();
+
+        X509Certificate2 other = Create("other", issuer: null);
+        Write("node", Create("renewed", other, [Server, Client]));
+        File.WriteAllLines(_folder.File("ca.crt"), [other.ExportCertificatePem(), trustsFormer ? _issuing.ExportCertificatePem() : ""]);
+        time.Pass(TimeSpan.FromSeconds(3));
+
+        Assert.Equal(used, files.Current.Own!.TargetCertificate.Subject);
+        Assert.Equal(trustsFormer, files.CheckFiles() is null);
+    }
+
     /// <summary>Without purposes, the certificate is that of an authority.</summary>
     private static X509Certificate2 Create(string name, X509Certificate2? issuer, string[]? purposes = null, int days = 10)
     {
