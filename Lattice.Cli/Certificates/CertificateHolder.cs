@@ -16,6 +16,9 @@ internal sealed record CertificateHolder(string Name, IReadOnlyList<string> Addr
 
     public bool IsNode => Addresses.Count > 0;
 
+    /// <summary>The addresses of a host besides its own ones.</summary>
+    public IEnumerable<string> Aliases => Addresses.Except([Name, .. Loopback], StringComparer.OrdinalIgnoreCase);
+
     public static CertificateHolder OfClient(string name) => new(name, []);
 
     public static CertificateHolder OfHost(string host, IEnumerable<string> aliases) => new(host, [host, .. aliases, .. Loopback]);

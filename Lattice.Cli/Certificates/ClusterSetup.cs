@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using Lattice.Grains.Access;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Security;
@@ -33,7 +34,7 @@ internal sealed class ClusterSetup(SetupFolder folder, LatticePaths paths, int d
         CreateSharedFiles(first);
         foreach (string host in hosts)
         {
-            WriteHost(authority, host, peers, sharedFrom: first);
+            WriteHost(folder.FolderOfHost(host), authority, CertificateHolder.OfHost(host, aliases), peers, sharedFrom: first);
         }
     }
 
@@ -45,12 +46,14 @@ internal sealed class ClusterSetup(SetupFolder folder, LatticePaths paths, int d
         CreateSharedFiles(folder.Secret);
     }
 
-    /// <summary>Creates the folder of a further host. Its peers are those of the configuration that has the most.</summary>
-    public void AddHost(PeerSettings peer)
+    /// <summary>Creates the folder of a further host. Its peers are those of the newest configuration that has the most.</summary>
+    /// <returns>The peer with the same id that the new one replaces; null if the id is new.</returns>
+    public PeerSettings? AddHost(PeerSettings peer)
     {
         using Authority authority = folder.ReadAuthority();
         NodeSettings? existing = folder
             .Hosts.SelectMany(host => Directory.GetFiles(host, "node*.toml"))
+            .OrderByDescending(File.GetLastWriteTimeUtc)
             .Select(file => SettingsFile.Load(file, node: null, paths).Settings)
             .MaxBy(settings => settings?.Cluster.Peers.Count ?? 0);
         if (existing is null)
@@ -64,7 +67,11 @@ internal sealed class ClusterSetup(SetupFolder folder, LatticePaths paths, int d
         }
 
         PeerSettings[] peers = [.. existing.Cluster.Peers.Where(other => other.Id != peer.Id).Append(peer).OrderBy(other => other.Id)];
-        WriteHost(authority, HostOf(peer), peers, sharedFrom: Path.GetDirectoryName(existing.File)!);
+        string model = Path.GetDirectoryName(existing.File)!;
+        using X509Certificate2 ofModel = SetupFolder.ReadCertificate(model);
+        var holder = CertificateHolder.OfHost(HostOf(peer), [.. CertificateHolder.Of(ofModel).Aliases, .. aliases]);
+        SetupFolder.CreateWhole(folder.FolderOfHost(holder.Name), draft => WriteHost(draft, authority, holder, peers, sharedFrom: model));
+        return existing.Cluster.Peers.FirstOrDefault(other => other.Id == peer.Id);
     }
 
     private static CommandFailedException Rejected(string why) => new(ExitCodes.Negative, $"{why} Nothing was written.");
@@ -83,16 +90,23 @@ internal sealed class ClusterSetup(SetupFolder folder, LatticePaths paths, int d
         SetupFolder.Write(Path.Combine(holder, OperatorTokenFile), token + '\n');
     }
 
-    private void WriteHost(Authority authority, string host, IReadOnlyList<PeerSettings> peers, string sharedFrom)
+    private void WriteHost(
+        string target,
+        Authority authority,
+        CertificateHolder holder,
+        IReadOnlyList<PeerSettings> peers,
+        string sharedFrom
+    )
     {
+        string host = holder.Name;
         IEnumerable<PeerSettings> own = peers.Where(peer => HostOf(peer).Equals(host, StringComparison.OrdinalIgnoreCase));
         List<(string Name, string Content)> files =
         [
             .. own.Select((peer, place) => ($"node{peer.Id}.toml", Configure(peer, place, peers))),
             .. SharedFiles.Select(name => (name, File.ReadAllText(Path.Combine(sharedFrom, name)))),
         ];
-        string target = folder.FolderOfHost(host);
-        folder.WriteCertificate(target, authority.Issue(CertificateHolder.OfHost(host, aliases), _now, days));
+
+        folder.WriteCertificate(target, authority.Issue(holder, _now, days));
         files.ForEach(file => SetupFolder.Write(Path.Combine(target, file.Name), file.Content));
     }
 

@@ -32,6 +32,23 @@ internal sealed class SetupFolder(string root)
     /// <summary>Writes a file that a node's service can read through its group after a copy. The folder keeps other users out.</summary>
     public static void Write(string path, string content) => Write(path, content, OwnerOnly | UnixFileMode.GroupRead);
 
+    /// <summary>Fills a new folder, which gets its name only when it is complete.</summary>
+    public static void CreateWhole(string path, Action<string> fill)
+    {
+        string draft = $"{path}.partial-{Environment.ProcessId}";
+        CreateFolder(draft);
+        try
+        {
+            fill(draft);
+            Directory.Move(draft, path);
+        }
+        catch
+        {
+            Directory.Delete(draft, recursive: true);
+            throw;
+        }
+    }
+
     public static void CreateFolder(string path)
     {
         if (OperatingSystem.IsWindows())

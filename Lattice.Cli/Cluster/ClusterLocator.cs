@@ -113,10 +113,16 @@ internal sealed class ClusterLocator(LatticePaths paths, string? configVariable,
     }
 
     /// <summary>A certificate in the environment comes first. It is not meant for a cluster that was only found on this machine.</summary>
-    private TlsSettings? ChooseTls(TlsSettings? configured, bool isNamed) =>
-        !isNamed ? configured
-        : TlsVariables is { CertificateFile.Length: > 0 } ? TlsVariables
-        : configured ?? TlsVariables;
+    private TlsSettings? ChooseTls(TlsSettings? configured, bool isNamed)
+    {
+        if (!isNamed)
+        {
+            return configured;
+        }
+
+        bool hasOwnCertificate = TlsVariables is { CertificateFile.Length: > 0 };
+        return hasOwnCertificate ? TlsVariables : configured ?? TlsVariables;
+    }
 
     private static NodeSettings Load(string file, LatticePaths from)
     {

@@ -46,7 +46,13 @@ internal static class CertCommand
         {
             var folder = new SetupFolder(parsed.GetRequiredValue(root));
             PeerSettings node = CertOptions.ParsePeer(parsed.GetRequiredValue(peer));
-            new ClusterSetup(folder, shell.Paths, parsed.GetValue(days), parsed.GetValue(aliases) ?? []).AddHost(node);
+            var setup = new ClusterSetup(folder, shell.Paths, parsed.GetValue(days), parsed.GetValue(aliases) ?? []);
+            if (setup.AddHost(node) is { } former)
+            {
+                shell.Out.WriteLine(
+                    $"Node {node.Id} was at {former.Address}. Remove it from the cluster first, with 'lattice admin remove-node {node.Id}'."
+                );
+            }
             shell.Out.WriteLine(
                 $"Created the files of node {node.Id}. Copy them, start the node, and add it with 'lattice admin add-node':"
             );
@@ -121,7 +127,8 @@ internal static class CertCommand
             );
         }
 
-        folder.WriteCertificate(holder, authority.Issue(CertificateHolder.OfClient(name), DateTimeOffset.UtcNow, days));
+        IssuedCertificate issued = authority.Issue(CertificateHolder.OfClient(name), DateTimeOffset.UtcNow, days);
+        SetupFolder.CreateWhole(holder, draft => folder.WriteCertificate(draft, issued));
         shell.Out.WriteLine($"Created {holder}. An application passes its files as LatticeClientOptions.Tls, and commands with:");
         shell.Out.WriteLine($"  export {ClientCertificate.CertificateVariable}={Path.Combine(holder, SetupFolder.CertificateFile)}");
         shell.Out.WriteLine($"  export {ClientCertificate.KeyVariable}={Path.Combine(holder, SetupFolder.KeyFile)}");

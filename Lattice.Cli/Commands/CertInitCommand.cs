@@ -37,7 +37,9 @@ internal static class CertInitCommand
         };
         command.Validators.Add(result =>
         {
-            if (result.GetResult(peers) is null == result.GetResult(release) is null)
+            bool hasPeers = result.GetResult(peers) is not null;
+            bool hasRelease = result.GetResult(release) is not null;
+            if (hasPeers == hasRelease)
             {
                 result.AddError("Give either each node with --peer ID=HOST:PORT, or the release of the Helm chart with --chart RELEASE.");
             }
@@ -78,7 +80,6 @@ internal static class CertInitCommand
         }
     }
 
-    /// <summary>The folder gets its name only when it is complete.</summary>
     private static void CreateWhole(SetupFolder target, Action<SetupFolder> fill)
     {
         string root = Path.TrimEndingDirectorySeparator(Path.GetFullPath(target.Root));
@@ -90,17 +91,6 @@ internal static class CertInitCommand
             );
         }
 
-        string draft = $"{root}.partial-{Environment.ProcessId}";
-        SetupFolder.CreateFolder(draft);
-        try
-        {
-            fill(new SetupFolder(draft));
-            Directory.Move(draft, root);
-        }
-        catch
-        {
-            Directory.Delete(draft, recursive: true);
-            throw;
-        }
+        SetupFolder.CreateWhole(root, draft => fill(new SetupFolder(draft)));
     }
 }

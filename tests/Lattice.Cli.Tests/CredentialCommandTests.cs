@@ -47,6 +47,17 @@ public sealed class CredentialCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task A_later_host_gets_the_aliases_of_the_others()
+    {
+        await _shell.RunAsync("cert", "init", Setup, "--peer", "1=node1:5001", "--alias", "state.example.com");
+        await _shell.RunAsync("cert", "add-host", Setup, "2=node2:5001");
+
+        using X509Certificate2 certificate = SetupFolder.ReadCertificate(Path.Combine(Setup, "hosts", "node2"));
+
+        Assert.Equal(["node2", "state.example.com", "localhost", "127.0.0.1"], CertificateHolder.Of(certificate).Addresses);
+    }
+
+    [Fact]
     public async Task The_certificate_of_the_chart_names_each_pod_after_a_renewal_too()
     {
         await _shell.RunAsync("cert", "init", Setup, "--chart", "state", "--namespace", "shop", "--alias", "state.example.com");
