@@ -8,9 +8,9 @@ Usage: weekly-maintenance.sh [--keep-entries COUNT] [--backups DIR] [--keep-days
                              [--dry-run] [NODE ...]
 
 For each given node, or all members: writes a snapshot, compacts the log, makes and checks a backup, links it as
-DIR/latest/nodeN.tar.gz and DIR/nodeN-latest.tar.gz, and copies it to the bucket. Then deletes backups older than DAYS, but
-never the last one of a node, and none if a step failed. With more nodes than replicas, no node has all data: there is one
-backup of the cluster instead, linked as DIR/latest/cluster.tar.gz and DIR/cluster-latest.tar.gz.
+DIR/latest/nodeN.tar.gz and DIR/nodeN-latest.tar.gz, and copies it to the bucket. Then deletes its backups in DIR/weekly that
+are older than DAYS, but never the last one of a node, and none if a step failed. With more nodes than replicas, no node has
+all data: there is one backup of the cluster instead, linked as DIR/latest/cluster.tar.gz and DIR/cluster-latest.tar.gz.
 
   --keep-entries COUNT   entries of each group that stay in the log (default 100000)
   --backups DIR          folder of the backups (default /var/backups)
@@ -100,9 +100,10 @@ if ((failed)); then
     exit 1
 fi
 
-while IFS= read -r -d '' old; do
-    name=${old##*/}
-    newest=$(find "$backups" -type f -name "${name%%-*}-*.tar.gz" -newer "$old" -print -quit)
-    [[ -n $newest ]] && run rm -- "$old"
-done < <(find "$backups" -type f \( -name 'node*-*.tar.gz' -o -name 'cluster-*.tar.gz' \) -mtime "+$keep_days" -print0)
+# Only the files that this script writes: other programs use the same folder.
+for old in "$backups"/weekly/*.tar.gz; do
+    [[ ${old##*/} =~ ^(node[0-9]+|cluster)-[0-9]{8}\.tar\.gz$ ]] || continue
+    newer=$(find "$backups/weekly" -maxdepth 1 -type f -name "${BASH_REMATCH[1]}-????????.tar.gz" -newer "$old" -print -quit)
+    [[ -n $newer && -n $(find "$old" -type f -mtime "+$keep_days") ]] && run rm -v -- "$old"
+done
 exit "$failed"

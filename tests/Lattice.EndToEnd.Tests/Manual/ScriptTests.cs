@@ -20,6 +20,8 @@ public sealed class ScriptTests(ITestOutputHelper output)
             "mkdir -p /var/backups/weekly; for f in node1-20200101 node7-20200101; "
                 + "do touch -d '40 days ago' /var/backups/weekly/$f.tar.gz; done"
         );
+        const string OfOthers = "/var/backups/nodejs-1.tar.gz /var/backups/nodejs-2.tar.gz /var/backups/node1-before-upgrade.tar.gz";
+        cluster.Shell($"age=90; for f in {OfOthers}; do touch -d \"$((age--)) days ago\" $f; done");
         Assert.Contains("Would run: lattice backup 3", Script(cluster, 0, "weekly-maintenance.sh", "--dry-run"), StringComparison.Ordinal);
         Assert.Equal("", cluster.Shell("ls /var/lib/lattice/node-*/snapshots | grep '^snapshot' || true"));
         Script(cluster, 0, "weekly-maintenance.sh", "--bucket", "s3://lattice-backups/weekly");
@@ -27,6 +29,7 @@ public sealed class ScriptTests(ITestOutputHelper output)
         Assert.Equal(7, kept.Split('\n').Count(l => l.EndsWith(".tar.gz", StringComparison.Ordinal)));
         Assert.DoesNotContain("node1-20200101", kept, StringComparison.Ordinal);
         Assert.Contains("node7-20200101", kept, StringComparison.Ordinal);
+        cluster.Shell($"ls {OfOthers}");
         cluster.Shell("for node in 1 2 3; do lattice backup verify /var/backups/latest/node$node.tar.gz; done");
 
         Assert.Contains(
