@@ -80,6 +80,19 @@ public sealed class ChartTests
         Assert.Contains("clients", result.Errors, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("clients", "[{ port: 30001 }]")]
+    [InlineData("monitoring", "[{ port: 9001 }]")]
+    public void Peers_that_are_removed_with_null_get_no_rule(string peers, string rule)
+    {
+        string[] render = ["template", "lattice", Chart.Folder, "--show-only", "templates/network-policy.yaml"];
+        ProcessResult removed = Chart.Helm([.. render, "--set", $"networkPolicy.{peers}=null"]);
+
+        removed.AssertSucceeded();
+        Assert.Contains(rule, Chart.Helm(render).Output, StringComparison.Ordinal);
+        Assert.DoesNotContain(rule, removed.Output, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void An_API_server_accepts_all_options_and_the_change_from_the_released_manifest()
     {

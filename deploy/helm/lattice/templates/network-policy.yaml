@@ -12,14 +12,19 @@ spec:
     - from:
         - podSelector: { matchLabels: {{ include "lattice.labels" . }} }
       ports: [{ port: 5001 }, { port: 30001 }]
+    {{- /* A rule without peers would admit all. */}}
+    {{- with .Values.networkPolicy.clients }}
     # Applications.
     - from:
-        {{- toYaml .Values.networkPolicy.clients | nindent 8 }}
-      ports: [{ port: 30001 }{{ if .Values.etcd.enabled }}, { port: 2379 }{{ end }}]
+        {{- toYaml . | nindent 8 }}
+      ports: [{ port: 30001 }{{ if $.Values.etcd.enabled }}, { port: 2379 }{{ end }}]
+    {{- end }}
+    {{- with .Values.networkPolicy.monitoring }}
     # Prometheus.
     - from:
-        {{- toYaml .Values.networkPolicy.monitoring | nindent 8 }}
+        {{- toYaml . | nindent 8 }}
       ports: [{ port: 9001 }]
+    {{- end }}
     # The kubelet's probes.
     - ports: [{ port: 9101 }]
 {{- end }}
