@@ -199,6 +199,12 @@ public static class LatticeServer
             }
         }
 
+        if (fatal.Reason is NodeStartException cannotRun)
+        {
+            // The log has it too, but before the errors of an interrupted start.
+            await errors.WriteLineAsync($"lattice: ERROR: {cannotRun.Message}").ConfigureAwait(false);
+        }
+
         return fatal.ExitCode;
     }
 

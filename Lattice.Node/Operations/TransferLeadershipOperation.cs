@@ -113,14 +113,7 @@ internal sealed class TransferLeadershipOperation(
             text.Append(CultureInfo.InvariantCulture, $"  group {group.Group}:");
             foreach (int member in group.Members.Voters.Union(group.Replicas.Keys).Order())
             {
-                text.Append(
-                    group.Replicas.TryGetValue(member, out GroupMembership? replica)
-                        ? string.Create(
-                            CultureInfo.InvariantCulture,
-                            $" node {member} up to entry {replica.LastIndex} of term {replica.LastTerm};"
-                        )
-                        : string.Create(CultureInfo.InvariantCulture, $" node {member} does not respond;")
-                );
+                text.Append(CultureInfo.InvariantCulture, $" node {member} {DescribeLog(latest, group, member)};");
             }
 
             text.Length--;
@@ -132,9 +125,19 @@ internal sealed class TransferLeadershipOperation(
                 + "or existed on nodes that are empty now, is lost permanently, including acknowledged writes. "
                 + "Unresponsive nodes adopt the data of the others when they return. "
         );
-        text.Append("If one of the unresponsive nodes can be started, start it instead: then no data is lost.");
-        return text.ToString();
+        if (latest.Groups.Any(group => group.Leader == 0 && group.Members.Voters.Any(voter => !latest.Nodes.ContainsKey(voter))))
+        {
+            text.Append("If one of the unresponsive nodes can be started, start it instead: then no data is lost.");
+        }
+
+        return text.ToString().TrimEnd();
     }
+
+    private static string DescribeLog(ClusterSnapshot latest, GroupObservation group, int member) =>
+        group.Replicas.TryGetValue(member, out GroupMembership? replica)
+            ? string.Create(CultureInfo.InvariantCulture, $"up to entry {replica.LastIndex} of term {replica.LastTerm}")
+        : latest.Nodes.ContainsKey(member) ? "runs, but has no data of it"
+        : "does not respond";
 
     private async Task ElectAsync(StepProgress progress, CancellationToken cancellation)
     {

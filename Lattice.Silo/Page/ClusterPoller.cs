@@ -26,6 +26,10 @@ internal sealed class ClusterPoller
     // Maximum delay of the report. Operations and incidents come from grains, which may have been on a node that was lost.
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan GrainsTimeout = TimeSpan.FromMilliseconds(200);
+
+    // The first viewer has no former report to fall back on.
+    private static readonly TimeSpan FirstTimeout = TimeSpan.FromSeconds(5);
+
     private static readonly TimeSpan OperationsFresh = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan IncidentsFresh = TimeSpan.FromSeconds(2);
 
@@ -76,7 +80,9 @@ internal sealed class ClusterPoller
         Task<OperationsReport?> operating = _operations.GetAsync(GrainsTimeout);
         Task<IncidentsReport?> incidentsKnown = _incidents.GetAsync(GrainsTimeout);
         Task<TokenUsageReport?> usage = _usage.GetAsync(GrainsTimeout);
-        if (await _cluster.GetAsync(Timeout).ConfigureAwait(false) is not { } seen)
+        SeenCluster? seen = await _cluster.GetAsync(Timeout).ConfigureAwait(false)
+            ?? await _cluster.GetAsync(FirstTimeout).ConfigureAwait(false);
+        if (seen is null)
         {
             return null;
         }
