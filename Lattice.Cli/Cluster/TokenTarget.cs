@@ -28,8 +28,14 @@ internal sealed class TokenTarget
     /// <summary>Why the file is used instead of the cluster, as a sentence. Empty if the file was given explicitly.</summary>
     public string FileReason { get; private set; } = "";
 
+    /// <summary>Whether the command changes existing tokens. Their secrets may be in the cluster, which a file does not reach.</summary>
+    public bool ChangesTokens { get; private init; }
+
     /// <summary>The tokens file, if the cluster is not used.</summary>
     public TokenFile File => _file!;
+
+    /// <summary>The tokens file of this host; null if it has none.</summary>
+    public TokenFile? LocalFile => _file;
 
     /// <summary>Determines the configuration and the tokens file.</summary>
     /// <param name="shell">The environment of the command.</param>
@@ -40,6 +46,13 @@ internal sealed class TokenTarget
         tokensFile is { Length: > 0 }
             ? new TokenTarget(shell, config, new TokenFile(tokensFile), isFileNamed: true)
             : new TokenTarget(shell, config, shell.Endpoints is { Length: > 0 } ? null : FileOf(shell, config), isFileNamed: false);
+
+    /// <summary>Like <see cref="Find"/>, for a command that changes existing tokens.</summary>
+    public static TokenTarget FindForChange(Shell shell, string? config, string? tokensFile)
+    {
+        TokenTarget found = Find(shell, config, tokensFile);
+        return new TokenTarget(shell, config, found._file, found._isFileNamed) { ChangesTokens = true };
+    }
 
     /// <summary>Sends a request to the cluster.</summary>
     /// <returns>The reply; null if the tokens file must be used instead.</returns>
@@ -76,9 +89,17 @@ internal sealed class TokenTarget
         {
             return await AskAsync(location, ask, cancellation);
         }
+        catch (LatticeAccessException e) when (_file is not null && ChangesTokens)
+        {
+            throw new CommandFailedException(
+                ExitCodes.NotPermitted,
+                $"{e.Message} To change only the secrets that this host's file has, use --tokens-file {_file.Path}.",
+                e
+            );
+        }
         catch (LatticeAccessException e) when (_file is not null)
         {
-            return UseFile(e.Refusal is null ? "it rejects this machine's certificate" : "it rejects this command's token");
+            return UseFile(e.Refusal is null ? "the TLS handshake with it failed" : "it rejects this command's token");
         }
     }
 
@@ -119,13 +140,21 @@ internal sealed class TokenTarget
     private TokenReply? UseFile(string why)
     {
         FileReason = $"The tokens in the cluster were not used: {why}.";
-        return _file is not null
-            ? null
-            : throw new CommandFailedException(
+        if (_file is null)
+        {
+            throw new CommandFailedException(
                 ExitCodes.Unavailable,
                 $"{FileReason} Run the command on a node's host, which has the tokens file, or give the file with "
                     + "--tokens-file FILE. Nothing was changed."
             );
+        }
+
+        if (ChangesTokens)
+        {
+            FileReason += " A secret that was created or rotated in the cluster stays as it is: repeat this command there.";
+        }
+
+        return null;
     }
 
     /// <summary>The configuration on an operator's own machine may have only the peers.</summary>

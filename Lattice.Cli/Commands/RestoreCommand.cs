@@ -96,10 +96,14 @@ internal static class RestoreCommand
         if (replay is not null)
         {
             (options.Json ? shell.Error : shell.Out).WriteLine(replay.Describe());
-            if (settings.Security.TokensFile.Length > 0)
-            {
-                shell.Error.WriteLine("lattice: Tokens that were revoked after that moment are valid again. Revoke them once more.");
-            }
+        }
+
+        if (settings.Security.TokensFile.Length > 0)
+        {
+            shell.Error.WriteLine(
+                "lattice: If the whole cluster is restored, secrets of tokens that were revoked or rotated after that moment are valid "
+                    + "again. Revoke or rotate them once more."
+            );
         }
 
         foreach (string notice in report.Backup.Notices)

@@ -76,7 +76,7 @@ internal static class TokenCommand
             async (parsed, cancellation) =>
             {
                 TokenChange change = permissions.Read(parsed, parsed.GetRequiredValue(name));
-                TokenTarget target = TokenTarget.Find(shell, parsed.GetValue(config), parsed.GetValue(tokensFile));
+                TokenTarget target = TokenTarget.FindForChange(shell, parsed.GetValue(config), parsed.GetValue(tokensFile));
                 TokenReply? reply = await target.AskAsync(
                     client => client.UpdateTokenAsync(change, Shell.Operator, cancellation),
                     cancellation
@@ -127,16 +127,29 @@ internal static class TokenCommand
                     parsed.GetResult(overlap) is null ? TimeSpan.FromDays(1) : parsed.GetValue(overlap),
                     parsed.GetValue(expires) is { } given ? TokenExpiry.Parse(given, now) : null
                 );
-                TokenTarget target = TokenTarget.Find(shell, parsed.GetValue(config), parsed.GetValue(tokensFile));
+                TokenTarget target = TokenTarget.FindForChange(shell, parsed.GetValue(config), parsed.GetValue(tokensFile));
                 TokenReply? reply = await target.AskAsync(
                     client => client.RotateTokenAsync(rotation, Shell.Operator, cancellation),
                     cancellation
                 );
+                if (reply is null && target.FileReason.Length > 0)
+                {
+                    throw new CommandFailedException(
+                        ExitCodes.Unavailable,
+                        $"{target.FileReason} To rotate only the secret in this host's file, use --tokens-file {target.File.Path}. "
+                            + "Nothing was changed."
+                    );
+                }
+
                 IReadOnlyList<TokenRecord> entries = reply is null
                     ? target.File.Rotate(rotation, now)
                     : [.. reply.Tokens.Select(listed => listed.Token)];
                 await PrintSecretAsync(shell, token, target, reply);
                 await shell.Error.WriteLineAsync(DescribeEnds(successor: entries[0], former: entries.Skip(1)));
+                if (reply is not null)
+                {
+                    await AdministratorSecrets.UpdateFileAsync(shell, target.LocalFile, rotation.Name, file => file.Merge(entries));
+                }
                 return ExitCodes.Success;
             }
         );
@@ -174,17 +187,19 @@ internal static class TokenCommand
                     return ExitCodes.Success;
                 }
 
-                foreach ((TokenRecord token, IReadOnlyList<int> nodes) in tokens)
+                foreach ((TokenRecord token, IReadOnlyList<int> nodes) in tokens.GroupBy(t => t.Token.Name).SelectMany(ofName => ofName))
                 {
                     string end =
                         token.RevokedAt is { } revoked ? $"revoked {Day(revoked)}"
                         : token.ExpiresAt is { } expires ? $"{(expires <= now ? "expired" : "expires")} {Day(expires)}"
                         : "";
                     string only = nodes.Count > 0 ? $"only in the tokens file of node {string.Join(", ", nodes)}" : "";
+                    bool isFormer =
+                        token.ExpiresAt is not null && tokens.Any(t => t.Token.Name == token.Name && t.Token.CreatedAt > token.CreatedAt);
                     string[] parts =
                     [
                         $"{token.Name, -24} {TokensOutput.Word(token.Role), -6} created {Day(token.CreatedAt)}",
-                        end,
+                        isFormer ? $"former secret, {end}" : end,
                         (token with { Role = LatticeRole.None }).DescribeOptions(),
                         only,
                     ];
@@ -212,7 +227,7 @@ internal static class TokenCommand
             async (parsed, cancellation) =>
             {
                 string revoked = parsed.GetRequiredValue(name);
-                TokenTarget target = TokenTarget.Find(shell, parsed.GetValue(config), parsed.GetValue(tokensFile));
+                TokenTarget target = TokenTarget.FindForChange(shell, parsed.GetValue(config), parsed.GetValue(tokensFile));
                 TokenReply? reply = await target.AskAsync(
                     client => client.RevokeTokenAsync(revoked, Shell.Operator, cancellation),
                     cancellation
@@ -226,6 +241,9 @@ internal static class TokenCommand
                             + "others. For nodes of earlier versions, copy the file."
                     : $"The token '{revoked}' is revoked {DescribeReach(reply)}"
                 );
+                await AdministratorSecrets.UpdateFileAsync(shell, target.LocalFile, revoked, file =>
+                    file.Revoke(revoked, DateTimeOffset.UtcNow)
+                );
                 return ExitCodes.Success;
             }
         );
@@ -237,7 +255,19 @@ internal static class TokenCommand
         string where = reply is null
             ? $"{target.File.Path} stores only its hash. {CopyAdvice(target)}"
             : $"the cluster stores only its hash. It is valid {DescribeReach(reply)}";
-        await shell.Out.WriteLineAsync(token);
+        try
+        {
+            await shell.Out.WriteLineAsync(token);
+            await shell.Out.FlushAsync();
+        }
+        catch (IOException e)
+        {
+            throw new CommandFailedException(
+                ExitCodes.Negative,
+                $"The new secret is valid, but could not be printed: {e.Message.TrimEnd('.')}. 'lattice token rotate' creates another one.",
+                e
+            );
+        }
         await shell.Error.WriteLineAsync(
             $"Store it safely: it is shown only once, and {where} Commands read the token from {OperatorToken.Variable} or --token-file."
         );

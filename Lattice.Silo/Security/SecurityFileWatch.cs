@@ -39,9 +39,14 @@ internal sealed class SecurityFileWatch(
         [
             .. problems.OfType<string>().Select(problem => $"Node {settings.Node} goes on with the former content of a file. {problem}"),
         ];
-        _warnings = IsOperatorTokenUnusable() ? [DescribeOperatorToken()] : [];
+        IEnumerable<string> outdated = (tokens?.FindOutdatedAdministrators(clock.GetUtcNow()) ?? []).Select(DescribeOutdated);
+        _warnings = IsOperatorTokenUnusable() ? [DescribeOperatorToken(), .. outdated] : [.. outdated];
         return Task.CompletedTask;
     }
+
+    private string DescribeOutdated(string name) =>
+        $"{settings.Security.TokensFile} on node {settings.Node} has a former secret of '{name}', which the node would accept again if it "
+        + "lost its data. Copy the file from the host where the token was changed, or repeat that command with --tokens-file.";
 
     private string DescribeOperatorToken() =>
         $"{settings.Security.OperatorTokenFile} on node {settings.Node} has no valid token, so commands on its host are rejected. "

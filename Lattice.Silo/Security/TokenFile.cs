@@ -175,6 +175,13 @@ public sealed class TokenFile(string path)
         return entries;
     }
 
+    /// <summary>Adds entries. One whose secret the file has already restricts that entry.</summary>
+    /// <exception cref="TokenFileException">The file cannot be changed.</exception>
+    internal void Merge(IEnumerable<TokenRecord> entries) =>
+        Change(tokens =>
+            [.. tokens.Concat(entries).GroupBy(token => token.Hash).Select(same => same.Aggregate((one, other) => one.RestrictedBy(other)))]
+        );
+
     private IReadOnlyList<TokenRecord> Checked(IReadOnlyList<TokenRecord> tokens) =>
         tokens.FirstOrDefault(t => t.FindProblem() is not null) is { } invalid
             ? throw new TokenFileException($"The token '{invalid.Name}' in the file {Path} is not valid: {invalid.FindProblem()}.")
@@ -217,8 +224,8 @@ public sealed class TokenFile(string path)
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new TokenFileException(
-                $"The tokens file {Path} cannot be changed: {e.Message.TrimEnd('.')}. Run the command as the owner of the "
-                    + "file, and only one command at a time. Nothing was changed.",
+                $"The tokens file {Path} cannot be changed: {e.Message.TrimEnd('.')}. The command needs free space and "
+                    + "the permission to write there, and no other one may run at the same time. Nothing was changed.",
                 e
             );
         }

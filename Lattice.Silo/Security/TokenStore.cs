@@ -77,6 +77,25 @@ internal sealed partial class TokenStore
         }
     }
 
+    /// <summary>
+    /// Returns the names of administrators with a secret that the cluster ends earlier than the file does. Any thread.
+    /// </summary>
+    public IReadOnlyList<string> FindOutdatedAdministrators(DateTimeOffset now)
+    {
+        Latest();
+        lock (_renewal)
+        {
+            return [.. _ofFile.Values.Where(IsOutdated).Select(token => token.Name).Distinct()];
+        }
+
+        bool IsOutdated(TokenRecord ofFile)
+        {
+            TokenRecord joined = _known.ByHash[ofFile.Hash];
+            bool endsEarlier = joined.RevokedAt is not null || joined.ExpiresAt != ofFile.ExpiresAt;
+            return ofFile.Role == LatticeRole.Admin && ofFile.RefusalAt(now) is null && endsEarlier;
+        }
+    }
+
     /// <summary>Returns why the changed tokens file is not used; null if it is. Any thread.</summary>
     public string? CheckFile()
     {

@@ -38,10 +38,7 @@ public sealed class TokenFilesApartTests : IDisposable
     public async Task One_command_creates_or_revokes_a_token_for_all_hosts()
     {
         string former = Create("former", "write");
-        foreach (int node in _cluster.Nodes.Where(n => n != 1))
-        {
-            File.Copy(_files.PathOf("tokens-1.json"), _files.PathOf($"tokens-{node}.json"));
-        }
+        CopyFileOfFirstNode();
 
         _cluster.StartAll();
         _cluster.WaitUntilHealthy(TimeSpan.FromSeconds(60));
@@ -57,6 +54,44 @@ public sealed class TokenFilesApartTests : IDisposable
         _cluster.Start(2);
         _cluster.WaitUntilHealthy(TimeSpan.FromSeconds(60));
         Assert.Equal(AccessRefusal.TokenRevoked, await RefusalByAsync(2, former));
+    }
+
+    [Fact]
+    public async Task Nodes_without_data_reject_the_former_secret_of_the_operator_once_status_names_no_file()
+    {
+        string former = File.ReadAllText(_files.OperatorTokenFile).Trim();
+        CopyFileOfFirstNode();
+        _cluster.StartAll();
+        _cluster.WaitUntilHealthy(TimeSpan.FromSeconds(60));
+
+        ProcessResult rotated = Run("token", "rotate", "operator", "--keep-former", "0");
+        rotated.AssertSucceeded();
+        File.WriteAllText(_files.OperatorTokenFile, rotated.Output);
+
+        WaitForStatus(status => status.Contains("on node 2 has a former secret of 'operator'", StringComparison.Ordinal));
+        CopyFileOfFirstNode();
+        WaitForStatus(status =>
+            status.Contains("Healthy", StringComparison.Ordinal) && !status.Contains("Security:", StringComparison.Ordinal)
+        );
+
+        foreach (int node in _cluster.Nodes)
+        {
+            _cluster[node].Kill();
+        }
+        Directory.Delete(_cluster.DataOf(2), recursive: true);
+        _cluster.Start(2);
+        WaitForStatus(status => status.Contains("wait for node 1, 3", StringComparison.Ordinal));
+        Assert.Equal(AccessRefusal.TokenExpired, await RefusalByAsync(2, former));
+
+        void WaitForStatus(Func<string, bool> holds) => Eventually.Holds(() => Run("status").Output, holds, TimeSpan.FromSeconds(60));
+    }
+
+    private void CopyFileOfFirstNode()
+    {
+        foreach (int node in _cluster.Nodes.Where(n => n != 1))
+        {
+            File.Copy(_files.PathOf("tokens-1.json"), _files.PathOf($"tokens-{node}.json"), overwrite: true);
+        }
     }
 
     private string Create(string name, string role)

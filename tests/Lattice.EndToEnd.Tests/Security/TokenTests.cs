@@ -145,11 +145,27 @@ public sealed class TokenTests(SecuredCluster secured)
         Taken(() => secured.RunWith(writer, "put", "greeting", "hello"));
     }
 
+    [Theory]
+    [InlineData("revoke")]
+    [InlineData("rotate", "--keep-former", "0")]
+    [InlineData("update", "--role", "read")]
+    public void A_change_that_the_cluster_rejects_fails_and_leaves_the_tokens_file_alone(string command, params string[] options)
+    {
+        string token = secured.CreateToken($"caller-{command}", "write");
+
+        ProcessResult rejected = secured.RunWith(token, ["token", command, "operator", .. options]);
+
+        Assert.Equal(NotPermitted, rejected.ExitCode);
+        Assert.Contains("--tokens-file", rejected.Errors, StringComparison.Ordinal);
+        secured.Cluster.Run("token", "list").AssertSucceeded();
+    }
+
     [Fact]
     public void A_token_expires()
     {
-        string token = secured.CreateToken("guest", "read", "--expires", "5s");
+        string token = secured.CreateToken("guest", "read", "--expires", "1d");
         Taken(() => secured.RunWith(token, "get", "nothing"), expected: 1);
+        secured.Cluster.Run("token", "rotate", "guest", "--keep-former", "2s").AssertSucceeded();
 
         ProcessResult refused = Eventually.Holds(
             () => secured.RunWith(token, "get", "nothing"),
