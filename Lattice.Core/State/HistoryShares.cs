@@ -68,7 +68,9 @@ internal sealed class HistoryShares
 
         if (_segments.Count >= MaxLongSegments && prefix.Length > 1)
         {
-            return SegmentOf(prefix[..1]);
+            Segment shortened = SegmentOf(prefix[..1]);
+            shortened.HasLongerOnes = true;
+            return shortened;
         }
 
         var added = new Segment(prefix.ToArray());
@@ -93,7 +95,19 @@ internal sealed class HistoryShares
 
         public int Records { get; set; }
 
+        /// <summary>Whether it also stands for longer segments with this first byte, for which the table had no room.</summary>
+        public bool HasLongerOnes { get; set; }
+
         /// <summary>Whether a watch of the topic may need changes of this segment.</summary>
-        public bool Overlaps(ReadOnlySpan<byte> topic) => topic.StartsWith(prefix) || prefix.AsSpan().StartsWith(topic);
+        public bool Overlaps(ReadOnlySpan<byte> topic)
+        {
+            if (prefix.Length == 0 || prefix.AsSpan().StartsWith(topic))
+            {
+                return true;
+            }
+
+            // The key 'billing' has the segment 'b', but is no key of the topic 'bank/'.
+            return HasLongerOnes ? topic.StartsWith(prefix) : ChangeQuery.TopicOf(topic).SequenceEqual(prefix);
+        }
     }
 }

@@ -186,6 +186,40 @@ public sealed class WatchTests
             await s.Client.WatchAsync(prefix, tokens[prefix]).Take(written.Count).Select(change => change.Revision).ToListAsync();
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(300)]
+    public void A_flood_of_keys_with_the_same_first_letter_causes_no_gap(int otherSegments)
+    {
+        const int HistoryBytes = 500_000;
+        var s = new ClientScenario(settings => settings with { KeepChangesBytes = HistoryBytes });
+        WatchToken? start = null;
+        ulong written = 0;
+        s.Run(async () =>
+        {
+            await s.Client.GetWatchTokenAsync(KeyRange.All);
+            start = await s.Client.GetWatchTokenAsync(KeyRange.Prefix("bank/"));
+            await Task.WhenAll(Enumerable.Range(0, otherSegments).Select(segment => s.Client.PutAsync($"other{segment}/{{a}}", "")));
+            written = await s.Client.PutAsync("bank/{a}", "1");
+            await Task.WhenAll(Enumerable.Range(0, 100).Select(key => s.Client.PutAsync($"billing_{{a}}{key}", new string('x', 9_000))));
+            await s.Client.PutAsync("bank/{a}", "2");
+        });
+        s.Until(() => HistoryOfTag(s).Bytes <= HistoryBytes);
+
+        if (otherSegments == 0)
+        {
+            ReadFirstChange();
+        }
+        else
+        {
+            // There was no room for the segment 'bank/', so it had one share with 'billing_'.
+            Assert.Throws<LatticeWatchExpiredException>(ReadFirstChange);
+        }
+
+        void ReadFirstChange() =>
+            s.Run(async () => Assert.Equal(written, (await s.Client.WatchAsync("bank/", start).FirstAsync()).Revision));
+    }
+
     [Fact]
     public void Changes_within_a_share_are_deleted_when_they_are_old()
     {
