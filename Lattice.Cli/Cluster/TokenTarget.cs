@@ -149,11 +149,6 @@ internal sealed class TokenTarget
             );
         }
 
-        if (ChangesTokens)
-        {
-            FileReason += " A secret that was created or rotated in the cluster stays as it is: repeat this command there.";
-        }
-
         return null;
     }
 

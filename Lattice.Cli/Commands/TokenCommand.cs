@@ -148,7 +148,9 @@ internal static class TokenCommand
                 await shell.Error.WriteLineAsync(DescribeEnds(successor: entries[0], former: entries.Skip(1)));
                 if (reply is not null)
                 {
-                    await AdministratorSecrets.UpdateFileAsync(shell, target.LocalFile, rotation.Name, file => file.Merge(entries));
+                    await AdministratorSecrets.UpdateFileAsync(shell, target.LocalFile, rotation.Name, file =>
+                        file.Merge([.. entries, .. rotation.Retire(file.Read(), now)])
+                    );
                 }
                 return ExitCodes.Success;
             }
@@ -232,7 +234,7 @@ internal static class TokenCommand
                     client => client.RevokeTokenAsync(revoked, Shell.Operator, cancellation),
                     cancellation
                 );
-                bool was = reply is null ? target.File.Revoke(revoked, DateTimeOffset.UtcNow) : reply.Outcome == TokenOutcome.Done;
+                bool was = reply is null ? RevokeInFile(target, revoked) : reply.Outcome == TokenOutcome.Done;
                 await shell.Out.WriteLineAsync(
                     !was ? $"The token '{revoked}' is already revoked."
                     : reply is null
@@ -248,6 +250,20 @@ internal static class TokenCommand
             }
         );
         return command;
+    }
+
+    private static bool RevokeInFile(TokenTarget target, string name)
+    {
+        if (target.FileReason.Length > 0 && target.File.Read().All(token => token.Name != name))
+        {
+            throw new CommandFailedException(
+                ExitCodes.Negative,
+                $"{target.FileReason} The tokens file {target.File.Path} has no token '{name}'. If the cluster has it, it is still valid. "
+                    + "Nothing was changed."
+            );
+        }
+
+        return target.File.Revoke(name, DateTimeOffset.UtcNow);
     }
 
     private static async Task PrintSecretAsync(Shell shell, string token, TokenTarget target, TokenReply? reply)

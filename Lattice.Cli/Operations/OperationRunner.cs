@@ -178,6 +178,15 @@ internal sealed class OperationRunner
             );
             throw;
         }
+        catch (LatticeAccessException e)
+        {
+            throw new CommandFailedException(
+                ExitCodes.NotPermitted,
+                $"'{report.Request.Title}' has started and continues, but the cluster no longer accepts this command's token or "
+                    + "certificate. With a valid one, 'lattice admin operations' shows the result.",
+                e
+            );
+        }
     }
 
     private async Task<OperationReport> GetReportAsync(

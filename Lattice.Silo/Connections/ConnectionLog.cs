@@ -70,7 +70,8 @@ internal sealed partial class ConnectionLog
     /// <param name="reason">Reason for the rejection.</param>
     /// <param name="remote">Address of the peer.</param>
     /// <param name="limits">Limits of the node; null if the reason is not a limit.</param>
-    public void Refused(NodePort port, RefusalReason reason, EndPoint? remote, ConnectionLimits? limits = null)
+    /// <param name="owner">The token or user that has its share of the connections.</param>
+    public void Refused(NodePort port, RefusalReason reason, EndPoint? remote, ConnectionLimits? limits = null, string? owner = null)
     {
         Interlocked.Increment(ref _refused[((int)port * Reasons) + (int)reason]);
         long before;
@@ -86,10 +87,10 @@ internal sealed partial class ConnectionLog
             (before, _leftOut, _lastLine) = (_leftOut, 0, now);
         }
 
-        LogRefused(remote, NameOf(port), Explain(port, reason, limits), before);
+        LogRefused(remote, NameOf(port), Explain(port, reason, limits, owner), before);
     }
 
-    private static string Explain(NodePort port, RefusalReason reason, ConnectionLimits? limits) =>
+    private static string Explain(NodePort port, RefusalReason reason, ConnectionLimits? limits, string? owner) =>
         reason switch
         {
             RefusalReason.Silent => "it sent nothing within 10 s",
@@ -98,7 +99,7 @@ internal sealed partial class ConnectionLog
                     + "tokens_file is set",
             RefusalReason.Unread => "it did not read its replies, which fill the node's memory",
             RefusalReason.Memory => "requests and replies of all clients fill the node's memory, and it had the most",
-            RefusalReason.Token => $"the port is nearly full, and its last connections are for tokens that have few. {Remedy(port)}",
+            RefusalReason.Token => $"the {owner} has its share of the port's connections. {Remedy(port)}",
             RefusalReason.Descriptors =>
                 $"the process may open {limits!.OpenFiles} files and reserves the last {limits!.Reserved} for its log, its "
                     + $"state and other nodes. {Remedy(port)}",

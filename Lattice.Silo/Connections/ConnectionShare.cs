@@ -4,24 +4,27 @@ namespace Lattice.Silo.Connections;
 
 /// <summary>Feature of a connection that counts it for the first token or user that uses it, in any protocol. Thread-safe.</summary>
 /// <param name="shares">The connections of the port.</param>
-/// <param name="close">Closes the connection. As with a full port, the client then tries another node.</param>
-internal sealed class ConnectionShare(FairShare shares, Action close) : IDisposable
+/// <param name="exceeded">Reports the owner that has its share.</param>
+/// <param name="abort">Closes the connection.</param>
+internal sealed class ConnectionShare(FairShare shares, Action<string> exceeded, Action abort) : IDisposable
 {
     private readonly Lock _gate = new();
     private volatile string? _owner;
     private bool _hasEnded;
 
-    /// <summary>Returns false, and closes the connection, if it exceeds the share of its owner.</summary>
+    public bool IsClaimed => _owner is not null;
+
+    /// <summary>Returns false if the connection exceeds the share of its owner. The caller has to end it then.</summary>
     public bool TryClaim(string owner)
     {
-        if (_owner is not null)
+        if (IsClaimed)
         {
             return true;
         }
 
         lock (_gate)
         {
-            if (_owner is not null || _hasEnded)
+            if (IsClaimed || _hasEnded)
             {
                 return !_hasEnded;
             }
@@ -35,7 +38,19 @@ internal sealed class ConnectionShare(FairShare shares, Action close) : IDisposa
             _hasEnded = true;
         }
 
-        close();
+        exceeded(owner);
+        return false;
+    }
+
+    /// <summary>Like <see cref="TryClaim"/>, but closes the connection. As with a full port, the client then tries another node.</summary>
+    public bool ClaimOrClose(string owner)
+    {
+        if (TryClaim(owner))
+        {
+            return true;
+        }
+
+        abort();
         return false;
     }
 

@@ -24,6 +24,9 @@ internal sealed class PortGuard(NodePort port, ConnectionLimits limits, Connecti
     private readonly FairShare _shares = new(limits.Of(port));
     private int _total;
 
+    /// <summary>Whether connections that no token or user has claimed in time are closed while the port is nearly full.</summary>
+    public bool ClosesStrangers { get; init; }
+
     /// <summary>Handles a connection. Kestrel closes it when this method returns.</summary>
     public async Task OnConnectionAsync(ConnectionContext context, ConnectionDelegate next)
     {
@@ -36,15 +39,19 @@ internal sealed class PortGuard(NodePort port, ConnectionLimits limits, Connecti
 
         try
         {
-            using var share = new ConnectionShare(_shares, () =>
-            {
-                log.Refused(port, RefusalReason.Token, context.RemoteEndPoint);
-                context.Abort();
-            });
+            using var share = new ConnectionShare(
+                _shares,
+                owner => log.Refused(port, RefusalReason.Token, context.RemoteEndPoint, owner: owner),
+                context.Abort
+            );
             context.Features.Set(share);
-            if (await HasSpokenAsync(context).ConfigureAwait(false))
+            TimeSpan firstCheck = ClosesStrangers ? silence : Timeout.InfiniteTimeSpan;
+            await using (new Timer(_ => CloseIfStranger(context, share), null, firstCheck, silence).ConfigureAwait(false))
             {
-                await next(context).ConfigureAwait(false);
+                if (await HasSpokenAsync(context).ConfigureAwait(false))
+                {
+                    await next(context).ConfigureAwait(false);
+                }
             }
         }
         finally
@@ -70,6 +77,16 @@ internal sealed class PortGuard(NodePort port, ConnectionLimits limits, Connecti
         byte[] bytes = address.GetAddressBytes();
         bytes.AsSpan(NetworkBytes).Clear();
         return new IPAddress(bytes);
+    }
+
+    private void CloseIfStranger(ConnectionContext context, ConnectionShare share)
+    {
+        bool isNearlyFull = Volatile.Read(ref _total) * 10L > limits.Of(port) * 9L;
+        if (isNearlyFull && !share.IsClaimed)
+        {
+            log.Refused(port, RefusalReason.Unidentified, context.RemoteEndPoint);
+            context.Abort();
+        }
     }
 
     private RefusalReason? Enter(IPAddress remote, Socket? socket)

@@ -30,5 +30,6 @@ internal sealed class PortGuards(NodeSettings settings, ConnectionLog log)
         connections.Use(next => context => guard.OnConnectionAsync(context, next));
     }
 
-    public PortGuard Create(NodePort port) => new(port, _limits, log, Silence);
+    public PortGuard Create(NodePort port, bool closesStrangers = false) =>
+        new(port, _limits, log, Silence) { ClosesStrangers = closesStrangers };
 }

@@ -75,7 +75,7 @@ internal sealed class EtcdAdministration(
             : null;
     }
 
-    public bool TryClaim(IFeatureCollection connection, string owner) => connection.Get<ConnectionShare>()?.TryClaim(owner) != false;
+    public bool TryClaim(IFeatureCollection connection, string owner) => connection.Get<ConnectionShare>()?.ClaimOrClose(owner) != false;
 
     public string? Admit(Credentials client, bool isLimited) =>
         authorizer?.Find(IdentityOf(client)) is { } token ? quotas!.Admit(token, isLimited)?.Message : null;

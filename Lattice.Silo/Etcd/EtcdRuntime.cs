@@ -100,7 +100,8 @@ internal sealed class EtcdRuntime : IAsyncDisposable
 
     private void Guard(IConnectionBuilder connections)
     {
-        PortGuard guard = _services.GetRequiredService<PortGuards>().Create(NodePort.Clients);
+        bool requiresTokens = _settings.Security.TokensFile.Length > 0;
+        PortGuard guard = _services.GetRequiredService<PortGuards>().Create(NodePort.Clients, closesStrangers: requiresTokens);
         connections.Use(next => context => guard.OnConnectionAsync(context, next));
         List<SslApplicationProtocol> protocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11];
         _services

@@ -124,8 +124,10 @@ internal sealed class RequestConversation(
         string? token = greeting.Payload.IsEmpty ? null : Encoding.UTF8.GetString(greeting.Payload.Span);
         _client = ClientIdentity.Of(token, context.Features, context.RemoteEndPoint);
         AccessRefusedException? refused = RefusalOf(new Demand("Greeting", LatticeRole.None), out TokenRecord? bearer);
-        if (refused is null && bearer is not null && context.Features.Get<ConnectionShare>()?.TryClaim(bearer.Name) == false)
+        if (refused is null && bearer is not null && context.Features.Get<ConnectionShare>()?.TryClaim($"token '{bearer.Name}'") == false)
         {
+            // The client tries another node. Without a reply, it would blame its certificate.
+            _outbox.Send(new ReplyFrame(greeting.Id, new ShardReply { Status = ShardStatus.Overloaded }));
             return false;
         }
 

@@ -114,7 +114,7 @@ internal sealed class GatewayGuard(
             return false;
         }
 
-        context.Features.Get<ConnectionShare>()?.TryClaim(bearer.Name);
+        context.Features.Get<ConnectionShare>()?.ClaimOrClose($"token '{bearer.Name}'");
         return true;
     }
 

@@ -22,6 +22,7 @@ internal sealed class SecurityFileWatch(
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
+    private bool _hasNamedHost;
     private volatile string[] _problems = [];
     private volatile string[] _warnings = [];
 
@@ -39,14 +40,37 @@ internal sealed class SecurityFileWatch(
         [
             .. problems.OfType<string>().Select(problem => $"Node {settings.Node} goes on with the former content of a file. {problem}"),
         ];
-        IEnumerable<string> outdated = (tokens?.FindOutdatedAdministrators(clock.GetUtcNow()) ?? []).Select(DescribeOutdated);
-        _warnings = IsOperatorTokenUnusable() ? [DescribeOperatorToken(), .. outdated] : [.. outdated];
+        _warnings = [.. FindWarnings()];
         return Task.CompletedTask;
+    }
+
+    private IEnumerable<string> FindWarnings()
+    {
+        if (IsOperatorTokenUnusable())
+        {
+            yield return DescribeOperatorToken();
+        }
+
+        foreach (string name in tokens?.FindOutdatedAdministrators(clock.GetUtcNow()) ?? [])
+        {
+            yield return DescribeOutdated(name);
+        }
+
+        // Nodes check no names, so certificates need not have any. But clients may rely on one that was there.
+        string host = HostPort.Parse(settings.Self.Address).Host;
+        bool namesHost =
+            Uri.CheckHostName(host) != UriHostNameType.Unknown && tls?.Current.Own?.TargetCertificate.MatchesHostname(host) == true;
+        _hasNamedHost |= namesHost;
+        if (_hasNamedHost && !namesHost)
+        {
+            yield return $"The renewed certificate of node {settings.Node} does not name its host {host}, as the former one did. "
+                + "Browsers and etcd's clients that use this name reject it. Check that it is the file of this host.";
+        }
     }
 
     private string DescribeOutdated(string name) =>
         $"{settings.Security.TokensFile} on node {settings.Node} has a former secret of '{name}', which the node would accept again if it "
-        + "lost its data. Copy the file from the host where the token was changed, or repeat that command with --tokens-file.";
+        + "lost its data. Copy the file from a host on which 'lattice token' has changed it too, or run that command on a host.";
 
     private string DescribeOperatorToken() =>
         $"{settings.Security.OperatorTokenFile} on node {settings.Node} has no valid token, so commands on its host are rejected. "

@@ -63,7 +63,9 @@ internal sealed partial class TokenStore
     /// <summary>All tokens, as the same object until they change. Any thread.</summary>
     public IReadOnlyCollection<TokenRecord> Current => Latest().ByHash.Values;
 
-    /// <summary>Tokens that are revoked in the file but not in the cluster. Any thread.</summary>
+    /// <summary>
+    /// Tokens that are revoked in the file but not in the cluster, and the secrets that the cluster has rotated them to. Any thread.
+    /// </summary>
     public IReadOnlyList<TokenRecord> RevokedInFileOnly
     {
         get
@@ -72,7 +74,13 @@ internal sealed partial class TokenStore
             lock (_renewal)
             {
                 HashSet<string> revoked = [.. _ofCluster.All.Where(t => t.RevokedAt is not null).Select(t => t.Hash)];
-                return [.. _ofFile.Values.Where(t => t.RevokedAt is not null && !revoked.Contains(t.Hash))];
+                TokenRecord[] ofFile = [.. _ofFile.Values.Where(t => t.RevokedAt is not null && !revoked.Contains(t.Hash))];
+                HashSet<string> rotated =
+                [
+                    .. ofFile.IntersectBy(_ofCluster.RevokedOfFiles.Select(t => t.Hash), t => t.Hash).Select(t => t.Name),
+                ];
+                IEnumerable<TokenRecord> successors = _ofCluster.Created.Where(t => t.RevokedAt is null && rotated.Contains(t.Name));
+                return [.. ofFile.UnionBy(successors, t => t.Hash)];
             }
         }
     }

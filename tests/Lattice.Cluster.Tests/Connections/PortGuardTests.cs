@@ -44,6 +44,23 @@ public sealed class PortGuardTests : IDisposable
     }
 
     [Fact]
+    public async Task A_connection_without_a_token_is_closed_when_the_port_is_nearly_full()
+    {
+        var log = new ConnectionLog(_meter, TimeProvider.System, NullLogger<ConnectionLog>.Instance);
+        var guard = new PortGuard(NodePort.Clients, new ConnectionLimits(1000, 100, MaxClients: 2), log, TimeSpan.FromMilliseconds(50))
+        {
+            ClosesStrangers = true,
+        };
+        var end = new TaskCompletionSource();
+        Task[] strangers = [ConnectAsync(guard, "10.0.0.1", end.Task), ConnectAsync(guard, "10.0.0.2", end.Task)];
+
+        await Eventually.HoldsAsync(() => log.CountRefused(NodePort.Clients, RefusalReason.Unidentified) > 0, Timeout, "one is closed");
+
+        end.SetResult();
+        await Task.WhenAll(strangers);
+    }
+
+    [Fact]
     public async Task An_idle_connection_is_closed()
     {
         PortGuard guard = Guard(new ConnectionLimits(1000, 100, 100), silence: TimeSpan.FromMilliseconds(50));

@@ -1,7 +1,9 @@
 using Lattice.Client;
+using Lattice.Core.Catalog;
 using Lattice.Grains.Access;
 using Lattice.Node.Tokens;
 using Lattice.Silo.Security;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Lattice.Cluster.Tests.Security;
 
@@ -23,6 +25,23 @@ public sealed class RotationTests
         TokenRecord stored = Assert.Single(ClusterTokens.Decode(tokens.Encode()).All, token => token.Hash == former.Hash);
         Assert.Null(former.RestrictedBy(stored).RefusalAt(Now));
         Assert.Equal(AccessRefusal.TokenExpired, former.RestrictedBy(stored).RefusalAt(later));
+    }
+
+    [Fact]
+    public void A_revocation_in_a_file_also_ends_the_secret_that_the_cluster_has_rotated_the_token_to()
+    {
+        using var folder = new TestFolder();
+        var file = new TokenFile(folder.File("tokens.json"));
+        TokenRecord former = Token("shop", "former");
+        var rotation = new TokenRotation("shop", AccessToken.HashOf("new"), Hour, ExpiresAt: null);
+        ClusterTokens tokens = ClusterTokens.None.WithRotated(rotation.CreateSuccessor(former, Now), rotation.Retire([former], Now), Now)!;
+        var replicated = new SystemValue(1, tokens.With(Token("bank", "bank"), Now)!.Encode());
+        file.Add(former, Now);
+        file.Revoke("shop", Now);
+
+        var store = new TokenStore(file, TimeProvider.System, NullLogger<TokenStore>.Instance, () => replicated);
+
+        Assert.Equal([former.Hash, rotation.Hash], store.RevokedInFileOnly.Select(token => token.Hash));
     }
 
     [Fact]

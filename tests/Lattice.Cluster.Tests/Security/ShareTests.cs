@@ -174,7 +174,7 @@ public sealed class ShareTests : IAsyncLifetime
     {
         var connection = new RawConversation(Gateway, from);
         connection.Send(RequestFrame.Greeting(token));
-        if (await connection.ReadAsync() is not null)
+        if (await connection.ReadAsync() is { Reply.Status: ShardStatus.Ok })
         {
             return connection;
         }
