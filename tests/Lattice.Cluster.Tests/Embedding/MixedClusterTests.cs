@@ -93,6 +93,9 @@ public sealed class MixedClusterTests
         File.WriteAllText(folder.File("secret"), "a secret of 16 bytes or more");
         string address = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{Ports.Free()}");
 
+        // The default gateway of this address would be an ephemeral port, which any outgoing connection may hold.
+        string gateway = string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{Ports.Free()}");
+
         // The nodes may start later.
         Task<Application>[] joining =
         [
@@ -127,7 +130,7 @@ public sealed class MixedClusterTests
         void Configure(LatticeOptions o)
         {
             o.ClusterName = "shop";
-            o.Peers.Add(1, address);
+            o.Peers.Add(1, address, gateway);
             o.Security.ClusterSecretFile = folder.File("secret");
         }
     }
