@@ -93,11 +93,11 @@ public sealed partial class ManualExamples
 
     internal static void OwnClient(ISiloBuilder silo)
     {
-        silo.AddLatticeGrainStorage("archive", o => o.Client = new LatticeClientOptions
+        silo.AddLatticeGrainStorage("billing", o => o.Client = new LatticeClientOptions
             {
-                ClusterName = "archive",
+                ClusterName = "billing",
                 Gateways = { "10.0.2.11:30001" },
-                Token = Environment.GetEnvironmentVariable("ARCHIVE_TOKEN"),
+                Token = Environment.GetEnvironmentVariable("BILLING_TOKEN"),
             });
     }
 
