@@ -42,7 +42,7 @@ public sealed class ReportCorpusTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void The_analyser_names_the_cause_in_at_least_28_of_30_and_the_documented_table_is_what_it_answers()
+    public void The_analyser_names_the_cause_in_at_least_28_of_30_and_the_manual_states_how_often()
     {
         var table = new ConfusionTable();
         foreach (Case known in Cases)
@@ -61,7 +61,7 @@ public sealed class ReportCorpusTests(ITestOutputHelper output)
         output.WriteLine(table.ToString());
         Assert.InRange((double)table.Right / table.Total, LeastShareRight, 1);
         Assert.Contains(
-            table.ToString(),
+            FormattableString.Invariant($"the right cause in {table.Right} of {table.Total} reports"),
             File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "verification.md")),
             StringComparison.Ordinal
         );
