@@ -15,8 +15,6 @@ namespace Lattice.Cli.Operations;
 /// </summary>
 internal sealed class OperationRunner
 {
-    private const int MaxRestarts = 2;
-
     // Planning waits a moment for groups that are electing a leader.
     private static readonly TimeSpan Attempt = TimeSpan.FromSeconds(10);
 
@@ -28,7 +26,6 @@ internal sealed class OperationRunner
     private readonly ClusterLocation _location;
     private readonly TimeSpan _timeout;
     private readonly bool _json;
-    private int _restarts;
 
     public OperationRunner(Shell shell, OperationOptions options, ParseResult parsed)
     {
@@ -162,12 +159,21 @@ internal sealed class OperationRunner
     private async Task<OperationReport> WatchAsync(LatticeAdminClient client, OperationReport report, CancellationToken cancellation)
     {
         var poll = new RetryTimer(TimeProvider.System, Timeout.InfiniteTimeSpan, cancellation);
+        var restart = new OperationRestart(
+            report.Request,
+            () => RetryAsync(() => client.StartOperationAsync(report.Request, cancellation), "Check 'lattice status'."),
+            time => Task.Delay(time, cancellation)
+        );
         try
         {
             return await OperationProgress.ShowAsync(_shell, report, async () =>
             {
                 await poll.NextAsync();
-                return await GetReportAsync(client, report.Request, cancellation);
+                OperationReport? found = await RetryAsync(
+                    () => client.FindOperationAsync(report.Request.Id, cancellation),
+                    "The operation has started, and continues when the nodes are back. 'lattice admin operations' shows its progress."
+                );
+                return found ?? await restart.RunAsync();
             });
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
@@ -187,38 +193,6 @@ internal sealed class OperationRunner
                 e
             );
         }
-    }
-
-    private async Task<OperationReport> GetReportAsync(
-        LatticeAdminClient client,
-        OperationRequest request,
-        CancellationToken cancellation
-    ) =>
-        await RetryAsync(
-            () => client.FindOperationAsync(request.Id, cancellation),
-            "The operation has started, and continues when the nodes are back. 'lattice admin operations' shows its progress."
-        )
-        ?? await RestartAsync(client, request, cancellation)
-        ?? throw new CommandFailedException(
-            ExitCodes.Unavailable,
-            $"The node that ran '{request.Title}' was lost, and the operation is not in the journal. Its result is unknown. "
-                + "Check 'lattice status' and 'lattice admin operations', and repeat the command: "
-                + "completed steps are skipped."
-        );
-
-    /// <summary>
-    /// Nodes that started without a majority each have an admin grain. After a forced election only one of them remains, perhaps not the
-    /// one that continued the operation. Returns null if the operation was not started again.
-    /// </summary>
-    private async Task<OperationReport?> RestartAsync(LatticeAdminClient client, OperationRequest request, CancellationToken cancellation)
-    {
-        if (request is not { Kind: OperationKind.TransferLeadership, IsConfirmed: true } || _restarts++ >= MaxRestarts)
-        {
-            return null;
-        }
-
-        OperationReport report = await RetryAsync(() => client.StartOperationAsync(request, cancellation), "Check 'lattice status'.");
-        return report.Refusal is null ? report : null;
     }
 
     /// <summary>Retries until there is an answer. All requests here are idempotent.</summary>

@@ -97,7 +97,8 @@ public sealed class BackupTests(ITestOutputHelper output)
         foreach (string command in (string[])["admin transfer-leadership 2", "admin remove-node 3"])
         {
             Assert.Contains($"'lattice {command}'", restored.Output, StringComparison.Ordinal);
-            cluster.RunWithInput("yes\n"u8.ToArray(), [.. command.Split(' '), "--timeout", "60"]).AssertSucceeded();
+            ProcessResult result = cluster.RunWithInput("yes\n"u8.ToArray(), [.. command.Split(' '), "--timeout", "60"]);
+            Assert.True(result.ExitCode == 0, $"{result}\n{cluster.Logs()}");
         }
 
         cluster.WaitUntilHealthy(TimeSpan.FromSeconds(60));
