@@ -21,7 +21,7 @@ internal sealed class CausalOrder(IReadOnlyDictionary<uint, ReplayedGroup> group
         SlotSet owned = state.Slots.Owned;
         foreach (Effect effect in effects)
         {
-            if (effect.Key.IsEmpty)
+            if (ChangesSlotTable(effect))
             {
                 owned = TableOf(effect.After)?.Owned ?? owned;
             }
@@ -37,39 +37,92 @@ internal sealed class CausalOrder(IReadOnlyDictionary<uint, ReplayedGroup> group
     /// <summary>Whether the next entry of a data group may be committed.</summary>
     public bool Allows(ReplayedGroup group)
     {
-        Effect[] special = [.. group.Execute().Effects.Where(effect => effect.Key.IsEmpty || SystemKeys.IsSystem(effect.Key.Span))];
-        HashSet<UInt128>? applied = null;
-        return special.All(effect => !effect.Key.IsEmpty || AllowsMove(TableOf(effect.Before), TableOf(effect.After)))
-            && OwnEffects(group.State!, special)
-                .All(effect =>
-                    SystemKeys.KindOf(effect.Key.Span) switch
-                    {
-                        SystemKind.Transaction when IsCommitted(effect.After) => LocksOf(effect.After).All(isLocked => isLocked),
-                        SystemKind.Transaction when IsCommitted(effect.Before) => !LocksOf(effect.Before).Any(isLocked => isLocked),
-                        SystemKind.Intent when !effect.After.Exists && Intent.TransactionOf(effect.Before.ValueStart) is var id => !(
-                            applied ??= AppliedBy(group.Next!.Value.Data)
-                        ).Contains(id) || IsCommitted(Read(SystemKeys.Transaction(id))),
-                        _ => true,
-                    }
-                );
+        // Only moves of slots and transactions over groups depend on other groups, and most entries have neither.
+        Effect[] effects = [.. group.Execute().Effects.Where(effect => ChangesSlotTable(effect) || SystemKeys.IsSystem(effect.Key.Span))];
+        if (effects.Length == 0)
+        {
+            return true;
+        }
+
+        if (!effects.Where(ChangesSlotTable).All(MoveEndsAfterTheOtherGroupIsReady))
+        {
+            return false;
+        }
+
+        var appliedTransactions = new Lazy<HashSet<UInt128>>(() => AppliedBy(group.Next!.Value.Data));
+        return OwnEffects(group.State!, effects)
+            .All(effect =>
+                AllKeysAreLockedBeforeTheCommit(effect)
+                && IntentIsAppliedAfterTheCommit(effect, appliedTransactions)
+                && RecordEndsAfterItsIntents(effect)
+            );
     }
 
+    /// <summary>A group stores its table of slots as the record with the empty key.</summary>
+    private static bool ChangesSlotTable(Effect effect) => effect.Key.IsEmpty;
+
+    private static bool Changes(Effect effect, SystemKind kind) => SystemKeys.KindOf(effect.Key.Span) == kind;
+
+    /// <summary>The record of an undecided transaction has a time to live. The commit replaces it by one that does not expire.</summary>
     private static bool IsCommitted(StateRecord transaction) => transaction is { Exists: true, ExpiryMs: 0 };
 
-    /// <summary>A target owns slots after the source has given them up, and the source forgets them after that.</summary>
-    private bool AllowsMove(SlotTable? before, SlotTable? after) =>
-        (before?.Move, after) switch
+    /// <summary>
+    /// A restored cluster completes a committed transaction by applying its intents. Without this rule, a group could still lack its
+    /// intents, and the transaction would be restored in part.
+    /// </summary>
+    private bool AllKeysAreLockedBeforeTheCommit(Effect effect)
+    {
+        bool commits = Changes(effect, SystemKind.Transaction) && IsCommitted(effect.After);
+        return !commits || LocksOf(effect.After).All(isLocked => isLocked);
+    }
+
+    /// <summary>
+    /// A restored cluster aborts a transaction that is not committed. Without this rule, one group could already show its part, while
+    /// the others would discard theirs.
+    /// </summary>
+    private bool IntentIsAppliedAfterTheCommit(Effect effect, Lazy<HashSet<UInt128>> appliedTransactions)
+    {
+        bool removesIntent = Changes(effect, SystemKind.Intent) && !effect.After.Exists;
+        if (!removesIntent)
         {
-            ({ Role: SlotMoveRole.Target } move, { Move: null }) when after.Owned.Contains(move.Slots) => HasReached(
-                move.Other,
-                after.Revision
-            ),
-            ({ Role: SlotMoveRole.Source } move, { Move: null }) when !after.Owned.Contains(move.Slots) => HasReached(
-                move.Other,
-                after.TargetRevision
-            ),
+            return true;
+        }
+
+        UInt128 transaction = Intent.TransactionOf(effect.Before.ValueStart);
+        bool isDiscarded = !appliedTransactions.Value.Contains(transaction);
+        return isDiscarded || IsCommitted(Read(SystemKeys.Transaction(transaction)));
+    }
+
+    /// <summary>
+    /// A restored cluster reads a missing record as an abort. Without this rule, it would discard the remaining intents of a
+    /// transaction that other groups have applied.
+    /// </summary>
+    private bool RecordEndsAfterItsIntents(Effect effect)
+    {
+        bool endsRecord = Changes(effect, SystemKind.Transaction) && IsCommitted(effect.Before) && !IsCommitted(effect.After);
+        return !endsRecord || !LocksOf(effect.Before).Any(isLocked => isLocked);
+    }
+
+    /// <summary>
+    /// A target owns slots after the source has given them up, and the source forgets them after that. Without this rule, two groups
+    /// could own a slot, or none would have its records.
+    /// </summary>
+    private bool MoveEndsAfterTheOtherGroupIsReady(Effect effect)
+    {
+        if (TableOf(effect.Before)?.Move is not { } move || TableOf(effect.After) is not { Move: null } after)
+        {
+            return true;
+        }
+
+        // An abandoned move leaves the slots with the source, and depends on no other group.
+        bool ownsSlots = after.Owned.Contains(move.Slots);
+        return move.Role switch
+        {
+            SlotMoveRole.Target when ownsSlots => HasReached(move.Other, after.Revision),
+            SlotMoveRole.Source when !ownsSlots => HasReached(move.Other, after.TargetRevision),
             _ => true,
         };
+    }
 
     private bool HasReached(uint group, ulong revision) => groups.GetValueOrDefault(group)?.State?.Revision >= revision;
 

@@ -20,10 +20,10 @@ internal sealed class PointInTime(Timeline timeline, IDisk disk, string scratch,
 
     private long _bytes;
 
-    /// <summary>Gets the bytes that were read so far, and the moment that they reach.</summary>
+    /// <summary>Is called with the bytes that were read so far, and the moment that they reach.</summary>
     public Action<long, ulong>? Progress { get; init; }
 
-    /// <summary>Gets what has gone wrong without ending the replay.</summary>
+    /// <summary>Is called with each failure that does not end the replay.</summary>
     public Action<string>? Warn { get; init; }
 
     /// <summary>Null: an interrupted replay begins again.</summary>
@@ -35,22 +35,22 @@ internal sealed class PointInTime(Timeline timeline, IDisk disk, string scratch,
     public async Task<RestoredState> RestoreAsync(ulong atMs)
     {
         ReplayProgress fetched = await FetchSnapshotAsync(atMs);
-        SnapshotName snapshot = fetched.Snapshot;
-        for (ulong untilMs = atMs; ; )
+        (RestoredState state, ulong? movedMs) = await ReplayAsync(fetched, atMs, changed: null);
+        while (movedMs is { } changeOfSlotsMs)
         {
-            (RestoredState state, ulong? movedMs) = await ReplayAsync(fetched, untilMs, changed: null);
-            if (movedMs is null && state.Info.CreatedMs >= Moment.Before(atMs, Tolerance))
-            {
-                return state;
-            }
-
+            // The leaders' clocks differ, so the catalog was ahead of a move of slots or behind it. The moment before may be whole.
             state.Dispose();
-
-            // The catalog was already ahead of a move or behind it when the last steps began to wait for each other.
-            untilMs =
-                movedMs - 1
-                ?? throw Unreachable("The groups have no consistent state at that time.", Math.Max(state.Info.CreatedMs, snapshot.TakenMs));
+            (state, movedMs) = await ReplayAsync(fetched, changeOfSlotsMs - 1, changed: null);
         }
+
+        ulong reachedMs = state.Info.CreatedMs;
+        if (reachedMs < Moment.Before(atMs, Tolerance))
+        {
+            state.Dispose();
+            throw Unreachable("The groups have no consistent state at that time.", Math.Max(reachedMs, fetched.Snapshot.TakenMs));
+        }
+
+        return state;
     }
 
     /// <summary>Reports the changes of all records until a moment, from the last snapshot before another one.</summary>

@@ -50,12 +50,26 @@ internal sealed class PrefixRestore(
             async record =>
             {
                 LatticeRecord? current = await client.GetAsync(record.Key, cancellation: cancellation);
-                Interlocked.Increment(ref current is null ? ref missing : ref IsSame(current, record) ? ref unchanged : ref changed);
+                if (current is null)
+                {
+                    Interlocked.Increment(ref missing);
+                }
+                else if (IsSame(current, record))
+                {
+                    Interlocked.Increment(ref unchanged);
+                }
+                else
+                {
+                    Interlocked.Increment(ref changed);
+                }
             },
             cancellation
         );
-        long all = await ScanAsync(cancellation).LongCountAsync(cancellation);
-        return new PrefixDifference(missing, changed, unchanged, Math.Max(0, all - changed - unchanged));
+
+        // Clients may delete records between the comparison and this count, so the difference can be negative.
+        long inCluster = await ScanAsync(cancellation).LongCountAsync(cancellation);
+        long onlyInCluster = Math.Max(0, inCluster - changed - unchanged);
+        return new PrefixDifference(missing, changed, unchanged, onlyInCluster);
     }
 
     /// <summary>Whether the source has stream queues. Their positions are not among the differences, and are written last.</summary>

@@ -14,7 +14,12 @@ internal static class AuthChanges
     public static void Enable(this AuthState state)
     {
         StoredUser root = state.Users.FirstOrDefault(user => user.Name == Users.Root) ?? throw Errors.RootMissing;
-        state.Enabled = root.Roles.Contains(Users.Root) ? true : throw Errors.RootRoleMissing;
+        if (!root.Roles.Contains(Users.Root))
+        {
+            throw Errors.RootRoleMissing;
+        }
+
+        state.Enabled = true;
     }
 
     /// <summary>Also ends all sessions.</summary>
@@ -29,12 +34,17 @@ internal static class AuthChanges
     public static void AddUser(this AuthState state, StoredUser user)
     {
         CheckName(user.Name, Errors.UserEmpty);
-        Insert(state.Users, state.Users.Any(other => other.Name == user.Name) ? throw Errors.UserExists : user, other => other.Name);
+        if (state.Users.Any(other => other.Name == user.Name))
+        {
+            throw Errors.UserExists;
+        }
+
+        InsertInOrder(state.Users, user, other => other.Name);
     }
 
     public static void DeleteUser(this AuthState state, string name)
     {
-        KeepRoot(state, name);
+        ThrowIfRootIsNeeded(state, name);
         state.Users.Remove(state.UserOf(name));
     }
 
@@ -47,15 +57,27 @@ internal static class AuthChanges
     public static void GrantRole(this AuthState state, string name, string role)
     {
         StoredUser user = state.UserOf(name);
-        if (!user.Roles.Contains(role))
+        if (user.Roles.Contains(role))
         {
-            Insert(user.Roles, role == Users.Root ? role : state.RoleOf(role).Name, other => other);
+            return;
         }
+
+        // The role 'root' needs no definition.
+        if (role != Users.Root && !state.HasRole(role))
+        {
+            throw Errors.RoleNotFound;
+        }
+
+        InsertInOrder(user.Roles, role, other => other);
     }
 
     public static void RevokeRole(this AuthState state, string name, string role)
     {
-        KeepRoot(state, name == Users.Root ? role : "");
+        if (name == Users.Root)
+        {
+            ThrowIfRootIsNeeded(state, role);
+        }
+
         if (!state.UserOf(name).Roles.Remove(role))
         {
             throw Errors.RoleNotGranted;
@@ -65,13 +87,17 @@ internal static class AuthChanges
     public static void AddRole(this AuthState state, string name)
     {
         CheckName(name, Errors.RoleEmpty);
-        StoredRole role = state.Roles.Any(other => other.Name == name) ? throw Errors.RoleExists : new StoredRole { Name = name };
-        Insert(state.Roles, role, other => other.Name);
+        if (state.HasRole(name))
+        {
+            throw Errors.RoleExists;
+        }
+
+        InsertInOrder(state.Roles, new StoredRole { Name = name }, other => other.Name);
     }
 
     public static void DeleteRole(this AuthState state, string name)
     {
-        KeepRoot(state, name);
+        ThrowIfRootIsNeeded(state, name);
         state.Roles.Remove(state.RoleOf(name));
         foreach (StoredUser user in state.Users)
         {
@@ -81,7 +107,12 @@ internal static class AuthChanges
 
     public static void GrantPermission(this AuthState state, string name, Permission? permission)
     {
-        var range = new EtcdRange(permission?.Key ?? throw Errors.PermissionNotGiven, permission.RangeEnd);
+        if (permission is null)
+        {
+            throw Errors.PermissionNotGiven;
+        }
+
+        var range = new EtcdRange(permission.Key, permission.RangeEnd);
         if (range.Key.IsEmpty || range.IsEmpty || !Enum.IsDefined(permission.PermType))
         {
             throw Errors.InvalidAuthChange;
@@ -106,7 +137,10 @@ internal static class AuthChanges
     private static Permission? Find(StoredRole role, EtcdRange range) =>
         role.KeyPermission.FirstOrDefault(permission => new EtcdRange(permission.Key, permission.RangeEnd) == range);
 
-    private static void KeepRoot(AuthState state, string removed)
+    private static bool HasRole(this AuthState state, string name) => state.Roles.Any(role => role.Name == name);
+
+    /// <summary>While authentication is on, only the user 'root' with the role 'root' is sure to be able to switch it off.</summary>
+    private static void ThrowIfRootIsNeeded(AuthState state, string removed)
     {
         if (state.Enabled && removed == Users.Root)
         {
@@ -117,12 +151,17 @@ internal static class AuthChanges
     // Names appear in logs.
     private static void CheckName(string name, Exception ifEmpty)
     {
-        if (name.Length is 0 or > MaxNameLength || name.Any(char.IsControl))
+        if (name.Length == 0)
         {
-            throw name.Length == 0 ? ifEmpty : Errors.Rejected($"a name has at most {MaxNameLength} characters, and no control characters");
+            throw ifEmpty;
+        }
+
+        if (name.Length > MaxNameLength || name.Any(char.IsControl))
+        {
+            throw Errors.Rejected($"a name has at most {MaxNameLength} characters, and no control characters");
         }
     }
 
-    private static void Insert<T>(IList<T> items, T item, Func<T, string> nameOf) =>
+    private static void InsertInOrder<T>(IList<T> items, T item, Func<T, string> nameOf) =>
         items.Insert(items.Count(other => string.CompareOrdinal(nameOf(other), nameOf(item)) < 0), item);
 }

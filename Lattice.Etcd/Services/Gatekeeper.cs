@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Grpc.Core;
 using Lattice.Etcd.Mvcc;
 
@@ -30,30 +31,46 @@ internal sealed class Gatekeeper(EtcdLayer layer, IEtcdAdministration administra
             await (role == Role.Admin ? layer.CatchUpAsync(call.Cancellation) : layer.Barrier.PassAsync(call.Cancellation));
         }
 
-        for (bool isCurrent = false; ; isCurrent = true)
+        if (Identify(client) is { } known && IsPermitted(known, role, keys, out _))
         {
-            Users users = layer.Space.Users ?? throw Errors.Timeout;
-            Principal? user = IsOn(users) ? users.Identify(client) : users.Anyone;
-            string? action = user is null || user.Role < role ? "administrate" : keys?.Invoke(user.Readable, user.Writable);
-            if (action is null)
-            {
-                return user!;
-            }
-
-            if (isCurrent)
-            {
-                throw user is null ? RejectUnknown(call) : Reject(call, user, action);
-            }
-
-            // Another node may just have acknowledged a new permission.
-            await layer.Barrier.TryPassAsync(RecheckTimeout, call.Cancellation);
+            return known;
         }
+
+        // Another node may just have acknowledged a new user or permission. So this node catches up before it rejects the call.
+        await layer.Barrier.TryPassAsync(RecheckTimeout, call.Cancellation);
+        Principal user = Identify(client) ?? throw RejectUnknown(call);
+        if (!IsPermitted(user, role, keys, out string? deniedAction))
+        {
+            throw Reject(call, user, deniedAction);
+        }
+
+        return user;
     }
 
     public RpcException Reject(Call call, Principal caller, string action)
     {
         administration.Deny(call.Client, call.Method, caller.Name, $"the {caller.Name} may not {action}");
         return Errors.PermissionDenied;
+    }
+
+    /// <param name="deniedAction">What the user may not do, to follow "may not".</param>
+    private static bool IsPermitted(Principal user, Role role, KeyCheck? keys, [NotNullWhen(false)] out string? deniedAction)
+    {
+        if (user.Role < role)
+        {
+            deniedAction = "administrate";
+            return false;
+        }
+
+        deniedAction = keys?.Invoke(user.Readable, user.Writable);
+        return deniedAction is null;
+    }
+
+    /// <summary>Returns the user whose session or certificate the client has; null if there is none.</summary>
+    private Principal? Identify(Credentials client)
+    {
+        Users users = layer.Space.Users ?? throw Errors.Timeout;
+        return IsOn(users) ? users.Identify(client) : users.Anyone;
     }
 
     private RpcException RejectUnknown(Call call)

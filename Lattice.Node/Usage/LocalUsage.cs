@@ -12,7 +12,7 @@ internal sealed class LocalUsage(ReplicaHost host, INodeCredentials credentials,
 {
     private static readonly Comparer<byte[]> KeyOrder = Comparer<byte[]>.Create((a, b) => a.AsSpan().SequenceCompareTo(b));
 
-    private readonly ConcurrentDictionary<string, Application> _applications = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, TokenMeter> _meters = new(StringComparer.Ordinal);
     private (IReadOnlyCollection<TokenRecord>? Tokens, byte[][] Prefixes) _counted = (null, []);
 
     /// <summary>The valid tokens in the order of their names, one for each.</summary>
@@ -22,7 +22,7 @@ internal sealed class LocalUsage(ReplicaHost host, INodeCredentials credentials,
             .DistinctBy(token => token.Name)
             .OrderBy(token => token.Name, StringComparer.Ordinal);
 
-    public Application Of(string token) => _applications.GetOrAdd(token, static (_, time) => new Application(time), time);
+    public TokenMeter MeterOf(string token) => _meters.GetOrAdd(token, static (_, time) => new TokenMeter(time), time);
 
     /// <summary>Returns the requests of this node, and the records of some of its groups.</summary>
     public TokenUsageReport Measure(IReadOnlyCollection<uint> groups)
@@ -43,7 +43,7 @@ internal sealed class LocalUsage(ReplicaHost host, INodeCredentials credentials,
             }
 
             isComplete &= sum.IsComplete;
-            Application application = Of(token.Name);
+            TokenMeter meter = MeterOf(token.Name);
             applications.Add(
                 new ApplicationUsage(token.Name)
                 {
@@ -51,10 +51,10 @@ internal sealed class LocalUsage(ReplicaHost host, INodeCredentials credentials,
                     Bytes = prefixes.Count > 0 ? sum.Bytes : null,
                     EtcdBytes = etcd.BytesOf(token),
                     QuotaBytes = token.QuotaBytes,
-                    Requests = application.Requests,
-                    RequestsPerSecond = application.MeasureRate(),
+                    Requests = meter.Requests,
+                    RequestsPerSecond = meter.MeasureRate(),
                     QuotaRequests = token.QuotaRequests,
-                    Rejected = application.Rejected,
+                    Rejected = meter.Rejected,
                 }
             );
         }
@@ -70,9 +70,9 @@ internal sealed class LocalUsage(ReplicaHost host, INodeCredentials credentials,
         {
             IEnumerable<byte[]> prefixes = Tokens.SelectMany(token => Permissions.Of(token).Counted);
             _counted = (tokens, [.. new SortedSet<byte[]>(prefixes, KeyOrder)]);
-            foreach (string name in _applications.Keys.Except(Tokens.Select(token => token.Name)))
+            foreach (string name in _meters.Keys.Except(Tokens.Select(token => token.Name)))
             {
-                _applications.TryRemove(name, out _);
+                _meters.TryRemove(name, out _);
             }
         }
 

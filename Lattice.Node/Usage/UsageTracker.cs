@@ -74,7 +74,7 @@ internal sealed class UsageTracker(
         _latest = ClusterUsage.Sum([cluster.MeasureLocal(), .. _ofPeers.Values]);
         foreach (ApplicationUsage usage in _latest.Applications)
         {
-            local.Of(usage.Name).Bytes = usage.Bytes ?? 0;
+            local.MeterOf(usage.Name).Bytes = usage.Bytes ?? 0;
         }
 
         return Task.FromResult(_latest.Applications.Any(usage => usage.QuotaBytes is not null) ? Interval : IntervalWithoutQuotas);
@@ -101,7 +101,7 @@ internal sealed class UsageTracker(
             {
                 if (now.QuotaRequests is { } quota)
                 {
-                    local.Of(now.Name).Charge(now.Requests - before.Requests, quota);
+                    local.MeterOf(now.Name).Charge(now.Requests - before.Requests, quota);
                 }
             }
         }
@@ -141,12 +141,12 @@ internal sealed class UsageTracker(
         );
         meter.CreateObservableCounter(
             "lattice_application_requests_total",
-            () => Measure(usage => local.Of(usage.Name).Requests),
+            () => Measure(usage => local.MeterOf(usage.Name).Requests),
             description: "Reads and writes that this node has accepted for the token."
         );
         meter.CreateObservableCounter(
             "lattice_application_rejected_total",
-            () => Measure(usage => local.Of(usage.Name).Rejected),
+            () => Measure(usage => local.MeterOf(usage.Name).Rejected),
             description: "Reads and writes that this node has rejected because of the token's quotas."
         );
     }

@@ -20,50 +20,50 @@ internal sealed class Quotas(LocalUsage usage)
     public AccessRefusedException? Admit(TokenRecord token, bool isWrite, ReadOnlySpan<byte> batch, out int requests)
     {
         requests = isWrite ? RequestCount.OfWrites(batch) : RequestCount.OfQueries(batch);
-        Application application = usage.Of(token.Name);
-        int[] growing = isWrite ? FindGrowingBeyondQuota(batch, application.Bytes, token.QuotaBytes) : [];
+        TokenMeter meter = usage.MeterOf(token.Name);
+        int[] growing = isWrite ? FindGrowingBeyondQuota(batch, meter.Bytes, token.QuotaBytes) : [];
         if (growing.Length > 0)
         {
-            application.CountRejected(growing.Length);
-            return OverBytes(token, application.Bytes, growing);
+            meter.CountRejected(growing.Length);
+            return OverBytes(token, meter.Bytes, growing);
         }
 
         // A session begins with an empty query, which a delete needs too. A watch counts once, when it begins.
         bool isFree = !isWrite && (RequestCount.IsEmptyQuery(batch) || ChangeQuery.Continues(batch));
-        if (!isFree && token.QuotaRequests is { } quota && !application.TryTake(requests, quota))
+        if (!isFree && token.QuotaRequests is { } quota && !meter.TryTake(requests, quota))
         {
             int[] limited = isWrite ? [.. BatchQuotas.FindLimited(batch, onlyGrowing: false)] : [.. Enumerable.Range(0, requests)];
             List<int> membership = isWrite ? MembershipRequests.InWrites(batch) : MembershipRequests.InQueries(batch);
 
             // The client repeats the rest of a rejected batch, so membership takes from the quota only when it comes alone.
             int[] rejected = [.. limited.Except(membership)];
-            if (rejected.Length == 0 && membership.Count > 0 && !application.TryOverdraw(membership.Count, quota))
+            if (rejected.Length == 0 && membership.Count > 0 && !meter.TryOverdraw(membership.Count, quota))
             {
                 rejected = limited;
             }
 
             if (rejected.Length > 0)
             {
-                application.CountRejected(rejected.Length);
+                meter.CountRejected(rejected.Length);
                 return OverRequests(token, isWrite || rejected.Length < requests ? rejected : null);
             }
         }
 
-        application.CountAccepted(isFree ? 0 : requests);
+        meter.CountAccepted(isFree ? 0 : requests);
         return null;
     }
 
     /// <summary>Counts one request to another key space; returns the rejection if the quota of requests is reached.</summary>
     public AccessRefusedException? Admit(TokenRecord token, bool isLimited)
     {
-        Application application = usage.Of(token.Name);
-        if (token.QuotaRequests is { } quota && !application.TryTake(1, quota) && isLimited)
+        TokenMeter meter = usage.MeterOf(token.Name);
+        if (token.QuotaRequests is { } quota && !meter.TryTake(1, quota) && isLimited)
         {
-            application.CountRejected(1);
+            meter.CountRejected(1);
             return OverRequests(token, requests: null);
         }
 
-        application.CountAccepted(1);
+        meter.CountAccepted(1);
         return null;
     }
 

@@ -1,7 +1,9 @@
 namespace Lattice.Node.Usage;
 
-/// <summary>What this node knows about the requests and the size of one token. Thread-safe.</summary>
-internal sealed class Application(TimeProvider time)
+/// <summary>
+/// Counts the requests of one token on this node, limits their rate, and remembers the size of the token's records. Thread-safe.
+/// </summary>
+internal sealed class TokenMeter(TimeProvider time)
 {
     // A rate is the mean over one to two such periods.
     private static readonly TimeSpan RatePeriod = TimeSpan.FromSeconds(2);
