@@ -70,7 +70,7 @@ internal static class BackupArchive
             using Stream file = backup.Open();
             using var unpacked = new GZipStream(file, CompressionMode.Decompress);
             using var tar = new TarReader(unpacked);
-            return tar.GetNextEntry() is { Name: BackupArchiveWriter.ManifestName } entry ? Parse(ReadText(entry)) : null;
+            return NextEntry(tar) is { Name: BackupArchiveWriter.ManifestName } entry ? Parse(ReadText(entry)) : null;
         });
 
     /// <summary>
@@ -162,6 +162,19 @@ internal static class BackupArchive
         }
     }
 
+    /// <summary>.NET's reader parses a header before it checks it, and reports damage with several kinds of exceptions.</summary>
+    private static TarEntry? NextEntry(TarReader tar)
+    {
+        try
+        {
+            return tar.GetNextEntry();
+        }
+        catch (Exception e) when (e is OverflowException or ArgumentException or InvalidOperationException or NotSupportedException)
+        {
+            throw new InvalidDataException("The header of one of its files is damaged.", e);
+        }
+    }
+
     private static void VerifySnapshot(BackupFile backup, BackupManifest manifest, ArchivedFile file)
     {
         using SnapshotFileReader snapshot = SnapshotFile.Open(file, $"{backup.Name}:{manifest.Snapshot}");
@@ -178,7 +191,7 @@ internal static class BackupArchive
     private static (Stream Content, IDisposable? Archive) OpenEntry(BackupFile backup, string name)
     {
         var tar = new TarReader(new GZipStream(backup.Open(), CompressionMode.Decompress));
-        while (tar.GetNextEntry() is { } entry)
+        while (NextEntry(tar) is { } entry)
         {
             if (entry.Name == name && entry.DataStream is { } content)
             {
@@ -204,7 +217,7 @@ internal static class BackupArchive
         string? listed = null;
         long length = 2 * TarHeader.BlockSize;
         var found = new StringBuilder();
-        while (tar.GetNextEntry() is { } entry)
+        while (NextEntry(tar) is { } entry)
         {
             length += TarHeader.BlockSize + entry.Length + TarHeader.Padding(entry.Length).Length;
             if (entry.Name == BackupArchiveWriter.SumsName)
@@ -271,7 +284,7 @@ internal static class BackupArchive
     {
         // Check the format first: other formats may lack fields that this one requires.
         using var document = JsonDocument.Parse(text);
-        int format = document.RootElement.TryGetProperty("format", out JsonElement value) && value.TryGetInt32(out int number) ? number : 0;
+        int format = FormatOf(document.RootElement);
         if (format != BackupManifest.CurrentFormat)
         {
             throw new InvalidDataException(
@@ -281,11 +294,27 @@ internal static class BackupArchive
         }
 
         BackupManifest manifest = document.Deserialize(CliJson.Lines.BackupManifest)!;
-        return manifest.Snapshot == Path.GetFileName(manifest.Snapshot) && manifest.Snapshot.EndsWith(".snap", StringComparison.Ordinal)
-            ? manifest
-            : throw new InvalidDataException(
-                $"Its {BackupArchiveWriter.ManifestName} has an invalid snapshot name: '{manifest.Snapshot}'."
-            );
+        if (!IsSnapshotName(manifest.Snapshot))
+        {
+            throw new InvalidDataException($"Its {BackupArchiveWriter.ManifestName} has an invalid snapshot name: '{manifest.Snapshot}'.");
+        }
+
+        return manifest;
+    }
+
+    /// <summary>A restore creates a file with this name, so it must not lead out of the folder.</summary>
+    private static bool IsSnapshotName(string? name) =>
+        name is not null && name == Path.GetFileName(name) && name.EndsWith(".snap", StringComparison.Ordinal);
+
+    /// <summary>Returns 0 if the manifest has no format.</summary>
+    private static int FormatOf(JsonElement manifest)
+    {
+        if (manifest.ValueKind != JsonValueKind.Object || !manifest.TryGetProperty("format", out JsonElement format))
+        {
+            return 0;
+        }
+
+        return format.ValueKind == JsonValueKind.Number && format.TryGetInt32(out int number) ? number : 0;
     }
 
     private static byte[] ReadText(TarEntry entry)

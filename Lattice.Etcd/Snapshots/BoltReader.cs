@@ -15,7 +15,7 @@ internal sealed class BoltReader
     private readonly Stream _file;
     private readonly int _pageBytes;
     private readonly long _pages;
-    private readonly Dictionary<string, byte[]> _buckets;
+    private readonly Dictionary<string, byte[]> _buckets = new(StringComparer.Ordinal);
 
     public BoltReader(Stream file)
     {
@@ -24,10 +24,18 @@ internal sealed class BoltReader
         _pageBytes = ReadInt32LittleEndian(first.AsSpan(8)) is >= 512 and <= 1 << 20 and var size ? size : throw Damaged(0);
         byte[] meta = new[] { first, ReadMeta(_pageBytes) }.OfType<byte[]>().MaxBy(one => ReadInt64LittleEndian(one.AsSpan(48)))!;
         _pages = ReadInt64LittleEndian(meta.AsSpan(40));
-        _buckets =
-            _pages <= file.Length / _pageBytes
-                ? RowsOf(meta[16..32]).ToDictionary(row => Encoding.Latin1.GetString(row.Key), row => row.Value)
-                : throw new InvalidDataException("its end is missing");
+        if (_pages > file.Length / _pageBytes)
+        {
+            throw new InvalidDataException("its end is missing");
+        }
+
+        foreach ((byte[] name, byte[] root) in RowsOf(meta[16..32]))
+        {
+            if (!_buckets.TryAdd(Encoding.Latin1.GetString(name), root))
+            {
+                throw new InvalidDataException("it has a bucket twice");
+            }
+        }
     }
 
     public bool Has(string bucket) => _buckets.ContainsKey(bucket);

@@ -61,7 +61,7 @@ internal sealed class JsonGateway(WebApplication app, CallRunner runner) : IMeth
         {
             throw Errors.RequestTooLarge;
         }
-        catch (Exception e) when (e is JsonException or FormatException or OverflowException or InvalidOperationException)
+        catch (JsonException e)
         {
             throw Errors.Of(StatusCode.InvalidArgument, e.Message);
         }

@@ -11,14 +11,23 @@ namespace Lattice.Etcd.Transport;
 /// </summary>
 internal static class ProtoJson
 {
+    /// <summary>Reads the messages of a body, which has several if it is a stream.</summary>
+    /// <exception cref="JsonException">The text is no JSON, or a field has a value of another type.</exception>
     public static List<T> ReadAll<T>(ReadOnlySpan<byte> text)
         where T : IMessage, new()
     {
         var messages = new List<T>();
         var reader = new Utf8JsonReader(text, new JsonReaderOptions { AllowMultipleValues = true });
-        while (reader.Read())
+        try
         {
-            messages.Add((T)Read(JsonElement.ParseValue(ref reader), new T()));
+            while (reader.Read())
+            {
+                messages.Add((T)Read(JsonElement.ParseValue(ref reader), new T()));
+            }
+        }
+        catch (Exception e) when (e is FormatException or OverflowException or InvalidOperationException)
+        {
+            throw new JsonException(e.Message, e);
         }
 
         return messages;

@@ -2,7 +2,6 @@ using Lattice.Core.Disk;
 using Lattice.Core.Startup;
 using Lattice.Core.Storage;
 using Lattice.Core.Tests.Disk;
-using Lattice.Core.Tests.Verification;
 using Lattice.Core.Tracing;
 
 namespace Lattice.Core.Tests.Replication;

@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Text;
 using Lattice.Core.Disk;
 using Lattice.Core.Storage;
-using Lattice.Core.Tests.Verification;
 
 namespace Lattice.Core.Tests.State;
 

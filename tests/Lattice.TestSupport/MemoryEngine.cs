@@ -1,10 +1,10 @@
 using Lattice.Core.Disk;
 using Lattice.Core.Storage;
 
-namespace Lattice.Core.Tests.Verification;
+namespace Lattice.TestSupport;
 
 /// <summary>An in-memory state engine that is cheap to open, so that thousands of short histories can each have their own.</summary>
-internal sealed class MemoryEngine : IStateEngine
+public sealed class MemoryEngine : IStateEngine
 {
     private List<(byte[] Key, byte[] Value)> _rows = [];
 
