@@ -90,14 +90,24 @@ public sealed class LatticeAdminClient
             cancellation
         );
 
-    internal Task<TokenReply> UpdateTokenAsync(TokenChange change, string who, CancellationToken cancellation = default) =>
+    /// <summary>Changes the role, grants or quotas of an access token that the cluster stores, like <c>lattice token update</c>.</summary>
+    /// <param name="change">The token's name, and what changes.</param>
+    /// <param name="who">The operator's name, for the audit log.</param>
+    /// <param name="cancellation">Stops waiting. The token may still be changed.</param>
+    /// <returns>A reply whose <see cref="TokenReply.Outcome"/> says whether the token was changed.</returns>
+    public Task<TokenReply> UpdateTokenAsync(TokenChange change, string who, CancellationToken cancellation = default) =>
         CallTokensAsync(AdminCalls.UpdateToken, new UpdateTokenArguments(change, who), cancellation);
 
-    internal Task<TokenReply> RotateTokenAsync(TokenRotation rotation, string who, CancellationToken cancellation = default) =>
+    /// <summary>Gives an access token a new secret, like <c>lattice token rotate</c>.</summary>
+    /// <param name="rotation">The token's name, the hash of the new secret, and how long the former secret stays valid.</param>
+    /// <param name="who">The operator's name, for the audit log.</param>
+    /// <param name="cancellation">Stops waiting. The token may still be changed.</param>
+    /// <returns>A reply whose <see cref="TokenReply.Outcome"/> says whether the token was changed.</returns>
+    public Task<TokenReply> RotateTokenAsync(TokenRotation rotation, string who, CancellationToken cancellation = default) =>
         CallTokensAsync(AdminCalls.RotateToken, new RotateTokenArguments(rotation, who), cancellation);
 
-    /// <summary>Returns the usage of all tokens; for a token without a role, only its own.</summary>
-    internal Task<TokenUsageReport> UsageAsync(CancellationToken cancellation = default) =>
+    /// <summary>Returns the records, bytes and requests of each token. A caller whose token has no role gets only its own.</summary>
+    public Task<TokenUsageReport> UsageAsync(CancellationToken cancellation = default) =>
         _calls.CallAsync(AdminCalls.Usage, NoArguments.Instance, cancellation);
 
     internal Task<EtcdResult> ImportEtcdAsync(EtcdImport import, CancellationToken cancellation) =>

@@ -1,9 +1,10 @@
 namespace Lattice.Grains.Access;
 
-/// <summary>A change of a token's permissions and quotas. Null keeps a value; 0 or an empty text removes it.</summary>
+/// <summary>A change of a token's permissions and quotas. A property that is null leaves that part of the token as it is.</summary>
 /// <param name="Name">Name of the token.</param>
-internal sealed record TokenChange(string Name)
+public sealed record TokenChange(string Name)
 {
+    /// <summary>The new role, which applies to all keys. <see cref="LatticeRole.None"/> leaves the token only its grants.</summary>
     public LatticeRole? Role { get; init; }
 
     /// <summary>Grants to add. Each replaces the grant of the same prefix.</summary>
@@ -12,13 +13,16 @@ internal sealed record TokenChange(string Name)
     /// <summary>Prefixes whose grants are removed.</summary>
     public IReadOnlyList<string>? Remove { get; init; }
 
+    /// <summary>The new limit on the size of the token's records, in bytes. 0 removes the limit.</summary>
     public long? QuotaBytes { get; init; }
 
+    /// <summary>The new limit on the token's requests a second. 0 removes the limit.</summary>
     public long? QuotaRequests { get; init; }
 
+    /// <summary>The new value of <see cref="TokenRecord.Certificate"/>. An empty text removes it.</summary>
     public string? Certificate { get; init; }
 
-    public TokenRecord ApplyTo(TokenRecord token)
+    internal TokenRecord ApplyTo(TokenRecord token)
     {
         Grant[] grants =
         [
@@ -39,6 +43,6 @@ internal sealed record TokenChange(string Name)
     }
 
     /// <summary>Returns a prefix to remove for which the token has no grant; null if there is none.</summary>
-    public string? FindUnknownPrefix(TokenRecord token) =>
+    internal string? FindUnknownPrefix(TokenRecord token) =>
         Remove?.FirstOrDefault(prefix => token.Grants?.Any(grant => grant.Prefix == prefix) != true);
 }

@@ -4,12 +4,12 @@ namespace Lattice.Grains;
 /// <param name="Applications">The valid tokens, by name.</param>
 /// <param name="IsComplete">False if a node did not answer, or is still counting. The figures are then too low.</param>
 [GenerateSerializer, Immutable, Alias("lattice.usage-report")]
-internal sealed record TokenUsageReport([property: Id(0)] IReadOnlyList<ApplicationUsage> Applications, [property: Id(1)] bool IsComplete);
+public sealed record TokenUsageReport([property: Id(0)] IReadOnlyList<ApplicationUsage> Applications, [property: Id(1)] bool IsComplete);
 
 /// <summary>Usage by one token.</summary>
 /// <param name="Name">Name of the token.</param>
 [GenerateSerializer, Immutable, Alias("lattice.application-usage")]
-internal sealed record ApplicationUsage([property: Id(0)] string Name)
+public sealed record ApplicationUsage([property: Id(0)] string Name)
 {
     /// <summary>Records under the prefixes that the token may write; null if it has no such grant.</summary>
     [Id(1)]
@@ -19,6 +19,7 @@ internal sealed record ApplicationUsage([property: Id(0)] string Name)
     [Id(2)]
     public long? Bytes { get; init; }
 
+    /// <summary>The token's limit on its bytes; null if it has none.</summary>
     [Id(3)]
     public long? QuotaBytes { get; init; }
 
@@ -26,9 +27,11 @@ internal sealed record ApplicationUsage([property: Id(0)] string Name)
     [Id(4)]
     public long Requests { get; init; }
 
+    /// <summary>Accepted requests a second, as the mean of the last few seconds.</summary>
     [Id(5)]
     public double RequestsPerSecond { get; init; }
 
+    /// <summary>The token's limit on its requests a second; null if it has none.</summary>
     [Id(6)]
     public long? QuotaRequests { get; init; }
 

@@ -24,6 +24,32 @@ public sealed class TestDoubleTests
         Assert.True(await store.DeleteAsync("order/7"));
     }
 
+    [Fact]
+    public async Task A_cancellation_token_can_follow_the_required_arguments()
+    {
+        ILatticeClient store = new InMemoryLatticeClient();
+        byte[] key = "order/7"u8.ToArray();
+        var cancelled = new CancellationToken(canceled: true);
+
+        ulong revision = await store.PutAsync("order/7", "open", CancellationToken.None);
+        Assert.True((await store.CompareAndSetAsync("order/7", Expected.Revision(revision), "paid", CancellationToken.None)).Succeeded);
+        Assert.Equal("paid", (await store.GetAsync("order/7", CancellationToken.None))?.Text);
+
+        // This call of released programs has to stay unambiguous.
+        Assert.Equal("paid", (await store.GetAsync("order/7", default))?.Text);
+
+        Func<Task>[] calls =
+        [
+            () => store.GetAsync(key, cancelled),
+            () => store.GetAsync("order/7", cancelled),
+            () => store.PutAsync(key, key, cancelled),
+            () => store.PutAsync("order/7", "sent", cancelled),
+            () => store.CompareAndSetAsync(key, Expected.Absent, key, cancelled),
+            () => store.CompareAndSetAsync("order/7", Expected.Absent, "sent", cancelled),
+        ];
+        await Assert.AllAsync(calls, call => Assert.ThrowsAnyAsync<OperationCanceledException>(call));
+    }
+
     private sealed class Memory : ILatticeClient
     {
         private readonly SortedDictionary<string, LatticeRecord> _records = new(StringComparer.Ordinal);
