@@ -81,7 +81,7 @@ internal static class BackupCommand
     {
         var file = new Argument<string>("FILE") { Description = "Backup to check" };
         Option<bool> json = CommonOptions.Json();
-        var command = new Command("verify", "Reads a whole backup and checks archive, snapshot, records and digests. Changes nothing.")
+        var command = new Command("verify", "Reads a whole backup and checks its checksums, records and digests. Changes nothing.")
         {
             file,
             json,

@@ -143,7 +143,7 @@ internal static class RestoreCommand
         else if (replay is not null)
         {
             shell.Out.WriteLine(
-                $"{restored} Restore all nodes with the same --at before you start one: a node with later data would take the others along."
+                $"{restored} Restore all nodes with the same --at before you start one: the others would copy a node's later data."
             );
             PrintMembers(shell, settings, report.Members);
         }

@@ -15,10 +15,14 @@ internal static class WatchCommand
             Description = "Prefix of the keys; without it all keys",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var after = new Option<string?>("--after") { Description = "Resumes after a token from --json", HelpName = "TOKEN" };
+        var after = new Option<string?>("--after")
+        {
+            Description = "Resumes after a position that a watch has printed",
+            HelpName = "POSITION",
+        };
         var snapshot = new Option<bool>("--snapshot") { Description = "Prints the present records first" };
         var previous = new Option<bool>("--previous") { Description = "Also prints the value before each change" };
-        var progress = new Option<bool>("--progress") { Description = "Also prints a token at the start, and every two seconds" };
+        var progress = new Option<bool>("--progress") { Description = "Also prints the position at the start, and every two seconds" };
         var limit = new Option<uint?>("--limit") { Description = "Ends after this many lines", HelpName = "N" };
         return DataCommand.Create(
             shell,
@@ -60,7 +64,7 @@ internal static class WatchCommand
         text is null ? null
         : hasSnapshot ? throw new CommandFailedException(ExitCodes.Usage, "Use either --after or --snapshot.")
         : WatchToken.TryParse(text, out WatchToken? token) && token.Covers(range) ? token
-        : throw new CommandFailedException(ExitCodes.Usage, "--after needs a token that 'lattice watch' printed for the same prefix.");
+        : throw new CommandFailedException(ExitCodes.Usage, "--after needs a position that 'lattice watch' printed for the same prefix.");
 
     private static string JsonOf(Change change) => JsonSerializer.Serialize(ChangeReport.Of(change), CliJson.Lines.ChangeReport);
 

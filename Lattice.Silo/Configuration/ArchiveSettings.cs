@@ -20,11 +20,16 @@ internal sealed record ArchiveSettings(string Target, string KeyFile, int KeepDa
             Optional(
                 "archive",
                 "target",
-                "Where all writes are archived, the same on all nodes: \"s3://BUCKET/PREFIX\", \"azblob://ACCOUNT/CONTAINER/PREFIX\" or a "
-                    + "shared directory. Empty: no archive."
+                "Where the continuous archive stores all writes: \"s3://BUCKET/PREFIX\", \"azblob://ACCOUNT/CONTAINER/PREFIX\" or "
+                    + "a directory that all nodes share. Must be the same on all nodes. Empty: no archive."
             ),
-            Optional("archive", "key_file", "File with the keys of the archive. The first one encrypts. Empty: no encryption."),
-            Integer("archive", "keep_days", Off.KeepDays, 1, 36_500, "Days for which any moment can be restored."),
+            Optional(
+                "archive",
+                "key_file",
+                "File with the encryption keys of the archive, one key a line. The first key encrypts, and all keys decrypt. "
+                    + "Empty: no encryption."
+            ),
+            Integer("archive", "keep_days", Off.KeepDays, 1, 36_500, "Number of past days of which the archive can restore any moment."),
             Integer(
                 "archive",
                 "interval_seconds",
@@ -39,7 +44,8 @@ internal sealed record ArchiveSettings(string Target, string KeyFile, int KeepDa
                 Off.MaxLogBytes >> 20,
                 1,
                 1_000_000,
-                "Size in MiB up to which the log keeps the writes that the target does not have yet. Beyond it, the archive gets a gap."
+                "While the target is slow or unreachable, the node's log keeps the writes that are not archived yet, up to this "
+                    + "size in MiB. Beyond it they are dropped, and the archive gets a gap: a range of time that cannot be restored."
             ),
         ];
 

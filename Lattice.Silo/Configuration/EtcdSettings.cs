@@ -27,7 +27,7 @@ internal sealed record EtcdSettings(string Address, long QuotaBytes, long KeepRe
                 "address",
                 SettingKind.Address,
                 (_, _) => "",
-                "Address of the endpoint for etcd's clients, for example \"127.0.0.1:2379\". Empty: none."
+                "Address at which the node serves etcd's v3 API, for example \"127.0.0.1:2379\". Empty: the endpoint is off."
             )
             {
                 MayBeEmpty = true,
@@ -38,7 +38,8 @@ internal sealed record EtcdSettings(string Address, long QuotaBytes, long KeepRe
                 Off.QuotaBytes >> 20,
                 1,
                 16_384,
-                "Size in MiB of the etcd key space with its history, above which puts are rejected. Nodes keep all of it in memory."
+                "Maximum size in MiB of etcd's keys with their history. Above it, puts are rejected. Nodes keep all of this data "
+                    + "in memory; plan for three times this size."
             ),
             Integer(
                 "etcd",
@@ -46,7 +47,8 @@ internal sealed record EtcdSettings(string Address, long QuotaBytes, long KeepRe
                 0,
                 0,
                 1_000_000_000,
-                "Revisions of the etcd key space that automatic compaction keeps. 0: the history grows until a client compacts it."
+                "Number of recent revisions that automatic compaction keeps in the history of etcd's keys. 0: no limit by number. "
+                    + "If keep_minutes is 0 too, the history grows until a client compacts it."
             ),
             Integer(
                     "etcd",
@@ -54,17 +56,25 @@ internal sealed record EtcdSettings(string Address, long QuotaBytes, long KeepRe
                     0,
                     0,
                     1_000_000,
-                    "Minutes of history that automatic compaction keeps. 0: no limit by age. Of both limits, the wider one applies."
+                    "Minutes of history that automatic compaction keeps. 0: no limit by age. If keep_revisions is set too, the limit "
+                        + "that keeps more history applies."
                 )
                 .In("Etcd.KeepTime"),
-            Integer("etcd", "max_operations", Off.MaxOperations, 1, 10_000, "Operations in a transaction, like etcd's --max-txn-ops."),
+            Integer(
+                "etcd",
+                "max_operations",
+                Off.MaxOperations,
+                1,
+                10_000,
+                "Maximum number of operations in an etcd transaction, like etcd's --max-txn-ops."
+            ),
             Integer(
                 "etcd",
                 "max_request_kb",
                 Off.MaxRequestKb,
                 16,
                 3072,
-                "Size of a write request in KiB, like etcd's --max-request-bytes."
+                "Maximum size of an etcd write request in KiB, like etcd's --max-request-bytes."
             ),
             Integer(
                 "etcd",

@@ -25,7 +25,8 @@ internal static class PlacementSchema
                 10,
                 0,
                 10_080,
-                "Minutes that a node is down before its groups are copied to other nodes. Needs more nodes than replicas. 0: never."
+                "Minutes for which a node may be down before the cluster copies its groups to other nodes. Works only if the "
+                    + "cluster has more nodes than replicas. 0: never copy them."
             ),
             Integer(
                 "cluster",
@@ -33,8 +34,9 @@ internal static class PlacementSchema
                 4096,
                 0,
                 1 << 20,
-                "Size on disk in MiB above which a data group is split. While every node stores all data, groups are split only if this "
-                    + "key is set, because a split slows transactions down. 0: groups are neither split nor merged automatically."
+                "Size on disk in MiB above which a data group is split automatically. If every node stores every group, the "
+                    + "default does not apply: groups are then split only if you set this key, because a split makes transactions "
+                    + "slower. 0: never split or merge automatically."
             ),
             Integer(
                 "cluster",
@@ -42,7 +44,8 @@ internal static class PlacementSchema
                 8,
                 1,
                 10_000,
-                "MiB per second at which a group is copied to another node. A group that lacks a replica is copied at full speed."
+                "Rate in MiB/s at which a group is copied when it moves to another node. The limit does not apply if the group "
+                    + "has too few replicas."
             ),
         ];
 

@@ -24,8 +24,8 @@ internal static class SettingsSchema
             1,
             1,
             SystemCatalog.MaxGroups,
-            "Number of data groups (shards) of a new cluster. Later, 'lattice admin split' and 'merge' change it. One group is fastest "
-                + "unless its leader's machine is the bottleneck."
+            "Number of data groups that a new cluster starts with. To change it later, use 'lattice admin split' and 'merge'. "
+                + "One group is fastest, unless the machine of its leader is the bottleneck."
         ),
         .. PlacementSchema.Cluster,
         Integer(
@@ -34,8 +34,8 @@ internal static class SettingsSchema
                 24,
                 0,
                 8760,
-                "Hours that all nodes must run a newer version before the cluster enables its new features. After that, a "
-                    + "downgrade is impossible. 0: only 'lattice admin finalize-upgrade' enables them."
+                "Hours for which all nodes must have run a newer version before the cluster enables that version's features. "
+                    + "After that, a downgrade is impossible. 0: wait for 'lattice admin finalize-upgrade'."
             )
             .In("Cluster.FinalizeUpgradeAfter"),
         PlacementSchema.Zone,
@@ -44,9 +44,9 @@ internal static class SettingsSchema
             "provider",
             SettingKind.Text,
             (_, paths) => File.Exists(paths.MembershipFile) ? "sqlite" : "lattice",
-            "Store of the Orleans membership table. \"lattice\": the cluster itself. \"sqlite\": a file, for nodes on one "
-                + "host. \"postgresql\": a database, for several hosts. Clusters of version 0.1 use a database until their "
-                + "membership is migrated."
+            "Where the Orleans membership table, the list of running nodes, is stored. \"lattice\": in the cluster itself. "
+                + "\"sqlite\": in a file, for nodes on one host. \"postgresql\": in a database, for several hosts. A cluster that "
+                + "was created with version 0.1 uses a database until you run 'lattice admin move-membership'."
         )
         {
             Choices =
@@ -61,8 +61,8 @@ internal static class SettingsSchema
             "connection",
             SettingKind.Text,
             (_, paths) => $"Data Source={paths.MembershipFile}",
-            "ADO.NET connection string of the membership database. Required for PostgreSQL, for example "
-                + "\"Host=db;Database=lattice;Username=lattice;Password=...\"."
+            "ADO.NET connection string of the membership database, for the providers \"sqlite\" and \"postgresql\". Required "
+                + "for PostgreSQL, for example \"Host=db;Database=lattice;Username=lattice;Password=...\"."
         ),
         Integer("performance", "batch_size", 100, 1, 10_000, "Maximum number of write requests in one log entry."),
         Integer(
@@ -91,7 +91,8 @@ internal static class SettingsSchema
             0,
             0,
             1 << 24,
-            "Memory in MiB that the node's caches and buffers are sized for. 0: a quarter of the machine or container, or all up to 2 GiB."
+            "Memory in MiB from which the node derives the sizes of its caches and buffers. 0: a quarter of the memory of the "
+                + "machine or container, but at least 2 GiB, or all of it if there is less."
         ),
         Integer("consensus", "max_entries_per_append", 100, 1, 10_000, "Maximum number of log entries in one AppendEntries message."),
         Integer(
@@ -100,7 +101,8 @@ internal static class SettingsSchema
             50,
             5,
             10_000,
-            "Interval of the leader's heartbeats in milliseconds. Up to eight times as long while a group is idle."
+            "Interval of the leader's heartbeats in milliseconds. While a group is idle, the interval grows to up to eight "
+                + "times this value."
         ),
         Integer(
             "consensus",
@@ -115,9 +117,9 @@ internal static class SettingsSchema
                 "consensus",
                 "read_mode",
                 [("read-index", false), ("lease", true)],
-                "How a leader confirms its leadership before it serves a read. \"read-index\": by messages to a majority. "
-                    + "\"lease\": by its lease, without messages. Leases require that all clocks run at nearly the same rate, and "
-                    + "do not stop while a machine is suspended."
+                "How a leader makes sure that it still leads before it serves a read. \"read-index\": it asks a majority. "
+                    + "\"lease\": it relies on a time lease and asks no other node, which is faster. \"lease\" is correct only if all "
+                    + "clocks run at nearly the same rate and keep running while a machine is suspended."
             )
             .In("Consensus.LeaseReads"),
         new("storage", "data_dir", SettingKind.Text, (node, paths) => paths.DataOf(node), "Data directory of the node.")
@@ -128,10 +130,17 @@ internal static class SettingsSchema
             "storage",
             "sync_on_write",
             true,
-            "true: a write is acknowledged after a majority has synced it to disk. false: nodes sync in the background, and a "
-                + "power failure of a majority may lose the latest writes."
+            "true: a write is acknowledged after a majority of the nodes has synced it to disk. false: nodes sync in the "
+                + "background, so the latest writes may be lost if a majority of the nodes loses power."
         ),
-        Integer("storage", "max_wal_size_mb", 64, 1, 1024, "Size of a segment of the write-ahead log, in MiB.")
+        Integer(
+                "storage",
+                "max_wal_size_mb",
+                64,
+                1,
+                1024,
+                "Size in MiB of one file (segment) of the write-ahead log. It does not limit the size of the whole log."
+            )
             .In("Storage.MaxSegmentBytes"),
         Integer(
             "storage",
@@ -139,8 +148,8 @@ internal static class SettingsSchema
             10_000,
             100,
             100_000_000,
-            "Number of log entries between two checkpoints of a group. A checkpoint flushes the state to disk and compacts the "
-                + "log. The log keeps the same number of entries for slow followers."
+            "Number of log entries between two checkpoints of a group. A checkpoint flushes the state to disk and drops old "
+                + "log entries. This many entries stay in the log, so that slow followers can catch up without a snapshot."
         ),
         Integer(
             "storage",
@@ -148,39 +157,58 @@ internal static class SettingsSchema
             5,
             1,
             1000,
-            "Number of snapshot files to keep. With more than 128 MiB of state, at most one of them is automatic."
+            "Number of snapshot files to keep in snapshots/. If the state exceeds 128 MiB, the node keeps only the newest of "
+                + "the files that it writes automatically; the others come from 'lattice admin snapshot'."
         ),
-        Integer("storage", "keep_changes_minutes", 10, 1, 10_080, "Minutes for which a group keeps the changes of watched keys."),
-        Integer("storage", "keep_changes_mb", 64, 1, 4096, "MiB of changes in a group above which the oldest are deleted earlier."),
+        Integer(
+            "storage",
+            "keep_changes_minutes",
+            10,
+            1,
+            10_080,
+            "Minutes for which a group keeps the changes of watched keys. An interrupted watch can resume within this time."
+        ),
+        Integer(
+            "storage",
+            "keep_changes_mb",
+            64,
+            1,
+            4096,
+            "Maximum size in MiB of the changes that a group keeps for watches. Above it, the oldest changes are deleted "
+                + "before keep_changes_minutes have passed."
+        ),
         Integer(
             "storage",
             "reserve_mb",
             256,
             0,
             1 << 20,
-            "Minimum free space on the volume of the data directory, in MiB. Below it, the node rejects writes and transfers "
-                + "its leaderships until enough space is free. 0: no minimum."
+            "Minimum free space on the volume of the data directory, in MiB. With less, the node rejects writes and hands the "
+                + "groups that it leads to other nodes, until enough space is free again. 0: no minimum."
         ),
         Flag(
             "verification",
             "enabled",
             true,
-            "Execute every write a second time with an independent reference model before it is acknowledged, and compare the "
-                + "replicas' digests, possibly after the acknowledgement."
+            "Detect wrong data. Every write is executed a second time by an independent reference model before it is "
+                + "acknowledged. The replicas also compare digests (hashes) of their states, which may happen after the "
+                + "acknowledgement. false also switches off the check at the start and the scrub."
         ),
         Choice(
             "verification",
             "boot_check",
             [("limited", "limited"), ("full", "full"), ("background", "background")],
-            "How much of the state is checked against its digests before the node serves requests. limited: as much as two seconds allow, "
-                + "or all if the scrub is off. full: all. background: none. The scrub checks the rest, and each read checks its record."
+            "How much of its state a starting node checks before it serves requests. \"limited\": as much as two seconds "
+                + "allow, or all if the scrub is off. \"full\": all. \"background\": nothing. The scrub checks the rest while the "
+                + "node runs, and each read checks the record that it returns."
         ),
         Choice(
                 "verification",
                 "on_divergence",
                 [("halt", false), ("rebuild", true)],
-                "halt: a diverged node stays down until an operator clears it. rebuild: it keeps its data as evidence, and takes all "
-                    + "data from the other nodes if a majority agrees; at most once a day."
+                "What a node does when it finds its state wrong. \"halt\": it stays down until you run 'lattice admin "
+                    + "clear-divergence'. \"rebuild\": it moves its data to divergence/ and copies all data from the other nodes. It "
+                    + "does that at most once a day, and only if a majority of the replicas agree with each other."
             )
             .In("Verification.RebuildsOnDivergence"),
         Integer(
@@ -189,8 +217,8 @@ internal static class SettingsSchema
             8,
             0,
             10_000,
-            "Rate in MiB/s at which the background scrub reads and checks the node's data. "
-                + "It is higher if the state would take more than six hours. 0: no scrub."
+            "Rate in MiB/s of the scrub, which reads and checks all data of the node in the background. The scrub reads "
+                + "faster if it would otherwise need more than six hours for the state. 0: no scrub."
         ),
         Flag(
             "verification",
@@ -210,18 +238,11 @@ internal static class SettingsSchema
             4096,
             0,
             10_000_000,
-            "Maximum size in MiB of the log, snapshots and state that 'lattice admin clear-divergence' archives in divergence/ "
-                + "for an investigation. Once the node is up to date again, the excess is deleted, the oldest snapshots and "
-                + "log segments first. The report is always kept."
+            "Maximum size in MiB of the log, snapshot files and state that 'lattice admin clear-divergence' keeps in "
+                + "divergence/ for an investigation. The limit applies once the node is up to date again. Snapshot files are "
+                + "deleted first, then the oldest log segments, then the state. The report is always kept."
         ),
-        Integer(
-            "limits",
-            "max_key_bytes",
-            1024,
-            16,
-            LargestKey,
-            "Maximum size of a key in bytes. Like all limits, fixed when the cluster is bootstrapped."
-        ),
+        Integer("limits", "max_key_bytes", 1024, 16, LargestKey, "Maximum size of a key in bytes. Fixed when the cluster is bootstrapped."),
         Integer(
             "limits",
             "max_value_bytes",
@@ -236,7 +257,8 @@ internal static class SettingsSchema
             128,
             1,
             255,
-            "Maximum number of operations, and of conditions, in one transaction. Fixed when the cluster is bootstrapped."
+            "Maximum number of operations in one transaction. The same limit applies to the number of its conditions. Fixed "
+                + "when the cluster is bootstrapped."
         ),
         Integer(
             "limits",
@@ -262,16 +284,17 @@ internal static class SettingsSchema
                 10_000,
                 16,
                 1_000_000,
-                "Maximum number of client connections. A client has one to each node, and one remote address may use half of them. "
-                    + "Never more than half of the files that the process may open."
+                "Maximum number of client connections to this node. Each client opens one connection to each node. One remote "
+                    + "address may use half of the maximum. The node also never uses more than half of the process's limit of open "
+                    + "files for clients."
             )
             .In("MaxConnections"),
         Flag(
                 "network",
                 "gateway_on_all_addresses",
                 false,
-                "Let the gateway listen on all addresses of the host, also on 127.0.0.1 for a forwarded port. Otherwise it listens "
-                    + "only on its address in the peers."
+                "true: the gateway, the port for clients, listens on all addresses of the host. That includes 127.0.0.1, which a "
+                    + "forwarded port needs. false: it listens only on this node's gateway address in [[cluster.peers]]."
             )
             .In("HasGatewayOnAllAddresses"),
         Choice(
@@ -300,25 +323,28 @@ internal static class SettingsSchema
             20,
             1,
             600,
-            "Timeout of a request to the model, in seconds. A diverged node stops serving before the request."
+            "Timeout of a request to the model, in seconds. A diverged node has already stopped serving when it asks the " + "model."
         ),
         Flag(
             "ai",
             "send_values",
             false,
-            "Send stored values to a model on this machine, unless redact_values is set. A model elsewhere never receives values."
+            "Include the values of records in requests to the model. Applies only if the model runs on this machine and "
+                + "[verification] redact_values is false. A model on another machine never receives values."
         ),
         Optional(
             "security",
             "tokens_file",
-            "File with client tokens, for example \"/etc/lattice/tokens.json\". If set, clients must send a token from this "
-                + "file or from the cluster; 'lattice token create' creates both kinds. The file need not exist. Empty: "
-                + "clients need no token, which a cluster that has required them permits only with allow_downgrade."
+            "File with access tokens, for example \"/etc/lattice/tokens.json\". Setting it switches authentication on, even "
+                + "if the file does not exist. Clients must then send a token that is stored in this file or in the cluster; "
+                + "'lattice token create' creates both kinds. Empty: clients need no token. If the cluster has required tokens "
+                + "before, the node then starts only with allow_downgrade."
         ),
         Optional(
             "security",
             "operator_token_file",
-            "File with the token for commands that read this configuration. LATTICE_TOKEN and --token-file take precedence. Empty: none."
+            "File with the token that 'lattice' commands send when they use this configuration. LATTICE_TOKEN and "
+                + "--token-file take precedence. Empty: none."
         ),
         Optional(
             "security",
@@ -329,25 +355,25 @@ internal static class SettingsSchema
         Optional(
                 "security",
                 "tls_certificate",
-                "PEM file with the certificate of this node. Enables mutual TLS on the ports for nodes and clients. Certificates "
-                    + "of nodes need the extended key usages serverAuth and clientAuth, those of clients clientAuth alone. Empty: "
-                    + "no TLS."
+                "PEM file with the certificate of this node. Enables mutual TLS on the ports for nodes and clients. A node's "
+                    + "certificate needs the extended key usages serverAuth and clientAuth. A client's certificate must have only "
+                    + "clientAuth. Empty: no TLS."
             )
             .In("Security.Tls.CertificateFile"),
         Optional("security", "tls_key", "PEM file with the private key of tls_certificate.").In("Security.Tls.KeyFile"),
         Optional(
                 "security",
                 "tls_ca",
-                "PEM file with the certificate authority of nodes and clients, a root or an intermediate one. "
-                    + "It must sign no other certificates."
+                "PEM file with the certificate authority, root or intermediate, that signs the certificates of nodes and clients. "
+                    + "Use this authority for this cluster only."
             )
             .In("Security.Tls.AuthorityFile"),
         Choice(
                 "security",
                 "client_certificates",
                 [("required", false), ("optional", true)],
-                "Whether clients of the gateway and the etcd endpoint need a certificate with TLS. \"optional\" leaves their "
-                    + "authentication to tokens. Nodes always need one."
+                "With TLS: whether clients of the gateway and the etcd endpoint need a certificate. With \"optional\", a client "
+                    + "can connect without a certificate and authenticate with a token alone. Nodes always need a certificate."
             )
             .In("Security.AcceptsClientsWithoutCertificate"),
         Choice(
@@ -361,8 +387,8 @@ internal static class SettingsSchema
                 "security",
                 "allow_downgrade",
                 false,
-                "Let the node run without tokens_file or TLS although its cluster requires them. The requirement ends when no node "
-                    + "has the setting."
+                "Let the node start without tokens_file or TLS although the cluster has required them so far. Set it to switch "
+                    + "that protection off. The cluster stops requiring tokens or TLS when no node has them configured any more."
             )
             .In("Security.AllowsDowngrade"),
         .. ArchiveSettings.Schema,
@@ -378,15 +404,21 @@ internal static class SettingsSchema
             Property = "MetricsAddress",
         },
         Flag("metrics", "show_data", false, "Show keys and values on the status page.").In("ShowsData"),
-        Flag("metrics", "show_tokens", true, "Show the name, size and requests of each token in /metrics, which needs no token.")
+        Flag(
+                "metrics",
+                "show_tokens",
+                true,
+                "Show each token's name, the size of its records and its number of requests in /metrics. Anyone who reaches "
+                    + "/metrics can read them, because that path needs no token."
+            )
             .In("ShowsTokens"),
         new(
             "metrics",
             "health_address",
             SettingKind.Address,
             (_, _) => "",
-            "Address of an additional listener for /health only, always without TLS. Health probes succeed there even if the "
-                + "[metrics] endpoint has no free connections. Empty: none."
+            "Address of a second listener that serves only /health, always without TLS. It answers health probes even while "
+                + "all connections of [metrics] address are in use. Empty: none."
         )
         {
             Property = "HealthAddress",
@@ -420,7 +452,7 @@ internal static class SettingsSchema
                 "orleans_dashboard",
                 false,
                 "Serve the Orleans dashboard at /orleans/ on the [metrics] address. It profiles every call and shows the state of "
-                    + "grains. For developers of grains that run beside Lattice."
+                    + "grains. For developers whose own grains run in the same silo as the node."
             )
             .In("OrleansDashboard"),
         Choice(

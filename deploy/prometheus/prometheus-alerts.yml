@@ -104,7 +104,7 @@ groups:
           summary: "{{ $labels.instance }} cannot deliver {{ $value | humanize }} messages a minute to its peers"
           runbook_url: docs/operations/alerts.md#latticenetworkerrors
 
-      # One backup of any node holds everything, so the newest of all counts.
+      # The metric counts only backups that have all groups, so the newest on any node is enough.
       - alert: LatticeNoBackup
         expr: time() - max(max_over_time(lattice_backup_last_success_timestamp_seconds[1d])) > 8 * 86400
         for: 5m

@@ -8,7 +8,7 @@ using Lattice.Silo.Divergences;
 namespace Lattice.Cli.Commands.Admin;
 
 /// <summary>
-/// <c>lattice admin clear-divergence N --yes</c>: on the machine of a diverged node, archives its data. The node can then start
+/// <c>lattice admin clear-divergence N --yes</c>: on the machine of a diverged node, moves its data aside. The node can then start
 /// again and receives the state from the others.
 /// </summary>
 internal static class ClearDivergenceCommand
@@ -25,7 +25,7 @@ internal static class ClearDivergenceCommand
         };
         var command = new Command(
             "clear-divergence",
-            "Archives the data of a diverged node on this machine. The node can then start again and receives all data from the others."
+            "Moves the data of a diverged node on this machine aside. The node can then start, and receives all data from the others."
         )
         {
             node,
@@ -75,7 +75,7 @@ internal static class ClearDivergenceCommand
         {
             throw new CommandFailedException(
                 ExitCodes.Negative,
-                $"This archives the log, the state and the snapshots of node {node} in {data}. "
+                $"This moves the log, the state and the snapshots of node {node} aside, within {data}. "
                     + "The node then receives all data from the others, which must be a healthy majority ('lattice status'). "
                     + $"Data that only node {node} has is lost to the cluster. Repeat the command with --yes to confirm. "
                     + "Nothing was changed."
