@@ -1,8 +1,11 @@
 - { name: All pages, href: README.md }
 - { name: Getting started, href: getting-started.md }
+- { name: Concepts, href: concepts.md }
+- { name: Tutorial, href: tutorial.md }
 - { name: Comparison, href: comparison.md }
 - { name: Limits and sizing, href: limits.md }
 - { name: Performance, href: performance.md }
+- { name: What is tested, href: testing.md }
 - name: Develop an application
   items:
     - { name: Client, href: client.md }
@@ -29,6 +32,8 @@
     - { name: Import and export, href: import-export.md }
 - name: Operate a cluster
   items:
+    - { name: Standalone or embedded, href: hosting.md }
+    - { name: Checklist for production, href: production.md }
     - { name: Deployment, href: deployment.md }
     - { name: Kubernetes, href: kubernetes.md }
     - { name: Access, href: operations/security.md }
