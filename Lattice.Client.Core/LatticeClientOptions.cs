@@ -1,4 +1,5 @@
 using Lattice.Client.Gateways;
+using Lattice.Protocol.Streams;
 using Microsoft.Extensions.Logging;
 
 namespace Lattice.Client;
@@ -128,6 +129,5 @@ public sealed class LatticeClientOptions
         }
     }
 
-    private static bool HasPort(string gateway) =>
-        gateway.LastIndexOf(':') is > 0 and int colon && ushort.TryParse(gateway.AsSpan(colon + 1), out ushort port) && port > 0;
+    private static bool HasPort(string gateway) => NetworkAddress.TryParse(gateway) is not null;
 }

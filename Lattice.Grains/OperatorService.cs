@@ -10,7 +10,7 @@ namespace Lattice.Grains;
 [GrainInterfaceType("lattice.operator-service")]
 internal interface IOperatorService : IGrainService, IOperatorCalls;
 
-internal sealed class OperatorService(GrainId self, Silo host, ILoggerFactory loggers, OperatorCalls calls)
+internal sealed class OperatorService(GrainId self, Orleans.Runtime.Silo host, ILoggerFactory loggers, OperatorCalls calls)
     : GrainService(self, host, loggers),
         IOperatorService
 {

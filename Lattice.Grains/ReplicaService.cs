@@ -9,7 +9,7 @@ namespace Lattice.Grains;
 [GrainInterfaceType("lattice.replica-service")]
 internal interface IReplicaService : IGrainService, IReplicaCalls;
 
-internal sealed class ReplicaService(GrainId self, Silo host, ILoggerFactory loggers, ReplicaCalls calls)
+internal sealed class ReplicaService(GrainId self, Orleans.Runtime.Silo host, ILoggerFactory loggers, ReplicaCalls calls)
     : GrainService(self, host, loggers),
         IReplicaService
 {

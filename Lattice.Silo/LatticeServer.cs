@@ -6,6 +6,7 @@ using Lattice.Core.Divergences;
 using Lattice.Core.Reports;
 using Lattice.Core.Startup;
 using Lattice.Core.Tracing;
+using Lattice.Node.Hosting;
 using Lattice.Node.Status;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Connections;
@@ -359,7 +360,7 @@ public static class LatticeServer
             }
         });
         WebApplication app = builder.Build();
-        LogStart(app.Logger, settings);
+        LogStart(app.Logger, settings, app.Services.GetRequiredService<NodeInfo>().Version);
         try
         {
             SecurityWiring.Check(app.Services);
@@ -390,11 +391,11 @@ public static class LatticeServer
     }
 
     /// <summary>Logs the first line: version, configuration and addresses.</summary>
-    private static void LogStart(ILogger logger, NodeSettings settings) =>
+    private static void LogStart(ILogger logger, NodeSettings settings, string version) =>
         logger.LogInformation(
             "Lattice {Version} starts as node {Node} of cluster '{Cluster}': configuration {File}, data {Data}, "
                 + "address {Address}, gateway {Gateway}, metrics {Metrics}",
-            SiloBuilderExtensions.Describe(settings).Version,
+            version,
             settings.Node,
             settings.Cluster.Name,
             settings.File,
@@ -411,7 +412,10 @@ public static class LatticeServer
         divergence = divergence with
         {
             Phase = DivergencePhase.Boot,
-            Nodes = [NodeDescription.Of(SiloBuilderExtensions.Describe(settings), limits: null, TimeProvider.System.GetUtcNow())],
+            Nodes =
+            [
+                NodeDescription.Of(new NodeInfo(settings, TimeProvider.System.GetUtcNow()), limits: null, TimeProvider.System.GetUtcNow()),
+            ],
         };
         var reporter = new DivergenceReporter(settings, TimeProvider.System, logger);
         reporter.WriteMark(

@@ -1,4 +1,3 @@
-using System.Reflection;
 using Lattice.Client;
 using Lattice.Core.Telemetry;
 using Lattice.Core.Tracing;
@@ -93,7 +92,7 @@ public static class SiloBuilderExtensions
         OrleansWiring.Configure(silo, settings);
         silo.Services.AddSingleton(TimeProvider.System);
         silo.Services.AddSingleton(settings);
-        silo.Services.AddSingleton(Describe(settings) with { PageAddress = pageAddress });
+        silo.Services.AddSingleton(new NodeInfo(settings, TimeProvider.System.GetUtcNow()) { PageAddress = pageAddress });
         return silo.AddNode(settings.Security);
     }
 
@@ -145,31 +144,4 @@ public static class SiloBuilderExtensions
         silo.Services.AddHostedService(services => services.GetRequiredService<EtcdHost>());
         return silo;
     }
-
-    /// <summary>Returns the settings that grains need.</summary>
-    internal static NodeInfo Describe(NodeSettings settings) =>
-        new()
-        {
-            Node = settings.Node,
-            ClusterName = settings.Cluster.Name,
-            Addresses = settings.Cluster.Peers.ToDictionary(p => p.Id, p => p.Address),
-            Gateway = settings.Self.Gateway,
-            Zone = settings.Zone,
-            OutboxBytes = MemoryBudget.Of(settings).OutboxBytes,
-            Workers = settings.Performance.WorkerThreads,
-            ReplaceAfter = settings.Cluster.ReplaceAfter,
-            SplitBytes = settings.Cluster.GivenSplitBytes,
-            Version = typeof(SiloBuilderExtensions)
-                .Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!
-                .InformationalVersion,
-            DataDirectory = settings.Storage.DataDirectory,
-            SyncOnWrite = settings.Storage.SyncOnWrite,
-            Archive = settings.Archive.Policy,
-            Protections = [.. settings.Security.ListProtections()],
-            AllowsDowngrade = settings.Security.AllowsDowngrade,
-            ShowsTokensInMetrics = settings.ShowsTokens,
-            AllowDrills = settings.Verification.AllowDrills,
-            Settings = SettingsPrinter.OfReports(settings),
-            StartedAt = TimeProvider.System.GetUtcNow(),
-        };
 }

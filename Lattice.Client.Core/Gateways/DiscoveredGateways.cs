@@ -1,5 +1,6 @@
 using System.Net;
 using Lattice.Grains;
+using Lattice.Protocol.Streams;
 
 namespace Lattice.Client.Gateways;
 
@@ -53,7 +54,7 @@ internal sealed class DiscoveredGateways
 
     private static bool IsOnlyLocal(string address)
     {
-        string host = address[..Math.Max(0, address.LastIndexOf(':'))].Trim('[', ']');
+        string host = NetworkAddress.TryParse(address)?.Host ?? "";
         return host.Equals("localhost", StringComparison.OrdinalIgnoreCase)
             || (
                 IPAddress.TryParse(host, out IPAddress? ip)

@@ -1,6 +1,6 @@
-using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using Lattice.Protocol.Streams;
 
 namespace Lattice.Client.Gateways;
 
@@ -22,9 +22,7 @@ internal static class GatewayAddress
     /// <exception cref="SocketException">The name cannot be resolved, or all addresses refuse connections.</exception>
     public static async Task<IPEndPoint> FindAsync(string gateway, int attempt, CancellationToken deadline)
     {
-        int colon = gateway.LastIndexOf(':');
-        string host = gateway[..colon].Trim('[', ']');
-        int port = int.Parse(gateway.AsSpan(colon + 1), CultureInfo.InvariantCulture);
+        (string host, int port) = NetworkAddress.Parse(gateway);
         IPAddress[] known = IPAddress.TryParse(host, out IPAddress? literal)
             ? [literal]
             : await Dns.GetHostAddressesAsync(host, deadline).ConfigureAwait(false);

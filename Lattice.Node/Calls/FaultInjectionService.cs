@@ -53,7 +53,7 @@ internal sealed partial class FaultInjectionService(
     /// <summary>Returns why a drill is rejected; null if it is permitted.</summary>
     private string? Refusal(string kind, uint group, string who)
     {
-        if (!node.AllowDrills)
+        if (!node.Settings.Verification.AllowDrills)
         {
             LogRefused(kind, group, who);
             return $"Node {node.Node} does not allow drills: they inject real faults and stop the node. "

@@ -22,4 +22,23 @@ internal sealed record ArchivePolicy(string Address, Func<IArchiveTarget> OpenTa
 
     /// <summary>Time between two checks of the target, and between two deletions of old objects.</summary>
     public TimeSpan CleanupInterval { get; init; } = TimeSpan.FromMinutes(5);
+
+    /// <summary>Returns null if the settings name no target.</summary>
+    public static ArchivePolicy? Of(ArchiveSettings settings)
+    {
+        if (!settings.IsOn)
+        {
+            return null;
+        }
+
+        return new ArchivePolicy(
+            settings.Target,
+            () => TargetAddress.Open(settings.Target),
+            () => ArchiveKeys.Load(settings.KeyFile),
+            TimeSpan.FromDays(settings.KeepDays)
+        )
+        {
+            Interval = settings.Interval,
+        };
+    }
 }

@@ -1,67 +1,37 @@
 using System.Globalization;
+using System.Reflection;
 
 namespace Lattice.Node.Hosting;
 
-/// <summary>Configuration of this node. Immutable.</summary>
-internal sealed record NodeInfo
+/// <summary>This node: its settings, and what only its process knows. Immutable.</summary>
+/// <param name="StartedAt">Start time of the process.</param>
+internal sealed record NodeInfo(NodeSettings Settings, DateTimeOffset StartedAt)
 {
     private const string SiloPrefix = "node-";
 
-    public required int Node { get; init; }
+    public int Node => Settings.Node;
 
-    public required string ClusterName { get; init; }
+    public string ClusterName => Settings.Cluster.Name;
+
+    public string DataDirectory => Settings.Storage.DataDirectory;
 
     /// <summary>Silo address (host:port) of each configured node, by node id.</summary>
-    public required IReadOnlyDictionary<int, string> Addresses { get; init; }
+    public IReadOnlyDictionary<int, string> Addresses { get; } = Settings.Cluster.Peers.ToDictionary(peer => peer.Id, peer => peer.Address);
 
     /// <summary>Client address, host:port.</summary>
-    public string Gateway { get; init; } = "";
+    public string Gateway { get; } = Settings.Self.Gateway;
 
-    /// <summary>Zone of the node; empty if it has none.</summary>
-    public string Zone { get; init; } = "";
+    /// <summary>The settings of <c>[security]</c> that are on, named as in <see cref="Protection"/>.</summary>
+    public IReadOnlyList<string> Protections { get; } = Protection.Of(Settings.Security);
 
-    /// <summary>Threads that run the node's groups.</summary>
-    public int Workers { get; init; } = 1;
-
-    /// <summary>Size of the messages that may wait for all peers together.</summary>
-    public long OutboxBytes { get; init; } = 128 << 20;
-
-    /// <summary>Time after which the groups of a node that is down move to other nodes; zero: never.</summary>
-    public TimeSpan ReplaceAfter { get; init; }
-
-    /// <summary>Size above which a group is split; null: not set by the operator; 0: no automatic splits and merges.</summary>
-    public long? SplitBytes { get; init; } = 0;
-
-    public required string Version { get; init; }
-
-    public required string DataDirectory { get; init; }
-
-    /// <summary>Whether writes are synced to disk before they are acknowledged.</summary>
-    public required bool SyncOnWrite { get; init; }
-
-    /// <summary>Whether operators may inject faults (<c>[verification] allow_drills</c>).</summary>
-    public bool AllowDrills { get; init; }
-
-    /// <summary>Settings that can explain a difference between replicas, by full name.</summary>
-    public IReadOnlyDictionary<string, string> Settings { get; init; } = new Dictionary<string, string>(StringComparer.Ordinal);
+    public string Version { get; init; } =
+        typeof(NodeInfo).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion;
 
     /// <summary>Address of the node's web page, host:port; empty if it has none.</summary>
     public string PageAddress { get; init; } = "";
 
     /// <summary>Null: the node's configuration names no archive.</summary>
-    public ArchivePolicy? Archive { get; init; }
-
-    /// <summary>The settings of <c>[security]</c> that are on, named as in <see cref="Protection"/>.</summary>
-    public IReadOnlyList<string> Protections { get; init; } = [];
-
-    /// <summary>Whether the node may run without a protection that its cluster requires (<c>[security] allow_downgrade</c>).</summary>
-    public bool AllowsDowngrade { get; init; }
-
-    /// <summary>Whether the metrics have the name and usage of each token (<c>[metrics] show_tokens</c>).</summary>
-    public bool ShowsTokensInMetrics { get; init; } = true;
-
-    /// <summary>Start time of the process.</summary>
-    public required DateTimeOffset StartedAt { get; init; }
+    public ArchivePolicy? Archive { get; init; } = ArchivePolicy.Of(Settings.Archive);
 
     /// <summary>Returns the silo name of a node, which links Orleans' membership to the configuration.</summary>
     public static string SiloName(int node) => $"{SiloPrefix}{node}";

@@ -16,6 +16,21 @@ internal static class Protection
     /// <summary>The protections that a cluster remembers. Without one of them, a node may serve its records to anyone.</summary>
     public static IReadOnlyList<string> Remembered { get; } = [Tokens, Tls];
 
+    /// <summary>Returns the protections that are on.</summary>
+    public static string[] Of(SecuritySettings security)
+    {
+        (string Name, bool IsOn)[] all =
+        [
+            (Tokens, security.TokensFile.Length > 0),
+            (ClusterSecret, security.ClusterSecretFile.Length > 0),
+            (Tls, security.Tls is not null),
+            (ClientCertificates, security is { Tls: not null, AcceptsClientsWithoutCertificate: false }),
+            (Https, security.Http != HttpSecurity.Plain),
+            (HttpsClientCertificates, security.Http == HttpSecurity.MutualTls),
+        ];
+        return [.. all.Where(protection => protection.IsOn).Select(protection => protection.Name)];
+    }
+
     /// <summary>The record of the system group has one name on each line.</summary>
     public static string[] Decode(SystemValue record) =>
         Encoding.UTF8.GetString(record.Value.Span).Split('\n', StringSplitOptions.RemoveEmptyEntries);

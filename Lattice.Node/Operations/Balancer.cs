@@ -76,9 +76,10 @@ internal sealed class Balancer(
             _lastSeen[member] = _time.GetTimestamp();
         }
 
-        return node.ReplaceAfter == TimeSpan.Zero
+        TimeSpan replaceAfter = node.Settings.Cluster.ReplaceAfter;
+        return replaceAfter == TimeSpan.Zero
             ? []
-            : [.. members.Incarnations.Keys.Where(member => _time.GetElapsedTime(_lastSeen[member]) > node.ReplaceAfter)];
+            : [.. members.Incarnations.Keys.Where(member => _time.GetElapsedTime(_lastSeen[member]) > replaceAfter)];
     }
 
     private async Task RunRoundAsync(int[] lost)
@@ -117,10 +118,10 @@ internal sealed class Balancer(
             }
             : null;
 
+    private long? SplitBytes => node.Settings.Cluster.GivenSplitBytes;
+
     private OperationRequest? SplitOrMerge(ClusterUsage usage) =>
-        (
-            node.SplitBytes == 0 ? null : new SplitPlanner(usage, node.SplitBytes, (ulong)_time.GetUtcNow().ToUnixTimeMilliseconds()).Next()
-        ) switch
+        (SplitBytes == 0 ? null : new SplitPlanner(usage, SplitBytes, (ulong)_time.GetUtcNow().ToUnixTimeMilliseconds()).Next()) switch
         {
             null => null,
             (var group, 0, var why) => Request(

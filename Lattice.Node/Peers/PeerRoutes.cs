@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
-using System.Globalization;
 using System.Net;
 using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
 using Lattice.Node.Hosting;
+using Lattice.Protocol.Streams;
 
 namespace Lattice.Node.Peers;
 
@@ -94,20 +94,9 @@ internal sealed class PeerRoutes(
             .Prepend(AddressInDatabase(node))
             .Where(a => a.Length > 0)
             .Distinct(StringComparer.Ordinal)
-            .Select(Parse);
+            .Select(address => NetworkAddress.Parse(address).ToEndPoint());
 
     // With a membership database, frames go to this address without a greeting, so the configured one may be outdated.
     private string AddressInDatabase(int node) =>
         peers.Database is { IsInUse: true } ? peers.Known.FirstOrDefault(peer => peer.Node == node).Address?.Endpoint.ToString() ?? "" : "";
-
-    private static EndPoint Parse(string address)
-    {
-        if (IPEndPoint.TryParse(address, out IPEndPoint? literal))
-        {
-            return literal;
-        }
-
-        int colon = address.LastIndexOf(':');
-        return new DnsEndPoint(address[..colon], int.Parse(address.AsSpan(colon + 1), CultureInfo.InvariantCulture));
-    }
 }

@@ -29,7 +29,11 @@ internal sealed class PeerTransport : IReplicaTransport
     {
         (_links, _time) = (links, time);
         _seal = frame => frame.Seal(node.Node, lamport, levels: null, CalendarMs(), Volatile.Read(ref _clusterId));
-        _outboxBytes = Math.Clamp(node.OutboxBytes / Math.Max(1, node.Addresses.Count - 1), SmallestOutbox, LargestOutbox);
+        _outboxBytes = Math.Clamp(
+            MemoryBudget.Of(node.Settings).OutboxBytes / Math.Max(1, node.Addresses.Count - 1),
+            SmallestOutbox,
+            LargestOutbox
+        );
     }
 
     /// <summary>Replicas can start before this call. Their messages are dropped until then, which Raft tolerates.</summary>

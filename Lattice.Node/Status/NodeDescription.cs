@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Security.Cryptography;
 using Lattice.Core.Commands;
 using Lattice.Core.Divergences;
@@ -11,6 +12,9 @@ namespace Lattice.Node.Status;
 /// <summary>Describes this node in divergence reports.</summary>
 internal sealed class NodeDescription(NodeInfo node, ReplicaHost host, TimeProvider time)
 {
+    // Their settings can explain a difference between replicas, and none of them is secret.
+    private static readonly string[] ReportedSections = ["performance", "consensus", "storage", "verification", "limits"];
+
     /// <summary>
     /// Hash of the ids that the compiler derives from the content of the node's assemblies and of the runtime. The binary's file does not
     /// serve: it takes seconds to read on a busy machine, an upgrade may have replaced it, and an application has only a launcher.
@@ -36,9 +40,19 @@ internal sealed class NodeDescription(NodeInfo node, ReplicaHost host, TimeProvi
             Version = node.Version,
             Build = Build,
             LimitsHash = limits is null ? null : FormatVersions.HashOf(limits),
-            Settings = node.Settings,
+            Settings = Describe(node.Settings),
             Formats = FormatVersions.All,
             UptimeSeconds = Math.Max(0, (long)(now - node.StartedAt).TotalSeconds),
         };
     }
+
+    /// <summary>Returns the reported settings by their full names.</summary>
+    public static Dictionary<string, string> Describe(NodeSettings settings) =>
+        SettingsSchema
+            .All.Where(setting => ReportedSections.Contains(setting.Section) && setting.Name != "storage.data_dir")
+            .ToDictionary(
+                setting => setting.Name,
+                setting => Convert.ToString(SettingBinding.ValueOf(setting, settings), CultureInfo.InvariantCulture)!,
+                StringComparer.Ordinal
+            );
 }

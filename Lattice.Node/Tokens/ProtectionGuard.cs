@@ -51,7 +51,7 @@ internal sealed class ProtectionGuard(NodeInfo self, ReplicaHost host)
     private NodeStartException? Check(IEnumerable<string> required)
     {
         string[] missing = [.. required.Except(self.Protections)];
-        if (missing.Length == 0 || self.AllowsDowngrade)
+        if (missing.Length == 0 || self.Settings.Security.AllowsDowngrade)
         {
             return null;
         }

@@ -36,7 +36,7 @@ internal sealed class UsageTracker(
             return;
         }
 
-        if (node.ShowsTokensInMetrics)
+        if (node.Settings.ShowsTokens)
         {
             AddMetrics();
         }

@@ -9,12 +9,7 @@ internal static class BootstrapSettings
     private static readonly (string Section, string Key, Func<SystemCatalog, long> InEffect)[] All =
     [
         ("cluster", "shards", c => c.Slots.Length),
-        (
-            "cluster",
-            "Number of nodes that store each data group of a new cluster: 3, 5 or 7. 0: every node stores every group. To "
-                + "change it later, use 'lattice admin rebalance --replicas'.",
-            c => c.Replicas
-        ),
+        ("cluster", "replicas", c => c.Replicas),
         ("limits", "max_key_bytes", c => c.Limits.MaxKeyBytes),
         ("limits", "max_value_bytes", c => c.Limits.MaxValueBytes),
         ("limits", "max_transaction_operations", c => c.Limits.MaxTransactionOperations),

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.RegularExpressions;
 
 namespace Lattice.Silo.Configuration;
@@ -15,13 +14,9 @@ internal static partial class OptionNames
         {
             { Name: "cluster.name" } => "ClusterName",
             { Name: "storage.data_dir" } => "DataDirectory",
-            { Section: "cluster" or "node" } => Pascal(setting.Key),
-            _ => $"{Pascal(setting.Section)}.{Pascal(setting.Key)}",
+            { Section: "cluster" or "node" } => SettingBinding.Pascal(setting.Key),
+            _ => $"{SettingBinding.Pascal(setting.Section)}.{SettingBinding.Pascal(setting.Key)}",
         };
-
-    /// <summary>Converts a key to the name of its property: <c>heartbeat_ms</c> to <c>HeartbeatMs</c>.</summary>
-    public static string Pascal(string key) =>
-        string.Concat(key.Split('_').Select(word => char.ToUpper(word[0], CultureInfo.InvariantCulture) + word[1..]));
 
     /// <summary>Translates a message, unless the settings are from a file.</summary>
     public static string Translate(NodeSettings settings, string message) => settings.File == Source ? Translate(message) : message;

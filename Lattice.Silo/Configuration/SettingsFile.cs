@@ -96,7 +96,7 @@ public static class SettingsFile
         // A file with a connection but without a provider dates from version 0.1, whose default was SQLite.
         bool impliesSqlite = values.LineOf("membership.provider") == 0 && values.LineOf("membership.connection") > 0;
         bool hasTls = bound.Security.Tls is { CertificateFile.Length: > 0, KeyFile.Length: > 0, AuthorityFile.Length: > 0 };
-        long? splitBytes = values.Contains(PlacementSchema.SplitKey) ? bound.Cluster.SplitBytes : null;
+        long? splitBytes = values.Contains(ClusterSettings.SplitKey) ? bound.Cluster.SplitBytes : null;
         return bound with
         {
             Node = node,

@@ -6,8 +6,6 @@ namespace Lattice.Silo.Configuration;
 /// <summary>Prints the effective settings as a configuration file, without secrets.</summary>
 public static class SettingsPrinter
 {
-    private static readonly string[] ReportedSections = ["performance", "consensus", "storage", "verification", "limits"];
-
     /// <summary>Returns the text of the configuration file.</summary>
     public static string Print(NodeSettings settings)
     {
@@ -20,7 +18,7 @@ public static class SettingsPrinter
             foreach (SettingDefinition definition in section)
             {
                 // Used as a configuration file, the text must not switch automatic splits on.
-                if (definition.Name == PlacementSchema.SplitKey && settings.Cluster.GivenSplitBytes is null)
+                if (definition.Name == ClusterSettings.SplitKey && settings.Cluster.GivenSplitBytes is null)
                 {
                     text.Append("# ");
                 }
@@ -43,16 +41,6 @@ public static class SettingsPrinter
 
         return text.ToString();
     }
-
-    /// <summary>Returns the settings for divergence reports, by full name. None is secret.</summary>
-    internal static IReadOnlyDictionary<string, string> OfReports(NodeSettings settings) =>
-        Values(settings)
-            .Where(value => ReportedSections.Contains(value.Key.Split('.')[0]) && value.Key != "storage.data_dir")
-            .ToDictionary(
-                value => value.Key,
-                value => Convert.ToString(value.Value, CultureInfo.InvariantCulture)!,
-                StringComparer.Ordinal
-            );
 
     private static Dictionary<string, object> Values(NodeSettings settings)
     {

@@ -6,6 +6,7 @@ using Lattice.Node.Peers;
 using Lattice.Node.Status;
 using Lattice.Node.Verifiers;
 using Lattice.Protocol.Calls;
+using Lattice.Protocol.Streams;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Peers;
 using Lattice.Silo.Security;
@@ -95,7 +96,7 @@ internal sealed class AutomaticRebuild(NodeSettings settings, ILocalSiloDetails 
                 .Select(peer =>
                     new PeerGreeting(settings.Cluster.Name, PeerGreeting.NoNode, peer.Id, settings.Self.Address, Asks: true).AskAsync(
                         connector,
-                        [HostPort.EndPointOf(peer.Address)],
+                        [NetworkAddress.Parse(peer.Address).ToEndPoint()],
                         PeerRequest.ClusterStatus,
                         body: default,
                         TimeProvider.System,

@@ -36,7 +36,7 @@ internal static class EmbeddedNode
             CreateDataDirectory(settings.Storage.DataDirectory);
             return endpoints.Complete(provided.GetRequiredService<IOptions<EndpointOptions>>().Value);
         });
-        services.AddSingleton(provided => SiloBuilderExtensions.Describe(provided.GetRequiredService<NodeSettings>()));
+        services.AddSingleton(provided => new NodeInfo(provided.GetRequiredService<NodeSettings>(), TimeProvider.System.GetUtcNow()));
         services.AddSingleton<IPostConfigureOptions<LatticeClientOptions>, LocalGateway>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, SecurityFilesStartCheck>();
         services.AddSingleton<IConfigurationValidator>(new SiloNameValidator(services));

@@ -1,4 +1,5 @@
 using Lattice.Node.Routing;
+using Lattice.Protocol.Streams;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Hosting;
 using Lattice.Silo.Membership;
@@ -33,7 +34,7 @@ internal static class SiloWithoutNode
         services.AddSingleton<FrameConnector>();
         services.AddSingleton<ISystemRecords>(provided => new RemoteSystemGroup(
             settings.Cluster.Name,
-            settings.Cluster.Peers.ToDictionary(peer => peer.Id, peer => HostPort.EndPointOf(peer.Address)),
+            settings.Cluster.Peers.ToDictionary(peer => peer.Id, peer => NetworkAddress.Parse(peer.Address).ToEndPoint()),
             provided.GetRequiredService<FrameConnector>(),
             provided.GetRequiredService<TimeProvider>()
         ));

@@ -21,7 +21,7 @@ internal static class SecurityWiring
         silo.Services.AddSingleton<GatewayGuard>();
         silo.Services.AddSingleton<RequestReceiver>();
         silo.Services.AddSingleton<SecurityFileWatch>().AddSingleton<INodeCredentials, NodeCredentials>();
-        if (security.ListProtections().Any())
+        if (Protection.Of(security).Length > 0)
         {
             silo.Services.AddHostedService(services => services.GetRequiredService<SecurityFileWatch>());
         }

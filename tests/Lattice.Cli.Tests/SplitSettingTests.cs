@@ -17,8 +17,8 @@ public sealed class SplitSettingTests
         NodeSettings settings = Parse(generated.Replace("\n[cluster]", $"\n[cluster]\n{line}", StringComparison.Ordinal));
         NodeSettings shown = Parse(SettingsPrinter.Print(settings));
 
-        Assert.Equal(expected, Silo.SiloBuilderExtensions.Describe(settings).SplitBytes);
-        Assert.Equal(expected, Silo.SiloBuilderExtensions.Describe(shown).SplitBytes);
+        Assert.Equal(expected, settings.Cluster.GivenSplitBytes);
+        Assert.Equal(expected, shown.Cluster.GivenSplitBytes);
     }
 
     private static NodeSettings Parse(string text) => SettingsFile.Parse(text, "node1.toml", node: 1, Paths).Settings!;

@@ -38,7 +38,8 @@ public sealed class ArchitectureTests
             "Disk Threading Telemetry Upgrade Wire Consensus Tracing Divergences Log Storage Commands State Snapshots Verification "
             + "Reports Catalog Balancing Replication Startup Sharding Groups Maintenance Monitoring Hosting",
         ["Lattice.Archive"] = "Targets Format Timelines Logs Replay Backups",
-        ["Lattice.Node"] = "Hosting Peers Telemetry Routing HomeGroups Verifiers Status Operations Backup Archiving Tokens Usage Calls",
+        ["Lattice.Node"] =
+            "Settings Hosting Peers Telemetry Routing HomeGroups Verifiers Status Operations Backup Archiving Tokens Usage Calls",
         ["Lattice.Grains.Abstractions"] = "Access Connections",
         ["Lattice.Grains"] = "Placement",
         ["Lattice.Etcd"] = "Mvcc Snapshots Storage Keys Sequencing Services Transport",

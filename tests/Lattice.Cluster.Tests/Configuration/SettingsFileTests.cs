@@ -83,6 +83,16 @@ public sealed class SettingsFileTests
     }
 
     [Fact]
+    public void Another_number_of_replicas_than_the_cluster_has_is_reported()
+    {
+        var layout = SystemCatalog.CreateNew("lattice", Core.Consensus.Configuration.Empty, shards: 1, new StateLimits());
+
+        string warning = Assert.Single(BootstrapSettings.Ineffective(Read(Peers + "[cluster]\nreplicas = 3\n"), layout));
+
+        Assert.StartsWith("[cluster] replicas = 3 has no effect", warning, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void The_example_for_several_machines_is_valid()
     {
         NodeSettings settings = Read(

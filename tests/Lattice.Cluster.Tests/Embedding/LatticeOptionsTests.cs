@@ -1,5 +1,6 @@
 using Lattice.Grains;
 using Lattice.Grains.Placement;
+using Lattice.Node.Status;
 using Lattice.Silo;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Embedding;
@@ -73,7 +74,7 @@ public sealed class LatticeOptionsTests
             )
             .Settings!;
 
-        Assert.Equal(SettingsPrinter.OfReports(file), SettingsPrinter.OfReports(settings));
+        Assert.Equal(NodeDescription.Describe(file), NodeDescription.Describe(settings));
         Assert.Equal(file.Cluster.Peers, settings.Cluster.Peers);
         Assert.Equal(
             (file.Node, file.Cluster.Name, file.Storage, file.Membership.Provider),

@@ -14,6 +14,7 @@ using Lattice.Node.Operations;
 using Lattice.Node.Peers;
 using Lattice.Node.Verifiers;
 using Lattice.Protocol.Peers;
+using Lattice.Silo.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -123,18 +124,17 @@ internal sealed class SimulatedNode : IHostApplicationLifetime, INodeCredentials
         return Process;
     }
 
-    private NodeInfo Describe(NodeCoreOptions options) =>
-        new()
+    private NodeInfo Describe(NodeCoreOptions options)
+    {
+        PeerSettings[] peers = [.. options.Peers.Select(node => new PeerSettings(node, AddressOf(node), AddressOf(node)))];
+        NodeSettings settings = SettingsSchema.Defaults(Id, peers, options.DataDirectory);
+        settings = settings with
         {
-            Node = Id,
-            ClusterName = options.ClusterName,
-            Addresses = options.Peers.ToDictionary(node => node, AddressOf),
-            Gateway = AddressOf(Id),
-            Version = "simulated",
-            DataDirectory = options.DataDirectory,
-            SyncOnWrite = true,
-            StartedAt = Clock.GetUtcNow(),
+            Cluster = settings.Cluster with { ReplaceAfter = TimeSpan.Zero, SplitBytes = 0 },
+            Performance = settings.Performance with { WorkerThreads = 1, MemoryBytes = 1L << 30 },
         };
+        return new NodeInfo(settings, Clock.GetUtcNow()) { Version = "simulated" };
+    }
 
     private async Task RunAsync()
     {

@@ -1,5 +1,5 @@
 using System.Globalization;
-using System.Net;
+using Lattice.Protocol.Streams;
 
 namespace Lattice.Silo.Configuration;
 
@@ -7,7 +7,7 @@ namespace Lattice.Silo.Configuration;
 public static class HostPort
 {
     /// <summary>Highest port number.</summary>
-    public const int MaxPort = 65_535;
+    public const int MaxPort = NetworkAddress.MaxPort;
 
     /// <summary>Parses an address.</summary>
     /// <exception cref="FormatException">The text is not an address.</exception>
@@ -23,19 +23,7 @@ public static class HostPort
     /// <summary>Parses an address. Returns false if the text is not an address.</summary>
     public static bool TryParse(string address, out string host, out int port)
     {
-        int colon = address.LastIndexOf(':');
-        host = colon > 0 ? address[..colon].Trim('[', ']') : "";
-        port = 0;
-        return host.Length > 0
-            && Uri.CheckHostName(host) != UriHostNameType.Unknown
-            && int.TryParse(address.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out port)
-            && port is >= 1 and <= MaxPort;
-    }
-
-    /// <summary>Returns an end point whose name, if any, is resolved at each connection.</summary>
-    internal static EndPoint EndPointOf(string address)
-    {
-        (string host, int port) = Parse(address);
-        return IPAddress.TryParse(host, out IPAddress? ip) ? new IPEndPoint(ip, port) : new DnsEndPoint(host, port);
+        (host, port) = NetworkAddress.TryParse(address) ?? new NetworkAddress("", 0);
+        return Uri.CheckHostName(host) != UriHostNameType.Unknown;
     }
 }

@@ -1,4 +1,4 @@
-using static Lattice.Silo.Configuration.SettingsSchema;
+using static Lattice.Silo.Configuration.SettingDefinition;
 
 namespace Lattice.Silo.Configuration;
 

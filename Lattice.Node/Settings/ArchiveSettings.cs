@@ -1,7 +1,6 @@
 using Lattice.Archive.Format;
 using Lattice.Archive.Targets;
-using Lattice.Node.Hosting;
-using static Lattice.Silo.Configuration.SettingsSchema;
+using static Lattice.Silo.Configuration.SettingDefinition;
 
 namespace Lattice.Silo.Configuration;
 
@@ -50,14 +49,6 @@ internal sealed record ArchiveSettings(string Target, string KeyFile, int KeepDa
         ];
 
     public bool IsOn => Target.Length > 0;
-
-    public ArchivePolicy? Policy =>
-        IsOn
-            ? new ArchivePolicy(Target, () => TargetAddress.Open(Target), () => ArchiveKeys.Load(KeyFile), TimeSpan.FromDays(KeepDays))
-            {
-                Interval = Interval,
-            }
-            : null;
 
     public string[] Files => IsOn && KeyFile.Length > 0 ? [KeyFile] : [];
 

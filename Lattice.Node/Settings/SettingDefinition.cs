@@ -46,4 +46,22 @@ internal sealed record SettingDefinition(
     public SettingDefinition In(string property) => this with { Property = property };
 
     public string Name => $"{Section}.{Key}";
+
+    public static SettingDefinition Integer(string section, string key, long value, long min, long max, string meaning) =>
+        new(section, key, SettingKind.Integer, (_, _) => value, meaning) { Min = min, Max = max };
+
+    public static SettingDefinition Text(string section, string key, string value, string meaning) =>
+        new(section, key, SettingKind.Text, (_, _) => value, meaning);
+
+    public static SettingDefinition Optional(string section, string key, string meaning) =>
+        Text(section, key, "", meaning) with
+        {
+            MayBeEmpty = true,
+        };
+
+    public static SettingDefinition Flag(string section, string key, bool value, string meaning) =>
+        new(section, key, SettingKind.Boolean, (_, _) => value, meaning);
+
+    public static SettingDefinition Choice(string section, string key, (string Text, object Value)[] choices, string meaning) =>
+        new(section, key, SettingKind.Text, (_, _) => choices[0].Text, meaning) { Choices = choices };
 }

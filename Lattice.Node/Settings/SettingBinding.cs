@@ -50,6 +50,10 @@ internal static class SettingBinding
     public static object? Read(object root, string path) =>
         path.Split('.').Aggregate((object?)root, (owner, name) => owner is null ? null : Find(owner, name)?.GetValue(owner));
 
+    /// <summary>Converts a key to the name of its property: <c>heartbeat_ms</c> to <c>HeartbeatMs</c>.</summary>
+    public static string Pascal(string key) =>
+        string.Concat(key.Split('_').Select(word => char.ToUpper(word[0], CultureInfo.InvariantCulture) + word[1..]));
+
     private static object? FromFile(SettingDefinition setting, object value, Type type) =>
         value switch
         {
@@ -63,7 +67,7 @@ internal static class SettingBinding
     private static string PathOf(SettingDefinition setting)
     {
         string name = setting.Key[..^(UnitOf(setting).Suffix?.Length ?? 0)].Replace("_mb", "_bytes", StringComparison.Ordinal);
-        return setting.Property ?? $"{OptionNames.Pascal(setting.Section)}.{OptionNames.Pascal(name)}";
+        return setting.Property ?? $"{Pascal(setting.Section)}.{Pascal(name)}";
     }
 
     private static bool IsMebibytes(SettingDefinition setting) => setting.Key.Contains("_mb", StringComparison.Ordinal);
