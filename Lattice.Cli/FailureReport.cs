@@ -1,5 +1,5 @@
 using Lattice.Client;
-using Lattice.Silo.Security;
+using Lattice.Node.Admission;
 
 namespace Lattice.Cli;
 

@@ -1,5 +1,6 @@
 using System.Text;
 using Lattice.Silo.Configuration;
+using Lattice.Silo.Security;
 
 namespace Lattice.Cli;
 

@@ -9,7 +9,7 @@ internal interface IEtcdAdministration
     bool RequiresTokens { get; }
 
     /// <summary>The valid tokens.</summary>
-    IEnumerable<(string Name, Role Role)> Tokens { get; }
+    IEnumerable<(string Name, LatticeRole Role)> Tokens { get; }
 
     /// <summary>Returns the common name of the connection's verified certificate; null if it has none.</summary>
     string? CertificateOf(IFeatureCollection connection);
@@ -19,7 +19,7 @@ internal interface IEtcdAdministration
 
     /// <summary>Checks a client's token, and logs a rejection.</summary>
     /// <exception cref="Grpc.Core.RpcException">It is rejected.</exception>
-    Principal Authorize(Credentials client, string method, Role required, KeyCheck? keys);
+    Principal Authorize(Credentials client, string method, LatticeRole required, KeyCheck? keys);
 
     /// <summary>Counts a connection for a token or user. Returns false, and closes it, if that exceeds the share.</summary>
     bool TryClaim(IFeatureCollection connection, string owner);
@@ -40,19 +40,6 @@ internal interface IEtcdAdministration
     Task<string?> MoveLeaderAsync(int node, string who, CancellationToken cancellation);
 }
 
-internal enum Role
-{
-    /// <summary>The client need not identify itself.</summary>
-    None,
-
-    /// <summary>Every token and user. The method checks the keys.</summary>
-    Read,
-
-    /// <summary>Every user, and tokens that may write some keys.</summary>
-    Write,
-    Admin,
-}
-
 /// <summary>What a client has presented. A certificate counts only without a token.</summary>
 internal readonly record struct Credentials(string? Token, string? Certificate, string Address)
 {
@@ -66,9 +53,9 @@ internal delegate string? KeyCheck(KeyRanges readable, KeyRanges writable);
 /// <summary>A token or a user, with its permissions.</summary>
 /// <param name="Name">"token 'NAME'" or "user 'NAME'"; empty without authentication. Leases store it as their owner.</param>
 /// <param name="AuthRevision">Revision of the users on which the permissions depend; 0 for a token.</param>
-internal sealed record Principal(string Name, Role Role, KeyRanges Readable, KeyRanges Writable, ulong AuthRevision = 0)
+internal sealed record Principal(string Name, LatticeRole Role, KeyRanges Readable, KeyRanges Writable, ulong AuthRevision = 0)
 {
-    public static Principal Anyone { get; } = new("", Role.Admin, KeyRanges.All, KeyRanges.All);
+    public static Principal Anyone { get; } = new("", LatticeRole.Admin, KeyRanges.All, KeyRanges.All);
 
     /// <summary>Its part of the key space; null if it may write all keys.</summary>
     public SpaceShare? Share { get; init; }

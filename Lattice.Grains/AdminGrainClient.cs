@@ -19,5 +19,7 @@ internal sealed class AdminGrainClient(IGrainFactory grains) : IOperations
 
     public Task NoteAsync(AuditEvent told) => grains.GetGrain<IAuditGrain>(0).Note(told).AsTask();
 
+    public Task NoteDeniedAsync(string who, string what, string why) => Admin.NoteDenied(who, what, why).AsTask();
+
     public Task MaintainAsync() => Admin.Resume().AsTask();
 }

@@ -1,4 +1,5 @@
 using Lattice.Core.Threading;
+using Lattice.Node.Admission;
 using Lattice.Node.Archiving;
 using Lattice.Node.Backup;
 using Lattice.Node.Calls;
@@ -36,5 +37,6 @@ internal static class NodeServices
             .AddArchiving()
             .AddTokens()
             .AddUsage()
-            .AddCalls();
+            .AddCalls()
+            .AddAdmission();
 }

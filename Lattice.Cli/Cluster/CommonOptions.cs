@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Lattice.Cli.Output;
+using Lattice.Silo.Security;
 
 namespace Lattice.Cli.Cluster;
 

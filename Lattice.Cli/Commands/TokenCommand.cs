@@ -4,7 +4,7 @@ using System.Text.Json;
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Output;
 using Lattice.Grains.Access;
-using Lattice.Silo.Security;
+using Lattice.Node.Admission;
 
 namespace Lattice.Cli.Commands;
 

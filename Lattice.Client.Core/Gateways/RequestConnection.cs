@@ -162,6 +162,20 @@ internal sealed class RequestConnection(Socket socket, ConnectionActivity activi
         return answer;
     }
 
+    /// <summary>Returns the exception for a request that its token did not permit; null for any other reply.</summary>
+    public static LatticeException? RejectionIn(ReplyFrame frame)
+    {
+        if (frame.Refusal is not { } refusal)
+        {
+            return null;
+        }
+
+        HashSet<int>? rejected = RejectedRequests.Decode(frame.Reply.Payload);
+        return refusal is AccessRefusal.BytesQuota or AccessRefusal.RequestQuota
+            ? new LatticeQuotaException(refusal, frame.Reply.Message) { Rejected = rejected }
+            : new LatticeAccessException(refusal, frame.Reply.Message) { Rejected = rejected };
+    }
+
     /// <summary>Closes the connection. Requests in flight fail.</summary>
     public void Dispose()
     {
@@ -235,14 +249,9 @@ internal sealed class RequestConnection(Socket socket, ConnectionActivity activi
             return;
         }
 
-        if (frame.Refusal is { } refusal)
+        if (RejectionIn(frame) is { } rejection)
         {
-            HashSet<int>? rejected = RejectedRequests.Decode(frame.Reply.Payload);
-            done.TrySetException(
-                refusal is AccessRefusal.BytesQuota or AccessRefusal.RequestQuota
-                    ? new LatticeQuotaException(refusal, frame.Reply.Message) { Rejected = rejected }
-                    : new LatticeAccessException(refusal, frame.Reply.Message) { Rejected = rejected }
-            );
+            done.TrySetException(rejection);
         }
         else
         {

@@ -7,7 +7,7 @@ namespace Lattice.Core.Commands;
 /// <summary>Requests of a batch that a token may not make.</summary>
 /// <param name="Action">What the first one does, to follow "may not". It names only what the client has sent.</param>
 /// <param name="Requests">Their numbers; null: the whole batch.</param>
-internal sealed record Violation(string Action, List<int>? Requests = null);
+public sealed record Violation(string Action, List<int>? Requests = null);
 
 /// <summary>Checks every key of a client's batch against the permissions of its token. What cannot be parsed is rejected.</summary>
 internal static class BatchPermissions

@@ -66,7 +66,10 @@ internal sealed class Users(AuthState state)
 
         EtcdRange[] readable = RangesOf(user, PermissionType.Read);
         EtcdRange[] writable = RangesOf(user, PermissionType.Write);
-        return new Principal(name, Role.Write, KeysOf(readable), KeysOf(writable), state.Revision) { Share = ShareOf(name, writable) };
+        return new Principal(name, LatticeRole.Write, KeysOf(readable), KeysOf(writable), state.Revision)
+        {
+            Share = ShareOf(name, writable),
+        };
     }
 
     // As in etcd, the permission to write does not include the one to read.

@@ -14,14 +14,14 @@ internal sealed class AuthService(EtcdLayer layer, Gatekeeper gate)
 
     public void AddTo(IMethodTable table)
     {
-        Add<AuthenticateRequest, AuthenticateResponse>("Authenticate", "authenticate", Role.None, AuthenticateAsync);
-        Add<EmptyRequest, AuthStatusResponse>("AuthStatus", "status", Role.None, (_, call) => StatusAsync(call));
-        Add<EmptyRequest, UsersResponse>("UserList", "user/list", Role.Admin, (_, call) => ListUsersAsync(call));
-        Add<UserRequest, RolesResponse>("UserGet", "user/get", Role.Read, GetUserAsync);
-        Add<EmptyRequest, RolesResponse>("RoleList", "role/list", Role.Read, (_, call) => ListRolesAsync(call));
-        Add<RoleRequest, PermissionsResponse>("RoleGet", "role/get", Role.Read, GetRoleAsync);
-        Add<UserRequest, EmptyResponse>("UserAdd", "user/add", Role.Admin, AddUserAsync);
-        Add<UserRequest, EmptyResponse>("UserChangePassword", "user/changepw", Role.Admin, ChangePasswordAsync);
+        Add<AuthenticateRequest, AuthenticateResponse>("Authenticate", "authenticate", LatticeRole.None, AuthenticateAsync);
+        Add<EmptyRequest, AuthStatusResponse>("AuthStatus", "status", LatticeRole.None, (_, call) => StatusAsync(call));
+        Add<EmptyRequest, UsersResponse>("UserList", "user/list", LatticeRole.Admin, (_, call) => ListUsersAsync(call));
+        Add<UserRequest, RolesResponse>("UserGet", "user/get", LatticeRole.Read, GetUserAsync);
+        Add<EmptyRequest, RolesResponse>("RoleList", "role/list", LatticeRole.Read, (_, call) => ListRolesAsync(call));
+        Add<RoleRequest, PermissionsResponse>("RoleGet", "role/get", LatticeRole.Read, GetRoleAsync);
+        Add<UserRequest, EmptyResponse>("UserAdd", "user/add", LatticeRole.Admin, AddUserAsync);
+        Add<UserRequest, EmptyResponse>("UserChangePassword", "user/changepw", LatticeRole.Admin, ChangePasswordAsync);
         Change<EmptyRequest>("AuthEnable", "enable", _ => "auth enable", (state, _) => Switch(state, on: true));
         Change<EmptyRequest>("AuthDisable", "disable", _ => "auth disable", (state, _) => Switch(state, on: false));
         Change<UserRequest>("UserDelete", "user/delete", r => $"user delete {r.Name}", (state, r) => state.DeleteUser(r.Name));
@@ -52,13 +52,13 @@ internal sealed class AuthService(EtcdLayer layer, Gatekeeper gate)
             (state, r) => state.RevokePermission(r.Role, new EtcdRange(r.Key, r.RangeEnd))
         );
 
-        void Add<TRequest, TResponse>(string method, string path, Role role, Func<TRequest, Call, Task<TResponse>> handle)
+        void Add<TRequest, TResponse>(string method, string path, LatticeRole role, Func<TRequest, Call, Task<TResponse>> handle)
             where TRequest : class, IMessage, new()
             where TResponse : class, IMessage, new() => table.Unary(new($"etcdserverpb.Auth/{method}", role, $"auth/{path}"), handle);
 
         void Change<TRequest>(string method, string path, Func<TRequest, string> describe, Action<AuthState, TRequest> change)
             where TRequest : class, IMessage, new() =>
-            Add<TRequest, EmptyResponse>(method, path, Role.Admin, (request, call) =>
+            Add<TRequest, EmptyResponse>(method, path, LatticeRole.Admin, (request, call) =>
                 ChangeAsync(call, () => describe(request), state => change(state, request))
             );
     }
@@ -95,7 +95,7 @@ internal sealed class AuthService(EtcdLayer layer, Gatekeeper gate)
         {
             try
             {
-                _administration.Authorize(asToken, call.Method, Role.Read, keys: null);
+                _administration.Authorize(asToken, call.Method, LatticeRole.Read, keys: null);
                 return new AuthenticateResponse { Header = layer.Header(), Token = request.Password };
             }
             catch (RpcException)
@@ -134,7 +134,7 @@ internal sealed class AuthService(EtcdLayer layer, Gatekeeper gate)
     private async Task<UsersResponse> ListUsersAsync(Call call)
     {
         IEnumerable<string> names = (await ReadAsync(call)).State.Users.Select(user => user.Name);
-        await call.DemandAsync(Role.Admin);
+        await call.DemandAsync(LatticeRole.Admin);
         names = names.Union(_administration.Tokens.Select(token => token.Name)).Order(StringComparer.Ordinal);
         return new UsersResponse { Header = layer.Header(), Users = { names } };
     }
@@ -143,10 +143,13 @@ internal sealed class AuthService(EtcdLayer layer, Gatekeeper gate)
     {
         Users users = await ReadAsync(call);
         await DemandAdminUnlessAsync(call, caller => caller.Name == Users.Describe(request.Name));
-        Role[] ofTokens = [.. _administration.Tokens.Where(token => token.Name == request.Name).Select(token => token.Role).Distinct()];
+        LatticeRole[] ofTokens =
+        [
+            .. _administration.Tokens.Where(token => token.Name == request.Name).Select(token => token.Role).Distinct(),
+        ];
         IEnumerable<string> roles =
             users.Find(request.Name) is null && ofTokens.Length > 0
-                ? ofTokens.Where(role => role != Role.None).Select(role => role.ToString().ToLowerInvariant())
+                ? ofTokens.Where(role => role != LatticeRole.None).Select(role => role.ToString().ToLowerInvariant())
                 : users.State.UserOf(request.Name).Roles;
         return new RolesResponse { Header = layer.Header(), Roles = { roles } };
     }
@@ -155,7 +158,7 @@ internal sealed class AuthService(EtcdLayer layer, Gatekeeper gate)
     {
         Users users = await ReadAsync(call);
         Principal caller = await DemandAdminUnlessAsync(call, IsToken);
-        IEnumerable<string> names = caller.Role == Role.Admin ? users.State.Roles.Select(role => role.Name) : [];
+        IEnumerable<string> names = caller.Role == LatticeRole.Admin ? users.State.Roles.Select(role => role.Name) : [];
         names = names.Union(_administration.RequiresTokens ? TokenRoles : []).Order(StringComparer.Ordinal);
         return new RolesResponse { Header = layer.Header(), Roles = { names } };
     }
@@ -176,7 +179,7 @@ internal sealed class AuthService(EtcdLayer layer, Gatekeeper gate)
     }
 
     private static async Task<Principal> DemandAdminUnlessAsync(Call call, Func<Principal, bool> isExempt) =>
-        await call.DemandAsync(Role.Read) is var caller && isExempt(caller) ? caller : await call.DemandAsync(Role.Admin);
+        await call.DemandAsync(LatticeRole.Read) is var caller && isExempt(caller) ? caller : await call.DemandAsync(LatticeRole.Admin);
 
     private async Task<EmptyResponse> AddUserAsync(UserRequest request, Call call)
     {
@@ -209,7 +212,7 @@ internal sealed class AuthService(EtcdLayer layer, Gatekeeper gate)
         while (true)
         {
             AuthState before = (await ReadAsync(call)).State;
-            Principal caller = await call.DemandAsync(Role.Admin);
+            Principal caller = await call.DemandAsync(LatticeRole.Admin);
             AuthState after = before.Clone();
             change(after);
             if (after.Equals(before))

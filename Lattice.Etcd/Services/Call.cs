@@ -15,10 +15,11 @@ internal sealed record Call(Gatekeeper? Gate, string Method, Credentials Client,
     public Principal Caller { get; init; } = Principal.Anyone;
 
     /// <inheritdoc cref="Gatekeeper.AuthorizeAsync"/>
-    public ValueTask<Principal> DemandAsync(Role role, KeyCheck? keys = null) => Gate?.AuthorizeAsync(this, role, keys) ?? new(Caller);
+    public ValueTask<Principal> DemandAsync(LatticeRole role, KeyCheck? keys = null) =>
+        Gate?.AuthorizeAsync(this, role, keys) ?? new(Caller);
 
     /// <summary>Authorizes and executes a proposal. The sequencer checks its leases, and that the users have not changed since.</summary>
-    public async Task<Reply> ProposeAsync(EtcdLayer layer, Proposal proposal, Role role, KeyCheck? keys = null)
+    public async Task<Reply> ProposeAsync(EtcdLayer layer, Proposal proposal, LatticeRole role, KeyCheck? keys = null)
     {
         while (true)
         {
@@ -45,8 +46,12 @@ internal sealed record Call(Gatekeeper? Gate, string Method, Credentials Client,
 internal delegate Task Send<in TResponse>(IEnumerable<TResponse> responses);
 
 /// <param name="Name">The gRPC service and method.</param>
+/// <param name="Role">
+/// None: the client need not identify itself. Read: every token and user; the method checks the keys. Write: every user, and tokens that
+/// may write some keys.
+/// </param>
 /// <param name="Paths">Paths in the JSON gateway, after the version.</param>
-internal sealed record Route(string Name, Role Role, params string[] Paths);
+internal sealed record Route(string Name, LatticeRole Role, params string[] Paths);
 
 /// <summary>A transport that serves methods.</summary>
 internal interface IMethodTable

@@ -16,13 +16,13 @@ internal sealed class ConcurrencyService(EtcdLayer layer, KvService kv)
 
     public void AddTo(IMethodTable table)
     {
-        table.Unary<LockRequest, LockResponse>(new("v3lockpb.Lock/Lock", Role.Write, "lock/lock"), LockAsync);
-        table.Unary<UnlockRequest, EmptyResponse>(new("v3lockpb.Lock/Unlock", Role.Write, "lock/unlock"), UnlockAsync);
-        table.Unary<CampaignRequest, CampaignResponse>(new($"{Election}Campaign", Role.Write, "election/campaign"), CampaignAsync);
-        table.Unary<ProclaimRequest, EmptyResponse>(new($"{Election}Proclaim", Role.Write, "election/proclaim"), ProclaimAsync);
-        table.Unary<LeaderRequest, LeaderResponse>(new($"{Election}Leader", Role.Read, "election/leader"), LeaderAsync);
-        table.Streaming<LeaderRequest, LeaderResponse>(new($"{Election}Observe", Role.Read, "election/observe"), ObserveAsync);
-        table.Unary<ResignRequest, EmptyResponse>(new($"{Election}Resign", Role.Write, "election/resign"), (r, call) =>
+        table.Unary<LockRequest, LockResponse>(new("v3lockpb.Lock/Lock", LatticeRole.Write, "lock/lock"), LockAsync);
+        table.Unary<UnlockRequest, EmptyResponse>(new("v3lockpb.Lock/Unlock", LatticeRole.Write, "lock/unlock"), UnlockAsync);
+        table.Unary<CampaignRequest, CampaignResponse>(new($"{Election}Campaign", LatticeRole.Write, "election/campaign"), CampaignAsync);
+        table.Unary<ProclaimRequest, EmptyResponse>(new($"{Election}Proclaim", LatticeRole.Write, "election/proclaim"), ProclaimAsync);
+        table.Unary<LeaderRequest, LeaderResponse>(new($"{Election}Leader", LatticeRole.Read, "election/leader"), LeaderAsync);
+        table.Streaming<LeaderRequest, LeaderResponse>(new($"{Election}Observe", LatticeRole.Read, "election/observe"), ObserveAsync);
+        table.Unary<ResignRequest, EmptyResponse>(new($"{Election}Resign", LatticeRole.Write, "election/resign"), (r, call) =>
             ResignAsync(r.Leader, call)
         );
     }
@@ -56,11 +56,12 @@ internal sealed class ConcurrencyService(EtcdLayer layer, KvService kv)
             Success = { then },
         };
 
-    private static ValueTask<Principal> DemandAsync(ByteString name, Role role, Call call)
+    private static ValueTask<Principal> DemandAsync(ByteString name, LatticeRole role, Call call)
     {
         var contenders = new EtcdRange(Join(name, "/"), Join(name, "0"));
         return call.DemandAsync(role, (readable, writable) =>
-            KeyChecks.Check("read", contenders, readable) ?? (role == Role.Write ? KeyChecks.Check("write", contenders, writable) : null)
+            KeyChecks.Check("read", contenders, readable)
+            ?? (role == LatticeRole.Write ? KeyChecks.Check("write", contenders, writable) : null)
         );
     }
 
@@ -72,7 +73,7 @@ internal sealed class ConcurrencyService(EtcdLayer layer, KvService kv)
             Task changed = session.Changed.Next;
             if (session.Take(notifiesIdle: false).ToArray() is { Length: > 0 } responses)
             {
-                await DemandAsync(name, Role.Read, call);
+                await DemandAsync(name, LatticeRole.Read, call);
                 return responses;
             }
 
@@ -109,9 +110,9 @@ internal sealed class ConcurrencyService(EtcdLayer layer, KvService kv)
 
     private async Task<CampaignResponse> CampaignAsync(CampaignRequest request, Call call)
     {
-        await DemandAsync(request.Name, Role.Write, call);
+        await DemandAsync(request.Name, LatticeRole.Write, call);
         var grant = new Proposal { Grant = new LeaseGrantRequest { TTL = DefaultLeaseSeconds } };
-        long lease = request.Lease != 0 ? request.Lease : (await call.ProposeAsync(layer, grant, Role.Write)).Lease.ID;
+        long lease = request.Lease != 0 ? request.Lease : (await call.ProposeAsync(layer, grant, LatticeRole.Write)).Lease.ID;
         ByteString key = Join(request.Name, $"/{lease:x}");
         TxnRequest enter = IfCreatedAt(
             key,

@@ -16,7 +16,7 @@ internal sealed class Gatekeeper(EtcdLayer layer, IEtcdAdministration administra
 
     /// <summary>Returns the caller, or logs why it is rejected.</summary>
     /// <exception cref="RpcException">It is rejected.</exception>
-    public async ValueTask<Principal> AuthorizeAsync(Call call, Role role, KeyCheck? keys)
+    public async ValueTask<Principal> AuthorizeAsync(Call call, LatticeRole role, KeyCheck? keys)
     {
         Credentials client = call.Client;
         bool mayBeUser = client.Token is null ? client.Certificate is not null : Users.IsSession(client.Token);
@@ -28,7 +28,7 @@ internal sealed class Gatekeeper(EtcdLayer layer, IEtcdAdministration administra
         if (layer.Space.Users is null)
         {
             // A snapshot has to be possible without a majority.
-            await (role == Role.Admin ? layer.CatchUpAsync(call.Cancellation) : layer.Barrier.PassAsync(call.Cancellation));
+            await (role == LatticeRole.Admin ? layer.CatchUpAsync(call.Cancellation) : layer.Barrier.PassAsync(call.Cancellation));
         }
 
         if (Identify(client) is { } known && IsPermitted(known, role, keys, out _))
@@ -54,7 +54,7 @@ internal sealed class Gatekeeper(EtcdLayer layer, IEtcdAdministration administra
     }
 
     /// <param name="deniedAction">What the user may not do, to follow "may not".</param>
-    private static bool IsPermitted(Principal user, Role role, KeyCheck? keys, [NotNullWhen(false)] out string? deniedAction)
+    private static bool IsPermitted(Principal user, LatticeRole role, KeyCheck? keys, [NotNullWhen(false)] out string? deniedAction)
     {
         if (user.Role < role)
         {

@@ -11,10 +11,10 @@ internal sealed class HealthService(EtcdLayer layer)
 
     public void AddTo(IMethodTable table)
     {
-        table.Unary<EmptyRequest, HealthCheckResponse>(new("grpc.health.v1.Health/Check", Role.None), (_, _) =>
+        table.Unary<EmptyRequest, HealthCheckResponse>(new("grpc.health.v1.Health/Check", LatticeRole.None), (_, _) =>
             Task.FromResult(new HealthCheckResponse { Status = Status })
         );
-        table.Streaming<EmptyRequest, HealthCheckResponse>(new("grpc.health.v1.Health/Watch", Role.None), (_, send, call) =>
+        table.Streaming<EmptyRequest, HealthCheckResponse>(new("grpc.health.v1.Health/Watch", LatticeRole.None), (_, send, call) =>
             WatchAsync(send, call)
         );
     }

@@ -8,11 +8,14 @@ internal sealed class KvService(EtcdLayer layer)
 
     public void AddTo(IMethodTable table)
     {
-        table.Unary<RangeRequest, RangeResponse>(new("etcdserverpb.KV/Range", Role.Read, "kv/range"), RangeAsync);
-        table.Unary<PutRequest, PutResponse>(new("etcdserverpb.KV/Put", Role.Write, "kv/put"), PutAsync);
-        table.Unary<DeleteRangeRequest, DeleteRangeResponse>(new("etcdserverpb.KV/DeleteRange", Role.Write, "kv/deleterange"), DeleteAsync);
-        table.Unary<TxnRequest, TxnResponse>(new("etcdserverpb.KV/Txn", Role.Read, "kv/txn"), TxnAsync);
-        table.Unary<CompactionRequest, EmptyResponse>(new("etcdserverpb.KV/Compact", Role.Write, "kv/compaction"), CompactAsync);
+        table.Unary<RangeRequest, RangeResponse>(new("etcdserverpb.KV/Range", LatticeRole.Read, "kv/range"), RangeAsync);
+        table.Unary<PutRequest, PutResponse>(new("etcdserverpb.KV/Put", LatticeRole.Write, "kv/put"), PutAsync);
+        table.Unary<DeleteRangeRequest, DeleteRangeResponse>(
+            new("etcdserverpb.KV/DeleteRange", LatticeRole.Write, "kv/deleterange"),
+            DeleteAsync
+        );
+        table.Unary<TxnRequest, TxnResponse>(new("etcdserverpb.KV/Txn", LatticeRole.Read, "kv/txn"), TxnAsync);
+        table.Unary<CompactionRequest, EmptyResponse>(new("etcdserverpb.KV/Compact", LatticeRole.Write, "kv/compaction"), CompactAsync);
     }
 
     public async Task<RangeResponse> RangeAsync(RangeRequest request, Call call)
@@ -45,7 +48,7 @@ internal sealed class KvService(EtcdLayer layer)
 
     public async Task<EmptyResponse> CompactAsync(CompactionRequest request, Call call)
     {
-        Reply reply = await call.ProposeAsync(layer, new Proposal { Compact = request.Revision }, Role.Write, (_, writable) =>
+        Reply reply = await call.ProposeAsync(layer, new Proposal { Compact = request.Revision }, LatticeRole.Write, (_, writable) =>
             writable.IsAll ? null : "compact the history of all keys"
         );
 
@@ -60,12 +63,12 @@ internal sealed class KvService(EtcdLayer layer)
         KeyCheck keys = (readable, writable) => KeyChecks.Check(request, readable, writable);
         if (request.Writes())
         {
-            return await call.ProposeAsync(layer, new Proposal { Operation = request }, Role.Write, keys);
+            return await call.ProposeAsync(layer, new Proposal { Operation = request }, LatticeRole.Write, keys);
         }
 
         while (true)
         {
-            Principal caller = await call.DemandAsync(Role.Read, keys);
+            Principal caller = await call.DemandAsync(LatticeRole.Read, keys);
             Reply reply = await ReadAsync(request, caller, call.Cancellation);
             if (caller.AuthRevision == 0 || caller.AuthRevision == layer.Space.Users?.State.Revision)
             {

@@ -6,23 +6,26 @@ internal sealed class LeaseService(EtcdLayer layer)
 
     public void AddTo(IMethodTable table)
     {
-        table.Unary<LeaseGrantRequest, LeaseResponse>(new($"{Name}Grant", Role.Write, "lease/grant"), (r, call) =>
+        table.Unary<LeaseGrantRequest, LeaseResponse>(new($"{Name}Grant", LatticeRole.Write, "lease/grant"), (r, call) =>
             ExecuteAsync(new Proposal { Grant = r }, call)
         );
-        table.Unary<LeaseRequest, LeaseResponse>(new($"{Name}Revoke", Role.Write, "lease/revoke", "kv/lease/revoke"), (r, call) =>
+        table.Unary<LeaseRequest, LeaseResponse>(new($"{Name}Revoke", LatticeRole.Write, "lease/revoke", "kv/lease/revoke"), (r, call) =>
             ExecuteAsync(new Proposal { Revoke = r.ID }, call)
         );
         table.Unary<LeaseRequest, LeaseResponse>(
-            new($"{Name}TimeToLive", Role.Read, "lease/timetolive", "kv/lease/timetolive"),
+            new($"{Name}TimeToLive", LatticeRole.Read, "lease/timetolive", "kv/lease/timetolive"),
             (r, call) => ExecuteAsync(new Proposal { TimeToLive = r }, call)
         );
-        table.Unary<EmptyRequest, LeaseLeasesResponse>(new($"{Name}Leases", Role.Read, "lease/leases", "kv/lease/leases"), ListAsync);
-        table.Streaming<LeaseRequest, LeaseResponse>(new($"{Name}KeepAlive", Role.Write, "lease/keepalive"), KeepAliveAsync);
+        table.Unary<EmptyRequest, LeaseLeasesResponse>(
+            new($"{Name}Leases", LatticeRole.Read, "lease/leases", "kv/lease/leases"),
+            ListAsync
+        );
+        table.Streaming<LeaseRequest, LeaseResponse>(new($"{Name}KeepAlive", LatticeRole.Write, "lease/keepalive"), KeepAliveAsync);
     }
 
     private async Task<LeaseResponse> ExecuteAsync(Proposal proposal, Call call)
     {
-        Reply reply = await call.ProposeAsync(layer, proposal, proposal.TimeToLive is null ? Role.Write : Role.Read);
+        Reply reply = await call.ProposeAsync(layer, proposal, proposal.TimeToLive is null ? LatticeRole.Write : LatticeRole.Read);
         LeaseResponse response = reply.Lease ?? new LeaseResponse();
         response.Header = layer.Header(reply.Revision);
         return response;
@@ -30,7 +33,7 @@ internal sealed class LeaseService(EtcdLayer layer)
 
     private async Task<LeaseLeasesResponse> ListAsync(EmptyRequest request, Call call)
     {
-        Reply reply = await call.ProposeAsync(layer, new Proposal { Leases = request }, Role.Read);
+        Reply reply = await call.ProposeAsync(layer, new Proposal { Leases = request }, LatticeRole.Read);
         reply.Leases.Header = layer.Header(reply.Revision);
         return reply.Leases;
     }

@@ -20,30 +20,31 @@ internal sealed class MaintenanceService(EtcdLayer layer, IEtcdAdministration ad
     public void AddTo(IMethodTable table)
     {
         // As in etcd 3.5, users do not protect the status. So a node reports it while it loads them.
-        Role ofStatus = administration.RequiresTokens ? Role.Read : Role.None;
+        LatticeRole ofStatus = administration.RequiresTokens ? LatticeRole.Read : LatticeRole.None;
         table.Unary<EmptyRequest, StatusResponse>(new($"{Name}Status", ofStatus, "maintenance/status"), (_, call) => StatusAsync(call));
-        table.Unary<AlarmRequest, AlarmResponse>(new($"{Name}Alarm", Role.Read, "maintenance/alarm"), AlarmAsync);
-        table.Unary<EmptyRequest, EmptyResponse>(new($"{Name}Defragment", Role.Admin, "maintenance/defragment"), (_, _) =>
+        table.Unary<AlarmRequest, AlarmResponse>(new($"{Name}Alarm", LatticeRole.Read, "maintenance/alarm"), AlarmAsync);
+        table.Unary<EmptyRequest, EmptyResponse>(new($"{Name}Defragment", LatticeRole.Admin, "maintenance/defragment"), (_, _) =>
             Task.FromResult(new EmptyResponse())
         );
-        table.Unary<HashRequest, HashResponse>(new($"{Name}Hash", Role.Admin, "maintenance/hash"), HashAsync);
-        table.Unary<HashRequest, HashResponse>(new($"{Name}HashKV", Role.Admin, "maintenance/hashkv"), HashAsync);
-        table.Streaming<EmptyRequest, SnapshotResponse>(new($"{Name}Snapshot", Role.Admin, "maintenance/snapshot"), (_, send, call) =>
-            SnapshotAsync(send, call)
+        table.Unary<HashRequest, HashResponse>(new($"{Name}Hash", LatticeRole.Admin, "maintenance/hash"), HashAsync);
+        table.Unary<HashRequest, HashResponse>(new($"{Name}HashKV", LatticeRole.Admin, "maintenance/hashkv"), HashAsync);
+        table.Streaming<EmptyRequest, SnapshotResponse>(
+            new($"{Name}Snapshot", LatticeRole.Admin, "maintenance/snapshot"),
+            (_, send, call) => SnapshotAsync(send, call)
         );
         table.Unary<MoveLeaderRequest, EmptyResponse>(
-            new($"{Name}MoveLeader", Role.Admin, "maintenance/transfer-leadership"),
+            new($"{Name}MoveLeader", LatticeRole.Admin, "maintenance/transfer-leadership"),
             MoveLeaderAsync
         );
 
         // Clients discover the members before they authenticate.
         table.Unary<EmptyRequest, MemberListResponse>(
-            new("etcdserverpb.Cluster/MemberList", Role.None, "cluster/member/list"),
+            new("etcdserverpb.Cluster/MemberList", LatticeRole.None, "cluster/member/list"),
             async (_, _) => new MemberListResponse { Header = layer.Header(0), Members = { await administration.GetMembersAsync() } }
         );
         foreach (string change in (string[])["Add", "Remove", "Update", "Promote"])
         {
-            var route = new Route($"etcdserverpb.Cluster/Member{change}", Role.Admin, $"cluster/member/{change.ToLowerInvariant()}");
+            var route = new Route($"etcdserverpb.Cluster/Member{change}", LatticeRole.Admin, $"cluster/member/{change.ToLowerInvariant()}");
             table.Unary<EmptyRequest, EmptyResponse>(route, (_, _) =>
                 throw Errors.Unsupported("Use 'lattice admin add-node' and 'lattice admin remove-node'")
             );
@@ -70,7 +71,7 @@ internal sealed class MaintenanceService(EtcdLayer layer, IEtcdAdministration ad
 
     private async Task<AlarmResponse> AlarmAsync(AlarmRequest request, Call call)
     {
-        Role role = request.Action == AlarmAction.Get ? Role.Read : Role.Admin;
+        LatticeRole role = request.Action == AlarmAction.Get ? LatticeRole.Read : LatticeRole.Admin;
         return (await call.ProposeAsync(layer, new Proposal { Alarm = request }, role)).Alarms;
     }
 
@@ -119,7 +120,7 @@ internal sealed class MaintenanceService(EtcdLayer layer, IEtcdAdministration ad
     {
         await layer.CatchUpAsync(call.Cancellation);
         StoreImage image = await layer.Space.CaptureAsync(call.Cancellation);
-        await call.DemandAsync(Role.Admin);
+        await call.DemandAsync(LatticeRole.Admin);
         return image;
     }
 
@@ -130,7 +131,7 @@ internal sealed class MaintenanceService(EtcdLayer layer, IEtcdAdministration ad
             throw Errors.BadTransferee;
         }
 
-        Principal caller = await call.DemandAsync(Role.Admin);
+        Principal caller = await call.DemandAsync(LatticeRole.Admin);
         return await administration.MoveLeaderAsync((int)request.TargetID, caller.Description, call.Cancellation) is { } failure
             ? throw Errors.Rejected(failure)
             : new EmptyResponse { Header = layer.Header() };

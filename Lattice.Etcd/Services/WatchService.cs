@@ -12,7 +12,7 @@ internal sealed class WatchService(EtcdLayer layer)
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(500);
 
     public void AddTo(IMethodTable table) =>
-        table.Streaming<WatchRequest, WatchResponse>(new("etcdserverpb.Watch/Watch", Role.Read, "watch"), WatchAsync);
+        table.Streaming<WatchRequest, WatchResponse>(new("etcdserverpb.Watch/Watch", LatticeRole.Read, "watch"), WatchAsync);
 
     /// <summary>Returns the reason of a cancellation as etcd words it; null if the caller may watch the range.</summary>
     private static string? Check(EtcdRange range, Call call, Principal caller) =>
@@ -42,7 +42,7 @@ internal sealed class WatchService(EtcdLayer layer)
 
     private async Task WatchAsync(IAsyncEnumerable<WatchRequest> requests, Send<WatchResponse> send, Call call)
     {
-        string owner = (await call.DemandAsync(Role.Read)).Name;
+        string owner = (await call.DemandAsync(LatticeRole.Read)).Name;
         using var session = new WatchSession(layer.Space, layer.Header) { Owner = owner.Length > 0 ? (owner, layer.WatcherShares) : null };
         await using var reader = new RequestReader<WatchRequest>(requests, call.Cancellation);
         await using ITimer ticks = TimeProvider.System.CreateTimer(_ => session.Changed.Pulse(), null, Tick, Tick);
@@ -64,7 +64,7 @@ internal sealed class WatchService(EtcdLayer layer)
                 await layer.Barrier.PassAsync(call.Cancellation);
             }
 
-            Principal caller = await call.DemandAsync(Role.Read);
+            Principal caller = await call.DemandAsync(LatticeRole.Read);
             if (caller.Readable != permitted)
             {
                 permitted = caller.Readable;

@@ -22,7 +22,7 @@ internal sealed class CallRunner(EtcdLayer layer, Gatekeeper gate, CancellationT
         try
         {
             Call call = await BeginAsync(route, http, cancellation);
-            return route.Role != Role.None && gate.Administration.Admit(call.Client, IsLimited(request)) is { } exceeded
+            return route.Role != LatticeRole.None && gate.Administration.Admit(call.Client, IsLimited(request)) is { } exceeded
                 ? throw Errors.Of(StatusCode.ResourceExhausted, $"lattice: {exceeded}")
                 : await handle(request, call);
         }
@@ -66,7 +66,7 @@ internal sealed class CallRunner(EtcdLayer layer, Gatekeeper gate, CancellationT
             throw Errors.NoLeader;
         }
 
-        if (route.Role != Role.None)
+        if (route.Role != LatticeRole.None)
         {
             Principal caller = await call.DemandAsync(route.Role);
             if (caller.Name.Length > 0 && !gate.Administration.TryClaim(http.Features, caller.Name))

@@ -15,5 +15,7 @@ internal interface IOperations
 
     Task NoteAsync(AuditEvent told);
 
+    Task NoteDeniedAsync(string who, string what, string why);
+
     Task MaintainAsync();
 }

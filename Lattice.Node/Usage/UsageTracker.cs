@@ -56,8 +56,8 @@ internal sealed class UsageTracker(
 
     private async Task<TimeSpan> CountAsync(CancellationToken stop)
     {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        deadline.CancelAfter(ReplicaTimeout);
+        using var timeout = new CancellationTokenSource(ReplicaTimeout, time);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stop, timeout.Token);
         try
         {
             return await local.CountAsync(deadline.Token).ConfigureAwait(false) ? IntervalWithoutQuotas / 2 : PagePause;

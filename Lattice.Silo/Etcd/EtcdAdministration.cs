@@ -1,10 +1,12 @@
 using System.Collections.Concurrent;
 using Lattice.Core.Commands;
 using Lattice.Etcd;
+using Lattice.Etcd.Hosting;
 using Lattice.Etcd.Protos;
 using Lattice.Grains;
 using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
+using Lattice.Node.Admission;
 using Lattice.Node.Hosting;
 using Lattice.Node.Operations;
 using Lattice.Node.Peers;
@@ -38,26 +40,26 @@ internal sealed class EtcdAdministration(
 
     public bool RequiresTokens => authorizer is not null;
 
-    public IEnumerable<(string Name, Role Role)> Tokens =>
-        (tokens?.Current ?? [])
-            .Where(t => t.RefusalAt(time.GetUtcNow()) is null)
-            .Select(t => (t.Name, Enum.Parse<Role>(t.Role.ToString())));
+    public IEnumerable<(string Name, LatticeRole Role)> Tokens =>
+        (tokens?.Current ?? []).Where(t => t.RefusalAt(time.GetUtcNow()) is null).Select(t => (t.Name, t.Role));
 
     public string? CertificateOf(IFeatureCollection connection) => connection.Get<CertificateName>()?.Name;
 
     public bool IsToken(Credentials client) => authorizer?.Find(IdentityOf(client)) is not null;
 
-    public Principal Authorize(Credentials client, string method, Role required, KeyCheck? keys)
+    public Principal Authorize(Credentials client, string method, LatticeRole required, KeyCheck? keys)
     {
-        Demand demand =
-            required == Role.Admin
-                ? new Demand(method, LatticeRole.Admin)
-                : new Demand(method, required == Role.Write ? LatticeRole.Write : LatticeRole.Read, Check);
+        Demand demand = required switch
+        {
+            LatticeRole.Admin => new Demand(method, required),
+            LatticeRole.Write => new Demand(method, required, Check),
+            _ => new Demand(method, LatticeRole.Read, Check),
+        };
         return authorizer!.Authorize(IdentityOf(client), demand, out TokenRecord? bearer)?.Refusal switch
         {
             null when Permissions.Of(bearer!) is var granted => new Principal(
                 SpaceShares.OwnerOf(bearer!),
-                granted.IsAdministrator ? Role.Admin : required,
+                granted.IsAdministrator ? LatticeRole.Admin : required,
                 granted.Readable,
                 granted.Writable
             )
@@ -70,7 +72,7 @@ internal sealed class EtcdAdministration(
         };
 
         Violation? Check(Permissions granted) =>
-            required == Role.Write && granted.Writable.Ranges.Count == 0 ? new Violation("write")
+            required == LatticeRole.Write && granted.Writable.Ranges.Count == 0 ? new Violation("write")
             : keys?.Invoke(granted.Readable, granted.Writable) is { } action ? new Violation(action)
             : null;
     }

@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Runtime.CompilerServices;
 using Lattice.Core.Telemetry;
 using Lattice.Etcd;
+using Lattice.Etcd.Hosting;
 using Lattice.Etcd.Transport;
 using Lattice.Grains.Access;
 using Lattice.Node.Hosting;

@@ -8,6 +8,7 @@ using Lattice.Core.Storage;
 using Lattice.Core.Upgrade;
 using Lattice.Core.Wire;
 using Lattice.Grains.Access;
+using Lattice.Node.Admission;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Connections;
 using Lattice.Silo.Membership;

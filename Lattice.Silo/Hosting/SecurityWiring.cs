@@ -1,4 +1,4 @@
-using Lattice.Core.Hosting;
+using Lattice.Node.Admission;
 using Lattice.Node.Hosting;
 using Lattice.Node.Tokens;
 using Lattice.Protocol.Tls;
@@ -6,7 +6,6 @@ using Lattice.Silo.Configuration;
 using Lattice.Silo.Requests;
 using Lattice.Silo.Security;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Orleans.Configuration;
 
 namespace Lattice.Silo.Hosting;
@@ -30,26 +29,7 @@ internal static class SecurityWiring
         ConnectionGuards.AddTo(silo.Services, security);
         if (security.TokensFile.Length > 0)
         {
-            silo.Services.AddSingleton(new TokenFile(security.TokensFile));
-
-            silo.Services.AddSingleton(services =>
-            {
-                // The replicas are opened after the file is validated.
-                var host = new Lazy<ReplicaHost>(services.GetRequiredService<ReplicaHost>);
-                return new TokenStore(
-                    services.GetRequiredService<TokenFile>(),
-                    services.GetRequiredService<TimeProvider>(),
-                    services.GetRequiredService<ILogger<TokenStore>>(),
-                    () => host.Value.Tokens
-                );
-            });
-            silo.Services.AddHostedService<TokenFileWatch>();
-            silo.Services.AddSingleton<RefusalAudit>();
-            silo.Services.AddSingleton(services =>
-                SessionShares.Of(services.GetRequiredService<NodeInfo>(), services.GetRequiredService<TimeProvider>())
-            );
-            silo.Services.AddSingleton<TokenAuthorizer>().AddSingleton<Quotas>().AddSingleton<FairQueue>().AddSingleton<RequestGate>();
-            silo.Services.AddHostedService(services => services.GetRequiredService<RefusalAudit>());
+            silo.Services.AddSingleton(new TokenFile(security.TokensFile)).AddSingleton<ITokenFile, WatchedTokenFile>().AddTokenChecks();
             silo.AddIncomingGrainCallFilter<AccessFilter>();
         }
 

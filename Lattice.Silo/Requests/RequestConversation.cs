@@ -1,15 +1,10 @@
 using System.Buffers;
-using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Text;
 using Lattice.Core.Commands;
 using Lattice.Grains;
 using Lattice.Grains.Access;
-using Lattice.Grains.Requests;
-using Lattice.Node.Calls;
-using Lattice.Node.HomeGroups;
-using Lattice.Node.Routing;
-using Lattice.Protocol.Calls;
+using Lattice.Node.Admission;
 using Lattice.Protocol.Streams;
 using Lattice.Silo.Connections;
 using Lattice.Silo.Security;
@@ -17,28 +12,15 @@ using Microsoft.AspNetCore.Connections;
 
 namespace Lattice.Silo.Requests;
 
-/// <summary>
-/// Serves the requests of one client connection, which begins with a greeting. Every request is authorized again, so that a
-/// revoked token is rejected immediately.
-/// </summary>
+/// <summary>Reads the requests of one client connection, which begins with a greeting, and limits how many run at once.</summary>
 /// <param name="context">The connection.</param>
-/// <param name="router">Executes requests to groups.</param>
-/// <param name="homes">Executes them for clients that do not follow slots to other groups.</param>
-/// <param name="calls">Handles the calls for status and administration.</param>
-/// <param name="topology">Topology for the reply to the greeting.</param>
-/// <param name="authorizer">Authorizes the requests; null: clients need no token.</param>
-/// <param name="gate">Admits reads and writes; null: clients need no token.</param>
+/// <param name="pipeline">Answers the requests.</param>
 /// <param name="memory">Counts the requests and replies of the connection.</param>
 /// <param name="failed">Called on an unexpected exception.</param>
 /// <param name="unread">Called if the client does not read its replies. The connection is closed afterwards.</param>
 internal sealed class RequestConversation(
     ConnectionContext context,
-    ShardRouter router,
-    HomeGroupRouter homes,
-    CallDispatcher calls,
-    TopologySource topology,
-    TokenAuthorizer? authorizer,
-    RequestGate? gate,
+    RequestPipeline pipeline,
     ConnectionMemory.Account memory,
     Action<Exception> failed,
     Action unread
@@ -68,10 +50,7 @@ internal sealed class RequestConversation(
     private Task _lastRepetition = Task.CompletedTask;
     private int _inFlight;
     private int _longPolls;
-    private ClientIdentity _client = new(null, null, "");
-
-    private bool _followsSlots;
-    private Func<bool>? _isAdministrator;
+    private Requester _client = new(new ClientIdentity(null, null, ""), FollowsSlots: false);
 
     private int InFlightLimit => memory.IsScarce ? MaxInFlightIfScarce : MaxInFlight;
 
@@ -120,19 +99,20 @@ internal sealed class RequestConversation(
             throw new InvalidDataException("it does not begin with a greeting");
         }
 
-        _followsSlots = ((ClientFeatures)greeting.Group).HasFlag(ClientFeatures.FollowsSlots);
+        bool followsSlots = ((ClientFeatures)greeting.Group).HasFlag(ClientFeatures.FollowsSlots);
         string? token = greeting.Payload.IsEmpty ? null : Encoding.UTF8.GetString(greeting.Payload.Span);
-        _client = ClientIdentity.Of(token, context.Features, context.RemoteEndPoint);
-        AccessRefusedException? refused = RefusalOf(new Demand("Greeting", LatticeRole.None), out TokenRecord? bearer);
-        if (refused is null && bearer is not null && context.Features.Get<ConnectionShare>()?.TryClaim($"token '{bearer.Name}'") == false)
+        _client = new Requester(CertificateName.Identify(token, context.Features, context.RemoteEndPoint), followsSlots);
+        ReplyFrame reply = pipeline.Greet(_client, greeting, out TokenRecord? bearer);
+        bool isAuthorized = reply.Refusal is null;
+        if (isAuthorized && bearer is not null && context.Features.Get<ConnectionShare>()?.TryClaim($"token '{bearer.Name}'") == false)
         {
             // The client tries another node. Without a reply, it would blame its certificate.
             _outbox.Send(new ReplyFrame(greeting.Id, new ShardReply { Status = ShardStatus.Overloaded }));
             return false;
         }
 
-        _outbox.Send(refused is null ? TopologyFor(greeting, bearer) : Refused(greeting, refused));
-        return refused is null;
+        _outbox.Send(reply);
+        return isAuthorized;
     }
 
     private async Task ServeAllAsync()
@@ -266,104 +246,5 @@ internal sealed class RequestConversation(
         return Volatile.Read(ref _inFlight) < InFlightLimit ? ValueTask.CompletedTask : new ValueTask(made.Task);
     }
 
-    private async ValueTask<ReplyFrame> ServeAsync(RequestFrame request)
-    {
-        if (request.Kind == RequestKind.Call)
-        {
-            return await ServeCallAsync(request).ConfigureAwait(false);
-        }
-
-        if (request.Kind == RequestKind.Topology)
-        {
-            return await ServeTopologyAsync(request).ConfigureAwait(false);
-        }
-
-        var asked = new ShardRequest
-        {
-            Payload = request.Payload,
-            Consistency = request.Kind == RequestKind.LocalQuery ? ReadConsistency.Local : ReadConsistency.Linearizable,
-            TimeoutMs = request.TimeoutMs,
-        };
-        if (gate is null)
-        {
-            return new ReplyFrame(request.Id, await RouteAsync(request, asked).ConfigureAwait(false));
-        }
-
-        (ShardReply? reply, AccessRefusedException? refused) = await AdmitAsync(gate, request, asked).ConfigureAwait(false);
-        return reply is null ? Refused(request, refused!) : new ReplyFrame(request.Id, reply);
-    }
-
-    private ValueTask<(ShardReply?, AccessRefusedException?)> AdmitAsync(RequestGate through, RequestFrame request, ShardRequest asked) =>
-        through.ServeAsync(_client, request.Group, request.Kind == RequestKind.Write, asked, admitted => RouteAsync(request, admitted));
-
-    private ValueTask<ShardReply> RouteAsync(RequestFrame request, ShardRequest asked) =>
-        (request.Kind == RequestKind.Write, _followsSlots) switch
-        {
-            (true, true) => router.WriteAsync(request.Group, asked, request.Caller, _isAdministrator ??= IsAdministrator),
-            (false, true) => new(router.QueryAsync(request.Group, asked, request.Caller)),
-            (true, false) => homes.WriteAsync(request.Group, asked, request.Caller),
-            (false, false) => new(homes.QueryAsync(request.Group, asked, request.Caller)),
-        };
-
-    private async ValueTask<ReplyFrame> ServeTopologyAsync(RequestFrame request)
-    {
-        if (RefusalOf(new Demand("INodeGrain.Topology", LatticeRole.None), out TokenRecord? bearer) is { } refused)
-        {
-            return Refused(request, refused);
-        }
-
-        if (request.Payload.Length != sizeof(ulong))
-        {
-            string message = $"A request for the topology needs a payload of 8 bytes, but has {request.Payload.Length}.";
-            return new ReplyFrame(request.Id, new ShardReply { Status = ShardStatus.Malformed, Message = message });
-        }
-
-        ulong known = BinaryPrimitives.ReadUInt64LittleEndian(request.Payload.Span);
-        await topology.WaitForOtherMapAsync(known, _followsSlots, TimeSpan.FromMilliseconds(request.TimeoutMs)).ConfigureAwait(false);
-        return TopologyFor(request, bearer);
-    }
-
-    private ReplyFrame TopologyFor(RequestFrame request, TokenRecord? bearer)
-    {
-        OwnerTag owner = bearer is null ? default : Permissions.Of(bearer).Owner;
-        return new ReplyFrame(request.Id, new ShardReply { Status = ShardStatus.Ok, Payload = topology.Greeting(_followsSlots, owner) });
-    }
-
-    private async ValueTask<ReplyFrame> ServeCallAsync(RequestFrame request)
-    {
-        CallRequest call;
-        try
-        {
-            call = CallRequest.Decode(request.Payload);
-        }
-        catch (InvalidDataException e)
-        {
-            return new ReplyFrame(request.Id, new ShardReply { Status = ShardStatus.Malformed, Message = e.Message });
-        }
-
-        Demand demand = CallDemands.Of(call, calls.RoleOf(call.Name));
-        return (RefusalOf(demand, out TokenRecord? bearer) ?? gate?.Count(bearer!, demand)) is { } refused
-            ? Refused(request, refused)
-            : new ReplyFrame(request.Id, await calls.InvokeAsync(call, bearer, request.Caller).ConfigureAwait(false));
-    }
-
-    private bool IsAdministrator() => RefusalOf(new Demand("the barrier of a backup", LatticeRole.Admin), out _) is null;
-
-    private AccessRefusedException? RefusalOf(Demand demand, out TokenRecord? bearer)
-    {
-        bearer = null;
-        return authorizer?.Authorize(_client, demand, out bearer);
-    }
-
-    private static ReplyFrame Refused(RequestFrame request, AccessRefusedException refusal) =>
-        new(
-            request.Id,
-            new ShardReply
-            {
-                Status = ShardStatus.Unavailable,
-                Message = refusal.Message,
-                Payload = RejectedRequests.Encode(refusal.Requests),
-            },
-            refusal.Refusal
-        );
+    private ValueTask<ReplyFrame> ServeAsync(RequestFrame request) => pipeline.ServeAsync(_client, request);
 }

@@ -1,12 +1,9 @@
 using Lattice.Core.Telemetry;
 using Lattice.Grains.Connections;
-using Lattice.Node.Calls;
-using Lattice.Node.HomeGroups;
-using Lattice.Node.Routing;
+using Lattice.Node.Admission;
 using Lattice.Protocol.Streams;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Connections;
-using Lattice.Silo.Security;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
 using Orleans.Runtime.Messaging;
@@ -20,33 +17,23 @@ namespace Lattice.Silo.Requests;
 /// </summary>
 internal sealed partial class RequestReceiver : IConnectionMiddleware
 {
-    private readonly ShardRouter _router;
-    private readonly HomeGroupRouter _homes;
-    private readonly CallDispatcher _calls;
-    private readonly TopologySource _topology;
+    private readonly RequestPipeline _pipeline;
     private readonly AccessLog _log;
     private readonly ConnectionLog _connections;
     private readonly ILogger _logger;
-    private readonly (TokenAuthorizer? Authorizer, RequestGate? Gate) _access;
 
     private int _open;
 
     public RequestReceiver(
         NodeSettings settings,
-        ShardRouter router,
-        HomeGroupRouter homes,
-        CallDispatcher calls,
-        TopologySource topology,
+        RequestPipeline pipeline,
         LatticeMeter meter,
         AccessLog log,
         ConnectionLog connections,
-        ILogger<RequestReceiver> logger,
-        TokenAuthorizer? authorizer = null,
-        RequestGate? gate = null
+        ILogger<RequestReceiver> logger
     )
     {
-        (_router, _homes, _calls, _topology) = (router, homes, calls, topology);
-        (_log, _connections, _logger, _access) = (log, connections, logger, (authorizer, gate));
+        (_pipeline, _log, _connections, _logger) = (pipeline, log, connections, logger);
 
         long scarceBytes = MemoryBudget.Of(settings).ConnectionBytes;
         Memory = new ConnectionMemory(scarceBytes, maxBytes: 4 * scarceBytes);
@@ -77,18 +64,7 @@ internal sealed partial class RequestReceiver : IConnectionMiddleware
             _connections.Refused(NodePort.Clients, RefusalReason.Memory, context.RemoteEndPoint);
             context.Abort();
         });
-        var conversation = new RequestConversation(
-            context,
-            _router,
-            _homes,
-            _calls,
-            _topology,
-            _access.Authorizer,
-            _access.Gate,
-            memory,
-            LogFailed,
-            Unread
-        );
+        var conversation = new RequestConversation(context, _pipeline, memory, LogFailed, Unread);
         Interlocked.Increment(ref _open);
         try
         {

@@ -1,5 +1,6 @@
 using Lattice.Grains;
 using Lattice.Grains.Access;
+using Lattice.Node.Admission;
 
 namespace Lattice.Silo.Security;
 

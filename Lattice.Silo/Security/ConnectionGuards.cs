@@ -1,6 +1,8 @@
+using Lattice.Node.Admission;
 using Lattice.Protocol.Tls;
 using Lattice.Silo.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Orleans.Configuration;
 
@@ -11,7 +13,7 @@ internal static partial class ConnectionGuards
 {
     public static void AddTo(IServiceCollection services, SecuritySettings security)
     {
-        services.AddSingleton<AccessLog>();
+        services.TryAddSingleton<AccessLog>();
         if (security.Tls is not null)
         {
             // First, so that TLS is the outermost layer.

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using Lattice.Grains;
+using Lattice.Node.Admission;
 using Lattice.Protocol.Streams;
 using Lattice.Silo.Connections;
 using Microsoft.AspNetCore.Connections;

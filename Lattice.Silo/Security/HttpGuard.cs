@@ -1,5 +1,6 @@
 using System.Text;
 using Lattice.Grains.Access;
+using Lattice.Node.Admission;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
@@ -38,7 +39,7 @@ internal sealed class HttpGuard(TokenAuthorizer authorizer)
         }
 
         ConnectionInfo from = context.Connection;
-        var client = ClientIdentity.Of(TokenOf(context.Request), context.Features, $"{from.RemoteIpAddress}:{from.RemotePort}");
+        var client = CertificateName.Identify(TokenOf(context.Request), context.Features, $"{from.RemoteIpAddress}:{from.RemotePort}");
         string path = context.Request.Path.Value ?? "";
         var demand = new Demand(
             $"{context.Request.Method} {Shortened(context.Request.Path)}",

@@ -1,8 +1,7 @@
 using System.Diagnostics.Metrics;
-using System.Security.Cryptography;
-using System.Text;
 using Lattice.Core.Telemetry;
 using Lattice.Grains.Access;
+using Lattice.Node.Admission;
 using Lattice.Node.Hosting;
 using Lattice.Protocol.Tls;
 
@@ -20,7 +19,6 @@ internal sealed class NodeCredentials : INodeCredentials, IDisposable
     private readonly NodeInfo _node;
     private readonly TimeProvider _time;
     private readonly Meter _meter = new(LatticeMeter.Name);
-    private volatile Fingerprint _fingerprint = new([], "");
 
     public NodeCredentials(SecurityFileWatch files, NodeInfo node, TimeProvider time, TlsFiles? tls = null, TokenStore? tokens = null)
     {
@@ -36,8 +34,6 @@ internal sealed class NodeCredentials : INodeCredentials, IDisposable
         }
     }
 
-    private sealed record Fingerprint(IReadOnlyCollection<TokenRecord> Tokens, string Text);
-
     /// <inheritdoc/>
     public IReadOnlyList<ExpiringCredential> Expiring => [.. CredentialExpiry.Soon(All(), _time.GetUtcNow()).Take(MaxInStatus)];
 
@@ -51,40 +47,10 @@ internal sealed class NodeCredentials : INodeCredentials, IDisposable
     public IReadOnlyList<string> Warnings => _files.Warnings;
 
     /// <inheritdoc/>
-    public string TokensFingerprint
-    {
-        get
-        {
-            if (_tokens is null)
-            {
-                return "";
-            }
-
-            IReadOnlyCollection<TokenRecord> current = _tokens.Current;
-            if (!ReferenceEquals(_fingerprint.Tokens, current))
-            {
-                _fingerprint = new Fingerprint(current, FingerprintOf(current, _node.ClusterName));
-            }
-
-            return _fingerprint.Text;
-        }
-    }
+    public string TokensFingerprint => _tokens?.FingerprintIn(_node.ClusterName) ?? "";
 
     /// <inheritdoc/>
     public void Dispose() => _meter.Dispose();
-
-    /// <summary>
-    /// Returns a hash of all valid tokens. Revoked ones are excluded, because some nodes may have removed them already. The
-    /// cluster's name is the salt.
-    /// </summary>
-    private static string FingerprintOf(IEnumerable<TokenRecord> tokens, string cluster)
-    {
-        IEnumerable<string> valid = tokens
-            .Where(t => t.RevokedAt is null)
-            .Select(t => $"{t.Hash} {t.Role} {t.ExpiresAt?.UtcTicks}{(t.IsExtended ? t.DescribeOptions() : "")}");
-        byte[] content = Encoding.UTF8.GetBytes(string.Join('\n', valid.Order(StringComparer.Ordinal)));
-        return Convert.ToHexStringLower(HMACSHA256.HashData(Encoding.UTF8.GetBytes(cluster), content).AsSpan(0, 8));
-    }
 
     private IEnumerable<ExpiringCredential> All() =>
         CredentialExpiry.OfCertificates(_tls?.Current).Concat(CredentialExpiry.OfTokens(_tokens?.Current ?? [], _time.GetUtcNow()));

@@ -1,4 +1,5 @@
 using Lattice.Grains.Access;
+using Lattice.Node.Admission;
 using Lattice.Protocol.Tls;
 using Lattice.Silo.Configuration;
 

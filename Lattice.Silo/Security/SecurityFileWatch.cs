@@ -1,4 +1,5 @@
 using Lattice.Core.Threading;
+using Lattice.Node.Admission;
 using Lattice.Node.Hosting;
 using Lattice.Protocol.Tls;
 using Lattice.Silo.Configuration;

@@ -1,3 +1,4 @@
+using Lattice.Node.Admission;
 using Microsoft.AspNetCore.Connections;
 using Orleans.Runtime.Messaging;
 

@@ -1,5 +1,6 @@
 using System.Net.Security;
 using Lattice.Grains.Connections;
+using Lattice.Node.Admission;
 using Lattice.Protocol.Tls;
 using Microsoft.AspNetCore.Connections;
 

@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
+using Lattice.Node.Admission;
 using Lattice.Silo.Configuration;
 
 namespace Lattice.Silo.Security;
@@ -236,6 +237,3 @@ public sealed class TokenFile(string path)
         }
     }
 }
-
-/// <summary>The tokens file is unusable. The message has the reason and the remedy.</summary>
-public sealed class TokenFileException(string message, Exception? inner = null) : Exception(message, inner);

@@ -1,5 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using Lattice.Cli.Certificates;
+using Lattice.Node.Admission;
 using Lattice.Protocol.Tls;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Security;

@@ -18,7 +18,7 @@ public sealed class ArchitectureTests
         ["Lattice.Protocol.Serializers"] = [],
         ["Lattice.Grains.Abstractions"] = ["Lattice.Protocol"],
         ["Lattice.Grains"] = ["Lattice.Node", "Lattice.Grains.Abstractions"],
-        ["Lattice.Etcd"] = ["Lattice.Protocol"],
+        ["Lattice.Etcd"] = ["Lattice.Node"],
         ["Lattice.Silo"] = ["Lattice.Client", "Lattice.Etcd", "Lattice.Grains"],
         ["Lattice.Client.Core"] = ["Lattice.Protocol"],
         ["Lattice.Client"] = ["Lattice.Client.Core", "Lattice.Grains.Abstractions"],
@@ -39,10 +39,10 @@ public sealed class ArchitectureTests
             + "Reports Catalog Balancing Replication Startup Sharding Groups Maintenance Monitoring Hosting",
         ["Lattice.Archive"] = "Targets Format Timelines Logs Replay Backups",
         ["Lattice.Node"] =
-            "Settings Hosting Peers Telemetry Routing HomeGroups Verifiers Status Operations Backup Archiving Tokens Usage Calls",
+            "Settings Hosting Peers Telemetry Routing HomeGroups Verifiers Status Operations Backup Archiving Tokens Usage Calls Admission",
         ["Lattice.Grains.Abstractions"] = "Access Connections",
         ["Lattice.Grains"] = "Placement",
-        ["Lattice.Etcd"] = "Mvcc Snapshots Storage Keys Sequencing Services Transport",
+        ["Lattice.Etcd"] = "Mvcc Snapshots Storage Keys Sequencing Services Transport Hosting",
         ["Lattice.Silo"] =
             "Configuration Connections Security Peers Requests Membership Analysis Divergences Logging Page Monitoring Etcd Hosting "
             + "Embedding",

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Lattice.Client;
+using Lattice.Etcd.Hosting;
 using Lattice.Etcd.Keys;
 using Lattice.Etcd.Mvcc;
 using Lattice.Etcd.Protos;
@@ -9,7 +10,6 @@ using Lattice.Etcd.Storage;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Calls;
-using Lattice.Silo.Etcd;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 

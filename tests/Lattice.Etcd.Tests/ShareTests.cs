@@ -8,6 +8,7 @@ using Lattice.Client;
 using Lattice.Etcd.Keys;
 using Lattice.Grains;
 using Lattice.Grains.Access;
+using Lattice.Node.Admission;
 using Lattice.Node.Status;
 using Lattice.Silo.Security;
 

@@ -1,6 +1,7 @@
 using Lattice.Client;
 using Lattice.Core.Upgrade;
 using Lattice.Grains.Access;
+using Lattice.Node.Admission;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Security;
 

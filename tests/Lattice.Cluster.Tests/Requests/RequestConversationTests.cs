@@ -7,6 +7,7 @@ using Lattice.Core.Telemetry;
 using Lattice.Grains;
 using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
+using Lattice.Node.Admission;
 using Lattice.Protocol.Calls;
 using Lattice.Protocol.Streams;
 using Lattice.Silo.Configuration;

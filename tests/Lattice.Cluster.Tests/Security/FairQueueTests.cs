@@ -1,5 +1,5 @@
 using Lattice.Grains;
-using Lattice.Silo.Security;
+using Lattice.Node.Admission;
 
 namespace Lattice.Cluster.Tests.Security;
 

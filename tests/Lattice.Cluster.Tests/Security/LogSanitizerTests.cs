@@ -1,5 +1,5 @@
+using Lattice.Node.Admission;
 using Lattice.Silo.Logging;
-using Lattice.Silo.Security;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
@@ -23,9 +23,7 @@ public sealed class LogSanitizerTests
     {
         var formatter = new JournalFormatter(Options.Create(new JournalFormatterOptions()));
         using var writer = new StringWriter { NewLine = "\n" };
-        var entry = new LogEntry<string>(LogLevel.Warning, typeof(AccessLog).FullName!, default, message, exception: null, (state, _) =>
-            state
-        );
+        var entry = new LogEntry<string>(LogLevel.Warning, AccessLog.Category, default, message, exception: null, (state, _) => state);
         formatter.Write(entry, scopeProvider: null, writer);
         return writer.ToString();
     }

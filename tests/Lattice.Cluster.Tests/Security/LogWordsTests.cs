@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Lattice.Node.Admission;
 using Lattice.Silo.Security;
 
 namespace Lattice.Cluster.Tests.Security;
@@ -40,7 +41,7 @@ public sealed partial class LogWordsTests
             "System.NotPermittedAccessException: Access to the path '/x' is not permitted.",
             AccessMessages.ForLog("Lattice.Replicas", "System.UnauthorizedAccessException: Access to the path '/x' is denied.")
         );
-        Assert.Equal("Access denied: x", AccessMessages.ForLog(typeof(AccessLog).FullName!, "Access denied: x"));
+        Assert.Equal("Access denied: x", AccessMessages.ForLog(AccessLog.Category, "Access denied: x"));
     }
 
     [GeneratedRegex(@"""[^""]*(denied|unauthorized)[^""]*""", RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 1000)]

@@ -1,5 +1,6 @@
 using Lattice.Client;
 using Lattice.Grains.Access;
+using Lattice.Node.Admission;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Security;
 using Microsoft.Extensions.Logging;

@@ -1,6 +1,7 @@
 using Lattice.Client;
 using Lattice.Core.Catalog;
 using Lattice.Grains.Access;
+using Lattice.Node.Admission;
 using Lattice.Node.Tokens;
 using Lattice.Silo.Security;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -39,7 +40,7 @@ public sealed class RotationTests
         file.Add(former, Now);
         file.Revoke("shop", Now);
 
-        var store = new TokenStore(file, TimeProvider.System, NullLogger<TokenStore>.Instance, () => replicated);
+        var store = new TokenStore(new WatchedTokenFile(file, TimeProvider.System), NullLogger<TokenStore>.Instance, () => replicated);
 
         Assert.Equal([former.Hash, rotation.Hash], store.RevokedInFileOnly.Select(token => token.Hash));
     }

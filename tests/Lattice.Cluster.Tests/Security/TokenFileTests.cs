@@ -1,4 +1,5 @@
 using Lattice.Grains.Access;
+using Lattice.Node.Admission;
 using Lattice.Silo.Security;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -19,7 +20,7 @@ public sealed class TokenFileTests : IDisposable
     public void Revocation_works_for_a_token_that_is_listed_twice()
     {
         string token = _file.Create("shop", LatticeRole.Admin, expires: null, _time.Now);
-        var tokens = new TokenStore(_file, _time, NullLogger<TokenStore>.Instance);
+        var tokens = new TokenStore(new WatchedTokenFile(_file, _time), NullLogger<TokenStore>.Instance);
         Assert.Null(tokens.Find(token)!.RefusalAt(_time.Now));
 
         string entry = Entry();
@@ -41,7 +42,7 @@ public sealed class TokenFileTests : IDisposable
 
         Assert.True(_file.Revoke("shop", _time.Now));
 
-        var tokens = new TokenStore(_file, _time, NullLogger<TokenStore>.Instance);
+        var tokens = new TokenStore(new WatchedTokenFile(_file, _time), NullLogger<TokenStore>.Instance);
         Assert.All([one, two], token => Assert.Equal(AccessRefusal.TokenRevoked, tokens.Find(token)!.RefusalAt(_time.Now)));
     }
 

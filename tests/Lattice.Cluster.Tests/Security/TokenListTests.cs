@@ -1,5 +1,6 @@
 using Lattice.Core.Catalog;
 using Lattice.Grains.Access;
+using Lattice.Node.Admission;
 using Lattice.Node.Tokens;
 using Lattice.Silo.Security;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -21,7 +22,7 @@ public sealed class TokenListTests : IDisposable
         var file = new TokenFile(_folder.File("tokens.json"));
         string shop = file.Create("shop", LatticeRole.Write, expires: null, _time.Now);
         string other = file.Create("other", LatticeRole.Read, expires: null, _time.Now);
-        var tokens = new TokenStore(file, _time, NullLogger<TokenStore>.Instance, () => _replicated);
+        var tokens = new TokenStore(new WatchedTokenFile(file, _time), NullLogger<TokenStore>.Instance, () => _replicated);
         Assert.Null(tokens.Find(shop)!.RefusalAt(_time.Now));
 
         Replicate(ClusterTokens.None.WithRevoked([tokens.Find(shop)!], _time.Now)!);
@@ -33,7 +34,11 @@ public sealed class TokenListTests : IDisposable
     [Fact]
     public void A_record_of_a_newer_format_is_ignored()
     {
-        var tokens = new TokenStore(new TokenFile(_folder.File("tokens.json")), _time, NullLogger<TokenStore>.Instance, () => _replicated);
+        var tokens = new TokenStore(
+            new WatchedTokenFile(new TokenFile(_folder.File("tokens.json")), _time),
+            NullLogger<TokenStore>.Instance,
+            () => _replicated
+        );
         Replicate(ClusterTokens.None.With(Token("shop", "known"), _time.Now)!);
         Assert.NotNull(tokens.Find("known"));
 

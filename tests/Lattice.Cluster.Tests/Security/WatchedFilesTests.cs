@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Lattice.Grains.Access;
+using Lattice.Node.Admission;
 using Lattice.Protocol.Tls;
 using Lattice.Silo.Security;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -29,7 +30,10 @@ public sealed class WatchedFilesTests : IDisposable
         var file = new TokenFile(writable);
         string token = file.Create("shop", LatticeRole.Write, expires: null, _time.Now);
         Mount(("tokens.json", File.ReadAllBytes(writable)));
-        var tokens = new TokenStore(new TokenFile(_folder.File("mount", "tokens.json")), _time, NullLogger<TokenStore>.Instance);
+        var tokens = new TokenStore(
+            new WatchedTokenFile(new TokenFile(_folder.File("mount", "tokens.json")), _time),
+            NullLogger<TokenStore>.Instance
+        );
         Assert.Null(tokens.Find(token)!.RefusalAt(_time.Now));
 
         file.Revoke("shop", _time.Now);

@@ -1,6 +1,7 @@
 using System.Text;
 using Lattice.Client;
 using Lattice.Client.Gateways;
+using Lattice.Etcd.Hosting;
 using Lattice.Node.Calls;
 using Lattice.Node.Routing;
 using Lattice.Protocol.Calls;
@@ -21,6 +22,7 @@ internal sealed class ClientConnection(Silos silos, int node) : IGateway
         nameof(OperationCanceledException),
         nameof(TaskCanceledException),
         nameof(OrleansException),
+        nameof(EtcdUnavailableException),
         nameof(SiloUnavailableException),
     ];
 

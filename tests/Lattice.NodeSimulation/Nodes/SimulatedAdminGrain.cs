@@ -21,6 +21,8 @@ internal sealed class SimulatedAdminGrain(Silos silos, SimulatedNode self) : IOp
 
     public Task NoteAsync(AuditEvent told) => TellAsync(manager => manager.NoteAsync(told));
 
+    public Task NoteDeniedAsync(string who, string what, string why) => TellAsync(manager => manager.NoteDeniedAsync(who, what, why));
+
     public Task MaintainAsync() => TellAsync(manager => manager.MaintainAsync());
 
     private Task<bool> TellAsync(Func<OperationManager, Task> call) =>

@@ -1,7 +1,7 @@
 using Lattice.Core.Groups;
 using Lattice.Etcd;
+using Lattice.Etcd.Hosting;
 using Lattice.Node.Hosting;
-using Lattice.Silo.Etcd;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 

@@ -4,7 +4,7 @@ using Lattice.Grains.Access;
 using Lattice.Node.Usage;
 using Lattice.Protocol.Changes;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Node.Admission;
 
 /// <summary>Counts the requests of tokens, and rejects those that exceed a quota.</summary>
 internal sealed class Quotas(LocalUsage usage)

@@ -1,7 +1,7 @@
 using Lattice.Core.Commands;
 using Lattice.Node.Hosting;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Node.Admission;
 
 /// <summary>
 /// Limits how many sessions a token uses in a group within a period. A new session replaces the one that has been idle longest, so a

@@ -1,11 +1,12 @@
 using System.Collections.Concurrent;
+using System.Security.Cryptography;
+using System.Text;
 using Lattice.Core.Catalog;
 using Lattice.Grains.Access;
 using Lattice.Node.Tokens;
-using Lattice.Protocol.Tls;
 using Microsoft.Extensions.Logging;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Node.Admission;
 
 /// <summary>
 /// Tokens from the system group and from the node's tokens file. If both contain a token, the restrictions of both apply. Changes
@@ -14,11 +15,8 @@ namespace Lattice.Silo.Security;
 /// </summary>
 internal sealed partial class TokenStore
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
-
-    private readonly TokenFile _file;
+    private readonly ITokenFile _file;
     private readonly Func<SystemValue> _replicated;
-    private readonly WatchedFiles _watched;
     private readonly ILogger<TokenStore> _logger;
     private readonly Lock _renewal = new();
     private Dictionary<string, TokenRecord> _ofFile;
@@ -42,20 +40,23 @@ internal sealed partial class TokenStore
                 .Values.Where(token => token is { Certificate: not null, RevokedAt: null })
                 .GroupBy(token => token.Certificate!, StringComparer.Ordinal)
                 .ToDictionary(same => same.Key, same => same.MaxBy(token => token.CreatedAt)!, StringComparer.Ordinal);
+
+        /// <summary>Null until it is first needed.</summary>
+        public string? Fingerprint { get; set; }
     }
 
     /// <summary>Reads the tokens file.</summary>
     /// <param name="file">Tokens file of the node.</param>
-    /// <param name="time">Clock.</param>
     /// <param name="logger">Log.</param>
     /// <param name="replicated">Returns the system group's token record as applied on this node, as the same object until it
     /// changes; null: there is none. Not called before the first use of a token.</param>
     /// <exception cref="TokenFileException">The file is unreadable or invalid.</exception>
-    public TokenStore(TokenFile file, TimeProvider time, ILogger<TokenStore> logger, Func<SystemValue>? replicated = null)
+    public TokenStore(ITokenFile file, ILogger<TokenStore> logger, Func<SystemValue>? replicated = null)
     {
         (_file, _logger, _replicated) = (file, logger, replicated ?? (static () => SystemValue.None));
-        _watched = new WatchedFiles(time, Interval, file.Path);
-        _watched.HaveChanged();
+
+        // The first call only notes the present content.
+        file.HasChanged();
         _ofFile = ReadFile();
         _known = Join(SystemValue.None);
     }
@@ -131,9 +132,29 @@ internal sealed partial class TokenStore
     /// <summary>Returns the token for which a certificate stands; null: there is none. Any thread.</summary>
     public TokenRecord? FindByCertificate(string name) => Latest().ByCertificate.GetValueOrDefault(name);
 
+    /// <summary>Returns a text that is equal on the nodes of a cluster that accept the same tokens. Any thread.</summary>
+    public string FingerprintIn(string cluster)
+    {
+        Reading now = Latest();
+        return now.Fingerprint ??= FingerprintOf(now.ByHash.Values, cluster);
+    }
+
+    /// <summary>
+    /// Returns a hash of all valid tokens. Revoked ones are excluded, because some nodes may have removed them already. The
+    /// cluster's name is the salt.
+    /// </summary>
+    private static string FingerprintOf(IEnumerable<TokenRecord> tokens, string cluster)
+    {
+        IEnumerable<string> valid = tokens
+            .Where(t => t.RevokedAt is null)
+            .Select(t => $"{t.Hash} {t.Role} {t.ExpiresAt?.UtcTicks}{(t.IsExtended ? t.DescribeOptions() : "")}");
+        byte[] content = Encoding.UTF8.GetBytes(string.Join('\n', valid.Order(StringComparer.Ordinal)));
+        return Convert.ToHexStringLower(HMACSHA256.HashData(Encoding.UTF8.GetBytes(cluster), content).AsSpan(0, 8));
+    }
+
     private Reading Latest()
     {
-        bool isFileChanged = _watched.HaveChanged();
+        bool isFileChanged = _file.HasChanged();
         return isFileChanged || !ReferenceEquals(_replicated(), _known.Cluster) ? Renew(isFileChanged) : _known;
     }
 
@@ -161,7 +182,7 @@ internal sealed partial class TokenStore
     {
         try
         {
-            _ofFile = File.Exists(_file.Path)
+            _ofFile = _file.Exists
                 ? ReadFile()
                 : throw new TokenFileException(
                     $"The tokens file {_file.Path} was deleted. Restore it. To lock out the user of a token, use 'lattice "

@@ -4,7 +4,7 @@ using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
 using Lattice.Node.Hosting;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Node.Admission;
 
 /// <summary>What a call needs.</summary>
 /// <param name="Call">Name of the call, for messages.</param>

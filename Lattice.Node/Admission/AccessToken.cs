@@ -2,7 +2,7 @@ using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Node.Admission;
 
 /// <summary>
 /// Creates and hashes access tokens. A token has 256 random bits, so guessing is infeasible. A fast hash is therefore as secure

@@ -2,19 +2,20 @@ using Lattice.Core.Catalog;
 using Lattice.Core.Hosting;
 using Lattice.Core.Threading;
 using Lattice.Grains.Access;
+using Lattice.Node.Hosting;
 using Lattice.Node.Routing;
 using Lattice.Node.Tokens;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Node.Admission;
 
 /// <summary>
 /// Copies revocations from the node's tokens file to the cluster. Every node then rejects a token that any file revokes, whatever
 /// the other files contain. Logs a warning if no token exists at all.
 /// </summary>
 internal sealed partial class TokenFileWatch(
-    TokenFile file,
+    ITokenFile file,
     TokenStore tokens,
     SystemRecordStore records,
     ReplicaHost host,
@@ -28,7 +29,7 @@ internal sealed partial class TokenFileWatch(
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        using var timer = new PeriodicTimer(Interval, time);
+        using PeriodicTimer timer = ServiceTimer.Start(Interval, time);
         IReadOnlyList<TokenRecord> withoutRoom = [];
         bool hasLooked = false;
         try

@@ -1,6 +1,4 @@
-using Lattice.Grains;
-
-namespace Lattice.Silo.Security;
+namespace Lattice.Node.Admission;
 
 /// <summary>
 /// Keeps the backlog of one token out of the queues that all tokens share. While another token is active, each may have only a small

@@ -3,7 +3,7 @@ using System.Net;
 using Lattice.Core.Telemetry;
 using Microsoft.Extensions.Logging;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Node.Admission;
 
 /// <summary>Reason of a rejection. Used as a metric label, so the number of values is fixed.</summary>
 internal enum AccessReason
@@ -25,6 +25,9 @@ internal enum AccessReason
 /// </summary>
 internal sealed partial class AccessLog : IDisposable
 {
+    /// <summary>Operators filter their logs by it, so it does not follow the namespace.</summary>
+    public const string Category = "Lattice.Silo.Security.AccessLog";
+
     // Large enough for all clients of a cluster that use an old token, but not for a flood.
     private const int Burst = 100;
 
@@ -35,14 +38,14 @@ internal sealed partial class AccessLog : IDisposable
     private readonly Counter<long> _denied;
     private readonly Lock _gate = new();
     private readonly TimeProvider _time;
-    private readonly ILogger<AccessLog> _logger;
+    private readonly ILogger _logger;
     private double _quota = Burst;
     private long _refilledAt;
     private long _leftOut;
 
-    public AccessLog(TimeProvider time, ILogger<AccessLog> logger)
+    public AccessLog(TimeProvider time, ILoggerFactory loggers)
     {
-        (_time, _logger) = (time, logger);
+        (_time, _logger) = (time, loggers.CreateLogger(Category));
         _refilledAt = time.GetTimestamp();
         _denied = _meter.CreateCounter<long>(
             "lattice_access_denied_total",

@@ -4,7 +4,7 @@ using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Calls;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Node.Admission;
 
 /// <summary>Determines what a call or a request of the status page needs.</summary>
 internal static class CallDemands

@@ -1,10 +1,7 @@
 using System.Runtime.CompilerServices;
-using Google.Protobuf;
-using Lattice.Etcd.Protos;
-using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
 
-namespace Lattice.Silo.Etcd;
+namespace Lattice.Etcd.Hosting;
 
 /// <summary>Describes a token's part of etcd's key space.</summary>
 internal static class SpaceShares

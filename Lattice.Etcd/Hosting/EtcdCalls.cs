@@ -1,13 +1,9 @@
-using Google.Protobuf;
 using Grpc.Core;
-using Lattice.Etcd;
-using Lattice.Etcd.Protos;
 using Lattice.Etcd.Services;
-using Lattice.Grains.Access;
 using Lattice.Node.Hosting;
 using Lattice.Protocol.Calls;
 
-namespace Lattice.Silo.Etcd;
+namespace Lattice.Etcd.Hosting;
 
 /// <summary>Translates the calls of Lattice's client into requests of etcd.</summary>
 internal sealed class EtcdCalls(EtcdLayer layer) : IEtcdCalls
@@ -113,7 +109,10 @@ internal sealed class EtcdCalls(EtcdLayer layer) : IEtcdCalls
         }
         catch (Exception e) when (e is RpcException or DamagedMemoryException)
         {
-            throw new OrleansException(layer.Log.Report(e).Status.Detail, e);
+            throw new EtcdUnavailableException(layer.Log.Report(e).Status.Detail, e);
         }
     }
 }
+
+/// <summary>The layer cannot answer a call now. The outcome of a write is unknown.</summary>
+internal sealed class EtcdUnavailableException(string message, Exception inner) : Exception(message, inner);

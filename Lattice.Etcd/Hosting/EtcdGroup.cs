@@ -1,16 +1,16 @@
 using Lattice.Core.Divergences;
 using Lattice.Core.Hosting;
 using Lattice.Core.Upgrade;
-using Lattice.Etcd;
 using Lattice.Etcd.Storage;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
 using Lattice.Node.Hosting;
 using Lattice.Node.Peers;
 using Lattice.Node.Routing;
+using Lattice.Protocol.Threading;
 using Members = Lattice.Core.Consensus.Configuration;
 
-namespace Lattice.Silo.Etcd;
+namespace Lattice.Etcd.Hosting;
 
 /// <summary>Routes the requests of the etcd layer like those of a client.</summary>
 internal sealed class EtcdGroup(
@@ -92,7 +92,7 @@ internal sealed class EtcdGroup(
     public Task<ReadOnlyMemory<byte>>? Send(int node, byte[] request)
     {
         Task<ReadOnlyMemory<byte>>? call = peers.Find(node)?.Etcd(request).AsTask();
-        call?.Ignore();
+        TaskWaits.Observe(call);
         return call;
     }
 

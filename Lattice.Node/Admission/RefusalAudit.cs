@@ -1,16 +1,16 @@
 using System.Threading.Channels;
-using Lattice.Grains;
 using Lattice.Node.Hosting;
+using Lattice.Node.Operations;
 using Microsoft.Extensions.Hosting;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Node.Admission;
 
 /// <summary>
 /// Records rejected calls of administrative methods in the cluster's audit log. The same call by the same caller is recorded once
 /// a minute. If the queue is full, events are only in the log and the metric, so that a flood cannot displace other audit
 /// entries.
 /// </summary>
-internal sealed class RefusalAudit(IGrainFactory grains, TimeProvider time) : BackgroundService
+internal sealed class RefusalAudit(IOperations operations, TimeProvider time) : BackgroundService
 {
     private const int MaxWaiting = 16;
     private const int MaxRemembered = 256;
@@ -56,7 +56,7 @@ internal sealed class RefusalAudit(IGrainFactory grains, TimeProvider time) : Ba
     {
         try
         {
-            await grains.GetGrain<IAdminGrain>(0).NoteDenied(who, what, why).AsTask().WaitAsync(stopping).ConfigureAwait(false);
+            await operations.NoteDeniedAsync(who, what, why).WaitAsync(stopping).ConfigureAwait(false);
         }
         catch (Exception e) when (UnansweredCall.Is(e))
         {

@@ -1,11 +1,11 @@
 using System.Runtime.CompilerServices;
 using Lattice.Core.Commands;
-using Lattice.Grains;
 using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Changes;
+using Lattice.Protocol.Threading;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Node.Admission;
 
 /// <summary>
 /// Every read and write of a client with a token passes here, on the node that it has reached: permissions, quotas, shares, then its
@@ -87,7 +87,7 @@ internal sealed class RequestGate(TokenAuthorizer authorizer, Quotas quotas, Fai
             bool hasEnded = poll.IsCompleted;
             if (authorizer.Authorize(client, demand, out _) is { } rejection)
             {
-                poll.Ignore();
+                TaskWaits.Observe(poll);
                 return (null, rejection);
             }
 
