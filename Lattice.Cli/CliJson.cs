@@ -34,7 +34,6 @@ namespace Lattice.Cli;
 [JsonSerializable(typeof(RebalancePlanOutput))]
 [JsonSerializable(typeof(AuditOutput))]
 [JsonSerializable(typeof(IncidentsReport))]
-[JsonSerializable(typeof(BackupManifest))]
 [JsonSerializable(typeof(BackupReport))]
 [JsonSerializable(typeof(RestoreReport))]
 [JsonSerializable(typeof(TimelineReport))]

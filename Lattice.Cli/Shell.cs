@@ -1,6 +1,5 @@
 using System.Text;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Security;
 
 namespace Lattice.Cli;
 

@@ -35,7 +35,7 @@ internal sealed class AdminGrain(
                 LatticeStorage.Find(services),
                 this.GetGrainId(),
                 "operations",
-                "The journal of operations is unavailable: operations continue without it.",
+                "The history of operations is unavailable: operations continue without it.",
                 time,
                 logger
             ),

@@ -5,6 +5,7 @@ using Lattice.Node.Backup;
 using Lattice.Node.Calls;
 using Lattice.Node.HomeGroups;
 using Lattice.Node.Hosting;
+using Lattice.Node.LifeCycle;
 using Lattice.Node.Operations;
 using Lattice.Node.Peers;
 using Lattice.Node.Routing;
@@ -20,8 +21,8 @@ namespace Lattice.Node;
 internal static class NodeServices
 {
     /// <summary>
-    /// Adds a node. Its host adds the <see cref="NodeInfo"/>, the replicas, a clock, the <see cref="PeerDirectory"/>, and the
-    /// implementations of this project's interfaces.
+    /// Adds a node. Its host adds the <see cref="NodeInfo"/>, the <see cref="NodeLifeCycle"/> and its replicas, a clock, the
+    /// <see cref="PeerDirectory"/>, and the implementations of this project's interfaces.
     /// </summary>
     public static IServiceCollection AddLatticeNode(this IServiceCollection services) =>
         services
@@ -38,5 +39,6 @@ internal static class NodeServices
             .AddTokens()
             .AddUsage()
             .AddCalls()
-            .AddAdmission();
+            .AddAdmission()
+            .AddLifeCycle();
 }

@@ -1,16 +1,12 @@
 using System.Data.Common;
 using System.Net.Sockets;
-using Lattice.Core.Consensus;
-using Lattice.Core.Disk;
-using Lattice.Core.Divergences;
-using Lattice.Core.Reports;
 using Lattice.Core.Startup;
-using Lattice.Core.Tracing;
+using Lattice.Node.Divergences;
 using Lattice.Node.Hosting;
 using Lattice.Node.Status;
+using Lattice.Silo.Analysis;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Connections;
-using Lattice.Silo.Divergences;
 using Lattice.Silo.Hosting;
 using Lattice.Silo.Logging;
 using Lattice.Silo.Membership;
@@ -88,7 +84,12 @@ public static class LatticeServer
     )
     {
         using var watchdog = new SystemdWatchdog(new SystemdNotifier(), TimeProvider.System);
-        var process = new NodeProcess(watchdog, new SiloRestartPolicy(TimeProvider.System), mapMetrics);
+        var process = new NodeProcess(
+            watchdog,
+            new SiloRestartPolicy(TimeProvider.System),
+            new HaltedNodeAnalysis(settings, errors),
+            mapMetrics
+        );
         int exitCode = await RunOnceAsync(settings, process, errors, cancellation).ConfigureAwait(false);
         while (process.Restarts.ShouldRestartAfter(exitCode))
         {
@@ -125,7 +126,7 @@ public static class LatticeServer
             int exitCode = await RunAsync(settings, app, process.Restarts, errors, cancellation).ConfigureAwait(false);
             if (exitCode == Diverged)
             {
-                await HaltedNodeAnalysis.AddAsync(settings, errors, cancellation).ConfigureAwait(false);
+                await process.Analysis.AddAsync(cancellation).ConfigureAwait(false);
             }
 
             return exitCode;
@@ -138,16 +139,12 @@ public static class LatticeServer
         {
             if (e.IsNew)
             {
-                await HaltedNodeAnalysis.AddAsync(settings, errors, cancellation).ConfigureAwait(false);
+                await process.Analysis.AddAsync(cancellation).ConfigureAwait(false);
             }
 
-            if (AutomaticRebuild.IsDue(settings))
+            if (e.RebuildsLater)
             {
                 process.Restarts.RetryRebuild();
-                if (e.IsNew)
-                {
-                    return Diverged;
-                }
             }
 
             await errors.WriteLineAsync($"lattice: ERROR: {AccessMessages.Elsewhere(e.Message)}").ConfigureAwait(false);
@@ -314,7 +311,7 @@ public static class LatticeServer
         WebApplication app;
         try
         {
-            app = Build(settings, process, cancellation);
+            app = await BuildAsync(settings, process, cancellation).ConfigureAwait(false);
         }
         catch
         {
@@ -334,7 +331,7 @@ public static class LatticeServer
         }
     }
 
-    private static WebApplication Build(NodeSettings settings, NodeProcess process, CancellationToken cancellation)
+    private static async Task<WebApplication> BuildAsync(NodeSettings settings, NodeProcess process, CancellationToken cancellation)
     {
         // The node's file is the only configuration. The host must not read or watch files in the working directory.
         WebApplicationBuilder builder = WebApplication.CreateSlimBuilder(
@@ -345,6 +342,7 @@ public static class LatticeServer
         builder.Services.AddSingleton<IHostLifetime, NodeLifetime>();
         builder.Services.AddSingleton(process.Watchdog);
         builder.Services.AddSingleton(process.Restarts);
+        builder.Services.AddSingleton<IRebuildParticipant>(process.Analysis);
         NodeTelemetry.AddTo(builder, settings);
         OperatorPage.AddTo(builder.Services);
         builder.Services.Configure<HostOptions>(o => o.ShutdownTimeout = ShutdownTimeout);
@@ -367,25 +365,19 @@ public static class LatticeServer
             app.Services.GetRequiredService<StartReporter>().Stop = cancellation;
 
             // Opened before any port, so that errors in the data are reported first.
-            Readiness readiness = app.Services.GetRequiredService<Readiness>();
+            await app.Services.GetRequiredService<NodeOpening>().OpenAsync().ConfigureAwait(false);
             SecurityWiring.CheckAgainstCluster(app.Services);
             HealthListener.Restrict(app);
             HttpGuard.Use(app);
-            HealthListener.Map(app, readiness);
+            HealthListener.Map(app, app.Services.GetRequiredService<Readiness>());
             process.MapMetrics(app);
             OperatorPage.Map(app, settings);
             OrleansDashboard.Map(app, settings);
             return app;
         }
-        catch (StateDivergenceException e)
-        {
-            ReportAtStart(settings, app.Logger, e.Divergence);
-            ((IDisposable)app).Dispose();
-            throw new UnclearedDivergenceException(DivergenceStartGuard.DescribeRemedy(settings)) { IsNew = true };
-        }
         catch
         {
-            ((IDisposable)app).Dispose();
+            await app.DisposeAsync().ConfigureAwait(false);
             throw;
         }
     }
@@ -405,29 +397,11 @@ public static class LatticeServer
             settings.MetricsAddress
         );
 
-    /// <summary>Reports a divergence that is found before Raft starts, and therefore without evidence from other nodes.</summary>
-    private static void ReportAtStart(NodeSettings settings, ILogger logger, Divergence divergence)
-    {
-        ulong incarnation = NodeIdentity.Load(new PhysicalDisk(), settings.Storage.DataDirectory)?.Incarnation ?? 0;
-        divergence = divergence with
-        {
-            Phase = DivergencePhase.Boot,
-            Nodes =
-            [
-                NodeDescription.Of(new NodeInfo(settings, TimeProvider.System.GetUtcNow()), limits: null, TimeProvider.System.GetUtcNow()),
-            ],
-        };
-        var reporter = new DivergenceReporter(settings, TimeProvider.System, logger);
-        reporter.WriteMark(
-            reporter.Build(
-                incarnation,
-                new ReplicaStanding(RaftRole.Follower, divergence.Entry.Term, divergence.Entry.Index),
-                divergence,
-                new MergedTrace([])
-            )
-        );
-    }
-
     /// <summary>State that survives a restart of the node within its process.</summary>
-    private sealed record NodeProcess(SystemdWatchdog Watchdog, SiloRestartPolicy Restarts, Action<IEndpointRouteBuilder> MapMetrics);
+    private sealed record NodeProcess(
+        SystemdWatchdog Watchdog,
+        SiloRestartPolicy Restarts,
+        HaltedNodeAnalysis Analysis,
+        Action<IEndpointRouteBuilder> MapMetrics
+    );
 }

@@ -1,13 +1,11 @@
 using Lattice.Client;
-using Lattice.Core.Telemetry;
-using Lattice.Core.Tracing;
+using Lattice.Core.Disk;
 using Lattice.Grains;
 using Lattice.Node;
 using Lattice.Node.Hosting;
-using Lattice.Node.Peers;
+using Lattice.Node.LifeCycle;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Connections;
-using Lattice.Silo.Divergences;
 using Lattice.Silo.Embedding;
 using Lattice.Silo.Etcd;
 using Lattice.Silo.Hosting;
@@ -17,7 +15,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
-using Orleans.Configuration;
 
 namespace Lattice.Silo;
 
@@ -105,29 +102,19 @@ public static class SiloBuilderExtensions
         silo.AddLatticeGrains();
         PeerWiring.Configure(silo);
         silo.Services.AddSingleton<StartReporter>();
-        silo.Services.AddSingleton(services =>
-        {
-            ActivatorUtilities.CreateInstance<AutomaticRebuild>(services).ClearIfDiverged();
-            return ReplicaHostFactory.Open(
-                services.GetRequiredService<NodeSettings>(),
-                services.GetRequiredService<IOptions<ClusterOptions>>().Value.ClusterId,
-                services.GetRequiredService<PeerTransport>(),
-                services.GetRequiredService<LamportClock>(),
-                services.GetRequiredService<LatticeMeter>(),
-                services.GetRequiredService<ILoggerFactory>(),
-                services.GetRequiredService<StartReporter>().Report
-            );
-        });
-        silo.Services.AddSingleton(services => services.GetRequiredService<NodeStorage>().Host);
+        silo.Services.AddSingleton(services => new NodeLifeCycle(
+            services.GetRequiredService<NodeInfo>(),
+            new PhysicalDisk(),
+            TimeProvider.System,
+            services.GetRequiredService<ILogger<NodeLifeCycle>>()
+        ));
+        silo.Services.AddSingleton<SiloEquipment>().AddSingleton<NodeOpening>();
+        silo.Services.AddSingleton(services => services.GetRequiredService<NodeOpening>().Replicas);
         silo.Services.AddSingleton<ILocalSiloDetails>(services =>
-            ActivatorUtilities.CreateInstance<NodeSiloDetails>(services, new Lazy<NodeStorage>(services.GetRequiredService<NodeStorage>))
+            ActivatorUtilities.CreateInstance<NodeSiloDetails>(services, new Lazy<NodeOpening>(services.GetRequiredService<NodeOpening>))
         );
-        silo.Services.AddSingleton<DivergenceInvestigation>();
-        silo.Services.AddSingleton<DivergenceHalt>();
         silo.Services.AddHostedService<MembershipDatabaseWatch>();
-        silo.Services.AddHostedService<ClearedDivergenceReporter>();
         silo.Services.AddHostedService<BootstrapSettingsCheck>();
-        silo.Services.AddHostedService<DivergentDataCleanup>();
         silo.Services.AddSingleton<FatalReason>();
         silo.Services.AddSingleton<IFatalErrorHandler, SiloFatalErrors>();
         silo.Services.AddSingleton<ArchiverLifetime>();
@@ -141,6 +128,7 @@ public static class SiloBuilderExtensions
         silo.Services.AddSingleton<EtcdHost>();
         silo.Services.AddSingleton<IEtcdHost>(services => services.GetRequiredService<EtcdHost>());
         silo.Services.AddSingleton<IEtcdCalls>(services => services.GetRequiredService<EtcdHost>());
+        silo.Services.AddSingleton<IRebuildParticipant>(services => services.GetRequiredService<EtcdHost>());
         silo.Services.AddHostedService(services => services.GetRequiredService<EtcdHost>());
         return silo;
     }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Lattice.Node.LifeCycle;
 using Lattice.Orleans.Indexes;
 
 namespace Lattice.Cli.Applications;
@@ -28,11 +29,11 @@ internal static class ApplicationRecords
     public static RecordRole RoleOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
         Encoding.Latin1.GetString(key).Split('/') switch
         {
-            var parts when LeadsToSilos(parts, value) => RecordRole.Live,
+            var parts when SiloPointers.Contains(parts, value) => RecordRole.Live,
             [_, IndexKeys.PlainFolder or IndexKeys.UniqueFolder, _, _, _, .. var rest] => rest switch
             {
-                ["progress"] when Has(value, "{\"kinds\":"u8, "\"outlived\":"u8) => RecordRole.Live,
-                ["silos", _, var silo] when IsSilo(silo) => RecordRole.Live,
+                ["progress"] when value.StartsWith("{\"kinds\":"u8) && value.IndexOf("\"outlived\":"u8) >= 0 => RecordRole.Live,
+                ["silos", _, var silo] when SiloPointers.IsSilo(silo) => RecordRole.Live,
                 _ => RecordRole.Indexed,
             },
             [_, "state", _, _, _, ..] => RecordRole.Indexed,
@@ -40,23 +41,4 @@ internal static class ApplicationRecords
                 when long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out _) => RecordRole.QueuePosition,
             _ => RecordRole.Other,
         };
-
-    /// <summary>Whether a record is of the membership or the grain directory, by which a silo would find and call other silos.</summary>
-    public static bool LeadsToSilos(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
-        LeadsToSilos(Encoding.Latin1.GetString(key).Split('/'), value);
-
-    private static bool LeadsToSilos(string[] key, ReadOnlySpan<byte> value) =>
-        key switch
-        {
-            [_, "members", _] => Has(value, "{\"format\":"u8, "\"silos\":["u8),
-            [_, "directory", _, _, ..] => Has(value, "{\"grain\":"u8, "\"activation\":"u8),
-            [_, "directory-cleanup", _, var silo] => IsSilo(silo),
-            _ => false,
-        };
-
-    private static bool Has(ReadOnlySpan<byte> json, ReadOnlySpan<byte> start, ReadOnlySpan<byte> field) =>
-        json.StartsWith(start) && json.IndexOf(field) >= 0;
-
-    // ADDRESS:PORT@GENERATION
-    private static bool IsSilo(string name) => name.Split('@') is [var endpoint, _] && System.Net.IPEndPoint.TryParse(endpoint, out _);
 }

@@ -2,7 +2,6 @@ using System.CommandLine;
 using Lattice.Archive.Backups;
 using Lattice.Archive.Format;
 using Lattice.Archive.Targets;
-using Lattice.Cli.Backup;
 using Lattice.Cli.Output;
 using Lattice.Silo.Configuration;
 

@@ -1,14 +1,12 @@
 using System.Globalization;
+using Lattice.Archive.Backups;
 using Lattice.Archive.Format;
 using Lattice.Archive.Replay;
 using Lattice.Archive.Targets;
 using Lattice.Archive.Timelines;
-using Lattice.Cli.Backup;
 using Lattice.Cli.Output;
 using Lattice.Core.Disk;
-using Lattice.Core.Snapshots;
 using Lattice.Core.Storage;
-using Lattice.Silo;
 
 namespace Lattice.Cli.Archives;
 
@@ -55,19 +53,6 @@ internal sealed class OpenArchive : IDisposable
 
     /// <summary>Created on first use.</summary>
     private string Scratch => _scratch ??= CreateScratch(Guid.NewGuid().ToString("N"));
-
-    public static BackupManifest ManifestOf(RestoredState state) =>
-        new()
-        {
-            Format = BackupManifest.CurrentFormat,
-            Node = 0,
-            Cluster = state.Info.ClusterName,
-            ClusterId = state.Info.ClusterId.ToString("x16", CultureInfo.InvariantCulture),
-            LatticeVersion = typeof(LatticeServer).Assembly.GetName().Version!.ToString(3),
-            TakenAt = Moment.ToTime(state.Info.CreatedMs),
-            Snapshot = SnapshotFile.NameOf(state.Info.Number),
-            Groups = [.. state.Groups.Select(g => new BackupManifestGroup(g.Group, g.Applied.Index, g.Applied.Term, Confirmed: true))],
-        };
 
     /// <summary>Returns the timelines, or only <see cref="OnlyTimeline"/>.</summary>
     /// <exception cref="ArchiveException">There is no timeline.</exception>
@@ -143,7 +128,7 @@ internal sealed class OpenArchive : IDisposable
     {
         using RestoredState state = await RestoreAsync(moment);
         using var output = new PartialFile(file ?? Exported);
-        using var backup = new BackupArchiveWriter(output, ManifestOf(state));
+        using var backup = new BackupWriter(output, BackupManifest.Of(state));
         var progress = new TransferProgress(_shell, "Writing the state");
         long bytes = 0;
         foreach (ReadOnlyMemory<byte> part in state.Parts())
@@ -154,7 +139,7 @@ internal sealed class OpenArchive : IDisposable
 
         progress.Done();
         progress = new TransferProgress(_shell, "Checking it") { ExpectedBytes = bytes };
-        BackupArchive.VerifyWritten(backup.Finish(), backup, Advance);
+        BackupReader.VerifyWritten(backup.Finish(), backup, Advance);
         progress.Done();
         output.Commit();
         return ReplayReport.Of(state);

@@ -1,3 +1,4 @@
+using Lattice.Archive.Backups;
 using Lattice.Core.Sharding;
 using Lattice.Core.Snapshots;
 using Lattice.Core.State;
@@ -25,7 +26,7 @@ internal sealed class BackupRecords : IDisposable
 
         try
         {
-            (Manifest, _snapshot) = BackupArchive.Open(backup);
+            (Manifest, _snapshot) = BackupReader.Open(backup);
         }
         catch (BackupDamagedException e)
         {

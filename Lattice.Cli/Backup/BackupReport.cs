@@ -1,3 +1,5 @@
+using Lattice.Archive.Backups;
+
 namespace Lattice.Cli.Backup;
 
 /// <summary>

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Lattice.Cli.Output;
-using Lattice.Silo.Security;
 
 namespace Lattice.Cli.Cluster;
 

@@ -2,22 +2,18 @@ using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
+using Lattice.Archive.Backups;
 using Lattice.Cli.Archives;
 using Lattice.Cli.Backup;
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Output;
-using Lattice.Client.Groups;
-using Lattice.Core.State;
-using Lattice.Core.Threading;
+using Lattice.Node.Backup;
 
 namespace Lattice.Cli.Commands;
 
 /// <summary><c>lattice backup</c> of a node or the cluster, and <c>backup verify</c>; also the parent of <c>backup list</c>.</summary>
 internal static class BackupCommand
 {
-    // Bytes between two flushes. A single flush at the end of a large backup would delay the log of a node on the same disk.
-    private const long FlushedTogether = 16 << 20;
-
     public static Command Create(Shell shell)
     {
         Argument<int> node = CommonOptions.Node<int>("Id of the node to back up");
@@ -108,98 +104,23 @@ internal static class BackupCommand
     )
     {
         long began = Stopwatch.GetTimestamp();
-        ClusterConnection connection = await ClusterConnection.OpenAsync(location, timeout, cancellation);
-        var sources = new BackupSources(connection.Client, Shell.Operator);
-        await using (connection)
-        await using (sources)
+        await using ClusterConnection connection = await ClusterConnection.OpenAsync(location, timeout, cancellation);
+        WrittenBackup written;
+        using (var progress = new PassDisplay(shell))
         {
-            await sources.TakeAsync(what.Node, timeout, cancellation);
-            if (sources.Doubts != BackupDoubts.None && !what.IsForced)
+            var run = new BackupRun(what.Target.Address, what.Target.CreateOutput, cancellation)
             {
-                throw new CommandFailedException(
-                    ExitCodes.Unavailable,
-                    $"No backup was made. {sources.Describe().DoubtNotice} Check 'lattice status' and repeat the command, or add --force "
-                        + "to save what there is."
-                );
-            }
-
-            try
-            {
-                BackupReport report = await WriteAsync(shell, sources, what.Target, began, cancellation);
-                sources.Stored();
-                await PrintAsync(shell, report, json, "written and checked");
-                return ExitCodes.Success;
-            }
-            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-            {
-                throw new CommandFailedException(
-                    ExitCodes.Negative,
-                    $"The backup could not be written to {what.Target.Address}: {e.Message} An earlier backup there is unchanged.",
-                    e
-                );
-            }
-            catch (Exception e) when (e is BackupDamagedException or SnapshotCorruptException)
-            {
-                throw new CommandFailedException(
-                    ExitCodes.Unavailable,
-                    $"The data was damaged on its way from {(what.Node is null ? "the cluster" : $"node {what.Node}")}: {e.Message} "
-                        + "Repeat the command; if it happens again, check the memory and the disk of this machine.",
-                    e
-                );
-            }
+                Node = what.Node,
+                IsForced = what.IsForced,
+                Progress = progress,
+            };
+            written = await run.RunAsync(connection.Client, Shell.Operator, timeout);
         }
-    }
 
-    private static async Task<BackupReport> WriteAsync(
-        Shell shell,
-        BackupSources sources,
-        BackupLocation target,
-        long began,
-        CancellationToken cancellation
-    )
-    {
-        BackupManifest manifest = sources.Describe();
-        using IBackupOutput output = target.CreateOutput();
-        using var archive = new BackupArchiveWriter(output, manifest);
-        var progress = new TransferProgress(shell, $"Backing up {manifest.Source}") { ExpectedBytes = sources.EstimatedBytes };
-        long flushedBytes = 0;
-        await sources.CopyAsync(Append, cancellation);
-        BackupFile written = archive.Finish();
-        progress.Done();
-        Check(shell, written, archive, cancellation);
-        output.Commit();
-        return new BackupReport(
-            target.Address,
-            archive.Bytes,
-            archive.SnapshotBytes,
-            manifest,
-            Stopwatch.GetElapsedTime(began).TotalSeconds
-        );
-
-        void Append(ReadOnlySpan<byte> bytes)
-        {
-            archive.Append(bytes);
-            progress.Report(archive.SnapshotBytes);
-            if (archive.SnapshotBytes - flushedBytes >= FlushedTogether)
-            {
-                output.Sync();
-                flushedBytes = archive.SnapshotBytes;
-            }
-        }
-    }
-
-    /// <summary>Reads the file back at low priority, since a node may run on this machine.</summary>
-    private static void Check(Shell shell, BackupFile written, BackupArchiveWriter archive, CancellationToken cancellation)
-    {
-        var progress = new TransferProgress(shell, "Checking the backup") { ExpectedBytes = archive.SnapshotBytes };
-        BackgroundThread.Run(() => BackupArchive.VerifyWritten(written, archive, Report));
-        progress.Done();
-
-        void Report(long bytes)
-        {
-            cancellation.ThrowIfCancellationRequested();
-            progress.Report(bytes);
-        }
+        double seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
+        var report = new BackupReport(what.Target.Address, written.Bytes, written.SnapshotBytes, written.Manifest, seconds);
+        await PrintAsync(shell, report, json, "written and checked");
+        return ExitCodes.Success;
     }
 
     private static async Task<int> VerifyAsync(Shell shell, BackupLocation backup, bool json)
@@ -213,7 +134,7 @@ internal static class BackupCommand
 
         try
         {
-            BackupArchive.Content content = BackupArchive.Verify(file);
+            BackupReader.Content content = BackupReader.Verify(file);
             await PrintAsync(
                 shell,
                 new BackupReport(

@@ -1,10 +1,14 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
+using Lattice.Archive.Backups;
 using Lattice.Archive.Format;
 using Lattice.Cli.Archives;
 using Lattice.Cli.Backup;
 using Lattice.Cli.Cluster;
+using Lattice.Cli.Output;
+using Lattice.Core.Disk;
+using Lattice.Node.LifeCycle;
 using Lattice.Silo.Configuration;
 
 namespace Lattice.Cli.Commands;
@@ -52,7 +56,9 @@ internal static class RestoreCommand
             async (parsed, cancellation) =>
             {
                 NodeSettings settings = LocalNode.Load(shell, parsed.GetValue(node), parsed.GetValue(config));
+                var disk = new PhysicalDisk();
                 var options = new RestoreOptions(
+                    Shell.Operator,
                     parsed.GetValue(force),
                     parsed.GetValue(newMembers) || parsed.GetValue(copy),
                     parsed.GetValue(copy)
@@ -64,20 +70,25 @@ internal static class RestoreCommand
                     return Print(shell, settings, report, (options, parsed.GetValue(json)));
                 }
 
-                NodeRestore.ThrowIfRunning(settings);
+                NodeRestore.ThrowIfRunning(settings, disk);
                 string beside = Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(settings.Storage.DataDirectory))!;
                 using OpenArchive source = archive.Open(shell, parsed, settings, beside, cancellation);
                 ArchivedMoment moment = await source.FindAsync(parsed.GetValue(archive.At)!.Value);
                 TimelineHeader header = moment.Timeline.Header;
-                RestoreChecks.RequireFit(settings, (header.ClusterName, header.ClusterId), source.Address, options);
+                new RestoreChecks(settings, disk, options).RequireFit((header.ClusterName, header.ClusterId), source.Address);
                 ReplayReport replay = await source.ExportAsync(moment);
                 RestoreReport restored = Restore(BackupFile.At(source.Exported));
                 return Print(shell, settings, restored with { File = source.Address }, (options, parsed.GetValue(json)), replay);
 
                 RestoreReport Restore(BackupFile backup)
                 {
-                    using var progress = new RestoreProgress(shell, cancellation);
-                    return new NodeRestore(progress).Run(settings, backup, options, TimeProvider.System.GetUtcNow());
+                    using var progress = new PassDisplay(shell);
+                    RestoredNode done = NodeLifeCycle.OfStoppedNode(settings).Restore(backup, options, progress, cancellation);
+                    return new RestoreReport(settings.Node, backup.Name, done.Backup, done.DataDirectory, done.FormerData)
+                    {
+                        Members = done.Members,
+                        Groups = done.Groups,
+                    };
                 }
             }
         );

@@ -1,5 +1,6 @@
 using System.Text;
 using CsvHelper;
+using Lattice.Archive.Backups;
 using Lattice.Cli.Output;
 
 namespace Lattice.Cli.Import;

@@ -38,7 +38,7 @@ internal static class OperationHistoryQuery
             if (history.JournalFailure is { } failure)
             {
                 await shell.Error.WriteLineAsync(
-                    $"lattice: The journal is unavailable. This list has only the operations in one node's memory: {failure}"
+                    $"lattice: The history of operations is unavailable. This list has only those in one node's memory: {failure}"
                 );
             }
 

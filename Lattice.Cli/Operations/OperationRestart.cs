@@ -42,7 +42,7 @@ internal sealed class OperationRestart(OperationRequest request, Func<Task<Opera
 
         throw new CommandFailedException(
             ExitCodes.Unavailable,
-            $"The node that ran '{request.Title}' was lost, and the operation is not in the journal. Its result is unknown. "
+            $"The node that ran '{request.Title}' was lost, and the operation is not in the history. Its result is unknown. "
                 + "Check 'lattice status' and 'lattice admin operations', and repeat the command: completed steps are skipped."
                 + (refusal is null ? "" : $" The cluster has refused to start it again: {refusal}")
         );

@@ -139,7 +139,7 @@ internal sealed class OperationRunner
         {
             throw new CommandFailedException(
                 ExitCodes.Unavailable,
-                $"There is no running operation '{id}', and the journal of operations is unavailable: {failure} Repeat the command. "
+                $"There is no running operation '{id}', and the history of operations is unavailable: {failure} Repeat the command. "
                     + "Nothing was cancelled."
             );
         }
@@ -234,7 +234,7 @@ internal sealed class OperationRunner
         if (!report.IsJournaled)
         {
             await _shell.Error.WriteLineAsync(
-                "lattice: The operation succeeded, but is not in the journal: the grain state storage was unavailable."
+                "lattice: The operation succeeded, but is not in the history of operations: the grain state storage was unavailable."
             );
         }
 

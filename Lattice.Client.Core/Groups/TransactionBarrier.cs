@@ -1,6 +1,7 @@
 using Lattice.Grains;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Threading;
+using Lattice.Protocol.Transactions;
 
 namespace Lattice.Client.Groups;
 
@@ -27,9 +28,6 @@ internal sealed class TransactionBarrier(ShardMap map, ClusterWriter writer, Gro
     /// <summary>The position of a group that a backup declares as missing.</summary>
     public const ulong LeftOut = ulong.MaxValue;
 
-    // Ends the barrier of a process that has died.
-    private static readonly TimeSpan TimeToLive = TimeSpan.FromSeconds(8);
-
     // A backup must also be possible while a group has no majority.
     private static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
@@ -52,15 +50,15 @@ internal sealed class TransactionBarrier(ShardMap map, ClusterWriter writer, Gro
         {
             Topology known = await map.GetAsync(cancellation).ConfigureAwait(false);
             bool hasTransactions = known.SlotsOf(known.Groups[0]) is not null;
-            byte[]? id =
-                hasTransactions && (hasSeveralGroups || known.Groups.Count > 1) ? BitConverter.GetBytes(options.Runtime.NextId()) : null;
+            bool needsBarrier = hasTransactions && (hasSeveralGroups || known.Groups.Count > 1);
+            BarrierRecords? barrier = needsBarrier ? new BarrierRecords(known.Groups, options.Runtime.NextId(), SendAsync) : null;
             var required = new Dictionary<uint, ulong>();
             (uint Group, ulong Applied)[]? taken = null;
-            bool isHeld = id is not null && await RaiseAsync(known, id).ConfigureAwait(false);
+            bool isHeld = barrier is not null && await RaiseAsync(barrier).ConfigureAwait(false);
             bool isCurrent = await TryAsync(known.Groups, group => ReadIndexAsync(known, group, required)).ConfigureAwait(false);
             try
             {
-                if ((isCurrent && (isHeld || id is null)) || options.Runtime.NowMs >= deadline)
+                if ((isCurrent && (isHeld || barrier is null)) || options.Runtime.NowMs >= deadline)
                 {
                     taken = [.. (await take().ConfigureAwait(false)).Where(snapshot => snapshot.Group != 0)];
                     isCurrent = isCurrent && required.All(need => taken.Any(has => has.Group == need.Key && has.Applied >= need.Value));
@@ -69,7 +67,7 @@ internal sealed class TransactionBarrier(ShardMap map, ClusterWriter writer, Gro
             }
             finally
             {
-                isHeld &= id is not null && await TryAsync(known.Groups, group => LowerAsync(group, id)).ConfigureAwait(false);
+                isHeld &= barrier is not null && await barrier.LowerAsync().ConfigureAwait(false);
             }
 
             BackupDoubts doubts =
@@ -85,10 +83,6 @@ internal sealed class TransactionBarrier(ShardMap map, ClusterWriter writer, Gro
         }
     }
 
-    // Below the feature level, there are no transactions over groups.
-    private static bool HasSucceeded(CommandResult result) =>
-        result.Status == CommandStatus.Done || result.Reason is RefusalReason.FeatureLevel or RefusalReason.Malformed;
-
     private async Task<bool> TryAsync(IEnumerable<uint> groups, Func<uint, Task<bool>> step)
     {
         Task<bool[]> all = Task.WhenAll(groups.Select(step));
@@ -103,37 +97,17 @@ internal sealed class TransactionBarrier(ShardMap map, ClusterWriter writer, Gro
         }
     }
 
-    // The first group orders concurrent backups.
-    private async Task<bool> RaiseAsync(Topology known, byte[] id) =>
-        await TryAsync(known.Groups.Take(1), group => RaiseAsync(group, id)).ConfigureAwait(false)
-        && await TryAsync(known.Groups.Skip(1), group => RaiseAsync(group, id)).ConfigureAwait(false);
-
-    private async Task<bool> RaiseAsync(uint group, byte[] id)
+    private Task<bool> RaiseAsync(BarrierRecords barrier)
     {
-        var isFree = Condition.IsAbsent(SystemKeys.Barrier);
-        for (long began = options.Runtime.NowMs; options.Runtime.NowMs - began < StepTimeout.TotalMilliseconds; )
+        long deadline = options.Runtime.NowMs + (long)StepTimeout.TotalMilliseconds;
+        return barrier.RaiseAsync(WaitForOtherAsync);
+
+        async Task<bool> WaitForOtherAsync()
         {
-            CommandResult result = await SendAsync(group, isFree, Operation.Put(SystemKeys.Barrier, id, TimeToLive)).ConfigureAwait(false);
-            if (HasSucceeded(result))
-            {
-                return true;
-            }
-
-            // Version 0.3.0 let any client store a barrier that never expires.
-            isFree = result is { Status: CommandStatus.ConditionFailed, Records: [{ ExpiresAt: null } stuck] }
-                ? Condition.HasRevision(SystemKeys.Barrier, stuck.Revision)
-                : Condition.IsAbsent(SystemKeys.Barrier);
             await Task.Delay(Pause, options.Runtime.Time).ConfigureAwait(false);
+            return options.Runtime.NowMs < deadline;
         }
-
-        return false;
     }
-
-    /// <summary>Returns false if the barrier has expired meanwhile.</summary>
-    private async Task<bool> LowerAsync(uint group, byte[] id) =>
-        HasSucceeded(
-            await SendAsync(group, Condition.HasValue(SystemKeys.Barrier, id), Operation.Delete(SystemKeys.Barrier)).ConfigureAwait(false)
-        );
 
     /// <summary>Returns false if slots have moved, perhaps to a group without the barrier.</summary>
     private async Task<bool> ReadIndexAsync(Topology known, uint group, Dictionary<uint, ulong> indexes)
@@ -152,8 +126,17 @@ internal sealed class TransactionBarrier(ShardMap map, ClusterWriter writer, Gro
         return QueryBatchParts.RefusalOf(answer) == RefusalReason.None;
     }
 
-    private Task<CommandResult> SendAsync(uint group, Condition condition, Operation operation) =>
-        writer
-            .Writer(group, isExtended: true)
-            .WriteAsync(new Command([condition], [operation]) { Step = TransactionStep.Execute }, CancellationToken.None);
+    private async Task<CommandResult?> SendAsync(uint group, Command command)
+    {
+        Task<CommandResult> write = writer.Writer(group, isExtended: true).WriteAsync(command, CancellationToken.None);
+        try
+        {
+            return await write.WaitAsync(StepTimeout, options.Runtime.Time).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is LatticeException or TimeoutException)
+        {
+            TaskWaits.Observe(write);
+            return null;
+        }
+    }
 }

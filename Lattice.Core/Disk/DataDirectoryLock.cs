@@ -7,7 +7,7 @@ namespace Lattice.Core.Disk;
 /// Reserves a data directory for one process, with an exclusive operating system lock on its file <c>LOCK</c>. The lock ends with
 /// the process, even after a crash. The file contains the process id, for information only.
 /// </summary>
-public sealed class DataDirectoryLock : IDisposable
+public sealed class DataDirectoryLock : IDirectoryLock
 {
     public const string FileName = "LOCK";
 

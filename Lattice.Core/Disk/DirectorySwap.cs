@@ -5,7 +5,7 @@ public static class DirectorySwap
 {
     /// <summary>
     /// Renames <paramref name="prepared"/> to <paramref name="target"/>, and keeps the former target. The caller syncs the parent
-    /// directory. The swap is atomic on file systems that can exchange names (ext4, xfs, btrfs, tmpfs). On others, the target may be
+    /// directory. The swap is atomic on file systems that can exchange names. On others, the target may be
     /// missing after a crash.
     /// </summary>
     /// <returns>
@@ -13,37 +13,37 @@ public static class DirectorySwap
     /// was none.
     /// </returns>
     /// <exception cref="IOException">The swap failed and the target is unchanged.</exception>
-    public static string? Replace(string prepared, string target, string aside)
+    public static string? Replace(IDirectories directories, string prepared, string target, string aside)
     {
-        if (!Directory.Exists(target))
+        if (!directories.Exists(target))
         {
-            Directory.Move(prepared, target);
+            directories.Move(prepared, target);
             return null;
         }
 
-        if (OperatingSystem.IsLinux() && Posix.TryExchange(prepared, target))
+        if (directories.TryExchange(prepared, target))
         {
-            return TryMove(prepared, aside) ? aside : prepared;
+            return TryMove(directories, prepared, aside) ? aside : prepared;
         }
 
-        Directory.Move(target, aside);
+        directories.Move(target, aside);
         try
         {
-            Directory.Move(prepared, target);
+            directories.Move(prepared, target);
             return aside;
         }
         catch (IOException)
         {
-            Directory.Move(aside, target);
+            directories.Move(aside, target);
             throw;
         }
     }
 
-    private static bool TryMove(string from, string to)
+    private static bool TryMove(IDirectories directories, string from, string to)
     {
         try
         {
-            Directory.Move(from, to);
+            directories.Move(from, to);
             return true;
         }
         catch (IOException)

@@ -6,6 +6,8 @@ namespace Lattice.Core.Disk;
 /// </summary>
 public interface IDisk
 {
+    IDirectories Directories { get; }
+
     /// <summary>Creates the directory and its parents; the entry is durable on return.</summary>
     void CreateDirectory(string path);
 

@@ -10,6 +10,9 @@ public sealed class PhysicalDisk : IDisk
         UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute | UnixFileMode.GroupRead | UnixFileMode.GroupExecute;
 
     /// <inheritdoc/>
+    public IDirectories Directories { get; } = new PhysicalDirectories();
+
+    /// <inheritdoc/>
     public void CreateDirectory(string path) => PhysicalFile.Guard(path, () =>
         {
             string full = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path));

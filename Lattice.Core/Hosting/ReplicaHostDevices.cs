@@ -24,8 +24,8 @@ public sealed record ReplicaHostDevices(
     LatticeMeter Meter
 )
 {
-    /// <summary>For the simulator, which never starts the host's threads: schedules in their place, and passes the events on.</summary>
-    internal Func<INodeScheduler, INodeScheduler> Intercept { get; init; } = static scheduler => scheduler;
+    /// <summary>Null: the host's threads run the replicas.</summary>
+    internal IReplicaDriver? Driver { get; init; }
 
     public StartProgress? Progress { get; init; }
 }

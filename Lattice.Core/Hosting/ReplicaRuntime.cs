@@ -26,6 +26,7 @@ internal sealed class ReplicaRuntime
     private readonly TimeProvider _time;
     private readonly ReplicaHostLog _log;
     private readonly NodeMetrics _metrics;
+    private readonly IReplicaDriver? _driver;
     private readonly ReplicaWorkers _workers;
     private readonly DiskTaskThread _stateFlush;
     private readonly WorkPool _copies;
@@ -49,6 +50,7 @@ internal sealed class ReplicaRuntime
     )
     {
         (_options, _time, _log, _metrics) = (options, devices.Time, log, metrics);
+        _driver = devices.Driver;
         OpenedAt = _time.GetUtcNow();
         _workers = new ReplicaWorkers(options.WorkerThreads, _time, devices.Transport, Fail);
         _stateFlush = new DiskTaskThread("lattice-state", FailDiverged);
@@ -56,7 +58,8 @@ internal sealed class ReplicaRuntime
         _readers = new WorkPool("lattice-prefetch", Prefetcher.Readers, FailDiverged);
         var ballast = new BallastFile(devices.Disk, options.Node);
         ballast.DeleteIfNeeded();
-        INodeScheduler scheduler = devices.Intercept(new Scheduler(host, this));
+        INodeScheduler scheduler = new Scheduler(host, this);
+        scheduler = _driver?.Intercept(scheduler) ?? scheduler;
         Core = NodeCore.Open(
             options.Node,
             new NodeDevices(devices.Disk, devices.Engine, _time, devices.Random, devices.Transport, scheduler, devices.Lamport)
@@ -107,6 +110,12 @@ internal sealed class ReplicaRuntime
     public void Start()
     {
         _log.Recovered(Core.Log.Recovery.Segments, Core.Log.Recovery.Entries, Core.Log.Recovery.TornBytes);
+        if (_driver is not null)
+        {
+            _driver.Start(Core);
+            return;
+        }
+
         _workers.Start();
         _logWriter = new LogWriter(Core.Log, _time, LogObserver);
         _stateFlush.Start(Core.Checkpoints.FlushMemTables);
@@ -141,6 +150,8 @@ internal sealed class ReplicaRuntime
             await LeaveGroupsAsync(_ticks, cancellation).ConfigureAwait(false);
         }
 
+        HasLeft = true;
+        _driver?.Stop();
         _checkpoints.Dispose();
         _snapshots.Dispose();
         _workers.Dispose();

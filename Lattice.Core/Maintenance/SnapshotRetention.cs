@@ -13,15 +13,16 @@ internal sealed class SnapshotRetention(IDisk disk, NodeCoreOptions options, str
     private readonly string _list = Path.Combine(options.DataDirectory, "automatic-snapshots");
 
     /// <summary>Numbers of the existing snapshot files, in ascending order.</summary>
-    public IEnumerable<ulong> Numbers() =>
-        Parse(
-                disk.List(directory)
-                    .Where(name =>
-                        name.StartsWith("snapshot-", StringComparison.Ordinal) && name.EndsWith(".snap", StringComparison.Ordinal)
-                    )
-                    .Select(name => name["snapshot-".Length..^".snap".Length])
-            )
-            .Order();
+    public IEnumerable<ulong> Numbers()
+    {
+        IReadOnlyList<string> names = disk.List(directory);
+        IEnumerable<string> numbers = names
+            .Where(name => name.StartsWith("snapshot-", StringComparison.Ordinal) && name.EndsWith(".snap", StringComparison.Ordinal))
+            .Select(name => name["snapshot-".Length..^".snap".Length]);
+
+        // An operator's copy such as snapshot-1.snap is not the node's file with that number.
+        return Parse(numbers).Distinct().Where(number => names.Contains(SnapshotFile.NameOf(number))).Order();
+    }
 
     /// <summary>Notes who wanted a file that is about to be written. It replaces an earlier one with its number.</summary>
     public void Record(ulong number, bool isAutomatic)

@@ -38,6 +38,9 @@ public interface IStateEngine : IStateReader, IDisposable
     /// <summary>Space of all values in blob files. Deleted ones count until the compaction of their rows.</summary>
     long BlobBytes => 0;
 
+    /// <summary>After the engine is disposed, completes when its last snapshot is disposed too, and its files are closed.</summary>
+    Task Closed => Task.CompletedTask;
+
     /// <summary>
     /// Frees the space of the deleted rows in a range that are flushed. Waits for the snapshots that see them, and rewrites the other rows.
     /// After a cancellation, which is meant for the end of the process, no call frees any space.

@@ -160,7 +160,7 @@ internal sealed partial class BackupHistory
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "The backup for {Who} is missing in the journal of operations: {Reason} The backup itself continues"
+        Message = "The backup for {Who} is missing in the history of operations: {Reason} The backup itself continues"
     )]
     private partial void LogNotJournaled(string who, string reason);
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Reflection;
+using Lattice.Core.Divergences;
 
 namespace Lattice.Node.Hosting;
 
@@ -32,6 +33,9 @@ internal sealed record NodeInfo(NodeSettings Settings, DateTimeOffset StartedAt)
 
     /// <summary>Null: the node's configuration names no archive.</summary>
     public ArchivePolicy? Archive { get; init; } = ArchivePolicy.Of(Settings.Archive);
+
+    /// <summary>Describes the hardware, for divergence reports.</summary>
+    public Func<ReportedMachine> ReadMachine { get; init; } = static () => MachineFacts.Read();
 
     /// <summary>Returns the silo name of a node, which links Orleans' membership to the configuration.</summary>
     public static string SiloName(int node) => $"{SiloPrefix}{node}";

@@ -40,8 +40,13 @@ internal sealed class Balancer(
     /// <inheritdoc/>
     protected override async Task RunOnceAsync(CancellationToken stopping)
     {
+        // A node has no replicas while it rebuilds itself.
+        if (host.StatusOf(SystemCatalog.Group)?.Configuration is not { } members)
+        {
+            return;
+        }
+
         SystemCatalog catalog = host.Catalog;
-        Configuration members = host.StatusOf(SystemCatalog.Group)!.Configuration;
         int[] lost = FindLost(members);
         if (host.LeaderOf(SystemCatalog.Group) != node.Node || catalog is { Replicas: 0, IsBalancing: false })
         {

@@ -69,7 +69,7 @@ internal sealed partial class OperationManager(
     {
         await ResumeAsync();
         return FindKnown(id)
-            ?? (store.MayHaveUnreadState ? throw new TimeoutException($"The journal of operations is unavailable: {store.Failure}") : null);
+            ?? (store.MayHaveUnreadState ? throw new TimeoutException($"The history of operations is unavailable: {store.Failure}") : null);
     }
 
     /// <summary>Cancels an operation, which then rolls back its completed steps. Idempotent.</summary>

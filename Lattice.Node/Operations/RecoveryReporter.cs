@@ -28,7 +28,12 @@ internal sealed partial class RecoveryReporter(
     /// <inheritdoc/>
     protected override Task RunOnceAsync(CancellationToken stopping)
     {
-        Look(host.StatusOf(0)!);
+        // A node has no replicas while it rebuilds itself.
+        if (host.StatusOf(0) is { } system)
+        {
+            Look(system);
+        }
+
         return Task.CompletedTask;
     }
 

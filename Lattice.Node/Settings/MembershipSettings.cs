@@ -1,5 +1,3 @@
-using static Lattice.Silo.Configuration.SettingDefinition;
-
 namespace Lattice.Silo.Configuration;
 
 /// <summary><c>[membership]</c></summary>

@@ -69,7 +69,9 @@ internal sealed class EventHistory(
 
     private IEnumerable<string> Joins()
     {
-        (ImmutableSortedSet<int> before, _voters) = (_voters, host.StatusOf(SystemCatalog.Group)!.Configuration.Voters);
+        // A node has no replicas while it rebuilds itself.
+        ImmutableSortedSet<int> before = _voters;
+        _voters = host.StatusOf(SystemCatalog.Group)?.Configuration.Voters ?? before;
         return before.IsEmpty
             ? []
             :

@@ -5,7 +5,7 @@ using Lattice.Node.Hosting;
 namespace Lattice.Node.Verifiers;
 
 /// <summary>Reports that this node has rebuilt itself, until an operator acknowledges it. Thread-safe.</summary>
-internal sealed class RebuildNotice
+internal sealed class RebuildNotice : IRebuildParticipant
 {
     private readonly Lock _gate = new();
     private readonly NodeInfo _node;
@@ -26,8 +26,13 @@ internal sealed class RebuildNotice
     /// <summary>The rebuild that waits for an operator; null: none.</summary>
     public RebuildRecord? Pending => _pending;
 
-    /// <summary>Reads the record of the last rebuild.</summary>
-    public void Load()
+    public Task AfterReopenAsync(CancellationToken stopping)
+    {
+        Load();
+        return Task.CompletedTask;
+    }
+
+    private void Load()
     {
         lock (_gate)
         {

@@ -1,3 +1,4 @@
+using Lattice.Node.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Node.Verifiers;
@@ -8,6 +9,7 @@ internal static class VerifierServices
         services
             .AddSingleton<HaltNotices>()
             .AddSingleton<RebuildNotice>()
+            .AddSingleton<IRebuildParticipant>(static provided => provided.GetRequiredService<RebuildNotice>())
             .AddSingleton<SampleSource>()
             .AddSingleton<BucketSource>()
             .AddSingleton<SampleCollector>()

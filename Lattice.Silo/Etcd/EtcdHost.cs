@@ -17,6 +17,7 @@ internal sealed class EtcdHost(NodeSettings settings, ReplicaHost replicas, ISer
     : IEtcdHost,
         IEtcdCalls,
         IReplicaLayer,
+        IRebuildParticipant,
         IHostedService,
         IAsyncDisposable
 {
@@ -75,6 +76,11 @@ internal sealed class EtcdHost(NodeSettings settings, ReplicaHost replicas, ISer
     string? IReplicaLayer.Verify() => _runtime?.VerifyAsync().GetAwaiter().GetResult();
 
     public Task StopAsync(CancellationToken cancellationToken) => DisposeAsync().AsTask();
+
+    // The keys in memory come from the diverged state, or have diverged themselves.
+    public Task BeforeCloseAsync(CancellationToken stopping) => StopAsync(stopping);
+
+    public Task AfterReopenAsync(CancellationToken stopping) => StartAsync(stopping);
 
     public async ValueTask DisposeAsync()
     {

@@ -1,4 +1,5 @@
 using Lattice.Node.Archiving;
+using Lattice.Node.LifeCycle;
 using Microsoft.Extensions.Hosting;
 
 namespace Lattice.Silo.Hosting;
@@ -7,7 +8,7 @@ namespace Lattice.Silo.Hosting;
 /// Runs the archiver. In an application it outlasts the other hosted services, and flushes once more when the grains are deactivated,
 /// because they write their states then.
 /// </summary>
-internal sealed class ArchiverLifetime(Archiver archiver, FlushAtStop flush, FatalReason fatal)
+internal sealed class ArchiverLifetime(Archiver archiver, FlushAtStop flush, NodeLifeCycle lifeCycle, FatalReason fatal)
     : IHostedService,
         ILifecycleParticipant<ISiloLifecycle>
 {
@@ -19,7 +20,8 @@ internal sealed class ArchiverLifetime(Archiver archiver, FlushAtStop flush, Fat
     /// <inheritdoc/>
     public Task StopAsync(CancellationToken cancellationToken)
     {
-        _waitsForGrains = fatal is { IsInApplication: true, Reason: null } && archiver.ExecuteTask is not null;
+        _waitsForGrains =
+            fatal is { IsInApplication: true, Reason: null } && lifeCycle.Phase == NodePhase.Serving && archiver.ExecuteTask is not null;
         return _waitsForGrains ? Task.CompletedTask : archiver.StopAsync(cancellationToken);
     }
 

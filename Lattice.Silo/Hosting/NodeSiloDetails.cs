@@ -12,16 +12,16 @@ namespace Lattice.Silo.Hosting;
 /// <param name="silo">Name of the silo.</param>
 /// <param name="cluster">Id of the cluster.</param>
 /// <param name="endpoints">Addresses of the silo.</param>
-/// <param name="storage">Storage of the node, opened on the first access to the address.</param>
+/// <param name="node">The node, opened on the first access to the address.</param>
 internal sealed class NodeSiloDetails(
     IOptions<SiloOptions> silo,
     IOptions<ClusterOptions> cluster,
     IOptions<EndpointOptions> endpoints,
-    Lazy<NodeStorage> storage
+    Lazy<NodeOpening> node
 ) : ILocalSiloDetails
 {
     private readonly Lazy<SiloAddress> _address = new(() =>
-        SiloAddress.New(endpoints.Value.AdvertisedIPAddress, endpoints.Value.SiloPort, storage.Value.Generation)
+        SiloAddress.New(endpoints.Value.AdvertisedIPAddress, endpoints.Value.SiloPort, node.Value.Generation)
     );
 
     /// <inheritdoc/>

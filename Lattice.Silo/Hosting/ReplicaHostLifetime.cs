@@ -1,15 +1,14 @@
-using Lattice.Core.Divergences;
 using Lattice.Core.Hosting;
 using Lattice.Node.Archiving;
+using Lattice.Node.Divergences;
+using Lattice.Node.Hosting;
+using Lattice.Node.LifeCycle;
 using Lattice.Node.Peers;
 using Lattice.Protocol.Threading;
-using Lattice.Silo.Configuration;
-using Lattice.Silo.Divergences;
 using Lattice.Silo.Membership;
 using Lattice.Silo.Peers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 
 namespace Lattice.Silo.Hosting;
 
@@ -20,13 +19,13 @@ namespace Lattice.Silo.Hosting;
 /// starts when the silo's grain services are reachable. Restarting nodes then elect leaders while Orleans still probes their
 /// previous silos.
 /// </summary>
-internal sealed partial class ReplicaHostLifetime(
+internal sealed class ReplicaHostLifetime(
+    NodeLifeCycle lifeCycle,
     ReplicaHost host,
     IServiceProvider services,
     IHostApplicationLifetime lifetime,
     FatalReason fatal,
-    DivergenceHalt divergences,
-    ILogger<ReplicaHostLifetime> logger
+    DivergenceHalt divergences
 ) : ILifecycleParticipant<ISiloLifecycle>, IHostedService
 {
     // Below the default of a host's ShutdownTimeout, 30 s.
@@ -34,11 +33,10 @@ internal sealed partial class ReplicaHostLifetime(
 
     // Null: no membership database is configured.
     private readonly MovableMembershipTable? _table = services.GetService<MovableMembershipTable>();
-    private readonly Lock _gate = new();
-    private Task<bool> _rebuild = Task.FromResult(false);
-    private bool _hasStarted;
 
-    private bool StopsLast => fatal is { IsInApplication: true, Reason: null };
+    private bool IsHealthy => lifeCycle.Phase == NodePhase.Serving && fatal.Reason is null;
+
+    private bool StopsLast => fatal.IsInApplication && IsHealthy;
 
     public void Participate(ISiloLifecycle observer)
     {
@@ -58,8 +56,8 @@ internal sealed partial class ReplicaHostLifetime(
     /// <inheritdoc/>
     public async Task StopAsync(CancellationToken cancellationToken)
     {
-        await Rebuild(begin: false).ConfigureAwait(false);
-        if (_hasStarted && fatal.Reason is null)
+        await lifeCycle.WaitForRebuildAsync().ConfigureAwait(false);
+        if (IsHealthy)
         {
             await services.GetRequiredService<FlushAtStop>().RunAsync(cancellationToken).ConfigureAwait(false);
         }
@@ -69,8 +67,8 @@ internal sealed partial class ReplicaHostLifetime(
 
     private async Task StopLastAsync(CancellationToken cancellation)
     {
-        await Rebuild(begin: false).ConfigureAwait(false);
-        if (StopsLast && _hasStarted)
+        await lifeCycle.WaitForRebuildAsync().ConfigureAwait(false);
+        if (StopsLast)
         {
             using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
             deadline.CancelAfter(OtherSilosTimeout);
@@ -122,7 +120,7 @@ internal sealed partial class ReplicaHostLifetime(
 
     private Task StartWithOrleans(CancellationToken cancellation)
     {
-        if (!_hasStarted)
+        if (lifeCycle.Phase == NodePhase.Open)
         {
             services.GetRequiredService<PeerTransport>().Connect(services.GetRequiredService<SiloDirectory>().Route, host.PeerUnreachable);
             Start();
@@ -137,74 +135,15 @@ internal sealed partial class ReplicaHostLifetime(
 
     private void Start()
     {
-        _hasStarted = true;
-        host.Undecided += divergence => _ = Task.Run(() => divergences.ExplainUndecidedAsync(divergence));
-        host.Start();
+        IRebuildParticipant[] participants = [.. services.GetServices<IRebuildParticipant>()];
+        Task serving = lifeCycle.ServeAsync(divergences, participants, reason => fatal.TrySet(reason), lifetime.ApplicationStopping);
         _table?.OnReplicasStarted();
-        _ = StopWhenFatalAsync();
+        _ = StopApplicationAfterAsync(serving);
     }
 
-    private async Task StopWhenFatalAsync()
+    private async Task StopApplicationAfterAsync(Task serving)
     {
-        NodeSettings settings = services.GetRequiredService<NodeSettings>();
-        Exception reason = await host.Fatal.ConfigureAwait(false);
-        bool mayGoOn = reason is StateDivergenceException && fatal.IsInApplication && AutomaticRebuild.IsAllowed(settings);
-        if (!mayGoOn)
-        {
-            // Set first, so that the exit code is correct even if something else ends the process.
-            fatal.TrySet(reason);
-        }
-
-        if (reason is StateDivergenceException diverged)
-        {
-            await divergences.ExplainAsync(diverged.Divergence).ConfigureAwait(false);
-            if (!lifetime.ApplicationStopping.IsCancellationRequested && AutomaticRebuild.IsDue(settings))
-            {
-                services.GetService<SiloRestartPolicy>()?.PlanRebuild();
-                if (mayGoOn && await Rebuild(begin: true).ConfigureAwait(false))
-                {
-                    _ = StopWhenFatalAsync();
-                    return;
-                }
-            }
-        }
-
-        fatal.TrySet(reason);
+        await serving.ConfigureAwait(false);
         lifetime.StopApplication();
     }
-
-    /// <summary>Returns the last rebuild. A stop waits for it, and none begins afterwards.</summary>
-    private Task<bool> Rebuild(bool begin)
-    {
-        lock (_gate)
-        {
-            return begin ? _rebuild = TryRebuildAsync() : _rebuild;
-        }
-    }
-
-    private async Task<bool> TryRebuildAsync()
-    {
-        EmbeddedRebuild rebuild = ActivatorUtilities.CreateInstance<EmbeddedRebuild>(services);
-        CancellationToken stopping = lifetime.ApplicationStopping;
-        try
-        {
-            stopping.ThrowIfCancellationRequested();
-            await rebuild.RunAsync(stopping).ConfigureAwait(false);
-            _ = rebuild.FollowUpAsync(stopping);
-            return true;
-        }
-        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
-        {
-            // The next start goes on with it.
-            return false;
-        }
-        catch (Exception e)
-        {
-            LogNotRebuilt(e);
-            return false;
-        }
-    }
-
-    [LoggerMessage(Level = LogLevel.Critical, Message = "The node could not rebuild itself, and stops. Its next start tries again")]
-    private partial void LogNotRebuilt(Exception reason);
 }

@@ -3,7 +3,7 @@ namespace Lattice.Silo.Hosting;
 /// <summary>
 /// Decides whether a node restarts within its process. It does after a fatal error of Orleans, usually because the other nodes
 /// declared the silo dead while it was paused or disconnected. That cause is over by then, and not every node has a service
-/// manager. After its first restart, the node also retries failed starts. A node that rebuilds itself restarts in the same way.
+/// manager. After its first restart, the node also retries failed starts. So does a diverged node that waits for a majority.
 /// </summary>
 internal sealed class SiloRestartPolicy(TimeProvider time)
 {
@@ -40,9 +40,6 @@ internal sealed class SiloRestartPolicy(TimeProvider time)
         _failures.Enqueue(time.GetTimestamp());
         return _isPlanned = _failures.Count <= Limit;
     }
-
-    /// <summary>Plans the restart after a divergence. <see cref="Divergences.AutomaticRebuild"/> has its own limit.</summary>
-    public void PlanRebuild() => _isPlanned = true;
 
     /// <summary>Lets a start that the divergence has prevented be repeated after a pause.</summary>
     public void RetryRebuild() => _retriesRebuild = true;

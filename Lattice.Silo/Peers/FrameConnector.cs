@@ -5,7 +5,9 @@ using Lattice.Grains.Connections;
 using Lattice.Node.Peers;
 using Lattice.Protocol.Streams;
 using Lattice.Silo.Connections;
+using Lattice.Silo.Security;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
@@ -39,13 +41,28 @@ internal sealed partial class FrameConnector : IPeerConnector
         IOptions<SocketConnectionOptions> sockets,
         ILogger<FrameConnector> logger
     )
+        : this(
+            services,
+            silo,
+            ((SiloConnectionOptions.ISiloConnectionBuilderOptions)options.Value).ConfigureSiloOutboundBuilder,
+            sockets,
+            logger
+        ) { }
+
+    private FrameConnector(
+        IServiceProvider services,
+        ILocalSiloDetails silo,
+        Action<IConnectionBuilder> addMiddleware,
+        IOptions<SocketConnectionOptions> sockets,
+        ILogger<FrameConnector> logger
+    )
     {
         // Lazy because of a circular dependency: failure detection is part of the pipeline, needs the peers' addresses, and their
         // directory needs this class.
         _pipeline = new Lazy<ConnectionDelegate>(() =>
         {
             var builder = new ConnectionBuilder(services);
-            ((SiloConnectionOptions.ISiloConnectionBuilderOptions)options.Value).ConfigureSiloOutboundBuilder(builder);
+            addMiddleware(builder);
             return builder.Run(static context => context.Features.Get<PendingConnection>()!.Use(context)).Build();
         });
         _noDelay = sockets.Value.NoDelay;
@@ -54,6 +71,16 @@ internal sealed partial class FrameConnector : IPeerConnector
 
     /// <inheritdoc/>
     public string Address => _silo.SiloAddress.Endpoint.ToString();
+
+    /// <summary>Returns a connector without the failure detection, which needs the node's replicas.</summary>
+    public static FrameConnector WithoutReplicas(IServiceProvider services) =>
+        new(
+            services,
+            services.GetRequiredService<ILocalSiloDetails>(),
+            ConnectionGuards.ProtectOutgoing,
+            services.GetRequiredService<IOptions<SocketConnectionOptions>>(),
+            services.GetRequiredService<ILogger<FrameConnector>>()
+        );
 
     /// <inheritdoc/>
     public async Task<FrameConnection?> ConnectAsync(EndPoint peer, ReadOnlyMemory<byte> beginning)

@@ -1,6 +1,7 @@
 using Lattice.Node.Admission;
 using Lattice.Protocol.Tls;
 using Lattice.Silo.Configuration;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
@@ -26,10 +27,20 @@ internal static partial class ConnectionGuards
             services.AddSingleton<SiloConnectionGuard>();
             services.AddSingleton<OutgoingSiloConnectionGuard>();
             services.Configure<SiloConnectionOptions>(o =>
-            {
-                o.ConfigureSiloInboundConnection(connection => connection.UseMiddleware<SiloConnectionGuard>());
-                o.ConfigureSiloOutboundConnection(connection => connection.UseMiddleware<OutgoingSiloConnectionGuard>());
-            });
+                o.ConfigureSiloInboundConnection(connection => connection.UseMiddleware<SiloConnectionGuard>())
+            );
+        }
+
+        services.Configure<SiloConnectionOptions>(o => o.ConfigureSiloOutboundConnection(ProtectOutgoing));
+    }
+
+    /// <summary>Adds TLS and the proof of the secret, if they are configured, to a connection to another node.</summary>
+    public static void ProtectOutgoing(IConnectionBuilder connection)
+    {
+        connection.ApplicationServices.GetService<TlsEndpoints>()?.Encrypt(connection);
+        if (connection.ApplicationServices.GetService<OutgoingSiloConnectionGuard>() is not null)
+        {
+            connection.UseMiddleware<OutgoingSiloConnectionGuard>();
         }
     }
 
@@ -53,7 +64,6 @@ internal static partial class ConnectionGuards
             o.ConfigureSiloInboundConnection(c =>
                 c.ApplicationServices.GetRequiredService<TlsEndpoints>().Guard(c, TlsPeer.Node, "a connection to the port of nodes")
             );
-            o.ConfigureSiloOutboundConnection(c => c.ApplicationServices.GetRequiredService<TlsEndpoints>().Encrypt(c));
             o.ConfigureGatewayInboundConnection(c =>
                 c.ApplicationServices.GetRequiredService<TlsEndpoints>().Guard(c, clients, "a connection to the gateway")
             );

@@ -1,7 +1,8 @@
 using System.Formats.Tar;
 using System.IO.Compression;
 using System.Text.Json;
-using Lattice.Cli.Backup;
+using Lattice.Archive.Backups;
+using Lattice.Node.LifeCycle;
 using Lattice.Silo.Configuration;
 
 namespace Lattice.Cli.Tests;
@@ -34,13 +35,10 @@ public sealed class BackupSpaceTests : IDisposable
         Assert.InRange(new FileInfo(archive).Length, 1, Unpacked / 10);
 
         IOException refused = Assert.Throws<IOException>(() =>
-            BackupArchive.Extract(BackupFile.At(archive), _folder.Path, free: Unpacked - 1, _ =>
-                throw new InvalidOperationException("Nothing is extracted.")
-            )
+            BackupReader.Extract(BackupFile.At(archive), _ => Assert.Fail("A part was written."), free: Unpacked - 1)
         );
 
         Assert.Contains("has 4194304 bytes when it is unpacked, but only 4194303 are free", refused.Message, StringComparison.Ordinal);
-        Assert.Equal(0, Directory.GetFiles(_folder.Path).Where(f => f != archive).Sum(f => new FileInfo(f).Length));
     }
 
     [Fact]
@@ -51,19 +49,10 @@ public sealed class BackupSpaceTests : IDisposable
         var paths = new LatticePaths(_folder.Path);
         string generated = SettingsTemplate.Generate(1, SettingsTemplate.DefaultPeers(1), membership: null, paths);
         NodeSettings settings = SettingsFile.Parse(generated, "node1.toml", node: 1, paths).Settings!;
-        var shell = new Shell
-        {
-            Out = TextWriter.Null,
-            Error = TextWriter.Null,
-            OpenInput = () => Stream.Null,
-            OpenOutput = () => Stream.Null,
-            IsTerminal = false,
-            Paths = paths,
-        };
-        using var progress = new RestoreProgress(shell, new CancellationToken(canceled: true));
+        var cancelled = new CancellationToken(canceled: true);
 
         Assert.Throws<OperationCanceledException>(() =>
-            new NodeRestore(progress).Run(settings, BackupFile.At(archive), default, DateTimeOffset.UnixEpoch)
+            NodeLifeCycle.OfStoppedNode(settings).Restore(BackupFile.At(archive), new RestoreOptions("a test"), progress: null, cancelled)
         );
 
         Assert.Empty(Directory.GetFileSystemEntries(Path.GetDirectoryName(settings.Storage.DataDirectory)!));
@@ -75,7 +64,7 @@ public sealed class BackupSpaceTests : IDisposable
         foreach (
             (string name, byte[] content) in new[]
             {
-                (BackupArchiveWriter.ManifestName, JsonSerializer.SerializeToUtf8Bytes(Manifest, CliJson.Lines.BackupManifest)),
+                (BackupWriter.ManifestName, JsonSerializer.SerializeToUtf8Bytes(Manifest, ManifestJson.Indented.BackupManifest)),
                 (Manifest.Snapshot, snapshot),
             }
         )

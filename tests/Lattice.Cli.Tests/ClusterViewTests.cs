@@ -1,5 +1,6 @@
 using Lattice.Cli.Status;
 using Lattice.Grains;
+using Lattice.Node.Backup;
 using Lattice.Node.Status;
 
 namespace Lattice.Cli.Tests;
@@ -119,7 +120,7 @@ public sealed class ClusterViewTests
 
         Assert.Empty(view.GroupsWithoutMajority);
         Assert.True(view.HasMajority);
-        Assert.Equal([0U, 1U], Backup.BackupSources.Choose(status).SelectMany(groups => groups));
+        Assert.Equal([0U, 1U], BackupSources.Choose(status).SelectMany(groups => groups));
     }
 
     [Fact]

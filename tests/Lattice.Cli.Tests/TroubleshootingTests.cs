@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using Lattice.Cli.Commands;
 using Lattice.Core.Storage;
-using Lattice.Silo.Divergences;
+using Lattice.Node.Divergences;
 using Lattice.Silo.Hosting;
 
 namespace Lattice.Cli.Tests;
@@ -44,7 +44,7 @@ public sealed partial class TroubleshootingTests
         NodeFailure
             .WithRemedy.SelectMany(Messages)
             .Concat(SourceTree.Calls(nameof(RocksDbEngine.Translate)))
-            .Concat(((Type[])[typeof(NodeFailure), typeof(DivergenceStartGuard), typeof(StartCommand)]).SelectMany(WithValues));
+            .Concat(((Type[])[typeof(NodeFailure), typeof(DivergenceMark), typeof(StartCommand)]).SelectMany(WithValues));
 
     /// <summary>The message that the type gives itself, else those of the code that throws it.</summary>
     private static string[] Messages(Type exception)

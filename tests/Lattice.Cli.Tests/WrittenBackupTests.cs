@@ -1,4 +1,4 @@
-using Lattice.Cli.Backup;
+using Lattice.Archive.Backups;
 using Lattice.Core.Snapshots;
 
 namespace Lattice.Cli.Tests;
@@ -13,14 +13,14 @@ public sealed class WrittenBackupTests
     {
         using var folder = new TestFolder();
         using var output = new PartialFile(folder.File("node1.tar.gz"));
-        using var backup = new BackupArchiveWriter(output, BackupSpaceTests.Manifest);
+        using var backup = new BackupWriter(output, BackupSpaceTests.Manifest);
         new SnapshotFileBuilder(new SnapshotFileInfo(1, 0, 1, 0x15e7e8ffd0660132, "in the snapshot"), backup.Append).Finish();
         BackupFile written = backup.Finish();
-        BackupArchive.VerifyWritten(written, backup);
+        BackupReader.VerifyWritten(written, backup);
 
         using var change = System.Diagnostics.Process.Start("sed", ["-i", "s/in the snapshot/IN the snapshot/", output.PartialPath]);
         change.WaitForExit();
 
-        Assert.Throws<BackupDamagedException>(() => BackupArchive.VerifyWritten(written, backup));
+        Assert.Throws<BackupDamagedException>(() => BackupReader.VerifyWritten(written, backup));
     }
 }

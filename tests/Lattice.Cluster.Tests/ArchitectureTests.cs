@@ -14,7 +14,7 @@ public sealed class ArchitectureTests
         ["Lattice.Core"] = ["Lattice.Protocol"],
         ["Lattice.Archive"] = ["Lattice.Core"],
         ["Lattice.Archive.Buckets"] = ["Lattice.Archive"],
-        ["Lattice.Node"] = ["Lattice.Archive"],
+        ["Lattice.Node"] = ["Lattice.Archive", "Lattice.Client.Core"],
         ["Lattice.Protocol.Serializers"] = [],
         ["Lattice.Grains.Abstractions"] = ["Lattice.Protocol"],
         ["Lattice.Grains"] = ["Lattice.Node", "Lattice.Grains.Abstractions"],
@@ -39,13 +39,13 @@ public sealed class ArchitectureTests
             + "Reports Catalog Balancing Replication Startup Sharding Groups Maintenance Monitoring Hosting",
         ["Lattice.Archive"] = "Targets Format Timelines Logs Replay Backups",
         ["Lattice.Node"] =
-            "Settings Hosting Peers Telemetry Routing HomeGroups Verifiers Status Operations Backup Archiving Tokens Usage Calls Admission",
+            "Settings Hosting Peers Telemetry Routing HomeGroups Verifiers Status Operations Backup Archiving Tokens Usage Calls Admission "
+            + "Divergences LifeCycle",
         ["Lattice.Grains.Abstractions"] = "Access Connections",
         ["Lattice.Grains"] = "Placement",
         ["Lattice.Etcd"] = "Mvcc Snapshots Storage Keys Sequencing Services Transport Hosting",
         ["Lattice.Silo"] =
-            "Configuration Connections Security Peers Requests Membership Analysis Divergences Logging Page Monitoring Etcd Hosting "
-            + "Embedding",
+            "Configuration Connections Security Peers Requests Membership Analysis Logging Page Monitoring Etcd Hosting " + "Embedding",
         ["Lattice.Client.Core"] = "Gateways Groups Watches Recipes Coordination InMemory",
         ["Lattice.Client"] = "Compatibility",
         ["Lattice.Orleans"] =

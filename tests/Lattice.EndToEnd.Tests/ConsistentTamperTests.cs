@@ -132,7 +132,7 @@ public sealed class ConsistentTamperTests(ITestOutputHelper output)
     }
 
     private static string UndecidedOf(TestCluster cluster, int node) =>
-        Path.Combine(cluster.DataOf(node), DivergedDataArchive.FolderName, $"no-majority-group-{Group}.json");
+        Path.Combine(cluster.DataOf(node), DivergedData.FolderName, $"no-majority-group-{Group}.json");
 
     private async Task FindsAgainstThePeersAsync(TestCluster cluster, int node, string what, bool isKilled, Action<StoppedState> tamper)
     {

@@ -172,7 +172,7 @@ public sealed class DrillTests(ITestOutputHelper output)
 
     private static void AssertOnlyTheReportIsKept(TestCluster cluster, int node)
     {
-        string kept = Assert.Single(Directory.GetDirectories(Path.Combine(cluster.DataOf(node), DivergedDataArchive.FolderName)));
+        string kept = Assert.Single(Directory.GetDirectories(Path.Combine(cluster.DataOf(node), DivergedData.FolderName)));
 
         // Files beyond the size limit are deleted when the node has its data again.
         string[] files = Eventually.Holds(

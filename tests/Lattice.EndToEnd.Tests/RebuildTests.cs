@@ -47,7 +47,7 @@ public sealed class RebuildTests : IDisposable
             Assert.Contains("Degraded", status, StringComparison.Ordinal);
             Assert.Contains($"lattice admin acknowledge-rebuild {node}", status, StringComparison.Ordinal);
             await WaitForMetricAsync(cluster, node, "lattice_rebuild_unacknowledged{} 1");
-            string evidence = Assert.Single(Directory.GetDirectories(Path.Combine(cluster.DataOf(node), DivergedDataArchive.FolderName)));
+            string evidence = Assert.Single(Directory.GetDirectories(Path.Combine(cluster.DataOf(node), DivergedData.FolderName)));
             Assert.Equal(node, DivergedNode.Read(Path.Combine(evidence, DivergenceReportFile.FileName)).Node);
             cluster.Run("admin", "verify", $"{node}").AssertSucceeded();
 

@@ -12,7 +12,8 @@ namespace Lattice.NodeSimulation;
 
 /// <summary>
 /// One cluster of whole nodes through two histories. In each, applications, operations, backups and faults overlap. Then the operator
-/// repairs the cluster, which must have lost nothing, and restores all nodes. With odd seeds, the cluster has an archive.
+/// repairs the cluster, which must have lost nothing, and restores all nodes. With odd seeds, the cluster has an archive. Four of
+/// five seeds have tokens, and a third has corruptions in place of restores of single nodes.
 /// </summary>
 internal sealed class NodeRun
 {
@@ -26,6 +27,8 @@ internal sealed class NodeRun
     private readonly OperatorConsole _console;
     private readonly BackupShelf _shelf;
     private readonly Repairs _repairs;
+    private readonly RestoreCommand _restore;
+    private readonly Guests? _guests;
     private readonly Disturbances _faults;
     private readonly CorruptionCheck? _corruptions;
     private readonly UpgradeOperator? _upgrade;
@@ -33,7 +36,7 @@ internal sealed class NodeRun
     private NodeRun(RunOptions options, bool triesArchive)
     {
         // Its cluster runs without the thread pool, so not during a run.
-        _ = ForeignBackup.Instance;
+        _ = ForeignBackup.File;
         _random = new SeededRandom(options.Seed);
         PooledClock clock = PooledClock.Create();
         var trace = new Trace(clock, options.Trace);
@@ -44,18 +47,25 @@ internal sealed class NodeRun
             triesArchive || options.Seed % 2 == 1
                 ? new SimulatedArchive(_cluster, profile.ClockSkew, new SeededRandom(~options.Seed))
                 : null;
-        _silos = new Silos(_cluster, _random.Fork()) { Archive = _archive is null ? null : _archive.PolicyOf };
+        _silos = new Silos(_cluster, _random.Fork())
+        {
+            Archive = _archive is null ? null : _archive.PolicyOf,
+            Tokens = options.Seed % 5 == 0 ? null : new SimulatedTokens(_random.Fork()),
+            Rebuilding = _cluster.Machines.Where(_ => _random.Chance(0.7)).Select(machine => machine.Id).ToHashSet(),
+        };
         _bank = new Bank(_silos, _random.Fork());
         _console = new OperatorConsole(_silos, _random.Fork());
         _shelf = new BackupShelf(_cluster, _console.Client, _bank, _random.Fork());
         _repairs = new Repairs(_cluster, _console);
+        _restore = new RestoreCommand(_silos, _random.Fork());
+        _guests = _silos.Tokens is null ? null : new Guests(_silos, _console.Client.Administration, _random.Fork());
 
         // A corrupted node and one with a wrong backup could be a majority.
-        bool corrupts = triesArchive && options.Seed % 3 == 1;
+        bool corrupts = options.Seed % 3 == 1;
         _corruptions = corrupts ? new CorruptionCheck(_cluster) : null;
         _faults = new Disturbances(
             _cluster,
-            corrupts ? CorruptionFaults.All : new NodeRestores(_shelf).Faults,
+            corrupts ? CorruptionFaults.All : new NodeRestores(_shelf, _restore).Faults,
             _random.Fork(),
             triesArchive
         )
@@ -135,21 +145,24 @@ internal sealed class NodeRun
             _cluster.Await("a timeline of the archive", archive.BeginAsync);
         }
 
+        if (_guests is not null)
+        {
+            _cluster.Await("a new token", _guests.InviteAsync);
+        }
+
         using var stop = new CancellationTokenSource();
-        Task work = Task.WhenAll(
-            (
-                (Func<CancellationToken, Task>?[])
-                    [_bank.RunAsync, _console.RunAsync, _shelf.RunAsync, archive is null ? null : archive.DisturbAsync]
-            )
-                .OfType<Func<CancellationToken, Task>>()
-                .Select(run => _cluster.Spawn(() => run(stop.Token)))
-        );
+        List<Func<CancellationToken, Task>> activities = [_bank.RunAsync, _console.RunAsync, _shelf.RunAsync];
+        activities.AddRange(archive is null ? [] : [archive.DisturbAsync]);
+        activities.AddRange(_guests is null ? [] : [_guests.RunAsync]);
+        Task work = Task.WhenAll(activities.Select(run => _cluster.Spawn(() => run(stop.Token))));
+        _silos.Halts.CutsReports = true;
         CancellationToken stopped = stop.Token;
         _ = _cluster.Spawn(() => _faults.RunAsync(stopped));
         UpgradeOperator? upgrade = _shelf.History == 0 ? _upgrade : null;
         upgrade?.Start();
         _cluster.Clock.RunUntil(_cluster.Clock.Now + (_random.Between(3, 8) * VirtualClock.Second));
         stop.Cancel();
+        _silos.Halts.CutsReports = false;
         _faults.HealAll();
         _corruptions?.Run();
         upgrade?.Stop();
@@ -163,6 +176,10 @@ internal sealed class NodeRun
         }
 
         Check([new Period(_bank.Acknowledged, _bank.Sent)], "After the faults");
+        if (_guests is not null)
+        {
+            _cluster.Await("the checks of the tokens", _guests.CheckAsync);
+        }
     }
 
     /// <summary>Returns false if the cluster cannot continue, and has said so.</summary>
@@ -173,7 +190,8 @@ internal sealed class NodeRun
         {
             machine.KeptDown = true;
             _cluster.ProcessDied(machine, $"stopped to restore {backup}");
-            foreach (int removed in backup.RestoreTo(machine))
+            _restore.Run(machine, backup.File, force: !backup.Manifest.IsOfCluster && backup.Manifest.Node != machine.Id);
+            foreach (int removed in backup.FindRemovedNodes())
             {
                 // The others do not ask it, so its own backup may be newer than what they continue from.
                 _cluster[removed].IsStranger |= chosen[removed - 1] != backup;

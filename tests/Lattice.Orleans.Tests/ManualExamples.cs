@@ -118,6 +118,16 @@ public sealed partial class ManualExamples
         await builder.Build().RunAsync();
     }
 
+    internal static async Task<LatticeRestoreResult> BackupAsync(LatticeClient client, Action<LatticeOptions> configureNode)
+    {
+        // While the cluster runs, for example in a reminder. The client is the one of AddLatticeClient.
+        await LatticeBackup.WriteAsync(client, "/var/backups/shop.tar.gz");
+
+        // Before the host is built. configureNode is the delegate that the application also passes to AddLattice.
+        LatticeRestoreResult result = await LatticeBackup.RestoreAsync(configureNode, "/var/backups/shop.tar.gz");
+        return result;
+    }
+
     internal static void NodeOfFile(HostApplicationBuilder builder)
     {
         SettingsResult file = SettingsFile.Load("/etc/lattice/node1.toml", node: 1, LatticePaths.FromEnvironment());

@@ -25,6 +25,11 @@ public sealed class WholeNodeTests
         "backups: of the cluster",
         "checks: nodes became ready",
         "fault: a node is restored",
+        "life cycle: crashes while a stopped node is cleared",
+        "life cycle: rebuilds by the node",
+        "life cycle: rebuilds by the operator",
+        "life cycle: rebuilds in a running process",
+        "life cycle: restores interrupted",
         "operations: MergeGroups Done",
         "operations: RemoveNode Done",
         "operations: SplitGroup cancelled",
@@ -33,6 +38,8 @@ public sealed class WholeNodeTests
         "restores: from one backup",
         "restores: from partial backups",
         "restores: from several backups",
+        "tokens: quotas of bytes reached",
+        "tokens: requests rejected",
     ];
 
     [Fact]

@@ -2,8 +2,9 @@ using System.CommandLine;
 using Lattice.Cli.Cluster;
 using Lattice.Core.Disk;
 using Lattice.Core.Reports;
+using Lattice.Node.Divergences;
+using Lattice.Node.LifeCycle;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Divergences;
 
 namespace Lattice.Cli.Commands.Admin;
 
@@ -43,7 +44,9 @@ internal static class ClearDivergenceCommand
     {
         NodeSettings? settings = directory is null ? LocalNode.Load(shell, node, config, ", or its directory with --data-dir DIR") : null;
         string data = settings?.Storage.DataDirectory ?? Path.GetFullPath(directory!);
-        if (!File.Exists(Path.Combine(data, DivergenceReportFile.FileName)))
+        NodeSettings known = settings ?? SettingsSchema.Defaults(node, SettingsTemplate.DefaultPeers(node), data);
+        var mark = new DivergenceMark(known, new PhysicalDisk());
+        if (!mark.Exists)
         {
             throw new CommandFailedException(
                 ExitCodes.Negative,
@@ -51,13 +54,7 @@ internal static class ClearDivergenceCommand
             );
         }
 
-        DivergenceReportFile.TryRead(
-            new PhysicalDisk(),
-            Path.Combine(data, DivergenceReportFile.FileName),
-            out DivergenceReport? report,
-            out _
-        );
-        if (settings is null && report is not null && report.Node != node)
+        if (settings is null && mark.Read() is { } report && report.Node != node)
         {
             throw new CommandFailedException(ExitCodes.Negative, $"{data} belongs to node {report.Node}, not {node}. Nothing was changed.");
         }
@@ -84,10 +81,7 @@ internal static class ClearDivergenceCommand
 
         try
         {
-            using DataDirectoryLock held = DataDirectoryLock.Acquire(data);
-            DateTimeOffset now = TimeProvider.System.GetUtcNow();
-            ClearedDivergence.Save(node, data, Shell.Operator, now, report);
-            string kept = DivergedDataArchive.MoveToArchive(data, now);
+            string kept = NodeLifeCycle.OfStoppedNode(known).ClearDivergence(Shell.Operator);
             shell.Out.WriteLine(
                 $"Start node {node} again; it receives the data from the other nodes. Its former data is kept in {kept}: "
                     + $"completely until the node has caught up, then at most "

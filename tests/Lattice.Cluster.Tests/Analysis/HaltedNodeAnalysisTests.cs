@@ -2,8 +2,8 @@ using Lattice.Core.Consensus;
 using Lattice.Core.Disk;
 using Lattice.Core.Divergences;
 using Lattice.Core.Reports;
+using Lattice.Silo.Analysis;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Divergences;
 
 namespace Lattice.Cluster.Tests.Analysis;
 
@@ -30,7 +30,7 @@ public sealed class HaltedNodeAnalysisTests : IDisposable
         await using ModelServer server = await ModelServer.SayingAsync(AiProvider.OpenAi, GoodAnswer);
         WriteReport("first");
 
-        await HaltedNodeAnalysis.AddAsync(Settings(server), _output, CancellationToken.None);
+        await new HaltedNodeAnalysis(Settings(server), _output).AddAsync(CancellationToken.None);
 
         ReportedAnalysis analysis = ReadReport().Analysis!;
         Assert.Equal(("Memory.", "openai m"), (analysis.Model!.RootCause, analysis.ModelName));
@@ -44,7 +44,7 @@ public sealed class HaltedNodeAnalysisTests : IDisposable
         await using ModelServer server = await ModelServer.FailingAsync(500);
         WriteReport("first");
 
-        await HaltedNodeAnalysis.AddAsync(Settings(server), _output, CancellationToken.None);
+        await new HaltedNodeAnalysis(Settings(server), _output).AddAsync(CancellationToken.None);
 
         Assert.Equal("The endpoint answered with HTTP status 500: it failed.", ReadReport().Analysis!.ModelAbsence);
         Assert.Equal("No analysis by a language model: The endpoint answered with HTTP status 500: it failed.\n", _output.ToString());
@@ -60,7 +60,7 @@ public sealed class HaltedNodeAnalysisTests : IDisposable
         });
         WriteReport("first");
 
-        await HaltedNodeAnalysis.AddAsync(Settings(server), _output, CancellationToken.None);
+        await new HaltedNodeAnalysis(Settings(server), _output).AddAsync(CancellationToken.None);
 
         Assert.False(File.Exists(ReportPath));
         Assert.Contains("Memory.", _output.ToString(), StringComparison.Ordinal);
@@ -76,7 +76,7 @@ public sealed class HaltedNodeAnalysisTests : IDisposable
         });
         WriteReport("first");
 
-        await HaltedNodeAnalysis.AddAsync(Settings(server), _output, CancellationToken.None);
+        await new HaltedNodeAnalysis(Settings(server), _output).AddAsync(CancellationToken.None);
 
         Assert.Equal("second", ReadReport().Id);
     }
@@ -88,7 +88,7 @@ public sealed class HaltedNodeAnalysisTests : IDisposable
         WriteReport("first");
         using DataDirectoryLock held = DataDirectoryLock.Acquire(Data);
 
-        await HaltedNodeAnalysis.AddAsync(Settings(server), _output, CancellationToken.None);
+        await new HaltedNodeAnalysis(Settings(server), _output).AddAsync(CancellationToken.None);
 
         Assert.Null(ReadReport().Analysis);
         Assert.Contains("Memory.", _output.ToString(), StringComparison.Ordinal);
@@ -100,14 +100,9 @@ public sealed class HaltedNodeAnalysisTests : IDisposable
         await using ModelServer server = await ModelServer.SayingAsync(AiProvider.OpenAi, GoodAnswer);
         NodeSettings settings = Settings(server);
 
-        await HaltedNodeAnalysis.AddAsync(settings, _output, CancellationToken.None);
+        await new HaltedNodeAnalysis(settings, _output).AddAsync(CancellationToken.None);
         WriteReport("first");
-        await HaltedNodeAnalysis.AddAsync(
-            settings with
-            {
-                Ai = settings.Ai with { Provider = AiProvider.None },
-            },
-            _output,
+        await new HaltedNodeAnalysis(settings with { Ai = settings.Ai with { Provider = AiProvider.None } }, _output).AddAsync(
             CancellationToken.None
         );
 

@@ -1,5 +1,5 @@
 using Lattice.Core.Divergences;
-using Lattice.Silo.Analysis;
+using Lattice.Node.Hosting;
 
 namespace Lattice.Cluster.Tests.Analysis;
 

@@ -18,7 +18,7 @@ public sealed class DirectorySwapTests : IDisposable
     {
         Make(Prepared, "new");
         Make(Target, "old");
-        Assert.Equal(Aside, DirectorySwap.Replace(Prepared, Target, Aside));
+        Assert.Equal(Aside, DirectorySwap.Replace(new PhysicalDirectories(), Prepared, Target, Aside));
         Assert.Equal(("new", "old", false), (ContentOf(Target), ContentOf(Aside), Directory.Exists(Prepared)));
     }
 
@@ -26,7 +26,7 @@ public sealed class DirectorySwapTests : IDisposable
     public void An_unused_name_is_taken()
     {
         Make(Prepared, "new");
-        Assert.Null(DirectorySwap.Replace(Prepared, Target, Aside));
+        Assert.Null(DirectorySwap.Replace(new PhysicalDirectories(), Prepared, Target, Aside));
         Assert.Equal("new", ContentOf(Target));
     }
 
@@ -38,7 +38,7 @@ public sealed class DirectorySwapTests : IDisposable
         Make(Prepared, "new");
         Make(Target, "old");
         Make(Aside, "somebody else's");
-        Assert.Equal(Prepared, DirectorySwap.Replace(Prepared, Target, Aside));
+        Assert.Equal(Prepared, DirectorySwap.Replace(new PhysicalDirectories(), Prepared, Target, Aside));
         Assert.Equal(("new", "old", "somebody else's"), (ContentOf(Target), ContentOf(Prepared), ContentOf(Aside)));
     }
 

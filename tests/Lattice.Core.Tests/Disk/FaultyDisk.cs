@@ -21,6 +21,8 @@ internal sealed class FaultyDisk : IDisk
     private SortedDictionary<string, Inode> _durable = new(Paths);
     private int _epoch;
 
+    public IDirectories Directories => throw new NotSupportedException();
+
     /// <summary>Capacity in bytes, compared with the sum of the file lengths.</summary>
     public long Capacity { get; set; } = long.MaxValue;
 

@@ -91,6 +91,8 @@ public sealed class ScrubTests : IAsyncLifetime, IAsyncDisposable
 
         public int Refused => Volatile.Read(ref _refused);
 
+        public IDirectories Directories => _inner.Directories;
+
         public void CreateDirectory(string path) => _inner.CreateDirectory(path);
 
         public IReadOnlyList<string> List(string directory) => _inner.List(directory);

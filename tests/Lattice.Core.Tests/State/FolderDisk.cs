@@ -8,6 +8,8 @@ internal sealed class FolderDisk : IDisk
     /// <summary>Bytes that may still be written.</summary>
     public long Room { get; set; } = long.MaxValue;
 
+    public IDirectories Directories => throw new NotSupportedException();
+
     public void CreateDirectory(string path) => Directory.CreateDirectory(path);
 
     public IReadOnlyList<string> List(string directory) =>

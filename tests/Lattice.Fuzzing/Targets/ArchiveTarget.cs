@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Lattice.Archive.Backups;
 using Lattice.Archive.Format;
 using Lattice.Archive.Logs;
-using Lattice.Cli.Archives;
 using Lattice.Core.Consensus;
 using Lattice.Protocol;
 

@@ -1,5 +1,5 @@
 using System.IO.Compression;
-using Lattice.Cli.Backup;
+using Lattice.Archive.Backups;
 using Lattice.Core.Snapshots;
 using Lattice.TestSupport;
 
@@ -26,7 +26,7 @@ internal sealed class TarTarget : IFuzzTarget
         };
         using var folder = new TestFolder();
         using var output = new PartialFile(folder.File("backup.tar.gz"));
-        using var writer = new BackupArchiveWriter(output, manifest);
+        using var writer = new BackupWriter(output, manifest);
         new SnapshotFileBuilder(new SnapshotFileInfo(1, 0, manifest.Node, ClusterId, manifest.Cluster), writer.Append).Finish();
 
         using var unpacked = new GZipStream(writer.Finish().Open(), CompressionMode.Decompress);
@@ -44,7 +44,7 @@ internal sealed class TarTarget : IFuzzTarget
         }
 
         var backup = new BackupFile("the input", () => new MemoryStream(packed.ToArray()));
-        Parsing.Accepts<BackupDamagedException>(() => BackupArchive.PeekManifest(backup));
-        return Parsing.Accepts<BackupDamagedException>(() => BackupArchive.Verify(backup));
+        Parsing.Accepts<BackupDamagedException>(() => BackupReader.PeekManifest(backup));
+        return Parsing.Accepts<BackupDamagedException>(() => BackupReader.Verify(backup));
     }
 }

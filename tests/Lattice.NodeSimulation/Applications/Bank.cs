@@ -16,7 +16,14 @@ internal sealed class Bank(Silos silos, SeededRandom random)
     private const string Counter = "counter";
 
     private readonly SimulatedCluster _cluster = silos.Cluster;
-    private readonly LatticeClient _client = ClientConnection.CreateClient(silos, random.Fork(), timeoutSeconds: 4);
+    private readonly LatticeClient _client = ClientConnection.CreateClient(silos, SimulatedTokens.Bank, random.Fork(), timeoutSeconds: 4);
+    private readonly LatticeClient _auditor = ClientConnection.CreateClient(
+        silos,
+        SimulatedTokens.Operator,
+        random.Fork(),
+        timeoutSeconds: 4
+    );
+    private readonly List<int> _rejected = [];
     private readonly long _pauseMs = random.Pick([30, 150]);
     private readonly List<(DateTimeOffset At, Period Then)> _history = [(default, new Period(Contents.None, Contents.None))];
     private int _transfers;
@@ -46,9 +53,9 @@ internal sealed class Bank(Silos silos, SeededRandom random)
         }
 
         Dictionary<string, string> records = await _cluster.RetryAsync(async () =>
-            await _client.ScanAsync().ToDictionaryAsync(found => Encoding.UTF8.GetString(found.Key.Span), found => found.Record.Text)
+            await _auditor.ScanAsync().ToDictionaryAsync(found => Encoding.UTF8.GetString(found.Key.Span), found => found.Record.Text)
         );
-        return new Contents([.. TransfersIn(records)], Number((await _cluster.RetryAsync(() => _client.Etcd.GetAsync(Counter)))?.Text));
+        return new Contents([.. TransfersIn(records)], Number((await _cluster.RetryAsync(() => _auditor.Etcd.GetAsync(Counter)))?.Text));
     }
 
     /// <summary>Returns a period of the present history.</summary>
@@ -59,6 +66,11 @@ internal sealed class Bank(Silos silos, SeededRandom random)
     public int[] TransfersIn(Dictionary<string, string> records)
     {
         int[] transfers = [.. Enumerable.Range(1, _transfers).Where(number => records.ContainsKey(ReceiptOf(number)))];
+        if (transfers.Intersect(_rejected).ToArray() is [var executed, ..])
+        {
+            throw new SimulationFailure($"Transfer {executed} was executed, although a quota rejected it.");
+        }
+
         foreach (int account in Enumerable.Range(0, Accounts))
         {
             long expected = transfers.Count(n => PartiesOf(n).To == account) - transfers.Count(n => PartiesOf(n).From == account);
@@ -100,7 +112,7 @@ internal sealed class Bank(Silos silos, SeededRandom random)
             {
                 await step();
             }
-            catch (LatticeException e) when (ClusterTasks.IsExpected(e))
+            catch (LatticeException e) when (e is LatticeQuotaException || ClusterTasks.IsExpected(e))
             {
                 _cluster.Coverage.Count($"applications: {e.GetType().Name}");
             }
@@ -120,7 +132,16 @@ internal sealed class Bank(Silos silos, SeededRandom random)
             Operation.Increment(LibraryTypes.Bytes(KeyOf(to))),
             Operation.Put(LibraryTypes.Bytes(ReceiptOf(number)), LibraryTypes.Bytes("paid")),
         ];
-        await _client.ExecuteAsync(new Command([], operations));
+        try
+        {
+            await _client.ExecuteAsync(new Command([], operations));
+        }
+        catch (LatticeQuotaException)
+        {
+            _rejected.Add(number);
+            throw;
+        }
+
         Acknowledged = Acknowledged with { Transfers = Acknowledged.Transfers.Add(number) };
         _cluster.Coverage.Count("applications: transfers");
     }

@@ -119,12 +119,7 @@ internal sealed class SimulatedArchive
             throw new SimulationFailure($"In the archive at {Moment.Text(atMs)}, {contradiction}.");
         }
 
-        return new Backup(
-            Cli.Archives.OpenArchive.ManifestOf(state),
-            [.. state.Parts().SelectMany(part => part.ToArray())],
-            period,
-            history
-        );
+        return Backup.Of(state, period, history);
     }
 
     /// <summary>Replays some moments in steps: each attempt is interrupted, and the next continues from what it has left.</summary>

@@ -1,17 +1,17 @@
 using System.Text;
 using Lattice.Client;
 using Lattice.Client.Gateways;
+using Lattice.Core.Disk;
 using Lattice.Etcd.Hosting;
-using Lattice.Node.Calls;
-using Lattice.Node.Routing;
+using Lattice.Node.Admission;
 using Lattice.Protocol.Calls;
 using Lattice.Protocol.Streams;
 using Lattice.Simulation.Library;
 
 namespace Lattice.NodeSimulation.Nodes;
 
-/// <summary>A client's connection to the router and the call handlers of one process.</summary>
-internal sealed class ClientConnection(Silos silos, int node) : IGateway
+/// <summary>A client's connection to the pipeline of one process.</summary>
+internal sealed class ClientConnection(Silos silos, int node, string? token) : IGateway
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(40);
 
@@ -32,37 +32,46 @@ internal sealed class ClientConnection(Silos silos, int node) : IGateway
 
     public long LastActivity => 0;
 
-    public static LatticeClient CreateClient(Silos silos, SeededRandom random, double timeoutSeconds) =>
-        new SimulatedGatewayPool(silos.Cluster, random) { Connect = node => new ClientConnection(silos, node) }.CreateClient(options =>
-            options.RequestTimeout = TimeSpan.FromSeconds(timeoutSeconds)
+    public static LatticeClient CreateClient(Silos silos, string? token, SeededRandom random, double timeoutSeconds) =>
+        new SimulatedGatewayPool(silos.Cluster, random) { Connect = node => new ClientConnection(silos, node, token) }.CreateClient(
+            options => options.RequestTimeout = TimeSpan.FromSeconds(timeoutSeconds)
         );
 
     public Task<ShardReply> WriteAsync(uint group, ShardRequest request) =>
-        SendAsync(async host => await host.Get<ShardRouter>().WriteAsync(group, request, default, isAdministrator: () => true));
+        SendAsync(RequestKind.Write, group, request.TimeoutMs, request.Payload);
 
-    public Task<ShardReply> QueryAsync(uint group, ShardRequest request) =>
-        SendAsync(host => host.Get<ShardRouter>().QueryAsync(group, request));
+    public Task<ShardReply> QueryAsync(uint group, ShardRequest request)
+    {
+        RequestKind kind = request.Consistency == ReadConsistency.Local ? RequestKind.LocalQuery : RequestKind.LinearizableQuery;
+        return SendAsync(kind, group, request.TimeoutMs, request.Payload);
+    }
 
     public Task<ClusterTopology> TopologyAsync() => NextTopologyAsync(knownMap: 0, waitMs: 0);
 
-    public Task<ClusterTopology> NextTopologyAsync(ulong knownMap, int waitMs) =>
-        SendAsync(async host =>
-        {
-            TopologySource source = host.Get<TopologySource>();
-            await source.WaitForOtherMapAsync(knownMap, isCurrent: true, TimeSpan.FromMilliseconds(waitMs));
-            return NodeGreeting.Decode(source.Greeting(isCurrent: true))!.Topology;
-        });
+    public async Task<ClusterTopology> NextTopologyAsync(ulong knownMap, int waitMs)
+    {
+        ShardReply reply = await SendAsync(RequestKind.Topology, group: 0, waitMs, BitConverter.GetBytes(knownMap));
+        return NodeGreeting.Decode(reply.Payload)!.Topology;
+    }
 
     public async Task<TResult> CallAsync<TArguments, TResult>(AdminCall<TArguments, TResult> call, TArguments arguments)
     {
-        var request = new CallRequest(call.Name, CallCodec.Encode(arguments));
-        ShardReply reply = await SendAsync(host => host.Get<CallDispatcher>().InvokeAsync(request, bearer: null, trace: default));
+        ShardReply reply = await SendAsync(
+            RequestKind.Call,
+            group: 0,
+            timeoutMs: 0,
+            new CallRequest(call.Name, CallCodec.Encode(arguments)).Encode()
+        );
         if (reply.Status == ShardStatus.Ok)
         {
             return CallCodec.Decode<TResult>(reply.Payload);
         }
 
-        if (Encoding.UTF8.GetString(reply.Payload.Span) is var type && !ExpectedFailures.Contains(type))
+        string type = Encoding.UTF8.GetString(reply.Payload.Span);
+        if (
+            !ExpectedFailures.Contains(type)
+            && type is not (nameof(PowerFailedException) or nameof(DiskFullException) or nameof(DiskFailedException))
+        )
         {
             silos.Cluster.Fail($"The call {call.Name} failed on node {node} with {type}: {reply.Message}");
         }
@@ -76,6 +85,17 @@ internal sealed class ClientConnection(Silos silos, int node) : IGateway
 
     public void Answered() { }
 
-    private Task<T> SendAsync<T>(Func<SimulatedNode, Task<T>> handle) =>
-        silos.CallAsync(from: null, silos.Find(node), handle, Timeout, new IOException("The connection has ended."));
+    private async Task<ShardReply> SendAsync(RequestKind kind, uint group, int timeoutMs, ReadOnlyMemory<byte> payload)
+    {
+        var client = new Requester(new ClientIdentity(token, Certificate: null, "a simulated client"), FollowsSlots: true);
+        var request = new RequestFrame(Id: 1, kind, group, timeoutMs, Caller: default, payload);
+        ReplyFrame reply = await silos.CallAsync(
+            from: null,
+            silos.Find(node),
+            async host => await host.Get<RequestPipeline>().ServeAsync(client, request),
+            Timeout,
+            new IOException("The connection has ended.")
+        );
+        return RequestConnection.RejectionIn(reply) is { } rejection ? throw rejection : reply.Reply;
+    }
 }

@@ -1,4 +1,4 @@
-using Lattice.Core.Groups;
+using Lattice.Core.Divergences;
 using Lattice.Core.Startup;
 using Lattice.Node.Hosting;
 
@@ -12,13 +12,17 @@ internal sealed class Silos
 {
     private const long MembershipInterval = 300 * VirtualClock.Millisecond;
 
+    private static readonly NodeSettings Defaults = SettingsSchema.Defaults(node: 1, peers: [], dataDirectory: "/");
+
     private readonly SeededRandom _random;
     private readonly SortedDictionary<int, SimulatedNode> _latest = [];
 
     public Silos(SimulatedCluster cluster, SeededRandom random)
     {
         (Cluster, _random) = (cluster, random);
+        Halts = new Halts(this, random.Fork());
         cluster.OpenNode = Open;
+        cluster.Halt = Halts.Halt;
         UpdateMembership();
     }
 
@@ -26,6 +30,17 @@ internal sealed class Silos
 
     /// <summary>Returns the settings of the archive for a new process. Null: the nodes have none.</summary>
     public Func<NodeProcess, ArchivePolicy>? Archive { get; init; }
+
+    /// <summary>Null: clients need no token.</summary>
+    public SimulatedTokens? Tokens { get; init; }
+
+    /// <summary>The nodes with <c>on_divergence = "rebuild"</c>.</summary>
+    public IReadOnlySet<int> Rebuilding { get; init; } = new HashSet<int>();
+
+    public Halts Halts { get; }
+
+    /// <summary>Answers of peers that have arrived after the start that asked for them (<see cref="SimulatedConnector"/>).</summary>
+    public Dictionary<(int Node, int Peer), byte[]> LateAnswers { get; } = [];
 
     /// <summary>The processes that the membership lists. Some may have died.</summary>
     public SortedDictionary<int, SimulatedNode> Members { get; } = [];
@@ -37,6 +52,29 @@ internal sealed class Silos
 
     /// <summary>The latest process of a node; null if it has never started.</summary>
     public SimulatedNode? Find(int node) => _latest.GetValueOrDefault(node);
+
+    /// <summary>Returns a node as its configuration file describes it. The options of its replicas come from the run's profile.</summary>
+    public NodeInfo Describe(Machine machine)
+    {
+        PeerSettings[] peers =
+        [
+            .. Cluster.Machines.Select(m => new PeerSettings(m.Id, SimulatedNode.AddressOf(m.Id), SimulatedNode.AddressOf(m.Id))),
+        ];
+        NodeSettings defaults = Defaults with { Node = machine.Id, File = "/etc/node.toml" };
+        NodeSettings settings = defaults with
+        {
+            Cluster = defaults.Cluster with { Peers = peers, ReplaceAfter = TimeSpan.Zero, SplitBytes = 0 },
+            Performance = defaults.Performance with { WorkerThreads = 1, MemoryBytes = 1L << 30 },
+            Storage = defaults.Storage with { DataDirectory = machine.DataDirectory },
+            Verification = defaults.Verification with { RebuildsOnDivergence = Rebuilding.Contains(machine.Id) },
+            Security = defaults.Security with { TokensFile = Tokens?.Path ?? "" },
+        };
+        return new NodeInfo(settings, machine.Clock.GetUtcNow())
+        {
+            Version = "simulated",
+            ReadMachine = static () => new ReportedMachine { Cores = 1, Kernel = "simulated" },
+        };
+    }
 
     /// <summary>Makes a call over the network. A lost request or reply ends with a timeout.</summary>
     /// <param name="from">The caller; null for a client.</param>
@@ -109,12 +147,11 @@ internal sealed class Silos
         }
     }
 
-    private NodeCore Open(NodeProcess process, NodeCoreOptions options, NodeDevices devices)
+    private void Open(NodeProcess process, NodeCoreOptions options, NodeDevices devices)
     {
         var node = new SimulatedNode(this, process, options with { MaxHeldLogBytes = Archive is null ? 0 : 1L << 30 }, devices);
         _latest[node.Id] = node;
         process.Died += () => NoticeDeath(node.Id);
-        return node.Host.Core;
     }
 
     // The connections of a killed process close. Those of a machine without power do not.

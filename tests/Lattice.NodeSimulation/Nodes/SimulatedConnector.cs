@@ -15,16 +15,39 @@ internal sealed class SimulatedConnector(Silos silos, SimulatedNode self) : IPee
 
     public Task<FrameConnection?> ConnectAsync(EndPoint peer, ReadOnlyMemory<byte> beginning) => throw new NotSupportedException();
 
-    public Task<byte[]> AskAsync(EndPoint peer, ReadOnlyMemory<byte> beginning, CancellationToken deadline) =>
-        silos
-            .CallAsync(
-                self,
-                silos.Find(((IPEndPoint)peer).Port),
-                node => ServeAsync(node, beginning),
-                Timeout.InfiniteTimeSpan,
-                new SocketException((int)SocketError.ConnectionRefused)
-            )
-            .WaitAsync(deadline);
+    public Task<byte[]> AskAsync(EndPoint peer, ReadOnlyMemory<byte> beginning, CancellationToken deadline)
+    {
+        int node = ((IPEndPoint)peer).Port;
+        return self.Process.Alive ? SendAsync(self, node, beginning).WaitAsync(deadline) : AskAtStart(node, beginning);
+    }
+
+    /// <summary>A start is one event and cannot wait. So it gets the answer to the request of the previous start.</summary>
+    private Task<byte[]> AskAtStart(int node, ReadOnlyMemory<byte> beginning)
+    {
+        _ = KeepAnswerAsync();
+        return silos.LateAnswers.Remove((self.Id, node), out byte[]? answer)
+            ? Task.FromResult(answer)
+            : Task.FromException<byte[]>(new IOException("The peer has not answered yet."));
+
+        async Task KeepAnswerAsync()
+        {
+            Task<byte[]> asked = SendAsync(from: null, node, beginning);
+            await ((Task)asked).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (asked.IsCompletedSuccessfully)
+            {
+                silos.LateAnswers[(self.Id, node)] = await asked;
+            }
+        }
+    }
+
+    private Task<byte[]> SendAsync(SimulatedNode? from, int node, ReadOnlyMemory<byte> beginning) =>
+        silos.CallAsync(
+            from,
+            silos.Find(node),
+            peer => ServeAsync(peer, beginning),
+            Timeout.InfiniteTimeSpan,
+            new SocketException((int)SocketError.ConnectionRefused)
+        );
 
     private static async Task<byte[]> ServeAsync(SimulatedNode node, ReadOnlyMemory<byte> beginning)
     {

@@ -1,20 +1,21 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Runtime.ExceptionServices;
 using Lattice.Core.Divergences;
 using Lattice.Core.Hosting;
-using Lattice.Core.Replication;
 using Lattice.Core.Startup;
 using Lattice.Core.Telemetry;
 using Lattice.Core.Threading;
-using Lattice.Grains.Access;
 using Lattice.Node;
+using Lattice.Node.Admission;
 using Lattice.Node.Archiving;
+using Lattice.Node.Divergences;
 using Lattice.Node.Hosting;
+using Lattice.Node.LifeCycle;
 using Lattice.Node.Operations;
 using Lattice.Node.Peers;
 using Lattice.Node.Verifiers;
 using Lattice.Protocol.Peers;
-using Lattice.Silo.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -22,62 +23,36 @@ using Microsoft.Extensions.Logging;
 namespace Lattice.NodeSimulation.Nodes;
 
 /// <summary>
-/// One process with all services of <c>Lattice.Node</c> and the etcd layer. Only Orleans, sockets and threads are replaced.
+/// One process with the life cycle and all services of <c>Lattice.Node</c>, and the etcd layer. Only Orleans, sockets and threads are
+/// replaced.
 /// </summary>
-internal sealed class SimulatedNode : IHostApplicationLifetime, INodeCredentials, IFailureDetector
+[SuppressMessage("Design", "CA1001", Justification = "A simulated process dies without closing its files.")]
+internal sealed class SimulatedNode : IHostApplicationLifetime, IFailureDetector
 {
+    private readonly Silos _silos;
+    private readonly NodeLifeCycle _lifeCycle;
     private readonly ServiceProvider _services;
+    private Exception? _failure;
 
     public SimulatedNode(Silos silos, NodeProcess process, NodeCoreOptions options, NodeDevices devices)
     {
-        (Process, Clock) = (process, new ProcessClock(process));
+        (_silos, Process, Clock) = (silos, process, new ProcessClock(process));
         Address = new PeerProcess(IPAddress.Loopback, (ushort)Id, process.Machine.Starts);
-        var log = new RunLog(silos.Cluster, Id);
+        var log = new RunLog(silos.Cluster, process.Machine);
+        NodeInfo node = silos.Describe(process.Machine) with { Archive = silos.Archive?.Invoke(process) };
         Meter = new LatticeMeter();
         process.Died += Meter.Dispose;
-        try
-        {
-            Host = ReplicaHost.Open(
-                new ReplicaHostOptions { Node = options, WorkerThreads = 1 },
-                new ReplicaHostDevices(devices.Disk, devices.Engine, Clock, devices.Random, devices.Transport, log, devices.Lamport, Meter)
-                {
-                    Intercept = Intercept,
-                }
-            );
-        }
-        catch
-        {
-            // A process whose start fails never dies.
-            Meter.Dispose();
-            throw;
-        }
-
-        _services = new ServiceCollection()
-            .AddLatticeNode()
-            .AddSingleton(this)
-            .AddSingleton(silos)
-            .AddSingleton(Host)
-            .AddSingleton(Meter)
-            .AddSingleton(devices.Lamport)
-            .AddSingleton(Describe(options) with { Archive = silos.Archive?.Invoke(process) })
-            .AddSingleton<TimeProvider>(Clock)
-            .AddSingleton<BackgroundTimeProvider>(Clock)
-            .AddSingleton<BackgroundWork, PooledWork>()
-            .AddSingleton<ILoggerFactory>(log)
-            .AddSingleton(typeof(ILogger<>), typeof(Logger<>))
-            .AddSingleton<IHostApplicationLifetime>(this)
-            .AddSingleton<INodeCredentials>(this)
-            .AddSingleton<IFailureDetector>(this)
-            .AddSingleton<PeerDirectory, SimulatedDirectory>()
-            .AddSingleton<IPeerConnector, SimulatedConnector>()
-            .AddSingleton<AdminActivation>()
-            .AddSingleton<IOperations, SimulatedAdminGrain>()
-            .AddSingleton<IVerifiers, LocalVerifiers>()
-            .AddSingleton<SimulatedEtcdHost>()
-            .AddSingleton<IEtcdHost>(_ => Get<SimulatedEtcdHost>())
-            .AddSingleton<IEtcdCalls>(_ => Get<SimulatedEtcdHost>().Calls)
-            .BuildServiceProvider();
-        process.After(0, () => _ = silos.Cluster.Spawn(RunAsync));
+        _lifeCycle = new NodeLifeCycle(node, devices.Disk, Clock, log);
+        Open(new SimulatedEquipment(silos, this, options, devices, log));
+        _services = AddServices(node, log).AddSingleton(devices.Lamport).BuildServiceProvider();
+        process.Died += Get<AccessLog>().Dispose;
+        Task serving = _lifeCycle.ServeAsync(
+            Get<DivergenceHalt>(),
+            [.. Get<IEnumerable<IRebuildParticipant>>()],
+            Fail,
+            CancellationToken.None
+        );
+        process.After(0, () => _ = silos.Cluster.Spawn(() => RunAsync(serving)));
     }
 
     public int Id => Process.Machine.Id;
@@ -88,7 +63,7 @@ internal sealed class SimulatedNode : IHostApplicationLifetime, INodeCredentials
 
     public PeerProcess Address { get; }
 
-    public ReplicaHost Host { get; }
+    public ReplicaHost Host => _lifeCycle.Replicas;
 
     /// <summary>Keeps the node in memory until it is disposed.</summary>
     public LatticeMeter Meter { get; }
@@ -99,16 +74,6 @@ internal sealed class SimulatedNode : IHostApplicationLifetime, INodeCredentials
 
     CancellationToken IHostApplicationLifetime.ApplicationStopped => default;
 
-    IReadOnlyList<ExpiringCredential> INodeCredentials.Expiring => [];
-
-    IReadOnlyCollection<TokenRecord>? INodeCredentials.Tokens => null;
-
-    string INodeCredentials.TokensFingerprint => "";
-
-    IReadOnlyList<string> INodeCredentials.Problems => [];
-
-    IReadOnlyList<string> INodeCredentials.Warnings => [];
-
     public static string AddressOf(int node) => new IPEndPoint(IPAddress.Loopback, node).ToString();
 
     public T Get<T>()
@@ -118,25 +83,59 @@ internal sealed class SimulatedNode : IHostApplicationLifetime, INodeCredentials
 
     Task<bool> IFailureDetector.IsGoneAsync(PeerProcess silo) => throw new NotSupportedException("Only a silo asks this.");
 
-    private NodeProcess Intercept(INodeScheduler host)
+    private void Open(SimulatedEquipment equipment)
     {
-        Process.Host = host;
-        return Process;
-    }
-
-    private NodeInfo Describe(NodeCoreOptions options)
-    {
-        PeerSettings[] peers = [.. options.Peers.Select(node => new PeerSettings(node, AddressOf(node), AddressOf(node)))];
-        NodeSettings settings = SettingsSchema.Defaults(Id, peers, options.DataDirectory);
-        settings = settings with
+        try
         {
-            Cluster = settings.Cluster with { ReplaceAfter = TimeSpan.Zero, SplitBytes = 0 },
-            Performance = settings.Performance with { WorkerThreads = 1, MemoryBytes = 1L << 30 },
-        };
-        return new NodeInfo(settings, Clock.GetUtcNow()) { Version = "simulated" };
+            _silos.Halts.Start(Process.Machine, () =>
+            {
+                Task opened = _lifeCycle.OpenAsync(equipment);
+                (opened.IsCompleted ? opened : throw new SimulationFailure("A start waits, but it is one event.")).GetAwaiter().GetResult();
+            });
+            _silos.Halts.Opened(Process.Machine, Host.Status().Identity.Incarnation);
+        }
+        catch
+        {
+            // A process whose start fails never dies.
+            Meter.Dispose();
+            throw;
+        }
     }
 
-    private async Task RunAsync()
+    private IServiceCollection AddServices(NodeInfo node, RunLog log)
+    {
+        IServiceCollection services = new ServiceCollection()
+            .AddLatticeNode()
+            .AddSingleton(this)
+            .AddSingleton(_silos)
+            .AddSingleton(_lifeCycle)
+            .AddSingleton(Host)
+            .AddSingleton(Meter)
+            .AddSingleton(node)
+            .AddSingleton<TimeProvider>(Clock)
+            .AddSingleton<BackgroundTimeProvider>(Clock)
+            .AddSingleton<BackgroundWork, PooledWork>()
+            .AddSingleton<ILoggerFactory>(log)
+            .AddSingleton(typeof(ILogger<>), typeof(Logger<>))
+            .AddSingleton<IHostApplicationLifetime>(this)
+            .AddSingleton<INodeCredentials, SimulatedCredentials>()
+            .AddSingleton<IFailureDetector>(this)
+            .AddSingleton<PeerDirectory, SimulatedDirectory>()
+            .AddSingleton<IPeerConnector, SimulatedConnector>()
+            .AddSingleton<AdminActivation>()
+            .AddSingleton<IOperations, SimulatedAdminGrain>()
+            .AddSingleton<IVerifiers, LocalVerifiers>()
+            .AddSingleton<SimulatedEtcdHost>()
+            .AddSingleton<IEtcdHost>(_ => Get<SimulatedEtcdHost>())
+            .AddSingleton<IEtcdCalls>(_ => Get<SimulatedEtcdHost>())
+            .AddSingleton<IRebuildParticipant>(_ => Get<SimulatedEtcdHost>())
+            .AddSingleton(_silos.Halts.Watch(this));
+        return _silos.Tokens is { } tokens ? services.AddSingleton<ITokenFile>(tokens).AddTokenChecks() : services;
+    }
+
+    private void Fail(Exception reason) => _failure = reason;
+
+    private async Task RunAsync(Task serving)
     {
         Host.Layer = Get<SimulatedEtcdHost>();
         foreach (IHostedService service in Get<IEnumerable<IHostedService>>().Append(Get<Archiver>()))
@@ -144,23 +143,30 @@ internal sealed class SimulatedNode : IHostApplicationLifetime, INodeCredentials
             await service.StartAsync(CancellationToken.None);
         }
 
-        // The process knows the failures that a fault explains.
-        Exception reason = await Host.Fatal;
-        Process.After(0, () =>
-        {
-            if (reason is not StateDivergenceException found)
-            {
-                ExceptionDispatchInfo.Throw(reason);
-                return;
-            }
-
-            // A backup or the archive has read damaged data.
-            ((IReplicaEvents)Process).Diverged(found.Divergence);
-        });
+        _ = _silos.Cluster.Spawn(JudgeFindingsAsync);
+        await serving;
+        Process.After(0, Exit);
     }
 
-    private sealed class PooledWork : BackgroundWork
+    /// <summary>A backup, the archive and the etcd layer report damaged data directly to the host.</summary>
+    private async Task JudgeFindingsAsync()
     {
-        public override Task<T> RunAsync<T>(Func<T> work) => Task.Run(work);
+        while (await Host.Fatal is StateDivergenceException found)
+        {
+            Task rebuilt = _lifeCycle.NextRebuild;
+            _silos.Cluster.Diverged(Process.Machine, found.Divergence);
+            await rebuilt;
+        }
+    }
+
+    private void Exit()
+    {
+        if (_failure is not StateDivergenceException || Process.Machine.Power.Off)
+        {
+            // The process knows the failures that a fault explains.
+            ExceptionDispatchInfo.Throw(_failure!);
+        }
+
+        _silos.Cluster.ProcessDied(Process.Machine, "it has halted");
     }
 }

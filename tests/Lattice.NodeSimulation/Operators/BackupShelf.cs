@@ -1,8 +1,7 @@
-using System.Buffers;
-using Lattice.Cli;
-using Lattice.Cli.Backup;
+using Lattice.Archive.Backups;
 using Lattice.Client;
 using Lattice.Client.Groups;
+using Lattice.Node.Backup;
 using Lattice.NodeSimulation.Applications;
 
 namespace Lattice.NodeSimulation.Operators;
@@ -48,17 +47,21 @@ internal sealed class BackupShelf(SimulatedCluster cluster, LatticeClient client
                 return;
             }
 
-            var file = new ArrayBufferWriter<byte>();
-            await sources.CopyAsync(bytes => file.Write(bytes), CancellationToken.None);
-            sources.Stored();
-            BackupManifest manifest = sources.Describe();
+            var output = new MemoryOutput();
+            var run = new BackupRun("memory", () => output, CancellationToken.None) { Node = node, Background = new PooledWork() };
+            BackupManifest manifest = (await run.StoreAsync(sources)).Manifest;
             long lag = manifest.Groups.Sum(g => applied[g.Group].Select(index => index - (long)g.AppliedIndex).Append(0).Max());
-            All.Add(new Backup(manifest, file.WrittenSpan.ToArray(), new Period(before, bank.Sent), History) { Lag = lag });
+            All.Add(new Backup(manifest, output.Finish(), new Period(before, bank.Sent), History) { Lag = lag });
             cluster.Coverage.Count($"backups: of {(node is null ? "the cluster" : "a node")}");
             cluster.Trace.Line(0, $"OPERATOR has {All[^1]}");
         }
-        catch (Exception e) when (e is CommandFailedException || ClusterTasks.IsExpected(e))
+        catch (Exception e) when (ClusterTasks.IsExpected(e))
         {
+            if (e.InnerException is BackupDamagedException damage)
+            {
+                throw new SimulationFailure($"A backup fails its own check: {damage.Message}");
+            }
+
             cluster.Coverage.Count("backups: failed");
             cluster.Trace.Line(0, $"a backup fails: {e.Message}");
         }

@@ -1,3 +1,4 @@
+using Lattice.Archive.Backups;
 using Lattice.Simulation.Breaks;
 using Lattice.Simulation.Network;
 
@@ -6,9 +7,9 @@ namespace Lattice.NodeSimulation.Operators;
 /// <summary>The backup of another cluster with the same name. Its terms are high, so it would win elections.</summary>
 internal static class ForeignBackup
 {
-    public static NodeBackup Instance { get; } = Take();
+    public static BackupFile File { get; } = Take();
 
-    private static NodeBackup Take()
+    private static BackupFile Take()
     {
         (var clock, var random) = (new VirtualClock(), new SeededRandom(0));
         ClusterProfile profile = ClusterProfile.Draw(random, nodes: 3) with { Network = LinkQuality.Good, Shards = 2 };
@@ -23,6 +24,19 @@ internal static class ForeignBackup
             }
         }
 
-        return NodeBackup.Take(cluster[1].Process!);
+        var manifest = new BackupManifest
+        {
+            Format = BackupManifest.CurrentFormat,
+            Node = 1,
+            Cluster = "lattice",
+            ClusterId = $"{cluster[1].Process!.Core.Identity.ClusterId:x16}",
+            LatticeVersion = "simulated",
+            TakenAt = clock.GetUtcNow(),
+
+            // A node would not choose this name.
+            Snapshot = "snapshot-1.snap",
+            Groups = [],
+        };
+        return MemoryOutput.Pack(manifest, NodeBackup.Take(cluster[1].Process!).File);
     }
 }

@@ -1,31 +1,22 @@
+using Lattice.Archive.Backups;
+using Lattice.Core.Startup;
 using Lattice.Simulation.Faults;
 
 namespace Lattice.NodeSimulation.Operators;
 
 /// <summary>
 /// Restores of one node while the others run: from any backup of the cluster's past, of a history that it has left, or of another
-/// cluster.
+/// cluster. After an interrupted restore, the node starts with whatever it has, or else the operator repeats the command.
 /// </summary>
-internal sealed class NodeRestores(BackupShelf shelf)
+internal sealed class NodeRestores(BackupShelf shelf, RestoreCommand command)
 {
     public IEnumerable<Fault> Faults =>
         [new("a node is restored", Restore), new("a node gets the backup of another cluster", RestoreForeign)];
 
-    private static Healing? RestoreForeign(SimulatedCluster cluster, SeededRandom random) =>
-        Stop(cluster, random.Pick(cluster.Machines), isBad: true, source: "the backup of another cluster", ForeignBackup.Instance.Restore);
+    private static bool HasFaultyDisk(Machine machine) => machine.Disk is not { Capacity: long.MaxValue, ReadFailure: 0 };
 
-    private static Healing? Stop(SimulatedCluster cluster, Machine machine, bool isBad, string source, Action<Machine> restore)
-    {
-        if (machine.Disk.ReadFailure > 0 || cluster.Machines.Any(m => m.IsStranger) || !Losses.MayLose(cluster, machine))
-        {
-            return null;
-        }
-
-        cluster.ProcessDied(machine, $"stopped to restore {source}");
-        restore(machine);
-        machine.IsStranger = isBad;
-        return Healing.None;
-    }
+    private Healing? RestoreForeign(SimulatedCluster cluster, SeededRandom random) =>
+        Restore(cluster, random.Pick(cluster.Machines), isBad: true, "the backup of another cluster", ForeignBackup.File);
 
     private Healing? Restore(SimulatedCluster cluster, SeededRandom random)
     {
@@ -36,8 +27,25 @@ internal sealed class NodeRestores(BackupShelf shelf)
 
         Backup backup = random.Pick(shelf.All);
         Machine machine = backup.Manifest.IsOfCluster ? random.Pick(cluster.Machines) : cluster[backup.Manifest.Node];
-        return Stop(cluster, machine, isBad: backup.History != shelf.History, source: backup.ToString(), stopped =>
-            backup.RestoreTo(stopped)
-        );
+        return Restore(cluster, machine, isBad: backup.History != shelf.History, backup.ToString(), backup.File);
+    }
+
+    private Healing? Restore(SimulatedCluster cluster, Machine machine, bool isBad, string source, BackupFile backup)
+    {
+        if (HasFaultyDisk(machine) || cluster.Machines.Any(m => m.IsStranger) || !Losses.MayLose(cluster, machine))
+        {
+            return null;
+        }
+
+        cluster.ProcessDied(machine, $"stopped to restore {source}");
+        bool isReplaced = command.TryRun(machine, backup, force: isBad).IsReplaced;
+        if (!isReplaced && machine.Disk.Find(Path.Combine(machine.DataDirectory, NodeIdentity.FileName)) is null)
+        {
+            command.Run(machine, backup, force: isBad);
+            isReplaced = true;
+        }
+
+        machine.IsStranger = isBad && isReplaced;
+        return Healing.None;
     }
 }

@@ -12,7 +12,8 @@ internal sealed class OperatorConsole(Silos silos, SeededRandom random)
     private readonly SimulatedCluster _cluster = silos.Cluster;
     private readonly HashSet<Guid> _counted = [];
 
-    public LatticeClient Client { get; } = ClientConnection.CreateClient(silos, random.Fork(), timeoutSeconds: 10);
+    public LatticeClient Client { get; } =
+        ClientConnection.CreateClient(silos, SimulatedTokens.Operator, random.Fork(), timeoutSeconds: 10);
 
     private LatticeAdminClient Admin => Client.Administration;
 
@@ -47,6 +48,16 @@ internal sealed class OperatorConsole(Silos silos, SeededRandom random)
     {
         OperationRequest request = Request(kind, node) with { IsConfirmed = kind == OperationKind.TransferLeadership };
         return _cluster.RetryAsync(() => Admin.StartOperationAsync(request));
+    }
+
+    /// <summary>Returns the nodes that have rebuilt themselves, and whose rebuild the operator has not acknowledged.</summary>
+    public IEnumerable<int> Rebuilt => silos.Halts.Unacknowledged;
+
+    public async Task AcknowledgeRebuildAsync(int node)
+    {
+        // The call may succeed even if its answer is lost.
+        silos.Halts.Acknowledged(node);
+        await _cluster.RetryAsync(() => Admin.AcknowledgeRebuildAsync(node, Who, CancellationToken.None));
     }
 
     /// <summary>Cancels the operations that would block a forced election, as its rejection advises.</summary>

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Lattice.Cli.Status;
 using Lattice.Core.Consensus;
 using Lattice.Node.Status;
 
@@ -21,6 +20,9 @@ internal sealed partial class Repairs(SimulatedCluster cluster, OperatorConsole 
     )]
     private static partial Regex BadNode { get; }
 
+    [GeneratedRegex(@"acknowledge-rebuild (?<node>\d+)", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: -1)]
+    private static partial Regex RebuiltNode { get; }
+
     private int _waits;
 
     /// <summary>Follows the advice until the cluster is healthy with all nodes.</summary>
@@ -40,7 +42,9 @@ internal sealed partial class Repairs(SimulatedCluster cluster, OperatorConsole 
                 && view.Nodes.Count(n => n.Condition == NodeCondition.Ready) == cluster.Machines.Count
             )
             {
-                return true;
+                return console.Rebuilt.ToArray() is [var rebuilt, ..]
+                    ? throw new SimulationFailure($"Node {rebuilt} has rebuilt itself, and the status is Healthy without a word of it.")
+                    : true;
             }
 
             if (cluster.Clock.Now - acted > TimeToThink)
@@ -56,7 +60,7 @@ internal sealed partial class Repairs(SimulatedCluster cluster, OperatorConsole 
             if (cluster.Clock.Now - began > Timeout)
             {
                 throw new SimulationFailure(
-                    $"The cluster does not recover{(isBusy ? " or end its operations" : "")}:\n{StatusText.Render(view)}"
+                    $"The cluster does not recover{(isBusy ? " or end its operations" : "")}:\n{Describe(view)}"
                         + new ConvergenceCheck(cluster).Describe()
                 );
             }
@@ -67,9 +71,14 @@ internal sealed partial class Repairs(SimulatedCluster cluster, OperatorConsole 
 
     private async Task<bool> TryRepairAsync(ClusterView view, bool isBusy)
     {
-        if (view.Problems.Select(problem => BadNode.Match(problem)).FirstOrDefault(match => match.Success) is { } named)
+        if (FindNode(view, BadNode) is { } bad)
         {
-            Replace(cluster[int.Parse(named.Groups["node"].Value, CultureInfo.InvariantCulture)], view);
+            Replace(cluster[bad], view);
+        }
+        else if (FindNode(view, RebuiltNode) is { } rebuilt)
+        {
+            cluster.Coverage.Count("repairs: rebuilds acknowledged");
+            await console.AcknowledgeRebuildAsync(rebuilt);
         }
         else if (cluster.Machines.FirstOrDefault(m => m.KeptDown) is { } stopped)
         {
@@ -108,6 +117,17 @@ internal sealed partial class Repairs(SimulatedCluster cluster, OperatorConsole 
         }
 
         return true;
+    }
+
+    private static int? FindNode(ClusterView view, Regex problem) =>
+        view.Problems.Select(text => problem.Match(text)).FirstOrDefault(match => match.Success) is { } found
+            ? int.Parse(found.Groups["node"].Value, CultureInfo.InvariantCulture)
+            : null;
+
+    private static string Describe(ClusterView view)
+    {
+        IEnumerable<string> nodes = view.Nodes.Select(node => $"node {node.Status.Node}: {node.Condition}");
+        return $"{view.Health}; {string.Join(", ", nodes)}\n{string.Concat(view.Problems.Select(problem => $"{problem}\n"))}";
     }
 
     private static bool IsMember(ClusterView view, int node) =>

@@ -1,10 +1,26 @@
+using Lattice.Core.Disk;
 using Microsoft.Extensions.Logging;
 
 namespace Lattice.NodeSimulation.Runtime;
 
-/// <summary>Writes a node's log to the trace. An error fails the run, except an incident with a bad node, and a stop.</summary>
-internal sealed class RunLog(SimulatedCluster cluster, int node) : ILoggerFactory, ILogger
+/// <summary>Writes a node's log to the trace. An error fails the run, unless a fault explains it.</summary>
+internal sealed class RunLog(SimulatedCluster cluster, Machine machine) : ILoggerFactory, ILogger
 {
+    // The run judges the reason of a stop, and whether a divergence has a cause.
+    private static readonly string[] JudgedEvents =
+    [
+        "Fatal",
+        "PeerDiverged",
+        "LogDetected",
+        "LogUndecided",
+        "LogReport",
+        "LogAnalysis",
+        "LogWaits",
+    ];
+
+    // These have a fault of the disk as their only excuse.
+    private static readonly string[] DiskEvents = ["LogNotWritten", "LogNotExplained", "LogNotRebuilt"];
+
     public ILogger CreateLogger(string categoryName) => this;
 
     public bool IsEnabled(LogLevel logLevel) => logLevel >= (cluster.Trace.Enabled ? LogLevel.Debug : LogLevel.Error);
@@ -17,14 +33,18 @@ internal sealed class RunLog(SimulatedCluster cluster, int node) : ILoggerFactor
         Func<TState, Exception?, string> formatter
     )
     {
-        // SimulatedNode judges the reason of a stop.
-        if (logLevel >= LogLevel.Error && eventId.Name != "Fatal" && !IsAboutBadNode(formatter(state, exception)))
+        bool isDiskFault = DiskEvents.Contains(eventId.Name) && exception is null or DiskFullException or DiskFailedException;
+
+        // A corruption may hit the record of the tokens, which the node can read before a check stops it.
+        bool isOfCorruption = eventId.Name == "LogNotRead" && machine.Corruption is not null;
+        bool isExpected = JudgedEvents.Contains(eventId.Name) || isDiskFault || isOfCorruption || machine.Power.Off;
+        if (logLevel >= LogLevel.Error && !isExpected && !IsAboutBadNode(formatter(state, exception)))
         {
-            cluster.Fail($"Node {node} logs an error: {formatter(state, exception)}", exception);
+            cluster.Fail($"Node {machine.Id} logs an error: {formatter(state, exception)}", exception);
         }
         else if (IsEnabled(logLevel))
         {
-            cluster.Trace.Line(node, $"LOG {formatter(state, exception)} {exception?.Message}");
+            cluster.Trace.Line(machine.Id, $"LOG {formatter(state, exception)} {exception?.Message}");
         }
     }
 

@@ -66,6 +66,9 @@ internal sealed class Machine
 
     public bool WasCorrupted { get; private set; }
 
+    /// <summary>Whether a whole node has found that its data is wrong, and has neither lost that data nor served it again.</summary>
+    public bool IsHalted { get; set; }
+
     /// <summary>Feature levels of the installed binary, if that is an earlier version.</summary>
     public LevelRange? FormerVersion { get; set; }
 
@@ -97,7 +100,7 @@ internal sealed class Machine
     {
         Disk.Wipe();
         Store.Wipe();
-        Damaged = false;
+        Damaged = IsHalted = false;
         if (Corruption is { } gone)
         {
             CorruptionSummary.Wiped(_coverage, gone.Kind);

@@ -11,6 +11,8 @@ internal sealed class NodeBackup
 
     public NodeBackup(byte[] file) => _file = file;
 
+    public ReadOnlySpan<byte> File => _file;
+
     /// <summary>Backs up all groups of a running node.</summary>
     public static NodeBackup Take(NodeProcess process)
     {

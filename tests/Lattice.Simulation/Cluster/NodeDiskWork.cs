@@ -24,7 +24,7 @@ internal sealed class NodeDiskWork(SimulatedCluster cluster, NodeProcess process
         if (!_flushing)
         {
             _flushing = true;
-            process.After(delay, Write);
+            process.AfterForReplicas(delay, Write);
         }
     }
 
@@ -43,7 +43,7 @@ internal sealed class NodeDiskWork(SimulatedCluster cluster, NodeProcess process
             cluster.Coverage.Count("node: log refused, disk full");
         }
 
-        process.After(process.Machine.Random.Exponential(process.Machine.SyncTime), Sync);
+        process.AfterForReplicas(process.Machine.Random.Exponential(process.Machine.SyncTime), Sync);
     }
 
     /// <summary>Second half of a flush. Entries appended since the first half are not covered.</summary>
@@ -72,7 +72,7 @@ internal sealed class NodeDiskWork(SimulatedCluster cluster, NodeProcess process
         if (!Core.Checkpoints.FlushMemTables())
         {
             cluster.Coverage.Count("node: memtable not flushed, disk full");
-            process.After(100 * VirtualClock.Millisecond, FlushMemTables);
+            process.AfterForReplicas(100 * VirtualClock.Millisecond, FlushMemTables);
         }
     }
 
@@ -80,11 +80,12 @@ internal sealed class NodeDiskWork(SimulatedCluster cluster, NodeProcess process
     {
         if (!Core.UpdateReplicas())
         {
-            process.After(100 * VirtualClock.Millisecond, UpdateReplicas);
+            process.AfterForReplicas(100 * VirtualClock.Millisecond, UpdateReplicas);
         }
     }
 
-    private void ScheduleCheckpoint() => process.After(process.Machine.Random.Exponential(cluster.Profile.CheckpointInterval), () =>
+    private void ScheduleCheckpoint() =>
+        process.AfterForReplicas(process.Machine.Random.Exponential(cluster.Profile.CheckpointInterval), () =>
         {
             ScheduleCheckpoint();
             try
@@ -99,7 +100,7 @@ internal sealed class NodeDiskWork(SimulatedCluster cluster, NodeProcess process
         });
 
     /// <summary>Background work of the log's threads: preparing and sealing segments.</summary>
-    private void ScheduleIdleWork() => process.After(process.Machine.Random.Exponential(500 * VirtualClock.Millisecond), () =>
+    private void ScheduleIdleWork() => process.AfterForReplicas(process.Machine.Random.Exponential(500 * VirtualClock.Millisecond), () =>
         {
             ScheduleIdleWork();
             try

@@ -4,6 +4,7 @@ using Lattice.Core.Consensus;
 using Lattice.Core.Disk;
 using Lattice.Core.Divergences;
 using Lattice.Core.Groups;
+using Lattice.Core.Hosting;
 using Lattice.Core.Log;
 using Lattice.Core.Replication;
 using Lattice.Core.Sharding;
@@ -18,7 +19,7 @@ using Lattice.Simulation.State;
 namespace Lattice.Simulation.Cluster;
 
 /// <summary>One process of a node: the product's own <see cref="NodeCore"/>, driven by the event queue instead of threads.</summary>
-internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWriter
+internal sealed class NodeProcess : IReplicaDriver, INodeScheduler, IReplicaTransport, IGroupWriter
 {
     private const int FrameBytes = 256;
 
@@ -34,8 +35,12 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
     private readonly List<Action> _held = [];
     private readonly Dictionary<Replica, long> _wakes = [];
     private readonly Dictionary<int, List<(uint Group, Message Message)>> _canWait = [];
-    private readonly NodeDiskWork _disk;
+    private NodeDiskWork _disk;
     private NodeCore? _core;
+
+    // A rebuild closes the replicas and opens others in the same process. The events of the former ones are then ignored.
+    private int _opening;
+    private bool _isClosed;
     private bool _dead;
     private bool _paused;
     private bool _tickHeld;
@@ -63,33 +68,41 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
     public bool Paused => _paused;
 
     /// <summary>The rest of the node, if the run has more than its replicas.</summary>
-    public INodeScheduler? Host { get; set; }
+    public INodeScheduler? Host { get; private set; }
 
     public event Action? Died;
 
     /// <summary>Opens the node; throws the product's exception if it cannot start.</summary>
     public void Start()
     {
-        SimulatedStateEngine engine = _machine.Store.Open();
-        _core = _cluster.OpenNode(
-            this,
-            _cluster.OptionsOf(_machine),
-            new NodeDevices(
-                _machine.Disk,
-                new Lazy<IStateEngine>(() => engine),
-                _machine.Clock,
-                _machine.Random.Fork(),
-                this,
-                this,
-                Lamport
-            )
-            {
-                Writer = this,
-                ReadClock = new ReadClock(_machine.Random.Fork()),
-            }
-        );
-        ScheduleTick();
+        var engine = new Lazy<IStateEngine>(_machine.Store.Open);
+        var devices = new NodeDevices(_machine.Disk, engine, _machine.Clock, _machine.Random.Fork(), this, this, Lamport)
+        {
+            Writer = this,
+            ReadClock = new ReadClock(_machine.Random.Fork()),
+        };
+        _cluster.OpenNode(this, _cluster.OptionsOf(_machine), devices);
+    }
+
+    /// <summary>Runs replicas that have been opened.</summary>
+    public void Start(NodeCore core)
+    {
+        (_core, _disk) = (core, new NodeDiskWork(_cluster, this));
+        ScheduleTick(_opening);
         _disk.Start();
+    }
+
+    INodeScheduler IReplicaDriver.Intercept(INodeScheduler host)
+    {
+        (Host, _isClosed) = (host, false);
+        return this;
+    }
+
+    void IReplicaDriver.Stop()
+    {
+        _opening++;
+        (_isClosed, _restingTicks) = (true, 0);
+        _canWait.Clear();
     }
 
     /// <summary>The process is dead; its pending events are ignored.</summary>
@@ -129,6 +142,12 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
     public void ShutDown() =>
         Enter(() =>
         {
+            if (_machine.IsHalted)
+            {
+                _cluster.Stopped(_machine);
+                return;
+            }
+
             foreach (Replica replica in Core.Replicas)
             {
                 replica.Do(r => r.Shutdown());
@@ -229,21 +248,21 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
         }
     }
 
-    void INodeScheduler.Schedule(Replica replica) => After(_machine.Random.Between(2L, 40L), () => Run(replica));
+    void INodeScheduler.Schedule(Replica replica) => AfterForReplicas(_machine.Random.Between(2L, 40L), () => Run(replica));
 
     void IReplicaEvents.QuiescenceEnded() => _restingTicks = 0;
 
-    void INodeScheduler.StateGathered() => After(_machine.Random.Between(20L, 5_000L), _disk.FlushMemTables);
+    void INodeScheduler.StateGathered() => AfterForReplicas(_machine.Random.Between(20L, 5_000L), () => _disk.FlushMemTables());
 
-    void INodeScheduler.RunCopyStep(Action step) => After(_machine.Random.Exponential(_machine.CopyStepTime), step);
+    void INodeScheduler.RunCopyStep(Action step) => AfterForReplicas(_machine.Random.Exponential(_machine.CopyStepTime), step);
 
     void INodeScheduler.RunReads(Action reads)
     {
         _cluster.Coverage.Count("node: prefetches");
-        After(_machine.Random.Exponential(500), reads);
+        AfterForReplicas(_machine.Random.Exponential(500), reads);
     }
 
-    void INodeScheduler.ReplicasOutdated() => After(_machine.Random.Between(20L, 20_000L), _disk.UpdateReplicas);
+    void INodeScheduler.ReplicasOutdated() => AfterForReplicas(_machine.Random.Between(20L, 20_000L), () => _disk.UpdateReplicas());
 
     void IReplicaEvents.LeaderChanged(uint group, int leader)
     {
@@ -267,7 +286,11 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
 
     void IReplicaEvents.Verified(TimeSpan took) => _cluster.Coverage.Count("node: batches verified");
 
-    void IReplicaEvents.Undecided(Divergence divergence) => _cluster.Coverage.Count("node: differences without a majority");
+    void IReplicaEvents.Undecided(Divergence divergence)
+    {
+        _cluster.Coverage.Count("node: differences without a majority");
+        Host?.Undecided(divergence);
+    }
 
     void INodeScheduler.MoveFailed(Exception reason) =>
         _cluster.Coverage.Count(
@@ -349,6 +372,27 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
     /// <summary>Runs an action in the process after a delay in microseconds.</summary>
     public void After(long delay, Action action) => _cluster.Clock.After(delay, () => Enter(action));
 
+    /// <summary>Like <see cref="After"/>, unless the present replicas are closed by then.</summary>
+    public void AfterForReplicas(long delay, Action action)
+    {
+        if (!_isClosed)
+        {
+            After(delay, UnlessClosed(action));
+        }
+    }
+
+    private Action UnlessClosed(Action action)
+    {
+        int opening = _opening;
+        return () =>
+        {
+            if (opening == _opening)
+            {
+                action();
+            }
+        };
+    }
+
     private void Run(Replica replica)
     {
         replica.Run();
@@ -377,25 +421,26 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
         {
             long wake = replica.WakeAt;
             _wakes[replica] = wake;
-            _cluster.Clock.At(_machine.Clock.WhenReached(wake), () => Enter(() =>
-                {
-                    _wakes.Remove(replica);
-                    Run(replica);
-                }));
+            Action run = UnlessClosed(() =>
+            {
+                _wakes.Remove(replica);
+                Run(replica);
+            });
+            _cluster.Clock.At(_machine.Clock.WhenReached(wake), () => Enter(run));
         }
     }
 
-    private void ScheduleTick()
+    private void ScheduleTick(int opening)
     {
         double interval = _cluster.Profile.Replica.TickInterval.TotalMicroseconds / _machine.Clock.Rate;
         _cluster.Clock.After((long)interval, () =>
         {
-            if (_dead)
+            if (_dead || opening != _opening)
             {
                 return;
             }
 
-            ScheduleTick();
+            ScheduleTick(opening);
             if (_paused && _tickHeld)
             {
                 return;
@@ -410,11 +455,13 @@ internal sealed class NodeProcess : INodeScheduler, IReplicaTransport, IGroupWri
 
             // A paused process gets one tick for all that it missed, as from a timer.
             _tickHeld = _paused;
-            Enter(() =>
-            {
-                _restingTicks = Core.Tick() - 1;
-                After(LongestRunOfTick, ((IReplicaTransport)this).FlushAll);
-            });
+            Enter(UnlessClosed(Tick));
         });
+    }
+
+    private void Tick()
+    {
+        _restingTicks = Core.Tick() - 1;
+        After(LongestRunOfTick, ((IReplicaTransport)this).FlushAll);
     }
 }

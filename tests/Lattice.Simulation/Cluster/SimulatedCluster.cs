@@ -74,9 +74,12 @@ internal sealed class SimulatedCluster : ICluster
     /// <summary>Feature levels that nodes support when started from now on.</summary>
     public LevelRange Levels { get; set; } = FeatureLevels.OfThisBinary;
 
-    /// <summary>Opens the replicas of a process. A run of whole nodes builds the rest around them.</summary>
-    public Func<NodeProcess, NodeCoreOptions, NodeDevices, NodeCore> OpenNode { get; set; } =
-        (_, options, devices) => NodeCore.Open(options, devices);
+    /// <summary>Opens and starts the replicas of a process. A run of whole nodes builds the rest around them.</summary>
+    public Action<NodeProcess, NodeCoreOptions, NodeDevices> OpenNode { get; set; } =
+        (process, options, devices) => process.Start(NodeCore.Open(options, devices));
+
+    /// <summary>Passes a divergence to a whole node, which then halts by itself. Null: its machine is emptied at once.</summary>
+    public Action<Machine, Divergence>? Halt { get; set; }
 
     public IReadOnlyList<Machine> Machines => _machines;
 
@@ -219,6 +222,10 @@ internal sealed class SimulatedCluster : ICluster
         {
             UpgradeOperator.Outdated(this, machine, e);
         }
+        catch (StartRefusedException e)
+        {
+            ProcessDied(machine, e.Message);
+        }
         catch (StateDivergenceException e)
         {
             Diverged(machine, e.Divergence);
@@ -273,6 +280,12 @@ internal sealed class SimulatedCluster : ICluster
     /// <summary>A replica of the node diverged: the node stops, and the operator rebuilds it from the others.</summary>
     public void Diverged(Machine machine, Divergence divergence)
     {
+        if (Halt is not null && (machine.IsStranger || machine.Corruption is not null))
+        {
+            Halt(machine, divergence);
+            return;
+        }
+
         if (machine.IsStranger)
         {
             // Its data is of a history that the cluster has left. The operator follows the report.

@@ -18,6 +18,15 @@ internal sealed class DirectoryContent
 
     public void Rename(string from, string to) => Do(new Change(ChangeKind.Rename, from, to, null));
 
+    /// <summary>Adds a file, or with null removes one, in a way that no crash undoes.</summary>
+    public void SetDurably(string name, FileContent? file)
+    {
+        var change = new Change(file is null ? ChangeKind.Remove : ChangeKind.Add, name, null, file);
+        _changes.RemoveAll(earlier => (earlier.NewName ?? earlier.Name) == name);
+        Apply(change, _visible);
+        Apply(change, _durable);
+    }
+
     public void Sync()
     {
         _changes.Clear();

@@ -10,6 +10,11 @@ namespace Lattice.Simulation.Disk;
 internal sealed class SimulatedDisk(SeededRandom random, PowerSwitch power, Coverage coverage) : IDisk
 {
     private readonly SortedDictionary<string, DirectoryContent> _directories = new(StringComparer.Ordinal);
+    private SimulatedDirectories? _tree;
+
+    IDirectories IDisk.Directories => Tree;
+
+    public SimulatedDirectories Tree => _tree ??= new SimulatedDirectories(this, _directories);
 
     public long Capacity { get; set; } = long.MaxValue;
 
@@ -131,6 +136,7 @@ internal sealed class SimulatedDisk(SeededRandom random, PowerSwitch power, Cove
         }
 
         FailIfBroken(directory);
+        Tree.Synced(Normal(directory));
         if (_directories.TryGetValue(Normal(directory), out DirectoryContent? found))
         {
             found.Sync();
@@ -161,6 +167,8 @@ internal sealed class SimulatedDisk(SeededRandom random, PowerSwitch power, Cove
         {
             directory.Crash(random, coverage);
         }
+
+        Tree.Crash(random, coverage);
     }
 
     /// <summary>The process died: its handles are invalid, its writes remain, synced or not.</summary>
@@ -196,6 +204,7 @@ internal sealed class SimulatedDisk(SeededRandom random, PowerSwitch power, Cove
     {
         Life++;
         _directories.Clear();
+        Tree.Forget();
     }
 
     /// <summary>A backup of what is durable now.</summary>
@@ -275,15 +284,15 @@ internal sealed class SimulatedDisk(SeededRandom random, PowerSwitch power, Cove
         }
     }
 
-    private DirectoryContent Directory(string path) =>
+    internal DirectoryContent Directory(string path) =>
         _directories.TryGetValue(Parent(path), out DirectoryContent? directory)
             ? directory
             : throw new DirectoryNotFoundException($"{path}: no such directory.");
 
     // On Windows, the product joins paths with backslashes.
-    private static string Normal(string path) => path.Replace('\\', '/').TrimEnd('/');
+    internal static string Normal(string path) => path.Replace('\\', '/').TrimEnd('/');
 
-    private static string Parent(string path) => Normal(Path.GetDirectoryName(path)!);
+    internal static string Parent(string path) => Normal(Path.GetDirectoryName(path)!);
 
     private static string Name(string path) => Path.GetFileName(path);
 }

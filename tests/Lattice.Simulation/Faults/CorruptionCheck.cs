@@ -24,8 +24,8 @@ internal sealed class CorruptionCheck(SimulatedCluster cluster)
         }
 
         // Data that is consistent but wrong shows only when the replicas reach a common index.
-        cluster.Clock.RunUntil(cluster.Clock.Now + MaxComparisonTime, () => cluster.Machines.All(m => m.Corruption is null));
-        foreach (Machine machine in cluster.Machines.Where(m => m.Corruption is not null))
+        cluster.Clock.RunUntil(cluster.Clock.Now + MaxComparisonTime, () => !cluster.Machines.Any(IsUnnoticed));
+        foreach (Machine machine in cluster.Machines.Where(IsUnnoticed))
         {
             if (machine.Process is { Alive: true } process && process.Core.Replicas.Any(r => NeedsOperator(machine, r.Status)))
             {
@@ -49,6 +49,8 @@ internal sealed class CorruptionCheck(SimulatedCluster cluster)
             }
         }
     }
+
+    private static bool IsUnnoticed(Machine machine) => machine is { Corruption: not null, IsHalted: false };
 
     /// <summary>
     /// Whether the difference needs an operator: two replicas differ, and a third one was lost or can no longer reach the index

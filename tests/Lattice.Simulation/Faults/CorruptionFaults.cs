@@ -112,7 +112,7 @@ internal static class CorruptionFaults
             });
             replica.Run();
         });
-        if (machine.Corruption is null)
+        if (machine.Corruption is null || machine.IsHalted)
         {
             // Detected immediately.
             CorruptionSummary.Injected(cluster.Coverage, name);

@@ -54,7 +54,6 @@ internal sealed class ArchiveReader(SimulatedCluster cluster, SimulatedBucket bu
             .Records(Encoding.UTF8.GetBytes(Site.Key))
             .Select(found => int.Parse(found.Record.Value.Span, CultureInfo.InvariantCulture))
             .SingleOrDefault();
-        byte[] file = [.. state.Parts().SelectMany(part => part.ToArray())];
-        return (number, new Backup(Cli.Archives.OpenArchive.ManifestOf(state), file, new Period(Contents.None, Contents.None), History: 0));
+        return (number, Backup.Of(state, new Period(Contents.None, Contents.None), history: 0));
     }
 }

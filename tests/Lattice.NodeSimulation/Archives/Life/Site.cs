@@ -19,12 +19,14 @@ internal sealed class Site
 
     private readonly Silos _silos;
     private readonly OperatorConsole _console;
+    private readonly RestoreCommand _restore;
 
     public Site(SimulatedCluster cluster, SimulatedBucket bucket, SeededRandom random)
     {
         Cluster = cluster;
         _silos = new Silos(cluster, random.Fork()) { Archive = process => PolicyOf(process, bucket) };
         _console = new OperatorConsole(_silos, random.Fork());
+        _restore = new RestoreCommand(_silos, random.Fork());
     }
 
     public SimulatedCluster Cluster { get; }
@@ -81,7 +83,7 @@ internal sealed class Site
     /// <summary>Replaces the data of the stopped nodes.</summary>
     public void Restore(Backup backup)
     {
-        Cluster.Machines.ToList().ForEach(machine => backup.RestoreTo(machine));
+        Cluster.Machines.ToList().ForEach(machine => _restore.Run(machine, backup.File));
         Cluster.ForgetHistory();
     }
 

@@ -1,0 +1,249 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using Lattice.Archive.Backups;
+using Lattice.Core.Disk;
+using Lattice.Core.Maintenance;
+using Lattice.Core.Snapshots;
+using Lattice.Node.Divergences;
+
+namespace Lattice.Node.LifeCycle;
+
+/// <summary>Options of a restore.</summary>
+/// <param name="Who">The operator, for the audit trail.</param>
+/// <param name="Force">Whether to accept a backup of another node, or of another cluster with the same name.</param>
+/// <param name="NewMembers">Whether the peers in the node's settings replace the members in the backup.</param>
+/// <param name="IsCopy">Whether the result is a cluster of its own, with the name in the node's settings. Needs new members.</param>
+internal sealed record RestoreOptions(string Who, bool Force = false, bool NewMembers = false, bool IsCopy = false);
+
+/// <summary>A node after a restore.</summary>
+/// <param name="FormerData">Where its former data directory is now; null if it had none.</param>
+/// <param name="Members">The voters in the restored state.</param>
+/// <param name="Groups">The groups that the node got.</param>
+internal sealed record RestoredNode(BackupManifest Backup, string DataDirectory, string? FormerData, int[] Members, uint[] Groups);
+
+/// <summary>A restore was refused or has failed. The message has the cause, the state of the node's data and the remedy.</summary>
+internal sealed class RestoreException(string message, Exception? inner = null) : IOException(message, inner);
+
+/// <summary>
+/// Replaces a node's data by a backup. The new data directory is prepared and verified beside the old one, and then swapped with
+/// it. It has no identity file: the node starts as a new incarnation, without a vote until it has caught up with the others.
+/// </summary>
+internal sealed class NodeRestore(NodeSettings settings, IDisk disk, RestoreOptions options, RestoreProgress progress)
+{
+    private readonly RestoreStaging _staging = new(settings, disk);
+    private readonly RestoreChecks _checks = new(settings, disk, options);
+
+    private string Data => _staging.Data;
+
+    private string Snapshots => Path.Combine(_staging.Prepared, "snapshots");
+
+    /// <summary>Fails as <see cref="Run"/> would, before a long preparation.</summary>
+    public static void ThrowIfRunning(NodeSettings settings, IDisk disk)
+    {
+        if (disk.Directories.Exists(settings.Storage.DataDirectory))
+        {
+            Lock(disk, settings.Node, settings.Storage.DataDirectory).Dispose();
+        }
+    }
+
+    /// <summary>Replaces the data of a stopped node by a backup, and keeps the former data.</summary>
+    /// <exception cref="RestoreException">The restore was refused or has failed.</exception>
+    /// <exception cref="OperationCanceledException">The restore was cancelled. Nothing was changed.</exception>
+    public RestoredNode Run(BackupFile backup, DateTimeOffset now)
+    {
+        if (!backup.Exists)
+        {
+            throw new RestoreException(
+                $"The backup {backup.Name} does not exist. The weekly maintenance keeps the latest one of each node in "
+                    + "/var/backups/latest. A backup of the cluster or of another node (--force) works too. Nothing was changed."
+            );
+        }
+
+        if (disk.Directories.IsMountPoint(Data))
+        {
+            throw new RestoreException(
+                $"{Data} is the mount point of a volume, so it cannot be replaced by the restored directory. "
+                    + $"Set [storage] data_dir to a directory on that volume in {settings.File}, for example {Data}/data, and "
+                    + "repeat the command. The present data stays where it is. Nothing was changed."
+            );
+        }
+
+        if (!disk.Directories.Exists(Data))
+        {
+            return CreateAndReplace(progress.Watch(backup), now);
+        }
+
+        using IDirectoryLock held = Lock(disk, settings.Node, Data);
+        return Replace(progress.Watch(backup), held, now);
+    }
+
+    private static IDirectoryLock Lock(IDisk disk, int node, string data)
+    {
+        try
+        {
+            return disk.Directories.Lock(data);
+        }
+        catch (DataDirectoryInUseException e)
+        {
+            string holder = e.ProcessId is { } id ? string.Create(CultureInfo.InvariantCulture, $" by process {id}") : "";
+            throw new RestoreException(
+                $"Node {node} is running, or another restore is in progress: {data} is in use{holder}. "
+                    + $"Stop the node first ('systemctl stop lattice@{node}' or 'lattice stop {node}'), or wait for the "
+                    + "other restore. Nothing was changed.",
+                e
+            );
+        }
+    }
+
+    /// <summary>Creates the data directory first, for its lock: it blocks a second restore and the start of the node.</summary>
+    private RestoredNode CreateAndReplace(BackupFile backup, DateTimeOffset now)
+    {
+        try
+        {
+            disk.CreateDirectory(Data);
+            disk.Directories.TakeOwnerOfParent(Data);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new RestoreException($"Node {settings.Node} was not restored. {Data} could not be created: {e.Message}", e);
+        }
+
+        using IDirectoryLock held = Lock(disk, settings.Node, Data);
+        try
+        {
+            RestoredNode restored = Replace(backup, held, now);
+            DeleteIfUnused(restored.FormerData!);
+            return restored with { FormerData = null };
+        }
+        catch (Exception e) when (e is RestoreException or OperationCanceledException)
+        {
+            held.AllowRemoval();
+            DeleteIfUnused(Data);
+            throw;
+        }
+    }
+
+    /// <summary>Deletes a directory that contains only the lock file.</summary>
+    private void DeleteIfUnused(string directory)
+    {
+        if (disk.Directories.List(directory).Count == 0 && disk.List(directory).All(name => name == DataDirectoryLock.FileName))
+        {
+            disk.Directories.Delete(directory);
+        }
+    }
+
+    private RestoredNode Replace(BackupFile backup, IDirectoryLock held, DateTimeOffset now)
+    {
+        RestoredNode restored;
+        try
+        {
+            restored = Prepare(backup, now);
+            progress.ThrowIfCancelled();
+            held.AllowRemoval();
+            restored = restored with { FormerData = _staging.Swap(now) };
+        }
+        catch (Exception e) when (e is RestoreException or OperationCanceledException)
+        {
+            _staging.Clear(now);
+            throw;
+        }
+        catch (Exception e) when (e is BackupDamagedException or IOException or UnauthorizedAccessException)
+        {
+            _staging.Clear(now);
+            throw new RestoreException(Explain(e), e);
+        }
+
+        SyncRestored();
+        return restored;
+    }
+
+    private string Explain(Exception failure) =>
+        failure switch
+        {
+            BackupDamagedException => $"{failure.Message} Nothing was changed.",
+            DiskFullException => $"Node {settings.Node} was not restored. Its data in {Data} is unchanged: The volume is full. "
+                + "Free disk space, or move the old data to another volume.",
+            _ => $"Node {settings.Node} was not restored. Its data in {Data} is unchanged: {failure.Message}",
+        };
+
+    /// <summary>Builds the complete and durable directory that will replace the node's data.</summary>
+    private RestoredNode Prepare(BackupFile backup, DateTimeOffset now)
+    {
+        _staging.Clear(now);
+        disk.CreateDirectory(Snapshots);
+
+        // The manifest is not verified yet, but a backup that does not fit is refused before the long work.
+        BackupManifest? announced = BackupReader.PeekManifest(backup);
+        if (announced is not null)
+        {
+            _checks.RequireFit(announced, backup.Name);
+        }
+
+        string unfinished = Path.Combine(Snapshots, "snapshot.unfinished");
+        BackupManifest manifest = Extract(backup, unfinished, isOfCluster: announced is { IsOfCluster: true });
+        _checks.RequireFit(manifest, backup.Name);
+        string snapshot = Path.Combine(Snapshots, manifest.Snapshot);
+        disk.Rename(unfinished, snapshot);
+        BackupManifest expected = options.IsCopy ? manifest.OfCopy(settings.Cluster.Name) : manifest;
+        BackupReader.Check(backup, expected, progress.Watch(disk.Open(snapshot, DiskFileMode.Read)), snapshot);
+        disk.Link(snapshot, Path.Combine(Snapshots, SnapshotFile.LatestName));
+        disk.SyncDirectory(Snapshots);
+        NoteClearedDivergence(now);
+
+        // The restore may run as another user than the service.
+        disk.Directories.CopyOwner(Data, _staging.Prepared);
+        return Describe(manifest, snapshot);
+    }
+
+    private BackupManifest Extract(BackupFile backup, string path, bool isOfCluster)
+    {
+        ImmutableSortedSet<int>? members = options.NewMembers ? [settings.Node, .. settings.Cluster.Peers.Select(peer => peer.Id)] : null;
+        ClusterCopy? copy = options.IsCopy ? new ClusterCopy(settings.Cluster.Name, SiloPointers.Contains) : null;
+        long length = 0;
+        using IDiskFile file = disk.Open(path, DiskFileMode.Create);
+        BackupManifest manifest =
+            options.NewMembers || isOfCluster
+                ? BackupReader.ExtractShare(backup, Append, settings.Node, members, copy)
+                : BackupReader.Extract(backup, Append, disk.FreeBytes(Snapshots));
+        file.Sync();
+        return manifest;
+
+        void Append(ReadOnlySpan<byte> bytes)
+        {
+            file.Write(length, bytes);
+            length += bytes.Length;
+        }
+    }
+
+    /// <summary>If the node has diverged, leaves a note with which it reports the end of the incident after its start.</summary>
+    private void NoteClearedDivergence(DateTimeOffset now)
+    {
+        if (new DivergenceMark(settings, disk).Read() is { } report)
+        {
+            ClearedDivergence.Of(settings, report, options.Who, now).Write(disk, _staging.Prepared);
+        }
+    }
+
+    private RestoredNode Describe(BackupManifest manifest, string snapshot)
+    {
+        using SnapshotFileReader reader = SnapshotFile.Open(disk, snapshot);
+        int[] members = [.. reader.Sections.SelectMany(section => reader.ReadMetadata(section).Configuration.Voters).Distinct().Order()];
+        return new RestoredNode(manifest, Data, FormerData: null, members, [.. reader.Sections.Select(section => section.Group).Order()]);
+    }
+
+    private void SyncRestored()
+    {
+        try
+        {
+            _staging.SyncParent();
+        }
+        catch (IOException e)
+        {
+            throw new RestoreException(
+                $"Node {settings.Node} was restored to {Data}, but a power failure may undo it: {e.Message} Check the disk, and run 'sync' "
+                    + "before you start the node.",
+                e
+            );
+        }
+    }
+}

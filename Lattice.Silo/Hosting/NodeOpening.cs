@@ -1,0 +1,45 @@
+using Lattice.Core.Hosting;
+using Lattice.Node.LifeCycle;
+using Lattice.Silo.Configuration;
+using Lattice.Silo.Membership;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
+
+namespace Lattice.Silo.Hosting;
+
+/// <summary>
+/// Opens the node of a silo, once. <c>lattice start</c> awaits that. In an application, Orleans creates all its services before any
+/// asynchronous step of the start, so the first one that needs the node has to block.
+/// </summary>
+internal sealed class NodeOpening(NodeLifeCycle lifeCycle, SiloEquipment equipment, NodeSettings settings, IOptions<ClusterOptions> cluster)
+{
+    private readonly Lock _gate = new();
+    private Task<(ReplicaHost Replicas, int Generation)>? _opened;
+
+    public ReplicaHost Replicas => Begin().GetAwaiter().GetResult().Replicas;
+
+    /// <summary>Generation of the node's silo (<see cref="SiloGeneration"/>).</summary>
+    public int Generation => Begin().GetAwaiter().GetResult().Generation;
+
+    public Task OpenAsync() => Begin();
+
+    private Task<(ReplicaHost Replicas, int Generation)> Begin()
+    {
+        lock (_gate)
+        {
+            return _opened ??= OpenOnceAsync();
+        }
+    }
+
+    private async Task<(ReplicaHost, int)> OpenOnceAsync()
+    {
+        await lifeCycle.OpenAsync(equipment).ConfigureAwait(false);
+        int generation = SiloGeneration.Next(
+            lifeCycle.Replicas.Disk,
+            settings.Storage.DataDirectory,
+            SiloAddress.AllocateNewGeneration(),
+            () => MembershipDatabase.LatestGeneration(settings, cluster.Value.ClusterId)
+        );
+        return (lifeCycle.Replicas, generation);
+    }
+}

@@ -1,0 +1,48 @@
+using Lattice.Core.Disk;
+using Lattice.Core.Hosting;
+using Lattice.Core.Startup;
+using Lattice.Core.Storage;
+using Lattice.Core.Telemetry;
+using Lattice.Core.Tracing;
+using Lattice.Node.LifeCycle;
+using Lattice.Node.Peers;
+using Lattice.Silo.Configuration;
+using Lattice.Silo.Connections;
+using Lattice.Silo.Peers;
+using Microsoft.Extensions.Logging;
+
+namespace Lattice.Silo.Hosting;
+
+/// <summary>Gives a node RocksDB, this machine's disk and clock, and the connections of its silo.</summary>
+internal sealed class SiloEquipment(
+    NodeSettings settings,
+    PeerTransport transport,
+    LamportClock lamport,
+    LatticeMeter meter,
+    StartReporter start,
+    ILoggerFactory loggers,
+    IServiceProvider services
+) : INodeEquipment
+{
+    public ReplicaHostOptions Options { get; } = ReplicaOptions.Of(settings, MemoryBudget.Of(settings));
+
+    public IPeerConnector Peers { get; } = FrameConnector.WithoutReplicas(services);
+
+    public IStateEngine OpenEngine() =>
+        RocksDbEngine.Open(Options.Node.StateDirectory, MemoryBudget.Of(settings).State(OpenFileLimit.Value));
+
+    public ReplicaHostDevices DevicesWith(Lazy<IStateEngine> engine) =>
+        new(
+            new PhysicalDisk(),
+            engine,
+            TimeProvider.System,
+            Random.Shared,
+            transport,
+            loggers.CreateLogger("Lattice.Replicas"),
+            lamport,
+            meter
+        )
+        {
+            Progress = start.Report,
+        };
+}

@@ -1,0 +1,64 @@
+using System.Net;
+using Lattice.Client;
+using Lattice.Grains.Requests;
+using Lattice.Silo;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Lattice.Cluster.Tests.Embedding;
+
+/// <summary>An application backs its node up and restores it, without the command line.</summary>
+public sealed class LatticeBackupTests : IDisposable
+{
+    private readonly TestFolder _folder = new();
+    private readonly int _port = Ports.Free();
+    private readonly int _gateway = Ports.Free();
+
+    private string BackupFile => _folder.File("shop.tar.gz");
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task A_restore_brings_back_the_records_of_the_backup_and_keeps_the_former_data()
+    {
+        DateTimeOffset takenAt;
+        await using (Application application = await StartAsync())
+        {
+            LatticeClient client = application.Services.GetRequiredService<LatticeClient>();
+            await client.PutAsync("order/1", "before");
+            takenAt = await LatticeBackup.WriteAsync(client, BackupFile);
+            await client.PutAsync("order/1", "after");
+
+            IOException refusal = await Assert.ThrowsAnyAsync<IOException>(() => LatticeBackup.RestoreAsync(Configure, BackupFile));
+            Assert.Contains("is running", refusal.Message, StringComparison.Ordinal);
+        }
+
+        LatticeRestoreResult result = await LatticeBackup.RestoreAsync(Configure, BackupFile);
+
+        Assert.Equal(takenAt, result.TakenAt);
+        Assert.Empty(result.Warnings);
+        Assert.NotEmpty(Directory.GetFiles(Path.Combine(result.FormerData!, "wal")));
+        await using Application restored = await StartAsync();
+        LatticeRecord? record = await restored.Services.GetRequiredService<LatticeClient>().GetAsync("order/1");
+        Assert.Equal("before"u8, record!.Value.Span);
+    }
+
+    [Fact]
+    public async Task A_file_that_is_no_backup_changes_nothing()
+    {
+        await File.WriteAllTextAsync(BackupFile, "order/1,before");
+
+        IOException refusal = await Assert.ThrowsAnyAsync<IOException>(() => LatticeBackup.RestoreAsync(Configure, BackupFile));
+
+        Assert.Contains("Nothing was changed", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal([BackupFile], Directory.GetFileSystemEntries(_folder.Path));
+    }
+
+    private void Configure(LatticeOptions options) => options.DataDirectory = _folder.File("data");
+
+    private Task<Application> StartAsync() =>
+        Application.StartAsync(silo =>
+        {
+            silo.ConfigureEndpoints(IPAddress.Loopback, _port, _gateway).AddLattice(Configure);
+            silo.Services.AddLatticeClient(options => options.RequestTimeout = TimeSpan.FromSeconds(60));
+        });
+}
