@@ -1,6 +1,7 @@
 using System.Text;
 using Lattice.Client;
 using Lattice.Client.Gateways;
+using Lattice.Core.Catalog;
 using Lattice.Core.Disk;
 using Lattice.Etcd.Hosting;
 using Lattice.Node.Admission;
@@ -68,8 +69,12 @@ internal sealed class ClientConnection(Silos silos, int node, string? token) : I
         }
 
         string type = Encoding.UTF8.GetString(reply.Payload.Span);
+
+        // A corruption may hit a record of the system group, which the node can read before a check stops it.
+        bool isOfCorruption = type == nameof(CatalogFormatException) && silos.Cluster[node].Corruption is not null;
         if (
-            !ExpectedFailures.Contains(type)
+            !isOfCorruption
+            && !ExpectedFailures.Contains(type)
             && type is not (nameof(PowerFailedException) or nameof(DiskFullException) or nameof(DiskFailedException))
         )
         {
