@@ -59,8 +59,21 @@ public static class LatticeBackup
 
         LatticeRestoreResult Restore()
         {
-            RestoredNode restored = lifeCycle.Restore(BackupFile.At(Path.GetFullPath(path)), restore, progress: null, cancellation);
-            return new LatticeRestoreResult(restored.Backup.TakenAt, restored.FormerData, [.. restored.Backup.Notices]);
+            string file = Path.GetFullPath(path);
+            RequireUnencrypted(file);
+            RestoredNode restored = lifeCycle.Restore(BackupFile.At(file), restore, progress: null, cancellation);
+            return new LatticeRestoreResult(restored.Backup.TakenAt, restored.FormerData, [.. restored.Warnings]);
+        }
+    }
+
+    private static void RequireUnencrypted(string path)
+    {
+        using var file = new SealedFile(path);
+        if (file.Find() is not null)
+        {
+            throw new RestoreException(
+                $"The backup {path} is encrypted, and only the command 'lattice restore' can read it. Nothing was changed."
+            );
         }
     }
 }
@@ -90,6 +103,6 @@ public sealed class LatticeRestoreResult
     /// <summary>The directory that keeps the node's former data until you delete it; null if the node had none.</summary>
     public string? FormerData { get; }
 
-    /// <summary>What the backup lacks or may lack, in words. Empty for a complete and consistent one.</summary>
+    /// <summary>What the backup lacks or may lack, and settings that the node lacks for it. Empty if all is well.</summary>
     public IReadOnlyList<string> Warnings { get; }
 }

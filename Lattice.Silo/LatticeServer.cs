@@ -1,5 +1,6 @@
 using System.Data.Common;
 using System.Net.Sockets;
+using Lattice.Core.Disk;
 using Lattice.Core.Startup;
 using Lattice.Node.Divergences;
 using Lattice.Node.Hosting;
@@ -127,6 +128,7 @@ public static class LatticeServer
             if (exitCode == Diverged)
             {
                 await process.Analysis.AddAsync(cancellation).ConfigureAwait(false);
+                await TellRemedyAsync(settings, errors).ConfigureAwait(false);
             }
 
             return exitCode;
@@ -154,6 +156,17 @@ public static class LatticeServer
         {
             await errors.WriteLineAsync($"lattice: ERROR: {AccessMessages.Elsewhere(reason)}").ConfigureAwait(false);
             return NodeFailure.IsDataFailure(e) ? UnusableData : CannotStart;
+        }
+    }
+
+    /// <summary>Ends the log of a diverged node with the message that its next start would give.</summary>
+    private static async Task TellRemedyAsync(NodeSettings settings, TextWriter errors)
+    {
+        var disk = new PhysicalDisk();
+        if (new DivergenceMark(settings, disk).IsUncleared)
+        {
+            string remedy = new RecoverySteps(settings, disk, TimeProvider.System).DescribeStop();
+            await errors.WriteLineAsync($"lattice: ERROR: {remedy}").ConfigureAwait(false);
         }
     }
 

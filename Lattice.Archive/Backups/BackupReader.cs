@@ -128,15 +128,15 @@ internal static class BackupReader
         {
             throw new BackupDamagedException($"The backup {backup.Name} cannot be used. {e.Message}", e);
         }
+        catch (EndOfStreamException e)
+        {
+            throw new BackupDamagedException(
+                $"The backup {backup.Name} cannot be used: The file is empty or incomplete. Use another one.",
+                e
+            );
+        }
         catch (Exception e)
-            when (e
-                    is InvalidDataException
-                        or EndOfStreamException
-                        or FormatException
-                        or JsonException
-                        or SnapshotCorruptException
-                        or CatalogFormatException
-            )
+            when (e is InvalidDataException or FormatException or JsonException or SnapshotCorruptException or CatalogFormatException)
         {
             throw new BackupDamagedException($"The backup {backup.Name} cannot be used: {e.Message} Use another one.", e);
         }

@@ -45,7 +45,15 @@ internal static class ConfigValidateCommand
 
                 IEnumerable<string> ineffective = layout is not null ? BootstrapSettings.Ineffective(loaded.Settings, layout) : [];
                 IEnumerable<string> files = SecurityFileCheck.Warnings(loaded.Settings.Security, DateTimeOffset.UtcNow);
-                foreach (string warning in loaded.Warnings.Concat(ineffective).Concat(files).Concat(loaded.Settings.Archive.MissingFiles()))
+                string[] warnings =
+                [
+                    .. loaded.Warnings,
+                    .. ineffective,
+                    .. files,
+                    .. loaded.Settings.Archive.MissingFiles(),
+                    .. RiskySettings.Warnings(loaded.Settings),
+                ];
+                foreach (string warning in warnings)
                 {
                     await shell.Error.WriteLineAsync($"{path}: warning: {warning}");
                 }

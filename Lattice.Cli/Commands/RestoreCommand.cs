@@ -63,11 +63,12 @@ internal static class RestoreCommand
                     parsed.GetValue(newMembers) || parsed.GetValue(copy),
                     parsed.GetValue(copy)
                 );
+                List<string> warnings = [];
                 if (parsed.GetValue(file) is { } path)
                 {
                     using var backup = new BackupLocation(shell, parsed, path, cancellation) { Settings = settings };
                     RestoreReport report = Restore(backup.Fetch());
-                    return Print(shell, settings, report, (options, parsed.GetValue(json)));
+                    return Print(shell, settings, report, warnings, (options, parsed.GetValue(json)));
                 }
 
                 NodeRestore.ThrowIfRunning(settings, disk);
@@ -78,12 +79,13 @@ internal static class RestoreCommand
                 new RestoreChecks(settings, disk, options).RequireFit((header.ClusterName, header.ClusterId), source.Address);
                 ReplayReport replay = await source.ExportAsync(moment);
                 RestoreReport restored = Restore(BackupFile.At(source.Exported));
-                return Print(shell, settings, restored with { File = source.Address }, (options, parsed.GetValue(json)), replay);
+                return Print(shell, settings, restored with { File = source.Address }, warnings, (options, parsed.GetValue(json)), replay);
 
                 RestoreReport Restore(BackupFile backup)
                 {
                     using var progress = new PassDisplay(shell);
                     RestoredNode done = NodeLifeCycle.OfStoppedNode(settings).Restore(backup, options, progress, cancellation);
+                    warnings.AddRange(done.Warnings);
                     return new RestoreReport(settings.Node, backup.Name, done.Backup, done.DataDirectory, done.FormerData)
                     {
                         Members = done.Members,
@@ -99,6 +101,7 @@ internal static class RestoreCommand
         Shell shell,
         NodeSettings settings,
         RestoreReport report,
+        IEnumerable<string> warnings,
         (RestoreOptions Restore, bool Json) options,
         ReplayReport? replay = null
     )
@@ -117,9 +120,9 @@ internal static class RestoreCommand
             );
         }
 
-        foreach (string notice in report.Backup.Notices)
+        foreach (string warning in warnings)
         {
-            shell.Error.WriteLine($"lattice: {notice}");
+            shell.Error.WriteLine($"lattice: {warning}");
         }
 
         if (options.Json)

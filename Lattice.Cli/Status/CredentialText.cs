@@ -26,7 +26,12 @@ internal static class CredentialText
             text.Append(CultureInfo.InvariantCulture, $"{Line(found.Key, now)} ({Names(found)})\n");
         }
 
-        IGrouping<string, NodeStatus>[] tokens = [.. nodes.Where(n => n.TokensFingerprint.Length > 0).GroupBy(n => n.TokensFingerprint)];
+        // A node that catches up may lack tokens of the cluster, whatever its file has.
+        IEnumerable<NodeStatus> current = view.Nodes.Where(n => n.Condition != NodeCondition.CatchingUp).Select(n => n.Status);
+        IGrouping<string, NodeStatus>[] tokens =
+        [
+            .. current.Where(n => n.Reachable && n.TokensFingerprint.Length > 0).GroupBy(n => n.TokensFingerprint),
+        ];
         if (tokens.Length > 1)
         {
             text.Append(

@@ -21,6 +21,11 @@ public sealed class PhysicalDisk : IDisk
                 return;
             }
 
+            if (new FileInfo(full).LinkTarget is { } target)
+            {
+                throw new IOException($"{full} is a link to {target}, which is not a directory. Mount its volume, or create it.");
+            }
+
             // A new directory is durable once its parent is synced, so each new level is created and synced separately.
             string? parent = Path.GetDirectoryName(full);
             if (parent is not null)

@@ -26,6 +26,9 @@ public sealed class DivergedData(IDisk disk, string dataDirectory)
 
     private IEnumerable<string> Incidents => disk.Directories.List(_folder).Select(name => Path.Combine(_folder, name));
 
+    /// <summary>The path of the report that was moved aside last; null if there is none.</summary>
+    public string? FindReport() => Incidents.Select(incident => Path.Combine(incident, Report)).LastOrDefault(disk.Exists);
+
     /// <summary>
     /// Moves the data and the report of a node that has closed its files aside, and deletes the data of an earlier incident. After a
     /// crash, another call completes the work.

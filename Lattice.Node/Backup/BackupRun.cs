@@ -2,6 +2,7 @@ using Lattice.Archive.Backups;
 using Lattice.Client;
 using Lattice.Client.Groups;
 using Lattice.Core.State;
+using Lattice.Grains.Access;
 using Lattice.Node.Hosting;
 
 namespace Lattice.Node.Backup;
@@ -36,12 +37,26 @@ internal sealed class BackupRun(string address, Func<IBackupOutput> createOutput
     public async Task<WrittenBackup> RunAsync(LatticeClient client, string who, TimeSpan timeout)
     {
         await using var sources = new BackupSources(client, who);
-        await sources.TakeAsync(Node, timeout, cancellation);
+        try
+        {
+            await sources.TakeAsync(Node, timeout, cancellation);
+        }
+        catch (LatticeAccessException e) when (e.Refusal is AccessRefusal.RoleTooLow or AccessRefusal.OutsideGrant)
+        {
+            // The first rejected call may need a lower role than the later ones.
+            throw new LatticeAccessException(
+                e.Refusal,
+                "No backup was made: the role of the token is too low, because the call needs admin. "
+                    + "'lattice token create NAME --role admin' on a node creates a token with that role.",
+                e
+            );
+        }
+
         if (sources.Doubts != BackupDoubts.None && !IsForced)
         {
             throw new LatticeUnavailableException(
-                $"No backup was made. {sources.Describe().DoubtNotice} Check 'lattice status' and repeat the command, or add --force "
-                    + "to save what there is."
+                $"No backup was made. {sources.Describe().DoubtNotice} Check 'lattice status' and try again. "
+                    + "'lattice backup --force' saves what there is."
             );
         }
 

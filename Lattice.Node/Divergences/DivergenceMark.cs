@@ -44,9 +44,19 @@ internal sealed class DivergenceMark(NodeSettings settings, IDisk disk)
         + $"is {ReportPath}; 'lattice admin analyze {ReportPath}' explains it. "
         + $"Correct the cause. Then {Remedy()}. Nothing was changed.";
 
-    // A node in an application has no file from which the commands could learn its directory.
-    private string Remedy() =>
-        disk.Exists(settings.File)
+    /// <summary>A node in an application has no file from which the commands could learn its directory.</summary>
+    public bool HasConfigurationFile => disk.Exists(settings.File);
+
+    /// <summary>Returns how an operator replaces the node's data, to follow "Then".</summary>
+    public string Remedy() => settings.Cluster.Peers.Count > 1 ? RemedyWithPeers() : RemedyOfOnlyNode();
+
+    private string RemedyOfOnlyNode() =>
+        HasConfigurationFile
+            ? $"restore a backup with 'lattice restore {settings.Node} FILE', because no other node has the data"
+            : "restore a backup with LatticeBackup.RestoreAsync, because no other node has the data";
+
+    private string RemedyWithPeers() =>
+        HasConfigurationFile
             ? $"restore a backup with 'lattice restore {settings.Node} FILE', or let the node copy all "
                 + $"data from the other nodes with 'lattice admin clear-divergence {settings.Node} --yes'"
             : "let the node copy all data from the other nodes with 'lattice admin clear-divergence "

@@ -31,7 +31,16 @@ internal sealed partial class DivergenceReporter(NodeInfo node, IDisk disk, Time
             Machine = node.ReadMachine(),
             Trace = [.. trace.Events.Select(Event)],
         };
-        return report with { Analysis = new ReportedAnalysis { Rules = RuleBasedAnalyzer.Analyze(report) } };
+        DivergenceAnalysis analysis = RuleBasedAnalyzer.Analyze(report);
+        if (report.Verdict != DivergenceVerdict.NoMajority && new RecoverySteps(node.Settings, disk, time).ForReport() is { } steps)
+        {
+            analysis = analysis with { NextSteps = steps };
+        }
+
+        return report with
+        {
+            Analysis = new ReportedAnalysis { Rules = analysis },
+        };
     }
 
     /// <summary>Writes and logs the report. Its file prevents the node from starting.</summary>

@@ -66,7 +66,10 @@ internal sealed partial class DivergenceFollowUp(
         }
 
         LogCleared(cleared.Id, cleared.Who, cleared.At);
-        halts.Add(cleared.ToIncident(node.Node));
+
+        // After a restore, the report is in the node's former data instead.
+        string? report = new DivergedData(host.Disk, node.DataDirectory).FindReport();
+        halts.Add((cleared with { Report = report ?? cleared.Report }).ToIncident(node.Node));
         var action = new AuditEvent(
             cleared.At,
             cleared.Who,

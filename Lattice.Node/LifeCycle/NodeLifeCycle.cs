@@ -21,6 +21,7 @@ internal sealed partial class NodeLifeCycle(NodeInfo node, IDisk disk, TimeProvi
 
     private readonly DivergenceMark _mark = new(node.Settings, disk);
     private readonly AutomaticRebuild _automatic = new(node.Settings, disk, time);
+    private readonly RecoverySteps _steps = new(node.Settings, disk, time);
     private readonly Lock _gate = new();
     private volatile NodePhase _phase;
     private volatile TaskCompletionSource _nextRebuild = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -158,7 +159,7 @@ internal sealed partial class NodeLifeCycle(NodeInfo node, IDisk disk, TimeProvi
             string message = rebuildsLater
                 ? $"Node {node.Node} has found a state divergence while it started, and rebuilds itself at its next start. "
                     + $"The report is {_mark.ReportPath}."
-                : _mark.DescribeRemedy();
+                : _steps.DescribeStop();
             throw new UnclearedDivergenceException(message) { IsNew = true, RebuildsLater = rebuildsLater };
         }
     }
@@ -177,16 +178,9 @@ internal sealed partial class NodeLifeCycle(NodeInfo node, IDisk disk, TimeProvi
             return;
         }
 
-        if (!node.Settings.Verification.RebuildsOnDivergence)
+        if (!_automatic.IsAllowed)
         {
-            throw new UnclearedDivergenceException(_mark.DescribeRemedy());
-        }
-
-        if (_automatic.FindObstacle() is { } obstacle)
-        {
-            throw new UnclearedDivergenceException(
-                $"Node {node.Node} does not rebuild itself, because {obstacle}. {_mark.DescribeRemedy()}"
-            );
+            throw new UnclearedDivergenceException(_steps.DescribeStop());
         }
 
         if (await _automatic.TryClearAsync(_equipment!.Peers).ConfigureAwait(false) is { } missing)

@@ -1,10 +1,14 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using System.Text;
 using Lattice.Archive.Backups;
+using Lattice.Core.Catalog;
 using Lattice.Core.Disk;
 using Lattice.Core.Maintenance;
+using Lattice.Core.Reports;
 using Lattice.Core.Snapshots;
 using Lattice.Node.Divergences;
+using Lattice.Node.Hosting;
 
 namespace Lattice.Node.LifeCycle;
 
@@ -19,7 +23,20 @@ internal sealed record RestoreOptions(string Who, bool Force = false, bool NewMe
 /// <param name="FormerData">Where its former data directory is now; null if it had none.</param>
 /// <param name="Members">The voters in the restored state.</param>
 /// <param name="Groups">The groups that the node got.</param>
-internal sealed record RestoredNode(BackupManifest Backup, string DataDirectory, string? FormerData, int[] Members, uint[] Groups);
+internal sealed record RestoredNode(BackupManifest Backup, string DataDirectory, string? FormerData, int[] Members, uint[] Groups)
+{
+    /// <summary>The protections that the restored cluster requires, and that the node's settings lack.</summary>
+    public IReadOnlyList<string> MissingProtections { get; init; } = [];
+
+    /// <summary>What the backup lacks, and why the node will not start as it is configured.</summary>
+    public IEnumerable<string> Warnings =>
+        MissingProtections.Count == 0
+            ? Backup.Notices
+            : Backup.Notices.Append(
+                $"The restored cluster requires {string.Join(" and ", MissingProtections)} in [security], so the node does not start "
+                    + "with its present settings. Add what the cluster had. For a test without it, set allow_downgrade = true there."
+            );
+}
 
 /// <summary>A restore was refused or has failed. The message has the cause, the state of the node's data and the remedy.</summary>
 internal sealed class RestoreException(string message, Exception? inner = null) : IOException(message, inner);
@@ -54,7 +71,7 @@ internal sealed class NodeRestore(NodeSettings settings, IDisk disk, RestoreOpti
         if (!backup.Exists)
         {
             throw new RestoreException(
-                $"The backup {backup.Name} does not exist. The weekly maintenance keeps the latest one of each node in "
+                $"The backup {backup.Name} does not exist, or is not a file. The weekly maintenance keeps the latest one of each node in "
                     + "/var/backups/latest. A backup of the cluster or of another node (--force) works too. Nothing was changed."
             );
         }
@@ -220,7 +237,9 @@ internal sealed class NodeRestore(NodeSettings settings, IDisk disk, RestoreOpti
     {
         if (new DivergenceMark(settings, disk).Read() is { } report)
         {
-            ClearedDivergence.Of(settings, report, options.Who, now).Write(disk, _staging.Prepared);
+            // The name of the former data is not known yet.
+            string kept = Path.Combine($"{Data}.before-restore-*", DivergenceReportFile.FileName);
+            (ClearedDivergence.Of(settings, report, options.Who, now) with { Report = kept }).Write(disk, _staging.Prepared);
         }
     }
 
@@ -228,7 +247,25 @@ internal sealed class NodeRestore(NodeSettings settings, IDisk disk, RestoreOpti
     {
         using SnapshotFileReader reader = SnapshotFile.Open(disk, snapshot);
         int[] members = [.. reader.Sections.SelectMany(section => reader.ReadMetadata(section).Configuration.Voters).Distinct().Order()];
-        return new RestoredNode(manifest, Data, FormerData: null, members, [.. reader.Sections.Select(section => section.Group).Order()]);
+        return new RestoredNode(manifest, Data, FormerData: null, members, [.. reader.Sections.Select(section => section.Group).Order()])
+        {
+            MissingProtections = settings.Security.AllowsDowngrade
+                ? []
+                : [.. ProtectionsIn(reader).Except(Protection.Of(settings.Security))],
+        };
+    }
+
+    private static string[] ProtectionsIn(SnapshotFileReader snapshot)
+    {
+        byte[] key = Encoding.UTF8.GetBytes(SystemValue.ProtectionsKey);
+        return
+        [
+            .. snapshot
+                .Sections.Where(section => section.Group == SystemCatalog.Group)
+                .SelectMany(section => snapshot.ReadRecords(section, key))
+                .Where(found => found.Key.Length == key.Length)
+                .SelectMany(found => Protection.Decode(new SystemValue(found.Record.Revision, found.Record.Value))),
+        ];
     }
 
     private void SyncRestored()

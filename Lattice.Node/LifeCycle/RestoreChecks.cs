@@ -15,6 +15,7 @@ internal sealed class RestoreChecks(NodeSettings settings, IDisk disk, RestoreOp
     public void RequireFit(BackupManifest manifest, string address)
     {
         string source = $"The backup {address}";
+        RequireOwnDirectory();
         RequireName(manifest.Cluster, source);
         if (options.NewMembers && manifest.PartialNotice is { } notice)
         {
@@ -37,6 +38,7 @@ internal sealed class RestoreChecks(NodeSettings settings, IDisk disk, RestoreOp
     public void RequireFit((string Name, ulong Id) cluster, string address)
     {
         string source = $"The archive {address}";
+        RequireOwnDirectory();
         RequireName(cluster.Name, source);
         if (options.IsCopy && settings.Archive.Target.TrimEnd('/') == address.TrimEnd('/'))
         {
@@ -45,6 +47,17 @@ internal sealed class RestoreChecks(NodeSettings settings, IDisk disk, RestoreOp
 
         ulong id = options.IsCopy ? ClusterCopy.IdOf(cluster.Id, settings.Cluster.Name) : cluster.Id;
         RequireId(id.ToString("x16", CultureInfo.InvariantCulture), source);
+    }
+
+    private void RequireOwnDirectory()
+    {
+        if (ReadIdentity() is { Node: var owner } && owner != settings.Node)
+        {
+            throw Refused(
+                $"The data directory {settings.Storage.DataDirectory} belongs to node {owner}, not to node {settings.Node}. "
+                    + $"Correct the node's id or its data directory. If node {owner} no longer needs that data, move the directory away."
+            );
+        }
     }
 
     private void RequireName(string name, string source)
@@ -68,7 +81,7 @@ internal sealed class RestoreChecks(NodeSettings settings, IDisk disk, RestoreOp
     private void RequireId(string id, string source)
     {
         string data = settings.Storage.DataDirectory;
-        if (options.Force || ClusterOf(data) is not { } own || own == id)
+        if (options.Force || OwnCluster() is not { } own || own == id)
         {
             return;
         }
@@ -81,13 +94,14 @@ internal sealed class RestoreChecks(NodeSettings settings, IDisk disk, RestoreOp
         );
     }
 
-    private string? ClusterOf(string data)
+    private string? OwnCluster() =>
+        ReadIdentity() is { MayBootstrap: false } identity ? identity.ClusterId.ToString("x16", CultureInfo.InvariantCulture) : null;
+
+    private NodeIdentity? ReadIdentity()
     {
         try
         {
-            return NodeIdentity.Load(disk, data) is { MayBootstrap: false } identity
-                ? identity.ClusterId.ToString("x16", CultureInfo.InvariantCulture)
-                : null;
+            return NodeIdentity.Load(disk, settings.Storage.DataDirectory);
         }
         catch (NodeIdentityException)
         {

@@ -203,6 +203,6 @@ internal sealed class RemoveNodeOperation(
         bool wasThere = Responds(await observer.GetSnapshotAsync());
         await observer.CallAsync(request.Node, service => service.Leave(request.Who));
         bool isGone = !Responds(await observer.WaitUntilAsync(snapshot => !Responds(snapshot), StopTimeout, cancellation));
-        progress.Report(wasThere && isGone ? "" : $"it does not {(wasThere ? "stop" : "respond")}, so stop its service if it runs");
+        progress.Report(wasThere && isGone ? "" : $"(it does not {(wasThere ? "stop" : "respond")}; stop its service if it runs)");
     }
 }

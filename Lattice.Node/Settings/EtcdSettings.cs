@@ -88,7 +88,7 @@ internal sealed record EtcdSettings(string Address, long QuotaBytes, long KeepRe
 
     public void Check(LimitSettings limits, IEnumerable<string> otherAddresses, Action<string, string> error)
     {
-        if (Address.Length > 0 && otherAddresses.Contains(Address))
+        if (Address.Length > 0 && otherAddresses.Contains(Address, HostPort.Comparer))
         {
             error("etcd.address", $"{Address} is already in use; every address must be unique.");
         }

@@ -92,6 +92,8 @@ internal sealed record IncidentReport
     public static string Summary(Incident incident) =>
         incident.Kind switch
         {
+            IncidentKind.Halt when incident is { IsOpen: true, Outcome.Length: > 0 } =>
+                $"node {incident.Nodes[0]} has rebuilt itself{(incident.Class.Length > 0 ? $" after {incident.Class}" : "")}",
             IncidentKind.Halt => $"node {incident.Nodes[0]} halted{(incident.Class.Length > 0 ? $": {incident.Class}" : "")}",
             IncidentKind.Difference => $"node {incident.Nodes[0]} differs from the majority",
             _ => $"nodes {string.Join(", ", incident.Nodes)} differ without a majority",

@@ -69,7 +69,7 @@ internal sealed partial class GroupVerifier(
             (_agreedAt, _agreedIndex) = (_comparedAt, round.Verdict.Index);
         }
 
-        IReadOnlyList<Incident> changed = _recorder.Take(round, time.GetUtcNow());
+        IReadOnlyList<Incident> changed = _recorder.Take(round, time.GetUtcNow(), knowsHistory: !store.MayHaveUnreadState);
         foreach (Incident incident in changed)
         {
             Tell(incident);

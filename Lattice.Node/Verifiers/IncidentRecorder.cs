@@ -39,13 +39,20 @@ internal sealed class IncidentRecorder(uint group)
     }
 
     /// <summary>Updates the incidents from a comparison.</summary>
+    /// <param name="round">The comparison.</param>
+    /// <param name="now">Its time.</param>
+    /// <param name="knowsHistory">Whether the stored incidents were read.</param>
     /// <returns>New and changed incidents.</returns>
-    public IReadOnlyList<Incident> Take(VerifierRound round, DateTimeOffset now)
+    public IReadOnlyList<Incident> Take(VerifierRound round, DateTimeOffset now, bool knowsHistory = true)
     {
         Incident[] before = [.. _incidents];
         foreach (Incident halt in round.Samples.SelectMany(s => s.Halts).OrderBy(h => h.At))
         {
-            TakeNotice(halt);
+            // Nodes keep their notices, also of incidents that were resolved long ago. Only the storage would tell.
+            if (knowsHistory || !IsBack(halt, round) || AwaitsAcknowledgement(halt, round))
+            {
+                TakeNotice(halt);
+            }
         }
 
         OpenSeenHalts(round, now);
@@ -84,8 +91,10 @@ internal sealed class IncidentRecorder(uint group)
     private void TakeNotice(Incident halt)
     {
         // An incident that a comparison opened in the same second has the same id, but no details of the report yet.
-        if (_incidents.Exists(known => known.Id == halt.Id && known.Report.Length > 0))
+        if (_incidents.FindIndex(known => known.Id == halt.Id && known.Report.Length > 0) is >= 0 and var same)
         {
+            // The notice of a cleared divergence has no start time, and tells where the report is now.
+            _incidents[same] = halt.ProcessStartedAt == default ? _incidents[same] with { Report = halt.Report } : _incidents[same];
             return;
         }
 
@@ -180,6 +189,10 @@ internal sealed class IncidentRecorder(uint group)
         }
     }
 
+    /// <summary>The halting process still responds for a while, for other groups and checks as if it were healthy.</summary>
+    private static bool IsBack(Incident halt, VerifierRound round) =>
+        round.Samples.Any(s => s.Node == halt.Nodes[0] && s.ProcessStartedAt != halt.ProcessStartedAt);
+
     private static bool AwaitsAcknowledgement(Incident incident, VerifierRound round) =>
         incident.Kind == IncidentKind.Halt && round.Samples.Any(s => s.Node == incident.Nodes[0] && s.AwaitsAcknowledgement);
 
@@ -207,10 +220,7 @@ internal sealed class IncidentRecorder(uint group)
             return "The node was removed from the cluster.";
         }
 
-        // The halting process still responds for a while, for other groups and checks as if it were healthy.
-        bool isBack =
-            incident.Kind == IncidentKind.Difference
-            || round.Samples.Any(s => s.Node == node && s.ProcessStartedAt != incident.ProcessStartedAt);
+        bool isBack = incident.Kind == IncidentKind.Difference || IsBack(incident, round);
         bool agrees = round.Verdict.Agreement is DigestAgreement.Agree or DigestAgreement.Differ && round.Verdict.Right.Contains(node);
         return isBack && agrees
             ? Text(

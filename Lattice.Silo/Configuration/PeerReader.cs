@@ -6,7 +6,7 @@ internal static class PeerReader
     public static IReadOnlyList<PeerSettings> Read(string file, TomlDocument document, List<SettingsError> errors)
     {
         var peers = new SortedDictionary<int, PeerSettings>();
-        var addresses = new Dictionary<string, int>(StringComparer.Ordinal);
+        var addresses = new Dictionary<string, int>(HostPort.Comparer);
         foreach (TomlElement element in document.Elements)
         {
             if (element.Section != SettingsSchema.Peers)

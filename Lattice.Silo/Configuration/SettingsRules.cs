@@ -68,7 +68,9 @@ internal static partial class SettingsRules
         }
 
         if (
-            settings.Cluster.Peers.FirstOrDefault(p => settings.MetricsAddress == p.Address || settings.MetricsAddress == p.Gateway) is
+            settings.Cluster.Peers.FirstOrDefault(p =>
+                new[] { p.Address, p.Gateway }.Contains(settings.MetricsAddress, HostPort.Comparer)
+            ) is
             { } taken
         )
         {
@@ -76,7 +78,7 @@ internal static partial class SettingsRules
         }
 
         IEnumerable<string> others = settings.Cluster.Peers.SelectMany(p => new[] { p.Address, p.Gateway }).Append(settings.MetricsAddress);
-        if (settings.HealthAddress.Length > 0 && others.Contains(settings.HealthAddress))
+        if (settings.HealthAddress.Length > 0 && others.Contains(settings.HealthAddress, HostPort.Comparer))
         {
             Error("metrics.health_address", $"{settings.HealthAddress} is already in use; every address must be unique.");
         }

@@ -96,7 +96,12 @@ internal static class ClearDivergenceCommand
         }
         catch (DataDirectoryInUseException e)
         {
-            throw new CommandFailedException(ExitCodes.Negative, $"{e.Message} Nothing was changed.");
+            string process = e.ProcessId is { } id ? $" by process {id}" : "";
+            throw new CommandFailedException(
+                ExitCodes.Negative,
+                $"Node {node} is running: {data} is in use{process}. Stop the node first. Nothing was changed.",
+                e
+            );
         }
     }
 }

@@ -207,6 +207,8 @@ public sealed class SettingsFileTests
         "is only an address to listen on; other nodes cannot connect to it"
     )]
     [InlineData("[metrics]\naddress = \"127.0.0.1:5002\"\n", "node1.toml:8: metrics.address: 127.0.0.1:5002 is used by node 2 already")]
+    [InlineData("[metrics]\naddress = \"localhost:5002\"\n", "node1.toml:8: metrics.address: localhost:5002 is used by node 2 already")]
+    [InlineData("[[cluster.peers]]\nid = 3\naddress = \"127.0.0.256:5003\"\n", "is not \"host:port\"")]
     [InlineData(
         "[consensus]\nheartbeat_ms = 100\nelection_timeout_ms = 300\n",
         "node1.toml:9: consensus.election_timeout_ms: 300 is less than four times heartbeat_ms (100)"

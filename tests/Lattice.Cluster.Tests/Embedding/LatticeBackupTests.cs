@@ -32,6 +32,11 @@ public sealed class LatticeBackupTests : IDisposable
             Assert.Contains("is running", refusal.Message, StringComparison.Ordinal);
         }
 
+        IOException otherNode = await Assert.ThrowsAnyAsync<IOException>(() =>
+            LatticeBackup.RestoreAsync(ConfigureOtherNode, BackupFile, new LatticeRestoreOptions { Force = true })
+        );
+        Assert.Contains("belongs to node 1, not to node 2", otherNode.Message, StringComparison.Ordinal);
+
         LatticeRestoreResult result = await LatticeBackup.RestoreAsync(Configure, BackupFile);
 
         Assert.Equal(takenAt, result.TakenAt);
@@ -54,6 +59,13 @@ public sealed class LatticeBackupTests : IDisposable
     }
 
     private void Configure(LatticeOptions options) => options.DataDirectory = _folder.File("data");
+
+    private void ConfigureOtherNode(LatticeOptions options)
+    {
+        Configure(options);
+        options.Node = 2;
+        options.Peers.Add(2, "127.0.0.1:5002");
+    }
 
     private Task<Application> StartAsync() =>
         Application.StartAsync(silo =>

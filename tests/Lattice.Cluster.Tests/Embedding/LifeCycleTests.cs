@@ -57,6 +57,22 @@ public sealed class LifeCycleTests
     }
 
     [Theory]
+    [InlineData(3, true, "it rebuilds itself", "clear-divergence")]
+    [InlineData(3, false, "clear-divergence 1 --data-dir", "systemctl")]
+    [InlineData(1, true, "no other node has the data", "clear-divergence")]
+    public async Task The_steps_in_a_report_fit_the_node(int nodes, bool rebuilds, string advice, string wrongAdvice)
+    {
+        await using var cluster = new InProcessCluster(nodes);
+        NodeSettings settings = cluster.Settings(1);
+        settings = settings with { Verification = settings.Verification with { RebuildsOnDivergence = rebuilds } };
+
+        string steps = string.Join(' ', new RecoverySteps(settings, _disk, TimeProvider.System).ForReport()!);
+
+        Assert.Contains(advice, steps, StringComparison.Ordinal);
+        Assert.DoesNotContain(wrongAdvice, steps, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData(true, null)]
     [InlineData(false, "it has done so within the last day")]
     public async Task Only_the_rebuild_of_an_earlier_incident_counts_for_the_limit_of_one_a_day(bool isSameIncident, string? obstacle)

@@ -167,6 +167,28 @@ public sealed class GroupVerifierTests : IDisposable
     }
 
     [Fact]
+    public async Task An_old_notice_does_not_show_a_running_node_as_halted_while_the_stored_incidents_are_unavailable()
+    {
+        _replicas.SetReplica(3, 'a', startedAt: ReplicaSamples.Start.AddHours(1), halts: ReplicaSamples.Halt(3, default(DateTimeOffset)));
+        _replicas.IsDown(1);
+        _replicas.IsDown(2);
+
+        Assert.Empty(new IncidentRecorder(1).Take(await VerifierRound.RunAsync(AskAsync, guess: 0), _time.Now, knowsHistory: false));
+    }
+
+    [Fact]
+    public async Task An_incident_follows_its_report_when_the_node_has_moved_that_aside()
+    {
+        _replicas.SetReplica(1, 'a', halts: ReplicaSamples.Halt(3));
+        await VerifyAsync();
+        Incident cleared = ReplicaSamples.Halt(3, default(DateTimeOffset)) with { Report = "/data/divergence/1/divergence-report.json" };
+        _replicas.SetReplica(3, 'a', startedAt: ReplicaSamples.Start.AddHours(1), halts: cleared);
+        await VerifyAsync();
+
+        Assert.Equal(cleared.Report, Assert.Single((await _verifier.IncidentsAsync()).Incidents).Report);
+    }
+
+    [Fact]
     public async Task An_incident_ends_when_the_group_has_moved_away_from_the_node()
     {
         _replicas.SetReplica(1, 'a', halts: ReplicaSamples.Halt(3));
