@@ -14,7 +14,8 @@ internal static class CompareCommand
         var works = new Option<string>("--works")
         {
             Description = $"Workloads, comma-separated: {string.Join(", ", Work.All.Select(w => w.Name))}",
-            DefaultValueFactory = _ => string.Join(',', Work.All.Except(Work.Large).Select(w => w.Name)),
+            DefaultValueFactory = _ =>
+                string.Join(',', Work.All.Except([.. Work.Large, .. Work.Transactions, .. Work.Crowds]).Select(w => w.Name)),
         };
         var peers = new Option<string>("--peers")
         {

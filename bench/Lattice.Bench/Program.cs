@@ -16,6 +16,7 @@ return await new RootCommand("Measures Lattice, alone and in comparison with its
     WatchCommand.Create(),
     BalanceCommand.Create(),
     ScaleCommand.Create(),
+    GroupsCommand.Create(),
     LifeCommand.Create(),
     MemoryCommand.Create(),
     HiddenCommands.Load(),

@@ -42,6 +42,8 @@ internal sealed class Requests(IStoreClient store, Work work)
             WriteKind.Update => store.WriteAsync(ChooseKey(), NewValue(), cancellation),
             WriteKind.Insert => store.WriteAsync(NewKey(), NewValue(), cancellation),
             WriteKind.Expiring => ((IExpiringClient)store).WriteAsync(NewKey(), NewValue(), Work.TimeToLive, cancellation),
+            WriteKind.Transfer => ((ITransactionalClient)store).TransferAsync(ChooseKey("from"), ChooseKey("to"), cancellation),
+            WriteKind.Order => ((ITransactionalClient)store).OrderAsync(ChooseKey("orders"), NewValue(), "revenue", cancellation),
             _ => ReadAndWriteAsync(ChooseKey(), cancellation),
         };
     }
@@ -73,6 +75,8 @@ internal sealed class Requests(IStoreClient store, Work work)
                 _ => work.Keys - 1 + Math.Max(0, Volatile.Read(ref _inserted) - work.Clients) - _ranks!.Next(Random.Shared),
             }
         );
+
+    private string ChooseKey(string prefix) => $"{prefix}/{Random.Shared.Next(work.Keys)}";
 
     private byte[] NewKey() => KeyOf(work.Keys - 1 + Interlocked.Increment(ref _inserted));
 

@@ -25,6 +25,12 @@ internal enum WriteKind
 
     /// <summary>A read, and then an update of the same key without a condition, as in YCSB.</summary>
     ReadModifyWrite,
+
+    /// <summary>A transaction that changes two random counters.</summary>
+    Transfer,
+
+    /// <summary>A transaction that writes a random key, and adds to a counter that all transactions share.</summary>
+    Order,
 }
 
 /// <summary>The workload of a round.</summary>
@@ -71,11 +77,25 @@ internal sealed record Work(string Name, int Processes, int Clients, int ValueSi
             Write = WriteKind.ReadModifyWrite,
         },
         .. Large,
+        .. Transactions,
+        .. Crowds,
     ];
 
     /// <summary>Large grain states. Not part of a usual comparison.</summary>
     public static IReadOnlyList<Work> Large =>
         [new("states-100k", 1, 4, 100_000, 0, 100), new("states-1m", 1, 4, 1_000_000, 0, 100), new("states-3m", 1, 4, 3_000_000, 0, 100)];
+
+    /// <summary>Transactions over slots, which only Lattice's client has. Not part of a usual comparison.</summary>
+    public static IReadOnlyList<Work> Transactions =>
+        [
+            new("transfers-1", 1, 1, 8, 0) { Write = WriteKind.Transfer },
+            new("transfers-64", 1, 64, 8, 0) { Write = WriteKind.Transfer },
+            new("orders-64", 1, 64, 8, 0) { Write = WriteKind.Order },
+            new("orders-4x16", 4, 16, 8, 0) { Write = WriteKind.Order },
+        ];
+
+    /// <summary>Enough clients to fill a slow network. Not part of a usual comparison.</summary>
+    public static IReadOnlyList<Work> Crowds => [new("writes-1024", 1, 1024, 256, 0), new("reads-1024", 1, 1024, 256, 1)];
 
     /// <summary>The warm-up before the first measurement of each peer.</summary>
     public static Work Mixed { get; } = new("warm-up", 1, 64, 256, 0.5);
@@ -106,6 +126,8 @@ internal sealed record Work(string Name, int Processes, int Clients, int ValueSi
         {
             { Write: WriteKind.Insert } => "new keys",
             { Write: WriteKind.Expiring } => "new keys that expire",
+            { Write: WriteKind.Transfer } => "transfers",
+            { Write: WriteKind.Order } => "orders with one total",
             { ListsBeside: true } => "writes beside scans",
             { ReadRatio: 0 } => "writes",
             { ReadRatio: 1 } => "linearizable reads",
@@ -119,7 +141,9 @@ internal sealed record Work(string Name, int Processes, int Clients, int ValueSi
 
     /// <summary>Whether a store has all requests of this workload.</summary>
     public bool Suits(IStoreClient store) =>
-        (!(Scans || ListsBeside) || store is IOrderedClient) && (Write != WriteKind.Expiring || store is IExpiringClient);
+        (!(Scans || ListsBeside) || store is IOrderedClient)
+        && (Write != WriteKind.Expiring || store is IExpiringClient)
+        && (Write is not (WriteKind.Transfer or WriteKind.Order) || store is ITransactionalClient);
 
     /// <summary>A core workload of YCSB. A record is one value of the size of its ten fields, and is always written as a whole.</summary>
     private static Work Ycsb(char letter, double readRatio) =>

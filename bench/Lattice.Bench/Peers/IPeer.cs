@@ -59,3 +59,13 @@ internal interface IExpiringClient : IStoreClient
 {
     Task WriteAsync(byte[] key, byte[] value, TimeSpan timeToLive, CancellationToken cancellation);
 }
+
+/// <summary>A client of a store with transactions over any keys.</summary>
+internal interface ITransactionalClient : IStoreClient
+{
+    /// <summary>Moves one unit from a counter to another one.</summary>
+    Task TransferAsync(string from, string to, CancellationToken cancellation);
+
+    /// <summary>Writes a record, and adds one to a counter.</summary>
+    Task OrderAsync(string key, byte[] value, string total, CancellationToken cancellation);
+}

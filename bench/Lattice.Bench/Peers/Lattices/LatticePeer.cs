@@ -74,6 +74,9 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
         await UntilHealthyAsync(cancellation).ConfigureAwait(false);
     }
 
+    /// <summary>The ports on which the nodes connect to each other.</summary>
+    public IEnumerable<int> SiloPorts => Enumerable.Range(1, setup.Nodes).Select(SiloPort);
+
     public LocalProcesses Processes => _processes;
 
     private string Archive => Path.Combine(folder, "archive");

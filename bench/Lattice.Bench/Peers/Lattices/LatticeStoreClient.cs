@@ -3,7 +3,7 @@ using Lattice.Client;
 namespace Lattice.Bench.Peers.Lattices;
 
 /// <summary>Lattice's own client, shared by all clients of a process.</summary>
-internal sealed class LatticeStoreClient(LatticeClient client) : IOrderedClient, IExpiringClient
+internal sealed class LatticeStoreClient(LatticeClient client) : IOrderedClient, IExpiringClient, ITransactionalClient
 {
     /// <summary>Connects to a cluster.</summary>
     /// <param name="address">Its <see cref="LatticePeer.Address"/>.</param>
@@ -40,6 +40,12 @@ internal sealed class LatticeStoreClient(LatticeClient client) : IOrderedClient,
 
     public Task ScanAsync(byte[] from, int limit, CancellationToken cancellation) =>
         client.ScanPageAsync(new KeyRange(from, IOrderedClient.EndOf(from)), limit, cancellation: cancellation);
+
+    public Task TransferAsync(string from, string to, CancellationToken cancellation) =>
+        client.Transaction().Increment(from, -1).Increment(to, 1).CommitAsync(cancellation);
+
+    public Task OrderAsync(string key, byte[] value, string total, CancellationToken cancellation) =>
+        client.Transaction().Put(key, value).Increment(total, 1).CommitAsync(cancellation);
 
     public ValueTask DisposeAsync() => client.DisposeAsync();
 }
