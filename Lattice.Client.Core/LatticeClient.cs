@@ -205,10 +205,11 @@ public sealed partial class LatticeClient : ILatticeClient, ILimitedScans, IAsyn
     public Task<LeaseInfo?> GetLeaseAsync(ulong lease, CancellationToken cancellation = default) => _leases.GetAsync(lease, cancellation);
 
     /// <inheritdoc/>
-    public ValueTask DisposeAsync()
+    public async ValueTask DisposeAsync()
     {
         _watches.EndAll();
-        return _pool.DisposeAsync();
+        await _writer.DrainAsync().ConfigureAwait(false);
+        await _pool.DisposeAsync().ConfigureAwait(false);
     }
 
     internal ClientRuntime Runtime => _options.Runtime;

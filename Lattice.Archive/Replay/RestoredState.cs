@@ -42,41 +42,13 @@ internal sealed class RestoredState(SnapshotFileInfo info, IReadOnlyList<GroupSn
     /// </summary>
     public IEnumerable<SnapshotRecord> Records(byte[] prefix)
     {
-        HashSet<UInt128> committed =
-        [
-            .. Stored(SystemKeys.Start(SystemKind.Transaction), SystemKind.Transaction)
-                .Where(transaction => transaction.Record.ExpiryMs == 0)
-                .Select(transaction => SystemKeys.TransactionOf(transaction.Key.Span)),
-        ];
-        var pending = new SortedDictionary<byte[], StateRecord>(Comparer<byte[]>.Create((a, b) => a.AsSpan().SequenceCompareTo(b)));
-        foreach ((ReadOnlyMemory<byte> place, StateRecord stored) in Stored(SystemKeys.Start(SystemKind.Intent), SystemKind.Intent))
-        {
-            if (Intent.Decode(stored.ValueSpan) is { Kind: not IntentKind.Lock } intent && committed.Contains(intent.Transaction))
-            {
-                byte[] key = SystemKeys.LockedKey(place.Span).ToArray();
-                pending[key] =
-                    intent.Kind == IntentKind.Put
-                        ? new StateRecord(0, key, 0, intent.ExpiryMs, stored.ValueSpan[Intent.HeaderSize..])
-                        : default;
-            }
-        }
-
-        ILookup<byte[], ulong> attached = Current(SystemKeys.Start(SystemKind.Attachment), SystemKind.Attachment)
+        var intents = new CommittedIntents([.. Stored(SystemKind.Transaction), .. Stored(SystemKind.Intent)]);
+        ILookup<byte[], ulong> attached = intents
+            .ApplyTo(Stored(SystemKind.Attachment), SystemKeys.Start(SystemKind.Attachment))
             .ToLookup(found => SystemKeys.AttachedKey(found.Key.Span).ToArray(), found => found.Record.Revision, ByteKeyComparer.Instance);
-        return Current(prefix, SystemKind.None).Where(found => !SystemKeys.IsReserved(found.Key.Span) && !HasLease(found));
-
-        // A pending record has no revision yet.
-        bool HasLease(SnapshotRecord found) =>
-            attached[found.Key.ToArray()].Any(revision => revision == found.Record.Revision || revision == 0 || found.Record.Revision == 0);
-
-        IEnumerable<SnapshotRecord> Current(byte[] start, SystemKind kind) =>
-            Stored(start, kind)
-                .Where(found => pending.Count == 0 || !pending.ContainsKey(found.Key.ToArray()))
-                .Concat(
-                    pending
-                        .Where(write => write.Value.Exists && write.Key.AsSpan().StartsWith(start))
-                        .Select(write => new SnapshotRecord(write.Key, write.Value))
-                );
+        return intents
+            .ApplyTo(Stored(prefix, SystemKind.None), prefix)
+            .Where(found => !SystemKeys.IsReserved(found.Key.Span) && !attached[found.Key.ToArray()].Contains(found.Record.Revision));
     }
 
     public void Dispose()
@@ -88,6 +60,8 @@ internal sealed class RestoredState(SnapshotFileInfo info, IReadOnlyList<GroupSn
 
         engine.Dispose();
     }
+
+    private IEnumerable<SnapshotRecord> Stored(SystemKind kind) => Stored(SystemKeys.Start(kind), kind);
 
     private IEnumerable<SnapshotRecord> Stored(byte[] prefix, SystemKind kind)
     {

@@ -42,7 +42,7 @@ internal sealed class BackupRecords : IDisposable
     /// <summary>The manifest of the backup.</summary>
     public BackupManifest Manifest { get; }
 
-    /// <summary>Reads the records with a prefix, group by group, each in the order of the keys. Skips expired records.</summary>
+    /// <summary>Reads the records with a prefix, with the writes of all committed transactions. Skips expired records.</summary>
     /// <exception cref="CommandFailedException">The backup is damaged.</exception>
     public IEnumerable<ScannedRecord> Read(byte[] prefix, DateTimeOffset now)
     {

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Lattice.Client.Commits;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Threading;
 using Lattice.Protocol.Transactions;
@@ -8,9 +9,15 @@ namespace Lattice.Client.Groups;
 /// <summary>Sends a command to the group of its slot, or coordinates it as a transaction over slots.</summary>
 internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, LatticeClientOptions options)
 {
+    private const int LevelCheckIntervalMs = 60_000;
+
     // A cluster of an earlier feature level rejects a whole batch with a newer command, so these have batches of their own.
     private readonly ConcurrentDictionary<(uint Group, bool IsExtended), GroupWriter> _writers = new();
     private readonly KeyQueue _turns = new();
+    private readonly Tickets _tickets = new(options.Runtime);
+    private readonly SlotUses _uses = new();
+    private readonly Resolutions _resolutions = new(options.Runtime);
+    private long _levelCheckedAtMs = options.Runtime.NowMs;
 
     public async Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancellation)
     {
@@ -36,6 +43,9 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
             await map.PauseAsync(result.Reason, known, began, cancellation).ConfigureAwait(false);
         }
     }
+
+    /// <inheritdoc cref="Resolutions.DrainAsync"/>
+    public Task DrainAsync() => _resolutions.DrainAsync();
 
     /// <summary>Whether every feature level can execute the command: puts, deletes and gets in one slot.</summary>
     private static bool IsPlain(Command command, int slot)
@@ -64,10 +74,7 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
 
         // The coordinator continues without its caller, so that no key stays locked.
         cancellation.ThrowIfCancellationRequested();
-        bool locksKeys = whole.Keys.Select(key => groups.Map(SlotHash.SlotOf(key.Span))).Distinct().Skip(1).Any();
-        Task<CommandResult> running = locksKeys
-            ? _turns.RunAsync(whole.Keys.Where(key => !SystemKeys.IsSystem(key.Span)), () => groups.ExecuteInTurnAsync(whole))
-            : new TransactionCoordinator(groups).ExecuteAsync(whole);
+        Task<CommandResult> running = Start(whole, groups);
         CommandResult result;
         try
         {
@@ -80,6 +87,40 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
         }
 
         return whole.Operations.Count == command.Operations.Count ? result : WithoutLeases(result, command, whole);
+    }
+
+    private Task<CommandResult> Start(Command command, Groups groups)
+    {
+        Func<int, uint> groupOf = groups.Map;
+        HashSet<int> slots = TransactionParts.SlotsOf(command.Keys);
+        if (!slots.Select(groupOf).Distinct().Skip(1).Any())
+        {
+            return TransactionCoordinator.ExecuteAsync(groups, command);
+        }
+
+        IEnumerable<ReadOnlyMemory<byte>> locked = command.Keys.Where(key => !SystemKeys.IsSystem(key.Span));
+        if (!groups.HasDecisions || command.Step!.Keys.Count > 0)
+        {
+            CheckLevelNowAndThen(groups);
+            return _turns.RunAsync(locked, () => groups.ExecuteInTurnAsync(command, new TwoPhaseCommit(groups, command).TryAsync));
+        }
+
+        int lastSlot = _uses.ChooseLast(slots, groupOf);
+        var commit = new LastGroupCommit(groups, _tickets, command, lastSlot);
+        return _turns.RunAsync(locked.Where(key => groupOf(SlotHash.SlotOf(key.Span)) != groupOf(lastSlot)), () =>
+            groups.ExecuteInTurnAsync(command, commit.TryAsync)
+        );
+    }
+
+    /// <summary>Nothing else tells a client that the cluster's upgrade was finalized.</summary>
+    private void CheckLevelNowAndThen(Groups groups)
+    {
+        long now = options.Runtime.NowMs;
+        if (!groups.HasDecisions && now - Volatile.Read(ref _levelCheckedAtMs) >= LevelCheckIntervalMs)
+        {
+            Volatile.Write(ref _levelCheckedAtMs, now);
+            map.Refresh();
+        }
     }
 
     private static CommandResult WithoutLeases(CommandResult result, Command command, Command whole)
@@ -116,10 +157,12 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
 
         public Func<int, uint> Map => _known.GroupOf;
 
+        public bool HasDecisions => _known.HasDecisions;
+
         public ulong NextRandom() => _known.Owner.Mark(options.Runtime.NextId());
 
         /// <summary>Executes a transaction that may have waited for others.</summary>
-        public async Task<CommandResult> ExecuteInTurnAsync(Command command)
+        public async Task<CommandResult> ExecuteInTurnAsync(Command command, Func<Task<CommandResult?>> tryCommit)
         {
             if (cancellation.IsCancellationRequested || options.Runtime.NowMs - began >= options.RequestTimeout.TotalMilliseconds)
             {
@@ -129,7 +172,7 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
                 await PauseAsync(RefusalReason.Busy).ConfigureAwait(false);
             }
 
-            return await new TransactionCoordinator(this).ExecuteAsync(command).ConfigureAwait(false);
+            return await TransactionCoordinator.ExecuteAsync(this, command, tryCommit).ConfigureAwait(false);
         }
 
         public async Task<CommandResult> SendAsync(uint group, Command command)
@@ -138,10 +181,20 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
             long? since = command.Step?.Phase is TransactionPhase.Commit or TransactionPhase.Abort ? null : began;
             try
             {
-                return await writer
+                CommandResult result = await writer
                     .Writer(group, isExtended: true)
                     .WriteAsync(command, CancellationToken.None, since)
                     .ConfigureAwait(false);
+                if (
+                    command.Step?.Phase == TransactionPhase.Decide
+                    && result.Reason is RefusalReason.FeatureLevel or RefusalReason.Malformed
+                )
+                {
+                    // A restore may have lowered the cluster's feature level.
+                    map.Refresh();
+                }
+
+                return result;
             }
             catch (LatticeTimeoutException e) when (command.Step?.Phase is TransactionPhase.Prepare or TransactionPhase.Inspect)
             {
@@ -159,17 +212,10 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
             _known = await map.GetAsync(cancellation).ConfigureAwait(false);
         }
 
-        public async Task FinishAsync(Task resolution)
+        public Task FinishAsync(Task resolution)
         {
             double leftMs = Math.Max(0, options.RequestTimeout.TotalMilliseconds - (options.Runtime.NowMs - began));
-            try
-            {
-                await resolution.WaitAsync(TimeSpan.FromMilliseconds(leftMs), options.Runtime.Time).ConfigureAwait(false);
-            }
-            catch (Exception e) when (e is LatticeException or TimeoutException or OperationCanceledException or ObjectDisposedException)
-            {
-                TaskWaits.Observe(resolution);
-            }
+            return writer._resolutions.AddAsync(resolution, TimeSpan.FromMilliseconds(leftMs));
         }
     }
 }

@@ -17,13 +17,16 @@ internal sealed class Topology
         Groups = [.. _runs.Select(run => run.Group).Distinct()];
         _slots = Groups.ToDictionary(group => group, group => new Lazy<SlotSet>(() => SlotSet.Of(slot => GroupOf(slot) == group)));
         (ClusterId, MapHash, _hasSlotChecks) = (topology.ClusterId, ShardMapHash.Of(topology), topology.HasSlotChecks);
-        Owner = new OwnerTag(topology.Owner);
+        (Owner, HasDecisions) = (new OwnerTag(topology.Owner), topology.HasDecisions);
     }
 
     public ulong ClusterId { get; }
 
     /// <summary>Marks the ids of this client's leases and transactions.</summary>
     public OwnerTag Owner { get; }
+
+    /// <inheritdoc cref="ClusterTopology.HasDecisions"/>
+    public bool HasDecisions { get; }
 
     /// <summary>The <see cref="ShardMapHash"/>.</summary>
     public ulong MapHash { get; }

@@ -1,3 +1,4 @@
+using Lattice.Client.Commits;
 using Lattice.Client.Groups;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Transactions;

@@ -107,9 +107,10 @@ internal static class BatchPermissions
 
     private static string? Check(ParsedCommand command, ReadOnlySpan<byte> batch, Permissions permissions)
     {
-        if (command.Transaction != 0 && !permissions.MayTakePartIn(command.Transaction))
+        UInt128 transaction = command.Decided != 0 ? command.Decided : command.Transaction;
+        if (transaction != 0 && !permissions.MayTakePartIn(transaction))
         {
-            return $"use {Describe(SystemKeys.Transaction(command.Transaction))}";
+            return $"use {Describe(SystemKeys.Transaction(transaction))}";
         }
 
         foreach (ref readonly ParsedCondition condition in command.Conditions)

@@ -67,6 +67,6 @@ internal static class BatchQuotas
             isRequest |= !SystemKeys.IsSystem(batch[operation.Key]);
         }
 
-        return isRequest && command.Transaction == 0;
+        return isRequest && command.Transaction == 0 && command.DecidedKeys.Count == 0;
     }
 }

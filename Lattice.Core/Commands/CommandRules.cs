@@ -63,6 +63,11 @@ internal sealed class CommandRules(StateLimits limits, SlotOwnership slots)
             }
         }
 
+        if (command.Decided != 0 && !slots.Owns(TransactionIds.SlotOf(command.Decided)))
+        {
+            return (RefusalReason.WrongGroup, "Another group owns the slot of the transaction's record. Fetch the cluster layout again.");
+        }
+
         return CheckWrittenOnce(command, batch);
     }
 

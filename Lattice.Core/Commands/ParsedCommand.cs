@@ -46,7 +46,14 @@ internal sealed class ParsedCommand
     /// <summary>Role in a transaction over slots (<see cref="TransactionStep"/>).</summary>
     public TransactionPhase Phase { get; set; }
 
+    /// <summary>The transaction whose intents the command writes or resolves; 0 if it uses the records themselves.</summary>
     public UInt128 Transaction { get; set; }
+
+    /// <summary>The transaction that the command decides; 0: none. Its own part then is like a transaction within one group.</summary>
+    public UInt128 Decided { get; set; }
+
+    /// <summary>The keys that the decided transaction has locked in other groups, with the lowest revision that they may get.</summary>
+    public List<(Range Key, ulong Revision)> DecidedKeys { get; } = [];
 
     /// <inheritdoc cref="TransactionStep.Keys"/>
     public List<(Range Key, ulong Revision)> StepKeys { get; } = [];
@@ -69,11 +76,12 @@ internal sealed class ParsedCommand
         Operations.Clear();
         ConditionCount = 0;
         OperationCount = 0;
-        (Phase, Transaction) = (TransactionPhase.None, 0);
+        (Phase, Transaction, Decided) = (TransactionPhase.None, 0, 0);
+        DecidedKeys.Clear();
         StepKeys.Clear();
     }
 
-    /// <summary>All keys, including duplicates: those of the conditions, the operations and the step.</summary>
+    /// <summary>All keys in this group, including duplicates: those of the conditions, the operations and the step.</summary>
     public IEnumerable<Range> Keys() =>
         _conditions
             .Take(ConditionCount)

@@ -51,7 +51,16 @@ public static class ReservedRecords
 
                 if (command.Phase == TransactionPhase.Commit && revision > MaxRevision)
                 {
-                    return $"A transaction commits with the revision {revision}, which no group has reached. Nothing was done.";
+                    return Unreached(revision);
+                }
+            }
+
+            foreach ((Range key, ulong revision) in command.DecidedKeys)
+            {
+                // The leaders resolve these keys for a client that has died.
+                if (bytes[key].IsEmpty || revision > MaxRevision)
+                {
+                    return bytes[key].IsEmpty ? "A transaction commits an empty key. Nothing was done." : Unreached(revision);
                 }
             }
 
@@ -70,6 +79,9 @@ public static class ReservedRecords
 
     private static string Reserved(ReadOnlySpan<byte> key) =>
         $"The key {CommandRules.Show(key)} is reserved for Lattice's own records. Nothing was done. Use another key.";
+
+    private static string Unreached(ulong revision) =>
+        $"A transaction commits with the revision {revision}, which no group has reached. Nothing was done.";
 
     private static bool IsAllowed(
         ParsedOperation operation,

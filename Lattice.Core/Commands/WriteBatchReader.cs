@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
 using Lattice.Protocol;
 
@@ -34,8 +35,8 @@ internal ref struct WriteBatchReader
     /// </summary>
     public bool IsInternal { get; private set; }
 
-    /// <summary>Whether the batch needs <see cref="Upgrade.FeatureLevels.SystemRecords"/>. For earlier versions it is malformed.</summary>
-    public bool IsExtended { get; private set; }
+    /// <summary>The feature level that the commands need; 0: any. For versions without that level, the batch is malformed.</summary>
+    public int NeededLevel { get; private set; }
 
     /// <summary>Number of commands according to the header; 0 if the batch is too short to have one.</summary>
     public static uint CountOf(ReadOnlySpan<byte> batch) =>
@@ -78,7 +79,7 @@ internal ref struct WriteBatchReader
         }
 
         opened = first;
-        opened.IsExtended = check.IsExtended;
+        opened.NeededLevel = check.NeededLevel;
         count = first.Count;
         return true;
     }
@@ -143,22 +144,25 @@ internal ref struct WriteBatchReader
     private bool TryReadStep(ParsedCommand command)
     {
         bool isFirst = command is { Phase: TransactionPhase.None, ConditionCount: 0 };
-        IsExtended = true;
         command.Phase = (TransactionPhase)_reader.U8();
-        command.Transaction = new UInt128(_reader.U64(), _reader.U64());
+        bool decides = command.Phase == TransactionPhase.Decide;
+        NeededLevel = Math.Max(NeededLevel, decides ? FeatureLevels.Decisions : FeatureLevels.SystemRecords);
+        var id = new UInt128(_reader.U64(), _reader.U64());
+        (command.Transaction, command.Decided) = decides ? (UInt128.Zero, id) : (id, UInt128.Zero);
+        List<(Range Key, ulong Revision)> keys = decides ? command.DecidedKeys : command.StepKeys;
         int count = _reader.U16();
         for (int i = 0; i < count && !_reader.Failed; i++)
         {
-            command.StepKeys.Add((_reader.Bytes16(), _reader.U64()));
+            keys.Add((_reader.Bytes16(), _reader.U64()));
         }
 
         return isFirst
             && !IsInternal
             && !_reader.Failed
             && count <= TransactionStep.MaxKeys
-            && command.Phase is >= TransactionPhase.Execute and <= TransactionPhase.Abort
-            && (command.Phase == TransactionPhase.Execute) == (command.Transaction == 0)
-            && command.StepKeys.TrueForAll(key => key.Revision < MaxRevision);
+            && command.Phase is >= TransactionPhase.Execute and <= TransactionPhase.Decide
+            && (command.Phase == TransactionPhase.Execute) == (id == 0)
+            && keys.TrueForAll(key => key.Revision < MaxRevision);
     }
 
     private bool TryReadCondition(byte kind, ref ParsedCondition condition)
@@ -194,7 +198,7 @@ internal ref struct WriteBatchReader
                 operation.TimeToLiveMs = _reader.U64();
                 break;
             case OperationKind.Increment or OperationKind.Expire when !IsInternal:
-                IsExtended = true;
+                NeededLevel = Math.Max(NeededLevel, FeatureLevels.SystemRecords);
                 operation.Value = _reader.Bytes32();
                 operation.TimeToLiveMs = _reader.U64();
                 int length = operation.Value.End.Value - operation.Value.Start.Value;

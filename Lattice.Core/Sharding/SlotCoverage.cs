@@ -62,14 +62,26 @@ public sealed class SlotCoverage
     public static IEnumerable<SnapshotRecord> ReadRecords(SnapshotFileReader file, ReadOnlyMemory<byte> prefix)
     {
         var coverage = new SlotCoverage(file.Sections.ToDictionary(section => section.Group, LayoutOf));
-        foreach (SnapshotSection section in file.Sections.Where(section => section.Group != SystemCatalog.Group))
+        var intents = new CommittedIntents(Stored(SystemKeys.Prefix.ToArray()));
+        foreach (SnapshotRecord found in intents.ApplyTo(Stored(prefix), prefix))
         {
-            SlotSet? held = coverage.HeldBy(section.Group);
-            foreach (SnapshotRecord found in file.ReadRecords(section, prefix))
+            if (!found.Key.IsEmpty && !SystemKeys.IsSystem(found.Key.Span))
             {
-                if (!found.Key.IsEmpty && !SystemKeys.IsSystem(found.Key.Span) && held?.Contains(SlotHash.SlotOf(found.Key.Span)) != false)
+                yield return found;
+            }
+        }
+
+        IEnumerable<SnapshotRecord> Stored(ReadOnlyMemory<byte> start)
+        {
+            foreach (SnapshotSection section in file.Sections.Where(section => section.Group != SystemCatalog.Group))
+            {
+                SlotSet? held = coverage.HeldBy(section.Group);
+                foreach (SnapshotRecord found in file.ReadRecords(section, start))
                 {
-                    yield return found;
+                    if (held?.Contains(SlotHash.SlotOf(found.Key.Span)) != false)
+                    {
+                        yield return found;
+                    }
                 }
             }
         }

@@ -84,7 +84,7 @@ internal sealed class TransactionCleanup(Func<ITransactionGroups> groups, INodeS
         await ticks.WaitAsync(TicksUntilRecovery).ConfigureAwait(false);
         var now = await ReadAsync(replica, static state => state.SystemRecords.Transactions(state.Slots)).ConfigureAwait(false);
         await ForEachAsync(now.Keys.Where(before.ContainsKey), id =>
-                new TransactionCoordinator(groups()).RecoverAsync(id, now[id].Take(TransactionStep.MaxKeys))
+                new TransactionRecords(groups()).RecoverAsync(id, now[id].Take(TransactionStep.MaxKeys))
             )
             .ConfigureAwait(false);
     }
@@ -112,7 +112,7 @@ internal sealed class TransactionCleanup(Func<ITransactionGroups> groups, INodeS
         try
         {
             return release.Keys.Any()
-                && await new TransactionCoordinator(groups()).ExecuteAsync(release).ConfigureAwait(false) is { Status: CommandStatus.Done };
+                && await TransactionCoordinator.ExecuteAsync(groups(), release).ConfigureAwait(false) is { Status: CommandStatus.Done };
         }
         catch (TimeoutException)
         {

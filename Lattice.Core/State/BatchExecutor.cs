@@ -59,12 +59,12 @@ internal sealed class BatchExecutor(StateLimits limits, CommandExecutor commands
                 "The write batch is malformed, so none of its commands was executed. Check whether the client is newer than the cluster."
             );
         }
-        else if (reader.IsExtended && _level < FeatureLevels.SystemRecords)
+        else if (reader.NeededLevel > _level)
         {
             RefuseAll(
                 count,
                 RefusalReason.FeatureLevel,
-                "The cluster's feature level has no counters, leases or transactions over slots. Nothing was done. "
+                "The cluster's feature level is too low for this counter, lease or transaction. Nothing was done. "
                     + "Upgrade all nodes, then run 'lattice admin finalize-upgrade'."
             );
         }

@@ -94,6 +94,12 @@ internal sealed class CommandExecutor(StateLimits limits, SlotOwnership slots, U
             return true;
         }
 
+        if (command.Decided != 0 && !_writer.HasTicket(command.Decided, ClockMs))
+        {
+            BeginResult(CommandStatus.ConditionFailed, 0);
+            return true;
+        }
+
         if (!_isInternal && _writer.FindConflict(command, batch, ClockMs) is { } conflict)
         {
             return Refuse(RefusalReason.Busy, conflict);
@@ -202,7 +208,7 @@ internal sealed class CommandExecutor(StateLimits limits, SlotOwnership slots, U
     {
         long size = 0;
         long rewrites = 0;
-        bool writes = command.Phase == TransactionPhase.Prepare || command.StepKeys.Count > 0;
+        bool writes = command.Phase == TransactionPhase.Prepare || command.StepKeys.Count + command.DecidedKeys.Count > 0;
         bool reads = false;
         foreach (ref ParsedOperation operation in command.Operations)
         {
@@ -242,6 +248,12 @@ internal sealed class CommandExecutor(StateLimits limits, SlotOwnership slots, U
 
         _rewritten += rewrites;
         Revision += writes ? 1UL : 0UL;
+        foreach ((_, ulong lowest) in command.DecidedKeys)
+        {
+            // All records of a transaction get one revision, which has to be new for the keys of the other groups too.
+            Revision = Math.Max(Revision, lowest);
+        }
+
         BeginResult(CommandStatus.Done, command.OperationCount);
         foreach (ref readonly ParsedOperation operation in command.Operations)
         {

@@ -10,11 +10,7 @@ internal sealed class RecordWriter(UncommittedRecords records, ExpiryIndex expir
     /// <summary>Returns why the command has to wait for other transactions; null if it need not.</summary>
     public string? FindConflict(ParsedCommand command, ReadOnlySpan<byte> batch, ulong clockMs)
     {
-        if (
-            command is { Phase: TransactionPhase.Execute, Operations: [var only] }
-            && SystemKeys.KindOf(batch[only.Key]) == SystemKind.Transaction
-            && records.Read(SystemKeys.Barrier).VisibleAt(clockMs).Exists
-        )
+        if (UsesTransactionRecord(command, batch) && records.Read(SystemKeys.Barrier).VisibleAt(clockMs).Exists)
         {
             return "Transactions over several groups wait while a backup takes its snapshots. Repeat the command.";
         }
@@ -40,6 +36,10 @@ internal sealed class RecordWriter(UncommittedRecords records, ExpiryIndex expir
 
         return null;
     }
+
+    /// <summary>Whether a transaction can still commit. Once its ticket is gone, recovery may discard its intents.</summary>
+    public bool HasTicket(UInt128 transaction, ulong clockMs) =>
+        records.Read(SystemKeys.Transaction(TransactionIds.TicketOf(transaction))).VisibleAt(clockMs).Exists;
 
     /// <summary>Stages the writes of a command whose operations have read their records.</summary>
     public void Write(ParsedCommand command, ReadOnlySpan<byte> batch, ulong revision, ulong clockMs, bool isInternal)
@@ -86,6 +86,11 @@ internal sealed class RecordWriter(UncommittedRecords records, ExpiryIndex expir
         {
             LockOtherKeys(command, batch, revision);
         }
+
+        if (command.DecidedKeys.Count > 0)
+        {
+            WriteDecision(command, batch, revision);
+        }
     }
 
     /// <summary>Unlocks a key. Returns false if the transaction has not locked it.</summary>
@@ -112,6 +117,26 @@ internal sealed class RecordWriter(UncommittedRecords records, ExpiryIndex expir
 
         records.Remove(place, stored);
         return true;
+    }
+
+    private static bool UsesTransactionRecord(ParsedCommand command, ReadOnlySpan<byte> batch) =>
+        command.DecidedKeys.Count > 0
+        || (
+            command is { Phase: TransactionPhase.Execute, Operations: [var only] }
+            && SystemKeys.KindOf(batch[only.Key]) == SystemKind.Transaction
+        );
+
+    /// <summary>Writes the record by which recovery applies the intents in the other groups.</summary>
+    private void WriteDecision(ParsedCommand command, ReadOnlySpan<byte> batch, ulong revision)
+    {
+        var keys = new List<KeyRevision>(command.DecidedKeys.Count);
+        foreach ((Range key, _) in command.DecidedKeys)
+        {
+            keys.Add(new KeyRevision(batch[key].ToArray(), revision));
+        }
+
+        byte[] place = SystemKeys.Transaction(command.Decided);
+        records.Put(place, records.Read(place), revision, 0, new TransactionStep(TransactionPhase.Commit, command.Decided, keys).Encode());
     }
 
     private void LockOtherKeys(ParsedCommand command, ReadOnlySpan<byte> batch, ulong revision)

@@ -37,6 +37,9 @@ public static class FeatureLevels
     /// <summary>Each watched prefix keeps a share of the history, so change records are deleted out of order.</summary>
     public const int HistoryShares = 5;
 
+    /// <summary>The last group of a transaction executes its part and the decision as one command.</summary>
+    public const int Decisions = 5;
+
 #if LATTICE_NEXT
     // The next version, as built by the tests of upgrades (-p:LatticeNext=true). Every entry contains the level at which it was
     // written, so the current version rejects entries of the next one.

@@ -58,6 +58,11 @@ internal sealed class ModelRules(StateLimits limits, SlotOwnership slots, Parsed
             isWrittenTwice |= command.Phase < TransactionPhase.Commit && written?.Add(batch[key].ToArray()) == false;
         }
 
+        if (command.Phase == TransactionPhase.Decide && !slots.Owns(SlotHash.SlotOf(SystemKeys.Transaction(command.Decided))))
+        {
+            return RefusalReason.WrongGroup;
+        }
+
         return isWrittenTwice ? RefusalReason.WrittenTwice : RefusalReason.None;
     }
 
@@ -65,12 +70,12 @@ internal sealed class ModelRules(StateLimits limits, SlotOwnership slots, Parsed
     {
         bool isStep = command.Phase != TransactionPhase.None;
         SystemKind kind = isStep ? SystemKeys.KindOf(key) : SystemKind.None;
-        if (kind == SystemKind.Barrier && command.Transaction == 0)
+        if (kind == SystemKind.Barrier && command.Phase == TransactionPhase.Execute)
         {
             return RefusalReason.None;
         }
 
-        bool isExempt = kind == SystemKind.Lease || (kind == SystemKind.Transaction && command.Transaction == 0);
+        bool isExempt = kind == SystemKind.Lease || (kind == SystemKind.Transaction && command.Phase == TransactionPhase.Execute);
         ReadOnlySpan<byte> plain = kind == SystemKind.Attachment ? SystemKeys.AttachedKey(key) : key;
         if (key.Length == 0 || (!isExempt && IsReserved(plain)))
         {

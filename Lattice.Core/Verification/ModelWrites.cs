@@ -6,6 +6,8 @@ namespace Lattice.Core.Verification;
 /// <summary>The writes and locks of the reference model's current command.</summary>
 internal sealed class ModelWrites(ModelRecords records, ParsedCommand command)
 {
+    private bool Locks => command.Phase is TransactionPhase.Prepare or TransactionPhase.Inspect;
+
     /// <summary>The counter after an increment; null if that is impossible.</summary>
     public static long? Sum(ModelRecord? counter, ReadOnlySpan<byte> amount) =>
         CounterValue.TryParse(counter is null ? "0"u8 : counter.Value.Span, out long value)
@@ -18,9 +20,9 @@ internal sealed class ModelWrites(ModelRecords records, ParsedCommand command)
     public bool MustWait(ReadOnlySpan<byte> batch, ulong clockMs)
     {
         bool isSingle = command.Phase == TransactionPhase.Execute && command.OperationCount == 1;
+        bool isOnRecord = isSingle && SystemKeys.KindOf(batch[command.Operations[0].Key]) == SystemKind.Transaction;
         if (
-            isSingle
-            && SystemKeys.KindOf(batch[command.Operations[0].Key]) == SystemKind.Transaction
+            (isOnRecord || command.DecidedKeys.Count != 0)
             && records.Find(SystemKeys.Barrier) is { } barrier
             && (barrier.ExpiryMs == 0 || barrier.ExpiryMs > clockMs)
         )
@@ -41,7 +43,7 @@ internal sealed class ModelWrites(ModelRecords records, ParsedCommand command)
             }
         }
 
-        return command.Phase >= TransactionPhase.Prepare && records.Intents >= StateLimits.MaxLockedKeys;
+        return Locks && records.Intents >= StateLimits.MaxLockedKeys;
     }
 
     public void Perform(ParsedOperation operation, ReadOnlyMemory<byte> batch, ModelRecord? found, ulong revision, ulong clockMs)
@@ -86,7 +88,7 @@ internal sealed class ModelWrites(ModelRecords records, ParsedCommand command)
     /// <summary>In a transaction over groups, locks the keys that have no intent, except leases.</summary>
     public void Lock(ReadOnlySpan<byte> batch, ulong revision)
     {
-        if (command.Phase < TransactionPhase.Prepare)
+        if (!Locks)
         {
             return;
         }
@@ -97,6 +99,24 @@ internal sealed class ModelWrites(ModelRecords records, ParsedCommand command)
             {
                 Intend(batch[key], revision, new Intent(command.Transaction, IntentKind.Lock), default);
             }
+        }
+    }
+
+    public ModelRecord? FindTicket() => records.Find(SystemKeys.Transaction(TransactionIds.TicketOf(command.Decided)));
+
+    /// <summary>Writes the record of a decided transaction that has keys in other groups.</summary>
+    public void Decide(ReadOnlyMemory<byte> batch, ulong revision)
+    {
+        if (command.DecidedKeys.Count != 0)
+        {
+            ReadOnlyMemory<byte>[] keys = new ReadOnlyMemory<byte>[command.DecidedKeys.Count];
+            for (int i = 0; i < keys.Length; i++)
+            {
+                keys[i] = batch[command.DecidedKeys[i].Key];
+            }
+
+            byte[] commit = TransactionStep.Of(TransactionPhase.Commit, command.Decided, keys, revision).Encode();
+            records.Put(SystemKeys.Transaction(command.Decided), revision, 0, commit);
         }
     }
 

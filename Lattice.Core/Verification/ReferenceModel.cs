@@ -119,7 +119,7 @@ internal sealed class ReferenceModel
         }
 
         var results = new List<ModelResult>(count);
-        if (!isSound || (reader.IsExtended && !_rules.HasSystemRecords))
+        if (!isSound || level < reader.NeededLevel)
         {
             for (int i = 0; i < count; i++)
             {
@@ -197,9 +197,15 @@ internal sealed class ReferenceModel
             return ModelResult.Refused(_revision, refusal);
         }
 
-        if (_command.Phase >= TransactionPhase.Commit)
+        if (_command.Phase is TransactionPhase.Commit or TransactionPhase.Abort)
         {
             return Resolve(batch);
+        }
+
+        if (_command.Phase == TransactionPhase.Decide && IfVisible(_writes.FindTicket()) is null)
+        {
+            _answer.Begin();
+            return ModelResult.Answered(CommandStatus.ConditionFailed, _revision, 0, _answer);
         }
 
         if (!_isInternal && _writes.MustWait(batch.Span, _clockMs))
@@ -270,7 +276,7 @@ internal sealed class ReferenceModel
         HashSet<byte[]>? read = null;
         long size = 0;
         long rewritten = 0;
-        bool changes = _command.Transaction != 0 || _command.StepKeys.Count != 0;
+        bool changes = _command.Transaction != 0 || _command.StepKeys.Count != 0 || _command.DecidedKeys.Count != 0;
         foreach (ParsedOperation operation in _command.Operations)
         {
             ModelRecord? found = IfVisible(_records.Find(batch.Span[operation.Key]));
@@ -310,6 +316,7 @@ internal sealed class ReferenceModel
 
         _rewrittenBytes += rewritten;
         _revision += changes ? 1UL : 0UL;
+        _revision = _command.DecidedKeys.Count == 0 ? _revision : Math.Max(_revision, _command.DecidedKeys.Max(key => key.Revision));
         _answer.Begin();
         for (int i = 0; i < _visible.Count; i++)
         {
@@ -323,6 +330,7 @@ internal sealed class ReferenceModel
 
         _writes.Release(batch, _revision);
         _writes.Lock(batch.Span, _revision);
+        _writes.Decide(batch, _revision);
         _changes.Note(_revision, _clockMs);
         if (_isInternal)
         {

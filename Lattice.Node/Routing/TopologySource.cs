@@ -16,7 +16,8 @@ internal sealed class TopologySource(NodeInfo info, ReplicaHost host, GatewayDir
     private NodeFeatures Features =>
         NodeFeatures.Calls
         | NodeFeatures.TopologyRequests
-        | (host.Level >= FeatureLevels.SlotMoves ? NodeFeatures.SlotChecks : NodeFeatures.None);
+        | (host.Level >= FeatureLevels.SlotMoves ? NodeFeatures.SlotChecks : NodeFeatures.None)
+        | (host.Level >= FeatureLevels.Decisions ? NodeFeatures.Decisions : NodeFeatures.None);
 
     /// <param name="isCurrent">
     /// Whether to return the current shard map. Callers that do not follow slots to other groups get that of the bootstrap

@@ -24,6 +24,10 @@ public sealed record ClusterTopology
     [field: NonSerialized]
     internal bool HasSlotChecks { get; init; }
 
+    /// <summary>Whether the last group of a transaction can decide it. Only known from a greeting.</summary>
+    [field: NonSerialized]
+    internal bool HasDecisions { get; init; }
+
     /// <summary>Owner tag of the client's token; 0 without one. Only known from a greeting.</summary>
     [field: NonSerialized]
     internal uint Owner { get; init; }

@@ -132,7 +132,7 @@ internal static class SystemKeys
     {
         Span<byte> bytes = stackalloc byte[16];
         BinaryPrimitives.WriteUInt128BigEndian(bytes, id);
-        return InSlot(SystemKind.Transaction, (int)(id % SlotHash.Slots), bytes);
+        return InSlot(SystemKind.Transaction, TransactionIds.SlotOf(id), bytes);
     }
 
     public static UInt128 TransactionOf(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadUInt128BigEndian(key[TaggedLength..]);

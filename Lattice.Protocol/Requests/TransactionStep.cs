@@ -22,6 +22,9 @@ internal enum TransactionPhase : byte
 
     /// <summary>Discards the intents of the step's keys.</summary>
     Abort = 5,
+
+    /// <summary>The last part of a transaction over groups. It is executed without locks, and commits the other parts.</summary>
+    Decide = 6,
 }
 
 /// <summary>A key with the revision of its record.</summary>
@@ -32,6 +35,7 @@ internal readonly record struct KeyRevision(ReadOnlyMemory<byte> Key, ulong Revi
 /// <param name="Id">Id of the transaction; 0 within one group.</param>
 /// <param name="Keys">
 /// Execute and prepare: records that are deleted if they have the revision. Commit: the keys with their new revision. Abort: the keys.
+/// Decide: the keys of the other parts, with the lowest revision that they may get.
 /// </param>
 internal sealed record TransactionStep(TransactionPhase Phase, UInt128 Id, IReadOnlyList<KeyRevision> Keys)
 {
@@ -57,6 +61,19 @@ internal sealed record TransactionStep(TransactionPhase Phase, UInt128 Id, IRead
         }
 
         return new TransactionStep(phase, id, keys);
+    }
+
+    /// <summary>A step that names each of the keys with the same revision.</summary>
+    public static TransactionStep Of(TransactionPhase phase, UInt128 id, IEnumerable<ReadOnlyMemory<byte>> keys, ulong revision) =>
+        new(phase, id, [.. keys.Select(key => new KeyRevision(key, revision))]);
+
+    /// <summary>The record of a committed transaction has its encoded commit step as its value.</summary>
+    public byte[] Encode()
+    {
+        byte[] bytes = new byte[Size];
+        var writer = new FieldWriter(bytes);
+        WriteTo(ref writer);
+        return bytes;
     }
 
     public void WriteTo(ref FieldWriter writer)

@@ -18,6 +18,9 @@ internal enum NodeFeatures : uint
 
     /// <summary>The node accepts <see cref="RequestKind.Topology"/>.</summary>
     TopologyRequests = 4,
+
+    /// <summary>All nodes of the cluster accept <see cref="TransactionPhase.Decide"/>, and their recovery respects tickets.</summary>
+    Decisions = 8,
 }
 
 /// <summary>
@@ -98,6 +101,7 @@ internal sealed record NodeGreeting(int Node, ClusterTopology Topology, NodeFeat
                 Slots = slots,
                 Gateways = gateways,
                 HasSlotChecks = features.HasFlag(NodeFeatures.SlotChecks),
+                HasDecisions = features.HasFlag(NodeFeatures.Decisions),
                 Owner = reader.Rest.IsEmpty ? 0 : reader.U32(),
             },
             features

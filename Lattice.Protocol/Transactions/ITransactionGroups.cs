@@ -17,8 +17,8 @@ internal interface ITransactionGroups
     Task PauseAsync(RefusalReason reason);
 
     /// <summary>
-    /// Waits while time is left for the intents of a decided transaction to be resolved. Ignores failures of <see cref="SendAsync"/> and
-    /// <see cref="PauseAsync"/>, since the leaders of the groups resolve the remaining intents.
+    /// Takes over the resolution of a transaction's intents, and may return before that has ended. Ignores failures of
+    /// <see cref="SendAsync"/> and <see cref="PauseAsync"/>, since the leaders of the groups resolve the remaining intents.
     /// </summary>
     Task FinishAsync(Task resolution);
 }

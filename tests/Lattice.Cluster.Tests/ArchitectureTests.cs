@@ -46,7 +46,7 @@ public sealed class ArchitectureTests
         ["Lattice.Etcd"] = "Mvcc Snapshots Storage Keys Sequencing Services Transport Hosting",
         ["Lattice.Silo"] =
             "Configuration Connections Security Peers Requests Membership Analysis Logging Page Monitoring Etcd Hosting " + "Embedding",
-        ["Lattice.Client.Core"] = "Gateways Groups Watches Recipes Coordination InMemory",
+        ["Lattice.Client.Core"] = "Gateways Commits Groups Watches Recipes Coordination InMemory",
         ["Lattice.Client"] = "Compatibility",
         ["Lattice.Orleans"] =
             "Connections Membership Directories Streams Reminders States Indexes Storage Journals Transactions Moves Hosting",

@@ -65,6 +65,7 @@ public sealed class SimulatedClusterTests(ITestOutputHelper output)
     [InlineData("finalize-early")]
     [InlineData("read-without-lock")]
     [InlineData("abort-after-commit")]
+    [InlineData("recover-without-ticket")]
     [InlineData("watch-late-after-move")]
     [Full(Part.Simulator)]
     public void A_deliberate_defect_is_detected_within_200_seeds(string rule)

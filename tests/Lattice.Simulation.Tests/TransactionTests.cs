@@ -11,26 +11,34 @@ namespace Lattice.Simulation.Tests;
 /// <summary>Transactions and leases over two groups. The seeds of the simulator check their serializability.</summary>
 public sealed class TransactionTests
 {
+    // After this time, a client begins its next transaction with a new ticket.
+    private const int TicketUseMs = 1_100;
+
     private static readonly Command IncrementAll = new([], [.. ClientScenario.Keys(8).Select(key => Operation.Increment(key))]);
 
     private readonly ClientScenario _s = new();
 
-    // The calls: begin, prepare twice, commit, resolve twice, delete the record.
+    // The calls: begin, prepare, decide, resolve, delete the record. A client of version 0.4.0 prepares and resolves twice.
     [Theory]
-    [InlineData(1, "1")]
-    [InlineData(2, "1")]
-    [InlineData(3, "1")]
-    [InlineData(4, "2")]
-    [InlineData(5, "2")]
-    [InlineData(6, "2")]
-    public void The_nodes_finish_the_transaction_of_a_client_that_dies(int calls, string expected)
+    [InlineData(false, 1, "1")]
+    [InlineData(false, 2, "1")]
+    [InlineData(false, 3, "2")]
+    [InlineData(false, 4, "2")]
+    [InlineData(true, 1, "1")]
+    [InlineData(true, 2, "1")]
+    [InlineData(true, 3, "1")]
+    [InlineData(true, 4, "2")]
+    [InlineData(true, 5, "2")]
+    [InlineData(true, 6, "2")]
+    public void The_nodes_finish_the_transaction_of_a_client_that_dies(bool isFormer, int calls, string expected)
     {
         _s.Run(async () =>
         {
             await _s.DelayAsync(20_000);
-            await using var pool = new SimulatedGatewayPool(_s.Cluster, new SeededRandom(2));
+            await using SimulatedGatewayPool pool = NewPool(isFormer);
             LatticeClient dying = pool.CreateClient(null);
             await dying.ExecuteAsync(IncrementAll);
+            await _s.DelayAsync(TicketUseMs);
             pool.CutAfter(calls);
             _ = dying.ExecuteAsync(IncrementAll);
             await _s.DelayAsync(300);
@@ -49,9 +57,10 @@ public sealed class TransactionTests
             await _s.DelayAsync(20_000);
             (ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> other) = (KeyOf(3 - lost), KeyOf(lost));
             var both = new Command([], [Operation.Increment(key), Operation.Increment(other)]);
-            await using var pool = new SimulatedGatewayPool(_s.Cluster, new SeededRandom(2));
+            await using SimulatedGatewayPool pool = NewPool(isFormer: true);
             LatticeClient dying = pool.CreateClient(null);
             await dying.ExecuteAsync(both);
+            await _s.DelayAsync(100);
             pool.CutAfter(4);
             _ = dying.ExecuteAsync(both);
             await _s.DelayAsync(100);
@@ -79,17 +88,20 @@ public sealed class TransactionTests
             Assert.Equal(Enumerable.Repeat("1", 8), await _s.Client.ScanAsync().Select(found => found.Record.Text).ToArrayAsync());
         });
 
-    [Fact]
-    public void A_record_does_not_expire_while_a_transaction_extends_its_time_to_live() =>
+    [Theory]
+    [InlineData(false, 2)]
+    [InlineData(true, 4)]
+    public void A_record_does_not_expire_while_a_transaction_extends_its_time_to_live(bool isFormer, int callsToCommit) =>
         _s.Run(async () =>
         {
             ReadOnlyMemory<byte>[] keys = ClientScenario.Keys(8);
             await _s.DelayAsync(20_000);
-            await using var pool = new SimulatedGatewayPool(_s.Cluster, new SeededRandom(2));
+            await using SimulatedGatewayPool pool = NewPool(isFormer);
             LatticeClient dying = pool.CreateClient(null);
             await dying.ExecuteAsync(new Command([], [.. keys.Select(key => Operation.Put(key, key, TimeSpan.FromMilliseconds(400)))]));
             WatchToken start = await _s.Client.GetWatchTokenAsync(KeyRange.All);
-            pool.CutAfter(4);
+            await _s.DelayAsync(100);
+            pool.CutAfter(callsToCommit);
 
             await dying.ExecuteAsync(new Command([], [.. keys.Select(key => Operation.Expire(key, null))]));
 
@@ -170,9 +182,10 @@ public sealed class TransactionTests
         {
             await _s.DelayAsync(20_000);
             string other = _s.KeysOf(3 - _s.GroupOf("{t}")).First();
-            await using var pool = new SimulatedGatewayPool(_s.Cluster, new SeededRandom(2));
+            await using SimulatedGatewayPool pool = NewPool(isFormer: true);
             LatticeClient dying = pool.CreateClient(null);
             await dying.Transaction().Put("{t}/a", "1").Put("{t}/b", "1").Put(other, "1").CommitAsync();
+            await _s.DelayAsync(100);
             pool.CutAfter(3);
             _ = dying.Transaction().Put("{t}/b", "never").Put(other, "never").CommitAsync();
             await _s.DelayAsync(100);
@@ -352,6 +365,9 @@ public sealed class TransactionTests
 
             Assert.Equal(doubts, await _s.Client.CreateBarrier().RunAsync(() => Task.FromResult(taken), TimeSpan.Zero, default));
         });
+
+    private SimulatedGatewayPool NewPool(bool isFormer) =>
+        new(_s.Cluster, new SeededRandom(2)) { Connect = node => new SimulatedGateway(_s.Cluster, node) { IsOfFormerClient = isFormer } };
 
     private bool HasBarrier() => _s.Cluster.Machines.Any(m => m.Process!.Core.Find(1)!.Loop.State.Records.Read(SystemKeys.Barrier).Exists);
 

@@ -114,6 +114,11 @@ public sealed class IsolationTests(IsolationTests.TwoApplications applications) 
             ),
             (TransactionPhase.Commit, Step(TransactionPhase.Commit, OfBank, Own)),
             (TransactionPhase.Abort, Step(TransactionPhase.Abort, OfBank, Own)),
+            (TransactionPhase.Decide, Step(TransactionPhase.Decide, OfBank, Own)),
+            (
+                TransactionPhase.Decide,
+                WriteBatch.Encode([new Command([], [Operation.Put(Key, Own)]) { Step = new(TransactionPhase.Decide, OfShop, []) }])
+            ),
         ];
         (Enum Kind, byte[] Batch)[] queries =
         [

@@ -95,6 +95,23 @@ public sealed class SlotCoverageTests : IDisposable
         Assert.Equal(["after the move"], ValuesInBackup());
     }
 
+    [Theory]
+    [InlineData(true, "new")]
+    [InlineData(false, "old")]
+    public void A_backup_shows_the_intent_of_a_transaction_only_if_that_is_committed(bool isCommitted, string value)
+    {
+        UInt128 id = TransactionIds.Create(7, 7, slot: 200);
+        byte[] key = StateFixture.B("key");
+        var prepare = new Command([], [Operation.Put(key, StateFixture.B("new"))]) { Step = new(TransactionPhase.Prepare, id, []) };
+        Operation record = isCommitted
+            ? Operation.Put(SystemKeys.Transaction(id), TransactionStep.Of(TransactionPhase.Commit, id, [key], 9).Encode())
+            : Operation.Put(SystemKeys.Transaction(id), default, TimeSpan.FromSeconds(5));
+        _source.Put("key", "old");
+        _source.WriteRaw(WriteBatch.Encode([prepare, new Command([], [record]) { Step = TransactionStep.Execute }]));
+
+        Assert.Equal([value], ValuesInBackup());
+    }
+
     [Fact]
     public void After_the_move_the_catalog_has_to_lead_to_the_target()
     {

@@ -192,7 +192,7 @@ internal static class HistoryGenerator
         )
         from conditions in Gen.Frequency((3, Gen.Const(0)), (3, Gen.Const(1)), (2, Gen.Int[2, 4])).SelectMany(n => AnyCondition.Array[n])
         from operations in Gen.Frequency((1, Gen.Const(0)), (6, Gen.Const(1)), (5, Gen.Int[2, 4])).SelectMany(n => AnyOperation.Array[n])
-        from phase in Gen.Frequency((1, Gen.Const(0)), (1, Gen.Int[1, 5]))
+        from phase in Gen.Frequency((1, Gen.Const(0)), (1, Gen.Int[1, 6]))
         from transaction in Gen.Int[1, 2]
         select new GeneratedCommand(sequence, conditions, operations, (TransactionPhase)phase, transaction);
 

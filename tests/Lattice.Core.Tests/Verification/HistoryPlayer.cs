@@ -254,6 +254,11 @@ internal sealed class HistoryPlayer : IDisposable
                 : "expired";
             Seen.Add(effect.Before.Exists ? $"effect: {what}, was there" : $"effect: {what}");
             Seen.Add($"{SystemKeys.KindOf(effect.Key.Span)}: {what}");
+            if (effect.Key.Span.SequenceEqual(SystemKeys.Transaction(TransactionIds.Numbered(1, 1))))
+            {
+                Seen.Add("a decision");
+            }
+
             if (!effect.Before.IsWhole)
             {
                 Seen.Add("effect: large value not read");
@@ -280,7 +285,8 @@ internal sealed class HistoryPlayer : IDisposable
     private static int LevelOf(ulong index) =>
         index < 8 ? FeatureLevels.First
         : index < 12 ? FeatureLevels.UniqueRevisions
-        : FeatureLevels.SlotMoves;
+        : index < 15 ? FeatureLevels.SlotMoves
+        : FeatureLevels.Decisions;
 
     private static ulong SilentSince(GeneratedEntry entry, ulong index) => entry.Silence == 0 ? 0 : Before(index, (ulong)entry.Silence);
 
@@ -310,10 +316,17 @@ internal sealed class HistoryPlayer : IDisposable
         foreach (GeneratedCommand command in generated.Commands)
         {
             TransactionStep? step = isExtended ? StepOf(command) : null;
-            bool hasOperations = step is null or { Phase: <= TransactionPhase.Prepare, Keys: [] };
+            bool hasOperations = step is null or { Phase: <= TransactionPhase.Prepare, Keys: [] } or { Phase: TransactionPhase.Decide };
+            if (step?.Phase == TransactionPhase.Decide && command.Sequence == SequenceChoice.Next)
+            {
+                // Other decisions find an earlier ticket, an expired one, or none.
+                byte[] ticket = SystemKeys.Transaction(TransactionIds.TicketOf(step.Id));
+                batch.Command(0, TransactionStep.Execute).Put(ticket, [], 30);
+            }
+
             GeneratedCommand valid = command with
             {
-                Conditions = step?.Phase >= TransactionPhase.Commit ? [] : command.Conditions,
+                Conditions = step?.Phase is TransactionPhase.Commit or TransactionPhase.Abort ? [] : command.Conditions,
                 Operations = [.. command.Operations.Where(o => hasOperations && (isExtended || o.Kind <= OperationKind.Get))],
             };
             Add(batch.Command(Sequence(client, command.Sequence), step), valid, generated.IsInternal);
@@ -331,6 +344,14 @@ internal sealed class HistoryPlayer : IDisposable
 
     private TransactionStep? StepOf(GeneratedCommand command)
     {
+        if (command.Phase == TransactionPhase.Decide)
+        {
+            // Some only read, and some need a higher revision than the group has.
+            IEnumerable<ReadOnlyMemory<byte>> others = Keys.Take(command.Operations.Length % 3).Select(key => (ReadOnlyMemory<byte>)key);
+            UInt128 decided = TransactionIds.Numbered(command.Transaction == 1 ? 1 : (UInt128)ForeignSlot, 1);
+            return TransactionStep.Of(command.Phase, decided, others, Machine.Revision + (3 * (ulong)command.Conditions.Length));
+        }
+
         IEnumerable<KeyRevision> keys =
             command.Phase >= TransactionPhase.Commit
                 ? Keys[..HistoryGenerator.OrdinaryKeys].Select(key => new KeyRevision(key, Machine.Revision + 2))

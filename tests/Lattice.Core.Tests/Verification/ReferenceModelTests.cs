@@ -47,6 +47,7 @@ public class ReferenceModelTests
             "Intent: put",
             "Intent: deleted",
             "Changes: put",
+            "a decision",
         ];
         Assert.All(expected, what =>
             Assert.True(seen.GetValueOrDefault(what) >= Histories / 100, $"{what}: {seen.GetValueOrDefault(what)} times")

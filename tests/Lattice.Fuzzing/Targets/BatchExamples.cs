@@ -62,15 +62,14 @@ internal static class BatchExamples
         var id = new UInt128(Owner.Mark(1), 1);
         byte[] record = SystemKeys.Transaction(id);
         var commit = new TransactionStep(TransactionPhase.Commit, id, [new KeyRevision(First, 9)]);
-        byte[] decision = new byte[commit.Size];
-        var writer = new FieldWriter(decision);
-        commit.WriteTo(ref writer);
+        var decide = TransactionStep.Of(TransactionPhase.Decide, TransactionIds.Numbered(id, 1), [First], 9);
         return
         [
             WriteOverSlots([Condition.IsAbsent(record)], Operation.Put(record, default, TimeSpan.FromSeconds(5))),
             Write(new Command([], [Operation.Put(First, Value)]) { Step = new TransactionStep(TransactionPhase.Prepare, id, []) }),
             Write(new Command([Condition.IsAbsent(Second)], []) { Step = new TransactionStep(TransactionPhase.Inspect, id, []) }),
-            WriteOverSlots([Condition.Exists(record)], Operation.Put(record, decision)),
+            Write(new Command([], [Operation.Put(Second, Value)]) { Step = decide }),
+            WriteOverSlots([Condition.Exists(record)], Operation.Put(record, commit.Encode())),
             Write(new Command([], []) { Step = commit }),
             Write(new Command([], []) { Step = new TransactionStep(TransactionPhase.Abort, id, [new KeyRevision(Second, 0)]) }),
         ];

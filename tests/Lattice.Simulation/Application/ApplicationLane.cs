@@ -8,7 +8,7 @@ using static Lattice.Simulation.Library.LibraryTypes;
 
 namespace Lattice.Simulation.Application;
 
-/// <summary>A process that runs transactions over slots, counters and leases, one at a time. Now and then it dies in the middle.</summary>
+/// <summary>A process that runs transactions over slots, counters and leases. Now and then it dies in the middle of one.</summary>
 internal sealed class ApplicationLane(Applications all, SimulatedCluster cluster, SeededRandom random)
 {
     private readonly Dictionary<string, ulong> _revisions = new(StringComparer.Ordinal);
@@ -21,8 +21,12 @@ internal sealed class ApplicationLane(Applications all, SimulatedCluster cluster
     {
         if (_pool is null or { IsCut: true })
         {
-            var pool = new SimulatedGatewayPool(cluster, random.Fork());
-            _pool = pool;
+            bool isFormer = random.Chance(0.25);
+            cluster.Coverage.Count($"transactions: clients of {(isFormer ? "version 0.4.0" : "this version")}");
+            _pool = new SimulatedGatewayPool(cluster, random.Fork())
+            {
+                Connect = node => new SimulatedGateway(cluster, node) { IsOfFormerClient = isFormer },
+            };
             _client = _pool.CreateClient(options =>
                 (options.RequestTimeout, options.AttemptTimeout) = (TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(0.3))
             );
@@ -34,7 +38,7 @@ internal sealed class ApplicationLane(Applications all, SimulatedCluster cluster
         }
 
         string[] keys = [.. Applications.Registers.OrderBy(_ => random.Next()).Take(random.Between(1, 3))];
-        return random.Next(10) switch
+        return random.Next(12) switch
         {
             0 => GetAsync(keys[0]),
             1 => ExecuteAsync(_ => new Command([], [.. keys.Select(key => Operation.Get(Bytes(key)))])),
@@ -42,6 +46,8 @@ internal sealed class ApplicationLane(Applications all, SimulatedCluster cluster
             3 => UseLeaseAsync(),
             4 => ExecuteAsync(value => new Command([], [.. keys.Select(key => Expiring(Bytes(key + "-ttl"), value))])),
             5 => ExecuteAsync(value => new Command([.. keys.Select(IsAsSeen)], [Operation.Put(Bytes(keys[0]), value)])),
+            6 => ExecuteAsync(value => new Command([.. keys.Skip(1).Select(IsAsSeen)], [Operation.Put(Bytes(keys[0]), value)])),
+            7 => OrderTogetherAsync(keys),
             _ => ExecuteAsync(value => new Command(
                 [],
                 [.. keys.Select(key => random.Chance(0.5) ? Operation.Get(Bytes(key)) : Operation.Put(Bytes(key), value))]
@@ -97,6 +103,14 @@ internal sealed class ApplicationLane(Applications all, SimulatedCluster cluster
 
         return attempt.Result;
     }
+
+    /// <summary>Concurrent transactions of one client share a ticket. Their common key becomes hot, so its group decides.</summary>
+    private Task OrderTogetherAsync(string[] keys) =>
+        Task.WhenAll(
+            keys.Select(key =>
+                ExecuteAsync(value => new Command([], [Operation.Put(Bytes(key), value), Operation.Put(Bytes(Applications.Total), value)]))
+            )
+        );
 
     /// <summary>Moves one unit between two counters, and leaves a receipt by which the transfers can be counted.</summary>
     private async Task TransferAsync()

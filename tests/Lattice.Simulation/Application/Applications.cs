@@ -18,6 +18,7 @@ internal sealed class Applications(SimulatedCluster cluster, SeededRandom random
     public const string Credit = Prefix + "credit";
     public const string Debit = Prefix + "debit";
     public const string Receipt = Prefix + "receipt";
+    public const string Total = Prefix + "total";
 
     private const int Lanes = 3;
     private const int MaxAttempts = 400;
@@ -81,7 +82,7 @@ internal sealed class Applications(SimulatedCluster cluster, SeededRandom random
             return;
         }
 
-        new SerializabilityCheck(_attempts, _steady).Check([.. Registers, Receipt]);
+        new SerializabilityCheck(_attempts, _steady).Check([.. Registers, Receipt, Total]);
         cluster.Coverage.Count("transactions: histories checked");
         if (ApplicationLane.NumberOf(_steady.Of(Credit).LastOrDefault()?.Record) != _steady.Of(Receipt).Count)
         {

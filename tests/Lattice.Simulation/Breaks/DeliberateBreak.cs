@@ -27,6 +27,7 @@ internal class DeliberateBreak
         ["finalize-early"] = ("nodes of the former version announce the newest feature level", () => new FinalizeEarly()),
         ["read-without-lock"] = ("transactions over groups do not lock the keys that they only read", () => new ReadWithoutLock()),
         ["abort-after-commit"] = ("nodes abort committed transactions whose client is gone", () => new AbortAfterCommit()),
+        ["recover-without-ticket"] = ("nodes abort transactions that their clients can still commit", () => new RecoverWithoutTicket()),
         ["watch-late-after-move"] = ("watches skip the first changes after their slots have moved", () => new WatchLateAfterMove()),
         ["follower-reads"] = ("any replica answers linearizable reads from its local state", () => new FollowerReads()),
     };

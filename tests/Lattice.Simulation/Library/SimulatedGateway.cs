@@ -1,4 +1,5 @@
 using Lattice.Client.Gateways;
+using Lattice.Core.Upgrade;
 using Lattice.Grains;
 using Lattice.Protocol.Calls;
 using Lattice.Simulation.Clients;
@@ -10,6 +11,9 @@ namespace Lattice.Simulation.Library;
 internal sealed class SimulatedGateway(SimulatedCluster cluster, int node) : IGateway
 {
     public int Node => node;
+
+    /// <summary>Whether the client commits transactions as version 0.4.0 does, at every feature level.</summary>
+    public bool IsOfFormerClient { get; init; }
 
     public bool IsConnected => true;
 
@@ -38,13 +42,14 @@ internal sealed class SimulatedGateway(SimulatedCluster cluster, int node) : IGa
     {
         TaskCompletionSource<ClusterTopology> done = new();
         cluster.Coverage.Count(coverage);
-        cluster.Requests.AskForCatalog(node, catalog => done.SetResult(
+        cluster.Requests.AskForCatalog(node, (catalog, level) => done.SetResult(
                 new ClusterTopology
                 {
                     Name = catalog.Name,
                     ClusterId = catalog.ClusterId,
                     Slots = [.. catalog.Map.Select(range => new SlotRun(range.First, range.Group))],
                     HasSlotChecks = true,
+                    HasDecisions = !IsOfFormerClient && level >= FeatureLevels.Decisions,
                 }
             ));
         return done.Task;

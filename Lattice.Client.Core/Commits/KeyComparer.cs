@@ -1,4 +1,4 @@
-namespace Lattice.Client.Groups;
+namespace Lattice.Client.Commits;
 
 /// <summary>Compares keys by their bytes.</summary>
 internal sealed class KeyComparer : IComparer<ReadOnlyMemory<byte>>, IEqualityComparer<ReadOnlyMemory<byte>>

@@ -1,0 +1,166 @@
+using Lattice.Client;
+using Lattice.Core.Upgrade;
+using Lattice.Grains.Requests;
+using Lattice.Simulation.Library;
+using Lattice.Simulation.Runtime;
+
+namespace Lattice.Simulation.Tests;
+
+/// <summary>What the commit by the last group saves, and what it leaves behind. Times are those of the virtual clock.</summary>
+public sealed class LastGroupCommitTests
+{
+    private readonly ClientScenario _s = new();
+
+    private bool HasTransactions =>
+        _s.Cluster.Machines.SelectMany(m => m.Process!.Core.Replicas).Any(r => r.Loop.State.SystemRecords.HasTransactions);
+
+    [Fact]
+    public void A_transaction_over_two_groups_takes_as_long_as_two_or_three_writes() =>
+        _s.Run(async () =>
+        {
+            await SlowDisksAsync();
+            (string low, string high) = (_s.KeysOf(1).First(), _s.KeysOf(2).First());
+            (long write, long both) = (0, 0);
+            for (int i = 0; i < 100; i++)
+            {
+                write += await TimeAsync(() => _s.Client.IncrementAsync(low));
+                both += await TimeAsync(() => _s.Client.Transaction().Increment(low).Increment(high).CommitAsync());
+                await _s.DelayAsync(100);
+            }
+
+            Assert.InRange((double)both / write, 1.5, 3);
+        });
+
+    [Theory]
+    [InlineData(1U, 1)]
+    [InlineData(2U, 1)]
+    [InlineData(1U, 4)]
+    public void Transactions_with_a_shared_counter_do_not_wait_for_each_other(uint counterGroup, int processes) =>
+        _s.Run(async () =>
+        {
+            await SlowDisksAsync();
+            LatticeClient[] clients =
+            [
+                .. Enumerable.Range(1, processes).Select(n => SimulatedGatewayPool.CreateClient(_s.Cluster, new SeededRandom((ulong)n))),
+            ];
+            string counter = _s.KeysOf(counterGroup).First();
+            string[] orders = [.. _s.KeysOf(3 - counterGroup).Take(32 * 3)];
+            await OrderAsync(orders[..32]);
+            await OrderAsync(orders[32..64]);
+
+            long write = await TimeAsync(() => _s.Client.IncrementAsync(counter));
+            long all = await TimeAsync(() => OrderAsync(orders[64..]));
+
+            // With a lock on the counter, each of the 32 would take the time of two writes at least.
+            Assert.InRange((double)all / write, 1, 10);
+            Assert.Equal("97", (await _s.Client.GetAsync(counter))!.Text);
+
+            Task OrderAsync(string[] keys) =>
+                Task.WhenAll(
+                    keys.Select((key, i) => clients[i % processes].Transaction().Put(key, "paid").Increment(counter).CommitAsync())
+                );
+        });
+
+    [Fact]
+    public void Clients_that_disagree_on_the_last_group_do_not_wait_for_each_other_in_a_circle() =>
+        _s.Run(async () =>
+        {
+            await SlowDisksAsync();
+            (string low, string high) = (_s.KeysOf(1).First(), _s.KeysOf(2).First());
+            LatticeClient other = SimulatedGatewayPool.CreateClient(_s.Cluster, new SeededRandom(2));
+            foreach (string key in _s.KeysOf(2).Skip(1).Take(60))
+            {
+                await other.Transaction().Increment(low, 0).Put(key, "").CommitAsync();
+            }
+
+            // A deadlock would last until a ticket expires.
+            long took = await TimeAsync(() => Task.WhenAll(TransferAsync(_s.Client), TransferAsync(other)));
+
+            Assert.InRange(took, 0, 4 * VirtualClock.Second);
+            Assert.Equal("10", (await _s.Client.GetAsync(high))!.Text);
+
+            async Task TransferAsync(LatticeClient client)
+            {
+                for (int i = 0; i < 5; i++)
+                {
+                    await client.Transaction().Increment(low, -1).Increment(high).CommitAsync();
+                }
+            }
+        });
+
+    [Fact]
+    public void A_failed_condition_in_either_group_reports_the_records_of_all_conditions() =>
+        _s.Run(async () =>
+        {
+            await SlowDisksAsync();
+            (string low, string high) = (_s.KeysOf(1).First(), _s.KeysOf(2).First());
+            await _s.Client.Transaction().Put(low, "low").Put(high, "high").CommitAsync();
+            foreach ((string ofLow, string ofHigh) in ((string, string)[])[("wrong", "high"), ("low", "wrong")])
+            {
+                var result = await _s.Client.Transaction().IfValue(high, ofHigh).IfValue(low, ofLow).Delete(low).Delete(high).CommitAsync();
+
+                Assert.False(result.Succeeded);
+                Assert.Equal(["high", "low"], result.Records.Select(record => record?.Text));
+            }
+        });
+
+    [Fact]
+    public void A_client_that_is_disposed_after_its_commit_leaves_no_key_locked() =>
+        _s.Run(async () =>
+        {
+            await SlowDisksAsync();
+            LatticeClient tool = SimulatedGatewayPool.CreateClient(_s.Cluster, new SeededRandom(2));
+            await tool.Transaction().Put(_s.KeysOf(1).First(), "1").Put(_s.KeysOf(2).First(), "1").CommitAsync();
+            Assert.Equal(1, _s.StateOf(1).SystemRecords.Locked.Count);
+
+            await tool.DisposeAsync();
+
+            Assert.Equal(0, _s.StateOf(1).SystemRecords.Locked.Count);
+        });
+
+    [Fact]
+    public void A_rejection_by_the_last_group_unlocks_the_other_keys_at_once() =>
+        _s.Run(async () =>
+        {
+            await SlowDisksAsync();
+            Command tooMany = new(
+                [],
+                [.. _s.KeysOf(1).Take(1).Concat(_s.KeysOf(2).Take(129)).Select(key => Operation.Increment(LibraryTypes.Bytes(key)))]
+            );
+
+            var rejection = await Assert.ThrowsAsync<LatticeRequestException>(() => _s.Client.ExecuteAsync(tooMany));
+            await _s.DelayAsync(500);
+
+            Assert.Equal(RefusalReason.TransactionTooLarge, rejection.Reason);
+            Assert.False(HasTransactions);
+            Assert.Empty(await _s.Client.ScanAsync().ToArrayAsync());
+        });
+
+    [Fact]
+    public void Below_its_feature_level_the_client_locks_all_groups()
+    {
+        var s = new ClientScenario(levels: new LevelRange(FeatureLevels.First, FeatureLevels.Decisions - 1));
+        s.Run(async () =>
+        {
+            await s.DelayAsync(20_000);
+            await s.Client.Transaction().Put(s.KeysOf(1).First(), "1").Put(s.KeysOf(2).First(), "1").CommitAsync();
+
+            Assert.Equal((1, 1), (s.StateOf(1).SystemRecords.Locked.Count, s.StateOf(2).SystemRecords.Locked.Count));
+            Assert.Equal(2, await s.Client.ScanAsync().CountAsync());
+        });
+    }
+
+    /// <summary>Lets the leaders settle, and makes a write take much longer than a message.</summary>
+    private async Task SlowDisksAsync()
+    {
+        await _s.DelayAsync(20_000);
+        _s.Cluster.Machines.ToList().ForEach(machine => machine.SyncTime = 20 * VirtualClock.Millisecond);
+    }
+
+    private async Task<long> TimeAsync(Func<Task> work)
+    {
+        long began = _s.Clock.Now;
+        await work();
+        return _s.Clock.Now - began;
+    }
+}
