@@ -50,9 +50,9 @@ public sealed class LatticeClientOptions
 
     /// <summary>
     /// Maximum number of concurrent calls for one group. Requests that arrive during a call form the next batch. Another
-    /// concurrent call starts only when a full batch is waiting.
+    /// concurrent call starts when a full batch is waiting, or at intervals if every call takes 10 ms or more.
     /// </summary>
-    public int CallsPerGroup { get; set; } = 2;
+    public int CallsPerGroup { get; set; } = 8;
 
     /// <summary>Maximum number of queued requests for one group. Further requests wait for space in the queue.</summary>
     public int MaxWaitingRequests { get; set; } = 10_000;

@@ -5,10 +5,15 @@ namespace Lattice.Client.Groups;
 /// <summary>
 /// Queues and batches the requests for one group. Requests that arrive during a call form the next batch, so a lone request never
 /// waits. A concurrent call starts only when a full batch is waiting: an earlier one would gather less, and the cluster's cost
-/// for each call hardly depends on its size.
+/// for each call hardly depends on its size. If the group is far away, concurrent calls also start at intervals, so that a request
+/// does not wait for a whole round trip before it is sent.
 /// </summary>
 internal sealed class BatchQueue<TRequest>
 {
+    // A group is far away if no call is faster than this.
+    private const int FarMs = 10;
+
+    private readonly FastestCall _fastest = new();
     private readonly Channel<TRequest> _waiting;
     private readonly LatticeClientOptions _options;
     private readonly Func<TRequest, int> _sizeOf;
@@ -16,6 +21,7 @@ internal sealed class BatchQueue<TRequest>
     private readonly bool _yields;
     private readonly Lock _taking = new();
     private int _calls;
+    private bool _isCallPlanned;
     private long _waitingBytes;
 
     public BatchQueue(LatticeClientOptions options, Func<TRequest, int> sizeOf, Func<List<TRequest>, Task> send, bool yields = true)
@@ -66,20 +72,31 @@ internal sealed class BatchQueue<TRequest>
         {
             _ = RunAsync();
         }
+        else if (_fastest.DurationMs is >= FarMs and var roundTripMs && !Interlocked.Exchange(ref _isCallPlanned, true))
+        {
+            _ = RunLaterAsync(TimeSpan.FromMilliseconds((double)roundTripMs / _options.CallsPerGroup));
+        }
     }
 
-    private bool TryBegin()
+    private async Task RunLaterAsync(TimeSpan interval)
+    {
+        await Task.Delay(interval, _options.Runtime.Time).ConfigureAwait(false);
+        Volatile.Write(ref _isCallPlanned, false);
+        if (_waiting.Reader.TryPeek(out _) && TryBegin(isPlanned: true))
+        {
+            await RunAsync().ConfigureAwait(false);
+        }
+    }
+
+    private bool HasFullBatch() =>
+        _waiting.Reader.Count >= _options.MaxBatchRequests || Volatile.Read(ref _waitingBytes) >= _options.MaxBatchBytes;
+
+    private bool TryBegin(bool isPlanned = false)
     {
         // Orders the write to the queue before the read of _calls. A call that is still counted here will find the new request.
         Interlocked.MemoryBarrier();
         int others = Volatile.Read(ref _calls);
-        while (
-            others == 0
-            || (
-                others < _options.CallsPerGroup
-                && (_waiting.Reader.Count >= _options.MaxBatchRequests || Volatile.Read(ref _waitingBytes) >= _options.MaxBatchBytes)
-            )
-        )
+        while (others == 0 || (others < _options.CallsPerGroup && (isPlanned || HasFullBatch())))
         {
             int seen = Interlocked.CompareExchange(ref _calls, others + 1, others);
             if (seen == others)
@@ -99,7 +116,9 @@ internal sealed class BatchQueue<TRequest>
         {
             while (Take() is { Count: > 0 } batch)
             {
+                long beganMs = _options.Runtime.NowMs;
                 await _send(batch).ConfigureAwait(false);
+                _fastest.Add(beganMs, _options.Runtime.NowMs);
 
                 // Let the answered callers run first, so that their next requests join the next batch.
                 if (_yields)

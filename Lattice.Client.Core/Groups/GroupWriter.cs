@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
@@ -12,7 +13,9 @@ internal sealed class GroupWriter
     private readonly LatticeClientOptions _options;
     private readonly BatchQueue<Pending> _queue;
     private readonly Lazy<BatchQueue<Pending>> _urgent;
-    private Lazy<Task<GroupSession>> _session;
+
+    // Each concurrent call has its own session. So a call that hangs does not make the group keep the results of the others.
+    private readonly ConcurrentStack<GroupSession> _idleSessions = new();
 
     private sealed class Pending(Command command, LatticeClientOptions options, long? began) : PendingRequest<CommandResult>(options, began)
     {
@@ -20,7 +23,7 @@ internal sealed class GroupWriter
     }
 
     /// <summary>A write that the group rejected because of its current state.</summary>
-    private readonly record struct RejectedWrite(Pending Request, ulong Sequence, CommandResult Rejection);
+    private readonly record struct RejectedWrite(Pending Request, int Position, CommandResult Rejection);
 
     public GroupWriter(uint group, GroupRouter router, LatticeClientOptions options)
     {
@@ -29,7 +32,6 @@ internal sealed class GroupWriter
         _options = options;
         _queue = NewQueue(yields: true);
         _urgent = new(() => NewQueue(yields: false));
-        _session = NewSession();
 
         BatchQueue<Pending> NewQueue(bool yields) => new(options, pending => WriteBatch.SizeOf(pending.Command), SendAsync, yields);
     }
@@ -92,51 +94,48 @@ internal sealed class GroupWriter
     private async Task CallAsync(List<Pending> batch)
     {
         Command[] commands = [.. batch.Select(pending => pending.Command)];
-        for (; ; )
+        while (true)
         {
-            Lazy<Task<GroupSession>> current = _session;
-            if (current is { IsValueCreated: true, Value.IsFaulted: true })
-            {
-                current = Renew(current);
-            }
-
-            await _options.Runtime.Shared(current.Value).ConfigureAwait(false);
-            GroupSession open = await current.Value.ConfigureAwait(false);
-            byte[] payload = open.Begin(commands, out ulong first);
+            GroupSession session = _idleSessions.TryPop(out GroupSession? idle) ? idle : await OpenSessionAsync().ConfigureAwait(false);
+            bool isForgotten = false;
             try
             {
                 ReadOnlyMemory<byte> results = await _router
-                    .CallAsync(_group, payload, null, batch.Max(pending => pending.Left), CancellationToken.None)
+                    .CallAsync(_group, session.Begin(commands), null, batch.Max(pending => pending.Left), CancellationToken.None)
                     .ConfigureAwait(false);
-                if (!WriteBatch.IsSessionForgotten(results))
+                isForgotten = WriteBatch.IsSessionForgotten(results);
+                if (!isForgotten)
                 {
-                    if (Answer(batch, WriteBatch.DecodeResults(results), first) is { } rejected)
+                    if (Answer(batch, WriteBatch.DecodeResults(results)) is { } rejected)
                     {
-                        await WithdrawAsync(open, rejected).ConfigureAwait(false);
+                        await WithdrawAsync(session, rejected).ConfigureAwait(false);
                     }
 
                     return;
                 }
+
+                // The group expired the idle session and applied nothing. The other sessions have been idle for even longer.
+                _idleSessions.Clear();
             }
             finally
             {
-                open.End(first);
+                if (!isForgotten)
+                {
+                    _idleSessions.Push(session);
+                }
             }
-
-            // The group expired the idle session and applied nothing. Retry with a new session.
-            Renew(current);
         }
     }
 
     /// <summary>Answers the writes, except those that a later attempt could execute. Returns these; null if there are none.</summary>
-    private static List<RejectedWrite>? Answer(List<Pending> batch, CommandResult[] results, ulong first)
+    private static List<RejectedWrite>? Answer(List<Pending> batch, CommandResult[] results)
     {
         List<RejectedWrite>? rejected = null;
         for (int i = 0; i < batch.Count; i++)
         {
             if (results[i].Reason.IsTransient() || results[i].Reason == RefusalReason.NotACounter)
             {
-                (rejected ??= []).Add(new RejectedWrite(batch[i], first + (ulong)i, results[i]));
+                (rejected ??= []).Add(new RejectedWrite(batch[i], i, results[i]));
             }
             else
             {
@@ -153,7 +152,7 @@ internal sealed class GroupWriter
     /// </summary>
     private async Task WithdrawAsync(GroupSession session, List<RejectedWrite> rejected)
     {
-        byte[] payload = session.Withdraw(rejected.Select(write => write.Sequence));
+        byte[] payload = session.Withdraw(rejected.Select(write => write.Position));
         CommandResult[] results;
         try
         {
@@ -185,22 +184,12 @@ internal sealed class GroupWriter
     private LatticeTimeoutException NotWithdrawn(Exception reason) =>
         GroupRouter.UnknownOutcome($"Group {_group} rejected the write, and did not confirm that it has discarded it.", reason);
 
-    private Lazy<Task<GroupSession>> Renew(Lazy<Task<GroupSession>> former)
+    /// <summary>Asks the group for its applied index, by which the group distinguishes a new session from an expired one.</summary>
+    private async Task<GroupSession> OpenSessionAsync()
     {
-        Interlocked.CompareExchange(ref _session, NewSession(), former);
-        return _session;
+        ReadOnlyMemory<byte> answer = await _router
+            .CallAsync(_group, QueryBatch.EncodeGets([]), ReadConsistency.Linearizable, _options.RequestTimeout, CancellationToken.None)
+            .ConfigureAwait(false);
+        return new GroupSession(_options.Runtime.NewSession(QueryBatch.AppliedIndexOf(answer)));
     }
-
-    /// <summary>
-    /// Opens a session on first use. It asks the group for its applied index, by which the group distinguishes a new session from
-    /// an expired one.
-    /// </summary>
-    private Lazy<Task<GroupSession>> NewSession() =>
-        new(async () =>
-        {
-            ReadOnlyMemory<byte> answer = await _router
-                .CallAsync(_group, QueryBatch.EncodeGets([]), ReadConsistency.Linearizable, _options.RequestTimeout, CancellationToken.None)
-                .ConfigureAwait(false);
-            return new GroupSession(_options.Runtime.NewSession(QueryBatch.AppliedIndexOf(answer)));
-        });
 }

@@ -14,14 +14,12 @@ internal sealed class MergedScan
     // Advanced only for the next record, so that a locked key does not hold back the records before it.
     private Source? _last;
 
-    public MergedScan(Topology topology, Func<uint, GroupReader> readerOf, ScanPage first, int? slot = null) =>
-        _sources = [
-            .. (slot is { } only ? [topology.GroupOf(only)] : topology.Groups).Select(group => new Source(
-                readerOf(group),
-                topology.SlotsOf(group),
-                first
-            )),
-        ];
+    public MergedScan(Topology topology, Func<uint, GroupReader> readerOf, ScanPage page, int? slot = null)
+    {
+        IReadOnlyList<uint> groups = slot is { } only ? [topology.GroupOf(only)] : topology.Groups;
+        ScanPage first = page with { Limit = ShareOf(page.Limit, groups.Count) };
+        _sources = [.. groups.Select(group => new Source(readerOf(group), topology.SlotsOf(group), first, page.Limit))];
+    }
 
     /// <summary>Returns the next record; null at the end.</summary>
     public async Task<ScannedRecord?> NextAsync(CancellationToken cancellation)
@@ -44,6 +42,18 @@ internal sealed class MergedScan
         return _heads.TryDequeue(out _last, out _) ? _last.Current : null;
     }
 
+    /// <summary>
+    /// The records that a short list first takes from each group: its mean share, and three standard deviations. The keys are spread by
+    /// their hashes, so a group rarely has to be asked again.
+    /// </summary>
+    /// <param name="wanted">Length of the list; 0: unknown.</param>
+    /// <param name="groups">Number of groups.</param>
+    private static uint ShareOf(uint wanted, int groups)
+    {
+        double mean = (double)wanted / groups;
+        return (uint)Math.Min(wanted, Math.Ceiling(mean + (3 * Math.Sqrt(mean))) + 1);
+    }
+
     private void Offer(Source source)
     {
         if (source.Current is { } record)
@@ -53,9 +63,9 @@ internal sealed class MergedScan
     }
 
     /// <summary>The scan of one group.</summary>
-    private sealed class Source(GroupReader reader, ulong? slots, ScanPage page)
+    private sealed class Source(GroupReader reader, ulong? slots, ScanPage first, uint laterLimit)
     {
-        private ScanPage? _next = page;
+        private ScanPage? _next = first;
         private IReadOnlyList<ScannedRecord> _records = [];
         private int _position = -1;
 
@@ -69,7 +79,7 @@ internal sealed class MergedScan
                 ScanResult result = await reader.ScanAsync(wanted, slots, cancellation).ConfigureAwait(false);
                 _records = result.Records;
                 _position = 0;
-                _next = result.Next.IsEmpty ? null : wanted with { From = result.Next };
+                _next = result.Next.IsEmpty ? null : wanted with { From = result.Next, Limit = laterLimit };
             }
         }
     }

@@ -5,12 +5,17 @@ using Lattice.Protocol.Changes;
 namespace Lattice.Core.Replication;
 
 /// <summary>
-/// Linearizable reads of a group on one replica. Reads that arrive during a read index request share the next request. Once the
+/// Linearizable reads of a group on one replica. Reads that arrive just after a read index request share the next one. Once the
 /// read index is applied, this replica executes all reads of the request, as many at a time as a <see cref="TimeSlice"/> allows.
 /// The results leave when another replica has confirmed the state (<see cref="HeldResults"/>).
 /// </summary>
 internal sealed class QueryQueue(ReplicaSettings settings, ReplicaInbox inbox, TimeProvider time, WatchQueue? watches = null)
 {
+    private const int MaxRounds = 32;
+
+    // Nearby nodes answer a request sooner, so their requests never overlap.
+    private static readonly TimeSpan RoundInterval = TimeSpan.FromMilliseconds(4);
+
     private readonly Dictionary<ulong, Round> _rounds = [];
     private readonly List<(ulong Index, Round Round)> _confirmed = [];
     private readonly Queue<Query> _ready = new();
@@ -19,6 +24,7 @@ internal sealed class QueryQueue(ReplicaSettings settings, ReplicaInbox inbox, T
     private List<Query> _waiting = [];
     private int _ticksWaited;
     private ulong _lastContext;
+    private long _lastAskedAt;
     private ulong _comparedForWatches;
     private bool _isNewTurn = true;
 
@@ -47,12 +53,12 @@ internal sealed class QueryQueue(ReplicaSettings settings, ReplicaInbox inbox, T
     /// <summary>Starts a turn. Its time is measured from the first query, so every turn executes some queries.</summary>
     public void BeginTurn() => _isNewTurn = true;
 
-    /// <summary>Requests a read index for all waiting queries, unless a request is in progress.</summary>
+    /// <summary>Requests a read index for all waiting queries, unless another request has just begun.</summary>
     /// <param name="applied">Last entry of the state.</param>
     /// <param name="compared">Last entry whose results may leave without a further comparison.</param>
     public void Ask(RaftNode node, LogPosition applied, ulong compared)
     {
-        if (_waiting.Count == 0 || _rounds.Count > 0)
+        if (_waiting.Count == 0 || _rounds.Count == MaxRounds || (_rounds.Count > 0 && time.GetElapsedTime(_lastAskedAt) < RoundInterval))
         {
             return;
         }
@@ -69,7 +75,7 @@ internal sealed class QueryQueue(ReplicaSettings settings, ReplicaInbox inbox, T
         ulong context = ++_lastContext;
         _rounds.Add(context, round);
         _waiting = [];
-        _ticksWaited = 0;
+        (_ticksWaited, _lastAskedAt) = (0, time.GetTimestamp());
         node.ReadIndex(context);
     }
 

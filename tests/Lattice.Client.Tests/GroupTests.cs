@@ -125,29 +125,23 @@ public class GroupTests
     }
 
     [Fact]
-    public async Task The_acknowledged_sequence_advances_only_when_the_oldest_batch_is_answered()
+    public async Task A_batch_that_hangs_keeps_its_session_while_later_batches_let_the_group_forget_their_results()
     {
         var first = new TaskCompletionSource<ShardReply>();
-        FakeGateway? gateway = null;
-        gateway = new FakeGateway(1, (_, batch) =>
-            FakeGateway.FirstSequenceOf(batch) == 1 ? first.Task : Task.FromResult(FakeGateway.Done(batch))
+        var gateway = new FakeGateway(1, (_, batch) =>
+            FakeGateway.BeganOf(batch) == 1 ? first.Task : Task.FromResult(FakeGateway.Done(batch))
         );
         LatticeClientOptions options = Options(attemptMs: 20_000);
-        options.MaxBatchRequests = 1;
+        (options.MaxBatchRequests, options.CallsPerGroup) = (1, 2);
         GroupWriter writer = Writer(gateway, options);
         Task<CommandResult> oldest = writer.WriteAsync(Put("a"), default);
         await writer.WriteAsync(Put("b"), default).WaitAsync(Timeout);
+        await writer.WriteAsync(Put("c"), default).WaitAsync(Timeout);
         first.SetResult(FakeGateway.Done(gateway.Calls.First()));
         await oldest.WaitAsync(Timeout);
 
-        // The write may return shortly before its sequence is removed.
-        await UntilAsync(async () =>
-        {
-            await writer.WriteAsync(Put("c"), default).WaitAsync(Timeout);
-            byte[] last = gateway.Calls.Last();
-            return FakeGateway.LowestOf(last) == FakeGateway.FirstSequenceOf(last);
-        });
-        Assert.Equal([1UL, 1UL], gateway.Calls.Take(2).Select(FakeGateway.LowestOf));
+        Assert.Equal([1UL, 2UL, 2UL], gateway.Calls.Select(FakeGateway.BeganOf));
+        Assert.Equal([1UL, 1UL, 2UL], gateway.Calls.Select(FakeGateway.LowestOf));
     }
 
     [Fact]
@@ -409,6 +403,27 @@ public class GroupTests
         );
     }
 
+    [Fact]
+    public async Task A_short_list_takes_only_a_share_from_each_group_and_more_from_a_group_that_has_all_its_records()
+    {
+        const int Groups = 16;
+        using var groups = new ServerGroups(Groups);
+        string[] keys = [.. Enumerable.Range(0, 32).Select(i => $"key-{i:00}")];
+        Array.ForEach(keys, key => groups.Put(3, key, "value"));
+        var gateway = new FakeGateway(1, (group, query) => Task.FromResult(groups.Answer(group, query)));
+        SlotRun[] slots = [.. Enumerable.Range(0, Groups).Select(group => new SlotRun(100 * group, (uint)group))];
+        var topology = new Topology(new ClusterTopology { Name = "", Slots = slots });
+
+        Assert.Equal(
+            keys,
+            await ScanAsync(new MergedScan(topology, group => Reader(group, gateway, Options()), new(default, default, 32, false)))
+        );
+
+        uint[] limits = [.. gateway.Calls.Select(query => QueryBatchParts.ReadPage(query)!.Limit)];
+        Assert.All(limits[..Groups], limit => Assert.InRange(limit, 3U, 8U));
+        Assert.Equal(32U, limits[Groups]);
+    }
+
     private static async Task<List<string>> ScanAsync(MergedScan scan)
     {
         var keys = new List<string>();
@@ -418,15 +433,6 @@ public class GroupTests
         }
 
         return keys;
-    }
-
-    private static async Task UntilAsync(Func<Task<bool>> holds)
-    {
-        using var deadline = new CancellationTokenSource(Timeout);
-        while (!await holds())
-        {
-            deadline.Token.ThrowIfCancellationRequested();
-        }
     }
 
     private static byte[] B(string text) => Encoding.UTF8.GetBytes(text);

@@ -9,6 +9,8 @@ namespace Lattice.Simulation.Tests;
 /// <summary>What the commit by the last group saves, and what it leaves behind. Times are those of the virtual clock.</summary>
 public sealed class LastGroupCommitTests
 {
+    private const long MeanSync = 20 * VirtualClock.Millisecond;
+
     private readonly ClientScenario _s = new();
 
     private bool HasTransactions =>
@@ -48,12 +50,11 @@ public sealed class LastGroupCommitTests
             await OrderAsync(orders[..32]);
             await OrderAsync(orders[32..64]);
 
-            long write = await TimeAsync(() => _s.Client.IncrementAsync(counter));
             long all = await TimeAsync(() => OrderAsync(orders[64..]));
 
-            // With a lock on the counter, each of the 32 would take the time of two writes at least.
-            Assert.InRange((double)all / write, 1, 10);
-            Assert.Equal("97", (await _s.Client.GetAsync(counter))!.Text);
+            // With a lock on the counter, each of the 32 would take the time of two syncs or more.
+            Assert.InRange(all, 0, 16 * MeanSync);
+            Assert.Equal("96", (await _s.Client.GetAsync(counter))!.Text);
 
             Task OrderAsync(string[] keys) =>
                 Task.WhenAll(
@@ -154,7 +155,7 @@ public sealed class LastGroupCommitTests
     private async Task SlowDisksAsync()
     {
         await _s.DelayAsync(20_000);
-        _s.Cluster.Machines.ToList().ForEach(machine => machine.SyncTime = 20 * VirtualClock.Millisecond);
+        _s.Cluster.Machines.ToList().ForEach(machine => machine.SyncTime = MeanSync);
     }
 
     private async Task<long> TimeAsync(Func<Task> work)
