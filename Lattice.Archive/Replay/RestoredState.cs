@@ -1,4 +1,3 @@
-using Lattice.Core.Commands;
 using Lattice.Core.Consensus;
 using Lattice.Core.Divergences;
 using Lattice.Core.Sharding;

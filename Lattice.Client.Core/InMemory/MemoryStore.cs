@@ -1,5 +1,4 @@
 using Lattice.Client.Commits;
-using Lattice.Client.Groups;
 using Lattice.Grains.Requests;
 
 namespace Lattice.Client.InMemory;

@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Lattice.Client.Commits;
-using Lattice.Client.Groups;
 using Lattice.Client.Recipes;
 using Lattice.Grains.Requests;
 

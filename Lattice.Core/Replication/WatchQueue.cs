@@ -22,7 +22,7 @@ internal sealed class WatchQueue(StateMachine state, HistoryRetention retention,
     private readonly Dictionary<ulong, (Waiter? Waiter, uint Watchers, long SeenAt)> _feeds = [];
     private ulong _version;
 
-    private sealed class Waiter(ChangeQuery query, Action<Outcome> completed, long arrivedAt, long addedBytes)
+    private sealed class Waiter(ChangeQuery query, Action<Outcome> completed, long arrivedAt, long addedBytes, ulong revision)
     {
         public ChangeQuery Query => query;
 
@@ -30,6 +30,9 @@ internal sealed class WatchQueue(StateMachine state, HistoryRetention retention,
 
         /// <summary><see cref="ChangeHistory.AddedBytes"/> at the arrival.</summary>
         public long AddedBytes => addedBytes;
+
+        /// <summary>The group's revision at the arrival.</summary>
+        public ulong Revision => revision;
 
         /// <summary>No requested change is below this revision.</summary>
         public ulong From { get; set; } = query.From;
@@ -67,7 +70,7 @@ internal sealed class WatchQueue(StateMachine state, HistoryRetention retention,
         }
         else
         {
-            Add(new Waiter(query, completed, time.GetTimestamp(), state.SystemRecords.History.AddedBytes), leader);
+            Add(new Waiter(query, completed, time.GetTimestamp(), state.SystemRecords.History.AddedBytes, state.Revision), leader);
         }
     }
 
@@ -142,7 +145,7 @@ internal sealed class WatchQueue(StateMachine state, HistoryRetention retention,
     {
         if (
             waiter.Completed is { } completed
-            && (waiter.From == 0 ? Begin(waiter.Query, isDue, leader) : Read(waiter, isDue, leader)) is { } outcome
+            && (waiter.From == 0 ? Begin(waiter, isDue, leader) : Read(waiter, isDue, leader)) is { } outcome
         )
         {
             waiter.Completed = null;
@@ -152,8 +155,9 @@ internal sealed class WatchQueue(StateMachine state, HistoryRetention retention,
         return waiter.Completed is null;
     }
 
-    private Outcome? Begin(ChangeQuery query, bool isDue, int leader)
+    private Outcome? Begin(Waiter waiter, bool isDue, int leader)
     {
+        ChangeQuery query = waiter.Query;
         if (IsForOtherCluster(query) || query.Slots != state.Slots.Owned.Hash)
         {
             return Refusal(RefusalReason.WrongGroup, "The slots of this group have changed. Fetch the cluster layout again.", leader);
@@ -162,11 +166,34 @@ internal sealed class WatchQueue(StateMachine state, HistoryRetention retention,
         ChangeHistory history = state.SystemRecords.History;
         ReadOnlySpan<byte> prefix = history.Topics.Choose(query.Topic.Span);
         retention.Keep(prefix);
+        if (HasEarlierLock(waiter))
+        {
+            const string Message = "A transaction over several groups has locked a watched key. Repeat the request.";
+            return isDue ? Refusal(RefusalReason.Busy, Message, leader) : null;
+        }
+
         return history.Topics.Find(prefix) is { } topic
                 ? Done(new ChangePage(topic.Prefix, 0, state.Revision + 1, IsLast: true, []), leader)
             : isDue ? Outcome.Failed(context.DiskFull ? OutcomeKind.DiskFull : OutcomeKind.NotLeader, leader)
             : null;
     }
+
+    /// <summary>
+    /// A transaction may have returned to its caller although its intents are not applied yet. A watch that begins later must not report
+    /// it as a change, so it waits for the locks that existed at its arrival.
+    /// </summary>
+    private bool HasEarlierLock(Waiter waiter) =>
+        state.SystemRecords.Locked.Transactions.Keys.Any(key =>
+            IsWatched(key, waiter.Query)
+            && state.Slots.Owns(SlotHash.SlotOf(key))
+            && state.Records.Read(SystemKeys.Intent(key)).Revision <= waiter.Revision
+        );
+
+    private static bool IsWatched(byte[] key, ChangeQuery query) =>
+        !SystemKeys.IsSystem(key)
+        && query.Ranges.Any(range =>
+            range.From.Span.SequenceCompareTo(key) <= 0 && (range.To.IsEmpty || range.To.Span.SequenceCompareTo(key) > 0)
+        );
 
     private Outcome? Read(Waiter waiter, bool isDue, int leader)
     {

@@ -1,6 +1,5 @@
 using Lattice.Core.Commands;
 using Lattice.Core.Snapshots;
-using Lattice.Core.State;
 using Lattice.Core.Storage;
 using Lattice.Grains.Requests;
 using Lattice.Protocol;

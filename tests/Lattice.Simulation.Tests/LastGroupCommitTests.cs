@@ -120,6 +120,22 @@ public sealed class LastGroupCommitTests
         });
 
     [Fact]
+    public void A_watch_that_begins_after_a_commit_does_not_report_it() =>
+        _s.Run(async () =>
+        {
+            await SlowDisksAsync();
+            (string low, string high) = (_s.KeysOf(1).First(), _s.KeysOf(2).First());
+            await _s.Client.GetWatchTokenAsync(KeyRange.All);
+            await _s.Client.Transaction().Put(low, "before").Put(high, "before").CommitAsync();
+            Assert.Equal(1, _s.StateOf(1).SystemRecords.Locked.Count);
+
+            WatchToken start = await _s.Client.GetWatchTokenAsync(KeyRange.All);
+            await _s.Client.PutAsync(low, "after");
+
+            Assert.Equal("after", (await _s.Client.WatchAsync(KeyRange.All, start).FirstAsync()).Record!.Text);
+        });
+
+    [Fact]
     public void A_rejection_by_the_last_group_unlocks_the_other_keys_at_once() =>
         _s.Run(async () =>
         {

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.ComponentModel;
 using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
@@ -11,6 +12,7 @@ namespace Lattice.Bench.Scaling;
 /// Delays the packets from and to some ports of the loopback interface. Routing rules send them through a TUN device, from which this
 /// process reads them and writes them back later. So it needs no kernel module for traffic control. It lasts until the process ends.
 /// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "Its threads use the device and the queue until the process ends.")]
 internal sealed partial class DelayLine
 {
     private const string Device = "delay";

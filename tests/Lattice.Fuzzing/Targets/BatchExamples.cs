@@ -1,6 +1,5 @@
 using System.Text;
 using Lattice.Grains.Requests;
-using Lattice.Protocol;
 using Lattice.Protocol.Changes;
 using Lattice.Protocol.Transactions;
 

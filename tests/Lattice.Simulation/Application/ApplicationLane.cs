@@ -23,10 +23,11 @@ internal sealed class ApplicationLane(Applications all, SimulatedCluster cluster
         {
             bool isFormer = random.Chance(0.25);
             cluster.Coverage.Count($"transactions: clients of {(isFormer ? "version 0.4.0" : "this version")}");
-            _pool = new SimulatedGatewayPool(cluster, random.Fork())
+            var pool = new SimulatedGatewayPool(cluster, random.Fork())
             {
                 Connect = node => new SimulatedGateway(cluster, node) { IsOfFormerClient = isFormer },
             };
+            _pool = pool;
             _client = _pool.CreateClient(options =>
                 (options.RequestTimeout, options.AttemptTimeout) = (TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(0.3))
             );
@@ -105,7 +106,7 @@ internal sealed class ApplicationLane(Applications all, SimulatedCluster cluster
     }
 
     /// <summary>Concurrent transactions of one client share a ticket. Their common key becomes hot, so its group decides.</summary>
-    private Task OrderTogetherAsync(string[] keys) =>
+    private Task<CommandResult[]> OrderTogetherAsync(string[] keys) =>
         Task.WhenAll(
             keys.Select(key =>
                 ExecuteAsync(value => new Command([], [Operation.Put(Bytes(key), value), Operation.Put(Bytes(Applications.Total), value)]))
