@@ -40,7 +40,7 @@ internal sealed partial class DelayLine
         CreateDevice();
         Ip("link set lo up");
         Ip($"link set {Device} up mtu {MaxPacketBytes} txqueuelen 10000");
-        Ip($"route add default dev {Device} table 100");
+        Ip($"route add default dev {Device} src 127.0.0.1 table 100");
 
         // The rule for local addresses comes first by default. The packets that return from the device still need it.
         Ip("rule add pref 100 lookup local");
@@ -106,16 +106,18 @@ internal sealed partial class DelayLine
 
     private void Receive()
     {
+        using var device = new FileStream(_device, FileAccess.Read, bufferSize: 0);
         byte[] buffer = new byte[MaxPacketBytes];
         while (true)
         {
-            int length = RandomAccess.Read(_device, buffer, 0);
+            int length = device.Read(buffer);
             _underWay.Add((Stopwatch.GetTimestamp() + (long)(_oneWay.TotalSeconds * Stopwatch.Frequency), buffer[..length]));
         }
     }
 
     private void Deliver()
     {
+        using var device = new FileStream(_device, FileAccess.Write, bufferSize: 0);
         foreach ((long due, byte[] packet) in _underWay.GetConsumingEnumerable())
         {
             while (Stopwatch.GetElapsedTime(Stopwatch.GetTimestamp(), due) is { Ticks: > 0 } left)
@@ -123,7 +125,7 @@ internal sealed partial class DelayLine
                 _ = SleepMicroseconds((uint)left.TotalMicroseconds + 1);
             }
 
-            RandomAccess.Write(_device, packet, 0);
+            device.Write(packet);
             Interlocked.Increment(ref _packets);
         }
     }
