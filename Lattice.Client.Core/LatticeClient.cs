@@ -214,6 +214,9 @@ public sealed partial class LatticeClient : ILatticeClient, ILimitedScans, IAsyn
 
     internal ClientRuntime Runtime => _options.Runtime;
 
+    /// <summary>Waits until the keys of this client's transactions are unlocked. <see cref="DisposeAsync"/> does that too.</summary>
+    internal Task DrainAsync() => _writer.DrainAsync();
+
     internal TransactionBarrier CreateBarrier() => new(_map, _writer, _router.Value, _options);
 
     /// <summary>The first key after all keys with the prefix; empty if there is none.</summary>

@@ -71,9 +71,10 @@ internal sealed class ClusterConnection : IAsyncDisposable
                 : ""
         );
 
-    /// <summary>Closes the connection. Does not wait longer than <see cref="CloseTimeout"/>.</summary>
+    /// <summary>Lets transactions unlock their keys, and then closes the connection within <see cref="CloseTimeout"/>.</summary>
     public async ValueTask DisposeAsync()
     {
+        await Client.DrainAsync();
         Task closing = Task.Run(async () => await Client.DisposeAsync());
         await ((Task)Task.WhenAny(closing, Task.Delay(CloseTimeout)));
     }

@@ -60,10 +60,6 @@ internal sealed class LastGroupCommit(ITransactionGroups groups, Tickets tickets
         }
     }
 
-    /// <summary>These may answer a repetition of a command that the group has executed, or will execute when it arrives late.</summary>
-    private static bool IsAmbiguous(RefusalReason reason) =>
-        reason is RefusalReason.TransactionTooLarge or RefusalReason.TooManyOutstanding or RefusalReason.Forgotten;
-
     private static bool MeansNothingWasDone(Exception failure) =>
         failure
             is LatticeUnavailableException
@@ -107,7 +103,8 @@ internal sealed class LastGroupCommit(ITransactionGroups groups, Tickets tickets
         var step = TransactionStep.Of(TransactionPhase.Decide, attempt.Id, _writes ? attempt.PreparedKeys : [], lowestRevision);
 
         // After a rejection, the group's writer tells by the records of a result whether a delayed attempt was executed.
-        IReadOnlyList<Operation> operations = last.Operations.Count > 0 ? last.Operations : [Operation.Get(last.Conditions[0].Key)];
+        IReadOnlyList<Operation> operations =
+            last.Operations.Count > 0 ? last.Operations : [Operation.Get(SystemKeys.Transaction(attempt.Id))];
         return new Command(last.Conditions, operations) { Step = step };
     }
 
@@ -137,10 +134,7 @@ internal sealed class LastGroupCommit(ITransactionGroups groups, Tickets tickets
         {
             CommandResult result = await groups.SendAsync(attempt.LastGroup, decision).ConfigureAwait(false);
             attempt.Revision = result.Revision;
-            attempt.Decision =
-                result.Status == CommandStatus.Done ? Decision.Committed
-                : IsAmbiguous(result.Reason) ? Decision.Unknown
-                : Decision.NotCommitted;
+            attempt.Decision = result.Status == CommandStatus.Done ? Decision.Committed : Decision.NotCommitted;
             return result;
         }
         catch (Exception e) when (MeansNothingWasDone(e))
@@ -225,7 +219,7 @@ internal sealed class LastGroupCommit(ITransactionGroups groups, Tickets tickets
                 else
                 {
                     PreparedSlots.Add(slot);
-                    PreparedKeys.Add(key);
+                    PreparedKeys.Add(key.ToArray());
                 }
             }
 
@@ -242,6 +236,7 @@ internal sealed class LastGroupCommit(ITransactionGroups groups, Tickets tickets
 
         public HashSet<int> PreparedSlots { get; } = [];
 
+        /// <summary>Copies, because they are still needed after the caller has its answer.</summary>
         public List<ReadOnlyMemory<byte>> PreparedKeys { get; } = [];
 
         public bool MayWaitInLastGroup { get; }

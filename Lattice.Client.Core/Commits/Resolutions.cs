@@ -18,7 +18,8 @@ internal sealed class Resolutions(ClientRuntime runtime)
     /// <summary>Follows a resolution, and ignores its failure. Returns at once, unless too many are running.</summary>
     /// <param name="resolution">The resolution.</param>
     /// <param name="timeLeft">How long the transaction's caller may still wait.</param>
-    public async Task AddAsync(Task resolution, TimeSpan timeLeft)
+    /// <param name="mustWait">Whether to wait for the resolution in any case.</param>
+    public async Task AddAsync(Task resolution, TimeSpan timeLeft, bool mustWait)
     {
         bool isFull;
         lock (_gate)
@@ -27,7 +28,7 @@ internal sealed class Resolutions(ClientRuntime runtime)
         }
 
         Task followed = FollowAsync(resolution);
-        if (isFull)
+        if (isFull || mustWait)
         {
             await followed.WaitAtMostAsync(timeLeft, runtime.Time).ConfigureAwait(false);
         }

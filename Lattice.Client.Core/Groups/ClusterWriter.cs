@@ -215,7 +215,9 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
         public Task FinishAsync(Task resolution)
         {
             double leftMs = Math.Max(0, options.RequestTimeout.TotalMilliseconds - (options.Runtime.NowMs - began));
-            return writer._resolutions.AddAsync(resolution, TimeSpan.FromMilliseconds(leftMs));
+
+            // Nodes of earlier versions begin a watch without waiting for locked keys, and would report this transaction as a change.
+            return writer._resolutions.AddAsync(resolution, TimeSpan.FromMilliseconds(leftMs), mustWait: !HasDecisions);
         }
     }
 }

@@ -8,6 +8,9 @@ namespace Lattice.Client.Groups;
 /// <summary>Writes to one group. They are batched and belong to a session, so that retries are applied only once.</summary>
 internal sealed class GroupWriter
 {
+    // The group forgets a session after five idle minutes. A write that is repeated in such a session would have an unknown outcome.
+    private const long LongestIdleMs = 3 * 60_000;
+
     private readonly uint _group;
     private readonly GroupRouter _router;
     private readonly LatticeClientOptions _options;
@@ -15,7 +18,7 @@ internal sealed class GroupWriter
     private readonly Lazy<BatchQueue<Pending>> _urgent;
 
     // Each concurrent call has its own session. So a call that hangs does not make the group keep the results of the others.
-    private readonly ConcurrentStack<GroupSession> _idleSessions = new();
+    private readonly ConcurrentStack<(GroupSession Session, long SinceMs)> _idleSessions = new();
 
     private sealed class Pending(Command command, LatticeClientOptions options, long? began) : PendingRequest<CommandResult>(options, began)
     {
@@ -96,7 +99,7 @@ internal sealed class GroupWriter
         Command[] commands = [.. batch.Select(pending => pending.Command)];
         while (true)
         {
-            GroupSession session = _idleSessions.TryPop(out GroupSession? idle) ? idle : await OpenSessionAsync().ConfigureAwait(false);
+            GroupSession session = TakeIdleSession() ?? await OpenSessionAsync().ConfigureAwait(false);
             bool isForgotten = false;
             try
             {
@@ -121,7 +124,7 @@ internal sealed class GroupWriter
             {
                 if (!isForgotten)
                 {
-                    _idleSessions.Push(session);
+                    _idleSessions.Push((session, _options.Runtime.NowMs));
                 }
             }
         }
@@ -133,7 +136,7 @@ internal sealed class GroupWriter
         List<RejectedWrite>? rejected = null;
         for (int i = 0; i < batch.Count; i++)
         {
-            if (results[i].Reason.IsTransient() || results[i].Reason == RefusalReason.NotACounter)
+            if (results[i].Reason.IsTransient() || results[i].Reason is RefusalReason.NotACounter or RefusalReason.TransactionTooLarge)
             {
                 (rejected ??= []).Add(new RejectedWrite(batch[i], i, results[i]));
             }
@@ -183,6 +186,19 @@ internal sealed class GroupWriter
 
     private LatticeTimeoutException NotWithdrawn(Exception reason) =>
         GroupRouter.UnknownOutcome($"Group {_group} rejected the write, and did not confirm that it has discarded it.", reason);
+
+    private GroupSession? TakeIdleSession()
+    {
+        while (_idleSessions.TryPop(out (GroupSession Session, long SinceMs) idle))
+        {
+            if (_options.Runtime.NowMs - idle.SinceMs < LongestIdleMs)
+            {
+                return idle.Session;
+            }
+        }
+
+        return null;
+    }
 
     /// <summary>Asks the group for its applied index, by which the group distinguishes a new session from an expired one.</summary>
     private async Task<GroupSession> OpenSessionAsync()

@@ -56,7 +56,9 @@ internal static class BatchQuotas
     /// <summary>Whether a command only reads or changes expiries. In a transaction over groups, another part may delete.</summary>
     private static bool IsOtherRequest(ParsedCommand command, ReadOnlySpan<byte> batch)
     {
-        bool isRequest = command is { OperationCount: 0, ConditionCount: > 0 };
+        // After a failed condition, a coordinator reads its conditions together with its ticket.
+        bool isRequest =
+            command is { OperationCount: 0, Conditions: [.., var last] } && SystemKeys.KindOf(batch[last.Key]) != SystemKind.Transaction;
         foreach (ref readonly ParsedOperation operation in command.Operations)
         {
             if (operation.Kind == OperationKind.Delete)

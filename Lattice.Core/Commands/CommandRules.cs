@@ -134,7 +134,7 @@ internal sealed class CommandRules(StateLimits limits, SlotOwnership slots)
             {
                 SystemKind.Attachment => SystemKeys.AttachedKey(key),
                 SystemKind.Lease => default,
-                SystemKind.Transaction when phase == TransactionPhase.Execute => default,
+                SystemKind.Transaction when phase is TransactionPhase.Execute or TransactionPhase.Decide => default,
                 _ => key,
             };
         }

@@ -55,8 +55,8 @@ public sealed class SlotCoverage
     }
 
     /// <summary>
-    /// Reads the records with a prefix that clients can see, group by group, each in the order of the keys. Skips system records, and the
-    /// copies and leftovers of a move.
+    /// Reads the records with a prefix that clients can see, group by group, and at last those of <see cref="CommittedIntents"/>. Skips
+    /// system records, and the copies and leftovers of a move.
     /// </summary>
     /// <exception cref="SnapshotCorruptException">A block is damaged.</exception>
     public static IEnumerable<SnapshotRecord> ReadRecords(SnapshotFileReader file, ReadOnlyMemory<byte> prefix)

@@ -75,7 +75,7 @@ internal sealed class ModelRules(StateLimits limits, SlotOwnership slots, Parsed
             return RefusalReason.None;
         }
 
-        bool isExempt = kind == SystemKind.Lease || (kind == SystemKind.Transaction && command.Phase == TransactionPhase.Execute);
+        bool isExempt = kind == SystemKind.Lease || (kind == SystemKind.Transaction && command.Transaction == 0);
         ReadOnlySpan<byte> plain = kind == SystemKind.Attachment ? SystemKeys.AttachedKey(key) : key;
         if (key.Length == 0 || (!isExempt && IsReserved(plain)))
         {

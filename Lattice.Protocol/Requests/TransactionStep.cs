@@ -63,9 +63,12 @@ internal sealed record TransactionStep(TransactionPhase Phase, UInt128 Id, IRead
         return new TransactionStep(phase, id, keys);
     }
 
-    /// <summary>A step that names each of the keys with the same revision.</summary>
+    /// <summary>
+    /// A step that names each of the keys with the same revision. It copies them: the step may be sent after the transaction has returned,
+    /// and its caller may then reuse its buffers.
+    /// </summary>
     public static TransactionStep Of(TransactionPhase phase, UInt128 id, IEnumerable<ReadOnlyMemory<byte>> keys, ulong revision) =>
-        new(phase, id, [.. keys.Select(key => new KeyRevision(key, revision))]);
+        new(phase, id, [.. keys.Select(key => new KeyRevision(key.ToArray(), revision))]);
 
     /// <summary>The record of a committed transaction has its encoded commit step as its value.</summary>
     public byte[] Encode()

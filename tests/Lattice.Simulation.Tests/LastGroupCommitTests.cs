@@ -1,4 +1,5 @@
 using Lattice.Client;
+using Lattice.Core.State;
 using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
 using Lattice.Simulation.Library;
@@ -120,6 +121,42 @@ public sealed class LastGroupCommitTests
         });
 
     [Fact]
+    public void A_caller_may_reuse_the_buffers_of_its_keys_as_soon_as_it_has_its_answer() =>
+        _s.Run(async () =>
+        {
+            await SlowDisksAsync();
+            (string[] low, string[] high) = ([.. _s.KeysOf(1).Take(20)], [.. _s.KeysOf(2).Take(20)]);
+
+            await Task.WhenAll(low.Zip(high, WriteAsync));
+
+            Assert.Equal(40, await _s.Client.ScanAsync().CountAsync());
+
+            async Task WriteAsync(string first, string second)
+            {
+                byte[] buffer = LibraryTypes.Bytes(first).ToArray();
+                await _s.Client.ExecuteAsync(
+                    new Command([], [Operation.Put(buffer, default), Operation.Put(LibraryTypes.Bytes(second), default)])
+                );
+                buffer[0] = (byte)'x';
+            }
+        });
+
+    [Fact]
+    public void Many_transactions_may_depend_on_one_large_record_that_they_do_not_read() =>
+        _s.Run(async () =>
+        {
+            await SlowDisksAsync();
+            string guard = _s.KeysOf(2).First();
+            await _s.Client.PutAsync(LibraryTypes.Bytes(guard), new byte[500_000]);
+
+            var results = await Task.WhenAll(
+                _s.KeysOf(1).Take(40).Select(key => _s.Client.Transaction().IfExists(guard).Put(key, "1").CommitAsync())
+            );
+
+            Assert.All(results, result => Assert.True(result.Succeeded));
+        });
+
+    [Fact]
     public void A_watch_that_begins_after_a_commit_does_not_report_it() =>
         _s.Run(async () =>
         {
@@ -157,14 +194,15 @@ public sealed class LastGroupCommitTests
     public void Below_its_feature_level_the_client_locks_all_groups()
     {
         var s = new ClientScenario(levels: new LevelRange(FeatureLevels.First, FeatureLevels.Decisions - 1));
-        s.Run(async () =>
-        {
-            await s.DelayAsync(20_000);
-            await s.Client.Transaction().Put(s.KeysOf(1).First(), "1").Put(s.KeysOf(2).First(), "1").CommitAsync();
+        s.Run(() => s.DelayAsync(20_000));
+        (StateMachine low, StateMachine high) = (s.StateOf(1), s.StateOf(2));
+        Task? commit = null;
 
-            Assert.Equal((1, 1), (s.StateOf(1).SystemRecords.Locked.Count, s.StateOf(2).SystemRecords.Locked.Count));
-            Assert.Equal(2, await s.Client.ScanAsync().CountAsync());
-        });
+        s.Clock.After(0, () => commit = s.Client.Transaction().Put(s.KeysOf(1).First(), "1").Put(s.KeysOf(2).First(), "1").CommitAsync());
+
+        s.Until(() => (low.SystemRecords.Locked.Count, high.SystemRecords.Locked.Count) == (1, 1));
+        s.Until(() => commit!.IsCompletedSuccessfully);
+        Assert.Equal((0, 0), (low.SystemRecords.Locked.Count, high.SystemRecords.Locked.Count));
     }
 
     /// <summary>Lets the leaders settle, and makes a write take much longer than a message.</summary>
