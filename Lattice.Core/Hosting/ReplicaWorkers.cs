@@ -77,10 +77,14 @@ internal sealed class ReplicaWorkers : IDisposable
     {
         private const int Niceness = -5;
 
+        // The messages of a group wait at most this long for the turns of further groups.
+        private static readonly TimeSpan LongestPass = TimeSpan.FromMilliseconds(2);
+
         // Null marks the end of a tick.
         private readonly ConcurrentQueue<Replica?> _ready = new();
         private readonly ThreadParker _parker = new();
         private readonly List<Replica> _waiting = [];
+        private readonly List<Replica> _stepped = [];
         private readonly TimeProvider _time;
         private readonly IReplicaTransport _transport;
         private readonly Action _tickEnded;
@@ -140,9 +144,7 @@ internal sealed class ReplicaWorkers : IDisposable
             {
                 while (!_stopping)
                 {
-                    RunReady();
-                    RunOverdue();
-                    _transport.Flush();
+                    RunPass();
 
                     // Does not spin: the other groups, the log and the transport need the cores.
                     if (_ready.IsEmpty)
@@ -159,28 +161,59 @@ internal sealed class ReplicaWorkers : IDisposable
         }
 
         /// <summary>
-        /// Runs the scheduled replicas. Their messages leave afterwards, so that several groups share a frame to each peer.
+        /// Steps the replicas that are due. Together they wake the log once, and send one frame to each peer. The leaders among them then
+        /// execute their next entries, while the disks and the followers write these.
         /// </summary>
-        private void RunReady()
+        private void RunPass()
         {
-            for (int left = _ready.Count; left > 0 && !_stopping && _ready.TryDequeue(out Replica? replica); left--)
+            ScheduleOverdue();
+            int due = _ready.Count;
+            if (due > 1)
+            {
+                using WakeBatch wakes = WakeBatch.Begin();
+                StepReady(due);
+            }
+            else
+            {
+                StepReady(due);
+            }
+
+            _transport.Flush();
+            foreach (Replica replica in _stepped)
+            {
+                long began = _time.GetTimestamp();
+                replica.Loop.ExecuteAhead();
+                replica.Counters.Ran(_time.GetElapsedTime(began));
+            }
+
+            _stepped.Clear();
+        }
+
+        private void StepReady(int due)
+        {
+            long began = _time.GetTimestamp();
+            for (int left = due; left > 0 && !_stopping && _ready.TryDequeue(out Replica? replica); left--)
             {
                 if (replica is null)
                 {
                     _tickEnded();
+                    continue;
                 }
-                else
+
+                Step(replica, isShared: due > 1);
+                if (_time.GetElapsedTime(began) > LongestPass)
                 {
-                    Run(replica);
+                    return;
                 }
             }
         }
 
-        private void Run(Replica replica)
+        private void Step(Replica replica, bool isShared)
         {
             long began = _time.GetTimestamp();
-            replica.Run();
+            replica.Step(isShared);
             replica.Counters.Ran(_time.GetElapsedTime(began));
+            _stepped.Add(replica);
             bool waits = replica.WakeAt != long.MaxValue;
             if (waits && !_waiting.Contains(replica))
             {
@@ -188,20 +221,19 @@ internal sealed class ReplicaWorkers : IDisposable
             }
         }
 
-        /// <summary>Runs replicas that delay writes to form larger batches, when the delay is over.</summary>
-        private void RunOverdue()
+        /// <summary>Schedules replicas that delay writes to form larger batches, when the delay is over.</summary>
+        private void ScheduleOverdue()
         {
-            for (int i = _waiting.Count - 1; i >= 0 && !_stopping; i--)
+            for (int i = _waiting.Count - 1; i >= 0; i--)
             {
                 Replica replica = _waiting[i];
-                if (replica.WakeAt <= _time.GetTimestamp())
-                {
-                    replica.Run();
-                }
-
                 if (replica.WakeAt == long.MaxValue)
                 {
                     _waiting.RemoveAt(i);
+                }
+                else if (replica.WakeAt <= _time.GetTimestamp())
+                {
+                    replica.Schedule();
                 }
             }
         }

@@ -59,6 +59,9 @@ internal sealed class Replica : IDisposable
     /// <summary>Writes that are not answered yet.</summary>
     public int PendingWrites => _inbox.PendingWrites;
 
+    /// <inheritdoc cref="ReplicaInbox.ClientBatches"/>
+    public long ClientBatches => _inbox.ClientBatches;
+
     /// <summary>Writes rejected since the start.</summary>
     public long RefusedWrites => _inbox.RefusedWrites + Counters.Refused;
 
@@ -154,13 +157,21 @@ internal sealed class Replica : IDisposable
         Schedule();
     }
 
-    /// <summary>Gives the group a turn.</summary>
+    /// <summary>Gives the group a turn, and executes its next entry ahead.</summary>
     public void Run()
+    {
+        Step(isShared: false);
+        Loop.ExecuteAhead();
+    }
+
+    /// <summary>Gives the group a turn. The caller then sends the messages, and calls <see cref="ReplicaLoop.ExecuteAhead"/>.</summary>
+    /// <inheritdoc cref="ReplicaLoop.Run" path="/param"/>
+    public void Step(bool isShared)
     {
         // A full fence: a thread that enqueues something after the inbox was found empty has to see that no run is scheduled.
         Interlocked.Exchange(ref _scheduled, 0);
         _isRunning = true;
-        bool more = Loop.Run();
+        bool more = Loop.Run(isShared);
         (_watch, _isRunning, _wasPending) = (Loop.Watch, false, false);
         if (Loop.AwaitedSequence is { } sequence && sequence != _awaitedSequence)
         {

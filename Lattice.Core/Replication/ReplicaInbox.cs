@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using Lattice.Core.Commands;
 using Lattice.Core.Consensus;
 
 namespace Lattice.Core.Replication;
@@ -36,6 +37,7 @@ internal sealed class ReplicaInbox(ReplicaSettings settings, ByteBudget? writesO
     private int _queries;
     private long _droppedMessages;
     private long _refusedWrites;
+    private long _clientBatches;
 
     /// <summary>Messages dropped since the start because the inbox was full.</summary>
     public long DroppedMessages => Interlocked.Read(ref _droppedMessages);
@@ -48,6 +50,9 @@ internal sealed class ReplicaInbox(ReplicaSettings settings, ByteBudget? writesO
 
     /// <summary>Writes rejected since the start because the inbox was full.</summary>
     public long RefusedWrites => Interlocked.Read(ref _refusedWrites);
+
+    /// <summary>Batches of clients since the start, without those that wait for changes.</summary>
+    public long ClientBatches => Interlocked.Read(ref _clientBatches);
 
     public bool TryPutMessage(Message message)
     {
@@ -76,6 +81,7 @@ internal sealed class ReplicaInbox(ReplicaSettings settings, ByteBudget? writesO
         }
 
         Interlocked.Add(ref _writeBytes, batch.Length);
+        Interlocked.Add(ref _clientBatches, RequestCount.IsInternal(batch.Span) ? 0 : 1);
         _queue.Enqueue(new ReplicaInput(ReplicaInputKind.Write, null, batch, completed, null, caller));
         return true;
     }
@@ -88,6 +94,7 @@ internal sealed class ReplicaInbox(ReplicaSettings settings, ByteBudget? writesO
             return false;
         }
 
+        Interlocked.Add(ref _clientBatches, RequestCount.IsLongPoll(batch.Span) ? 0 : 1);
         _queue.Enqueue(new ReplicaInput(linearizable ? ReplicaInputKind.Query : ReplicaInputKind.LocalQuery, null, batch, completed, null));
         return true;
     }

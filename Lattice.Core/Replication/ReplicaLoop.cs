@@ -35,6 +35,7 @@ internal sealed class ReplicaLoop : IDisposable
     private readonly ReplicaReporter _reporter;
 
     private RaftRole _lastRole;
+    private bool _mayExecuteAhead;
     private volatile bool _closed;
 
     public ReplicaLoop(
@@ -148,10 +149,12 @@ internal sealed class ReplicaLoop : IDisposable
     /// <summary>Faults that an operator injects.</summary>
     public FaultInjection Faults => _applier.Faults;
 
-    /// <summary>Gives the group a turn. A replica that finds its own state wrong fences itself.</summary>
+    /// <summary>Gives the group a turn.</summary>
+    /// <param name="isShared">Whether other groups get their turns too before the thread sends the messages of all.</param>
     /// <returns>Whether another turn is due at once.</returns>
-    public bool Run()
+    public bool Run(bool isShared = false)
     {
+        _mayExecuteAhead = false;
         if (IsFenced || IsRetired)
         {
             _inputs.RejectInputs(this);
@@ -160,7 +163,7 @@ internal sealed class ReplicaLoop : IDisposable
 
         try
         {
-            bool more = RunTurn();
+            bool more = RunTurn(isShared);
             if (!IsSuspended)
             {
                 Raft.Monitor.ObserveState(State.Applied, State.ClockMs);
@@ -168,17 +171,27 @@ internal sealed class ReplicaLoop : IDisposable
 
             return more;
         }
-        catch (StateDivergenceException e)
+        catch (Exception e) when (e is StateDivergenceException or InvariantViolationException)
         {
-            Fence(e.Divergence);
+            Fence(e);
+            return false;
         }
-        catch (InvariantViolationException e)
-        {
-            _trace.Violated(e);
-            Fence(Divergence.OfInvariant(Group, State.Applied, e));
-        }
+    }
 
-        return false;
+    /// <summary>Executes a leader's next entry while disks and followers write it. Called after a turn, when its messages left.</summary>
+    public void ExecuteAhead()
+    {
+        try
+        {
+            if (_mayExecuteAhead && !IsFenced && !IsRetired && _applier.NextAhead() is { } next)
+            {
+                _applier.ExecuteAhead(next);
+            }
+        }
+        catch (Exception e) when (e is StateDivergenceException or InvariantViolationException)
+        {
+            Fence(e);
+        }
     }
 
     /// <summary>Enqueues a write from within the loop.</summary>
@@ -262,7 +275,7 @@ internal sealed class ReplicaLoop : IDisposable
     /// </list>
     /// Steps 2 to 7 repeat until Raft has nothing more to do.
     /// </summary>
-    private bool RunTurn()
+    private bool RunTurn(bool isShared)
     {
         _requests.BeginTurn();
         bool more = _inputs.TakeInputs(this); // 1
@@ -288,19 +301,13 @@ internal sealed class ReplicaLoop : IDisposable
             Ready ready = Raft.TakeReady();
             Append(ready); // 4
             _sender.Send(ready.Messages, _applier, _hibernation); // 5
-            Apply(ready); // 6
+            Apply(ready, isShared); // 6
             _requests.Answer(ready.Reads, _applier); // 7
             FollowRole(ready);
         }
 
         _reporter.ReportTurn(GetStatus());
-        if (!more && Raft.Role == RaftRole.Leader && _applier.NextAhead() is { } next)
-        {
-            // Execute the next entry while disks and followers write it. Messages leave first.
-            _sender.Flush();
-            _applier.ExecuteAhead(next);
-        }
-
+        _mayExecuteAhead = !more && Raft.Role == RaftRole.Leader;
         return more || (_requests.HasReadyQueries && _applier.MayServe);
     }
 
@@ -334,14 +341,14 @@ internal sealed class ReplicaLoop : IDisposable
         }
     }
 
-    private void Apply(Ready ready)
+    private void Apply(Ready ready, bool isShared)
     {
         if (ready.Committed.Count == 0)
         {
             return;
         }
 
-        if (ready.Entries.Count > 0)
+        if (ready.Entries.Count > 0 && !isShared)
         {
             // Followers write the new entries while this node applies the committed ones. Other messages leave with what follows
             // from applying.
@@ -372,8 +379,19 @@ internal sealed class ReplicaLoop : IDisposable
     }
 
     /// <summary>Stops using the state: it, or what led to it, is wrong. Nothing of it is served, persisted or sent from here on.</summary>
-    private void Fence(Divergence divergence)
+    private void Fence(Exception failedCheck)
     {
+        Divergence divergence;
+        if (failedCheck is InvariantViolationException violation)
+        {
+            _trace.Violated(violation);
+            divergence = Divergence.OfInvariant(Group, State.Applied, violation);
+        }
+        else
+        {
+            divergence = ((StateDivergenceException)failedCheck).Divergence;
+        }
+
         IsFenced = true;
         _trace.Fenced(State.Applied);
         _requests.Stop();

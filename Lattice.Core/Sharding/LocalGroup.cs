@@ -8,20 +8,16 @@ namespace Lattice.Core.Sharding;
 /// <param name="replica">The node's replica of the group.</param>
 /// <param name="initial">The group's slot table until it has one.</param>
 /// <param name="nextTick">Completes with the next tick of the node.</param>
-internal sealed class LocalGroup(Replica replica, SlotTable initial, Func<Task> nextTick)
+/// <param name="pace">Limits the rate of pages.</param>
+internal sealed class LocalGroup(Replica replica, SlotTable initial, Func<Task> nextTick, CopyPace pace)
 {
-    // With ticks of 50 ms and pages of 256 KiB, 20 MiB/s.
-    private const int PagesPerTick = 4;
-
-    private int _pages;
-
     /// <summary>The group's slot table.</summary>
     public SlotTableClient Table => field ??= new SlotTableClient(initial, WriteAsync, nextTick);
 
     public Task NextTickAsync() => nextTick();
 
-    /// <summary>Called after each page of records. Waits now and then, so that clients get most of the node's time.</summary>
-    public Task PaceAsync() => ++_pages % PagesPerTick == 0 ? nextTick() : Task.CompletedTask;
+    /// <inheritdoc cref="CopyPace.AfterPageAsync"/>
+    public Task PaceAsync() => pace.AfterPageAsync();
 
     /// <summary>Runs an action in the group's loop, even if the node no longer leads the group.</summary>
     public void Do(Action<ReplicaLoop> action) => replica.Do(action);

@@ -20,6 +20,7 @@ internal sealed class SlotMoves(IGroupWriter? writer, INodeScheduler scheduler, 
     private const int TicksAfterFailure = 100;
 
     private readonly Dictionary<uint, Task> _running = [];
+    private volatile Replica[] _replicas = [];
 
     /// <summary>Whether a task of this node is running, which needs ticks.</summary>
     public bool IsActive => _running.Count > 0;
@@ -33,6 +34,8 @@ internal sealed class SlotMoves(IGroupWriter? writer, INodeScheduler scheduler, 
         {
             return;
         }
+
+        _replicas = replicas;
 
         // A task may end after its group has moved away from this node.
         foreach ((uint group, Task task) in _running.Where(running => running.Value.IsCompleted).ToList())
@@ -119,7 +122,11 @@ internal sealed class SlotMoves(IGroupWriter? writer, INodeScheduler scheduler, 
         await group.Table.ReplaceAsync(table, table with { HasLeftovers = false }, []).ConfigureAwait(false);
     }
 
-    private LocalGroup Local(SystemCatalog catalog, Replica replica) => new(replica, InitialTable(catalog, replica.Group), ticks.NextAsync);
+    private LocalGroup Local(SystemCatalog catalog, Replica replica) =>
+        new(replica, InitialTable(catalog, replica.Group), ticks.NextAsync, new CopyPace(CountClientBatches, ticks.NextAsync));
+
+    private long CountClientBatches() =>
+        _replicas.Where(replica => replica.Group != SystemCatalog.Group).Sum(replica => replica.ClientBatches);
 
     private static SlotTable InitialTable(SystemCatalog catalog, uint group) =>
         new() { Owned = SlotSet.Of(slot => catalog.FirstGroupOf(slot) == group) };

@@ -4,7 +4,7 @@ namespace Lattice.Core.Threading;
 /// Delays this thread's calls of <see cref="ThreadParker.Wake"/> until the end of a scope. A worker that is woken for the first of several
 /// groups would preempt this thread, and send a frame for each group. The scope must not wait for another thread.
 /// </summary>
-internal readonly ref struct WakeBatch(bool isOutermost)
+public readonly ref struct WakeBatch(bool isOutermost)
 {
     [ThreadStatic]
     private static List<ThreadParker>? _delayed;
@@ -20,7 +20,7 @@ internal readonly ref struct WakeBatch(bool isOutermost)
     }
 
     /// <summary>Adds a wake-up to this thread's batch; false if there is none.</summary>
-    public static bool TryAdd(ThreadParker parker)
+    internal static bool TryAdd(ThreadParker parker)
     {
         if (_isOpen && !(_delayed ??= []).Contains(parker))
         {

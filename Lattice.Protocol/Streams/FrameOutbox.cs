@@ -21,6 +21,7 @@ internal interface IFrame
 /// <param name="limit">Limits the time for which the peer may leave data unread; null for no limit.</param>
 /// <param name="memory">Counts the unsent bytes; null for no limit beside that of the connection.</param>
 internal sealed class FrameOutbox(PipeWriter output, UnreadLimit? limit = null, ConnectionMemory.Account? memory = null)
+    : IThreadPoolWorkItem
 {
     // Above this many unsent bytes, no new requests of the peer are accepted.
     private const int MuchWaiting = 4 << 20;
@@ -38,6 +39,7 @@ internal sealed class FrameOutbox(PipeWriter output, UnreadLimit? limit = null, 
     private TaskCompletionSource? _room;
     private long _waitingBytes;
     private bool _isSending;
+    private bool _isSendQueued;
     private volatile bool _isOver;
 
     /// <summary>Whether the connection is closed, so that frames are dropped.</summary>
@@ -59,33 +61,32 @@ internal sealed class FrameOutbox(PipeWriter output, UnreadLimit? limit = null, 
     public void Send<TFrame>(in TFrame frame)
         where TFrame : struct, IFrame
     {
-        lock (_gate)
+        Add(frame);
+        Flush();
+    }
+
+    /// <summary>
+    /// Sends a frame after the work that waits in the thread pool. With several groups, that work often adds frames, which then share a
+    /// system call and a wake-up of the peer.
+    /// </summary>
+    public void SendAfterPendingWork<TFrame>(in TFrame frame)
+        where TFrame : struct, IFrame
+    {
+        Add(frame);
+        if (!Thread.CurrentThread.IsThreadPoolThread || ThreadPool.PendingWorkItemCount == 0)
         {
-            if (_isOver)
-            {
-                return;
-            }
-
-            if (_filling.WrittenCount > 0 && _filling.WrittenCount + frame.Length > BufferBytes)
-            {
-                _filled.Enqueue(_filling);
-                _filling = new ArrayBufferWriter<byte>();
-            }
-
-            _waitingBytes += FrameStream.LengthBytes + frame.Length;
-            memory?.Add(FrameStream.LengthBytes + frame.Length);
-            FrameStream.WriteLength(_filling, frame.Length);
-            frame.WriteTo(_filling.GetSpan(frame.Length)[..frame.Length]);
-            _filling.Advance(frame.Length);
-            if (_isSending)
-            {
-                return;
-            }
-
-            _isSending = true;
+            Flush();
         }
+        else if (!Interlocked.Exchange(ref _isSendQueued, true))
+        {
+            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        }
+    }
 
-        _ = SendAllAsync();
+    void IThreadPoolWorkItem.Execute()
+    {
+        Interlocked.Exchange(ref _isSendQueued, false);
+        Flush();
     }
 
     /// <summary>Waits until the queue has capacity for new requests.</summary>
@@ -107,6 +108,45 @@ internal sealed class FrameOutbox(PipeWriter output, UnreadLimit? limit = null, 
             _isOver = true;
             _room?.TrySetResult();
         }
+    }
+
+    private void Add<TFrame>(in TFrame frame)
+        where TFrame : struct, IFrame
+    {
+        lock (_gate)
+        {
+            if (_isOver)
+            {
+                return;
+            }
+
+            if (_filling.WrittenCount > 0 && _filling.WrittenCount + frame.Length > BufferBytes)
+            {
+                _filled.Enqueue(_filling);
+                _filling = new ArrayBufferWriter<byte>();
+            }
+
+            _waitingBytes += FrameStream.LengthBytes + frame.Length;
+            memory?.Add(FrameStream.LengthBytes + frame.Length);
+            FrameStream.WriteLength(_filling, frame.Length);
+            frame.WriteTo(_filling.GetSpan(frame.Length)[..frame.Length]);
+            _filling.Advance(frame.Length);
+        }
+    }
+
+    private void Flush()
+    {
+        lock (_gate)
+        {
+            if (_isSending)
+            {
+                return;
+            }
+
+            _isSending = true;
+        }
+
+        _ = SendAllAsync();
     }
 
     private int Limit(int usual) => memory?.IsScarce == true ? UnreadLimit.PieceBytes : usual;

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Text;
 using Lattice.Core.Commands;
+using Lattice.Core.Threading;
 using Lattice.Grains;
 using Lattice.Grains.Access;
 using Lattice.Node.Admission;
@@ -121,9 +122,8 @@ internal sealed class RequestConversation(
         {
             ReadResult read = await _input.ReadAsync().ConfigureAwait(false);
             ReadOnlySequence<byte> buffer = read.Buffer;
-            while (FrameStream.TryTake(ref buffer, RequestStream.LongestRequest, out byte[] frame))
+            while (StartBatches(ref buffer) is { } request)
             {
-                RequestFrame request = RequestFrame.Read(frame);
                 if (request.Kind == RequestKind.Greeting)
                 {
                     throw new InvalidDataException("it sent a second greeting");
@@ -136,7 +136,7 @@ internal sealed class RequestConversation(
                     return;
                 }
 
-                if (request.Kind == RequestKind.Topology || (IsRead(request) && RequestCount.IsLongPoll(request.Payload.Span)))
+                if (request.Kind == RequestKind.Topology || IsWatch(request))
                 {
                     Interlocked.Increment(ref _longPolls);
                     _ = AnswerAsync(request, isLongPoll: true);
@@ -158,6 +158,30 @@ internal sealed class RequestConversation(
         }
     }
 
+    /// <summary>Starts the reads and writes that need not wait. The threads of their groups are woken once, for all of them.</summary>
+    /// <returns>The first other request; null if the buffer has no further one.</returns>
+    private RequestFrame? StartBatches(ref ReadOnlySequence<byte> buffer)
+    {
+        using WakeBatch wakes = WakeBatch.Begin();
+        while (FrameStream.TryTake(ref buffer, RequestStream.LongestRequest, out byte[] frame))
+        {
+            RequestFrame request = RequestFrame.Read(frame);
+            bool isBatch = request.Kind == RequestKind.Write || (IsRead(request) && !IsWatch(request));
+            bool hasRoom = Volatile.Read(ref _inFlight) < InFlightLimit && _outbox.WaitForCapacityAsync().IsCompleted && !_outbox.HasEnded;
+            if (!isBatch || !hasRoom)
+            {
+                return request;
+            }
+
+            Interlocked.Increment(ref _inFlight);
+            _ = AnswerAsync(request, isLongPoll: false);
+        }
+
+        return null;
+    }
+
+    private static bool IsWatch(RequestFrame request) => IsRead(request) && RequestCount.IsLongPoll(request.Payload.Span);
+
     private static bool IsRead(RequestFrame request) => request.Kind is RequestKind.LinearizableQuery or RequestKind.LocalQuery;
 
     private static ReplyFrame Overloaded(RequestFrame request) =>
@@ -178,7 +202,7 @@ internal sealed class RequestConversation(
                 reply = isLongPoll ? Overloaded(request) : await ReadAgainAsync(request).ConfigureAwait(false);
             }
 
-            _outbox.Send(reply);
+            _outbox.SendAfterPendingWork(reply);
         }
         catch (Exception e)
         {
