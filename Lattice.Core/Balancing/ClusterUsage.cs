@@ -9,8 +9,11 @@ public enum NodeAvailability
     /// <summary>Stores groups and accepts more.</summary>
     Available,
 
-    /// <summary>Keeps its groups and gets no more: it is down, or short of free space.</summary>
-    Unavailable,
+    /// <summary>Gets no more groups, because it is short of free space.</summary>
+    Full,
+
+    /// <summary>Does not respond, or cannot vote yet. Its groups stay as they are, and the other nodes are balanced without it.</summary>
+    Down,
 
     /// <summary>Has been down for so long that its groups move to other nodes, if there are any.</summary>
     Lost,
@@ -27,7 +30,8 @@ public sealed record NodeCapacity(int Id, string Zone, NodeAvailability Availabi
 /// <param name="Bytes">Estimated size on disk.</param>
 /// <param name="Busy">Share of one core that its loop has used in about the last minute.</param>
 /// <param name="IsShrinking">Whether the size still includes records of slots that have moved away.</param>
-public readonly record struct GroupUsage(long Bytes, double Busy = 0, bool IsShrinking = false);
+/// <param name="Leader">The node that leads the group; 0: unknown.</param>
+public readonly record struct GroupUsage(long Bytes, double Busy = 0, bool IsShrinking = false, int Leader = 0);
 
 /// <summary>The input of the planners: the members, and the size and load of each group. Immutable.</summary>
 public sealed class ClusterUsage
@@ -40,6 +44,7 @@ public sealed class ClusterUsage
 
     private readonly IReadOnlyDictionary<uint, GroupUsage> _groups;
     private readonly int[] _slots;
+    private readonly HashSet<int> _missing;
     private readonly double _bytesPerSlot;
     private readonly double _totalBytes;
     private readonly double _totalLoad;
@@ -50,6 +55,7 @@ public sealed class ClusterUsage
     public ClusterUsage(SystemCatalog catalog, IReadOnlyList<NodeCapacity> nodes, IReadOnlyDictionary<uint, GroupUsage> groups)
     {
         (Catalog, Nodes, _groups, _slots) = (catalog, nodes, groups, catalog.CountSlots());
+        _missing = [.. nodes.Where(node => node.Availability is NodeAvailability.Down or NodeAvailability.Lost).Select(node => node.Id)];
         uint[] exact = [.. catalog.Groups.Select(g => g.Id).Where(g => SlotsOf(g) > 0 && HasLeader(g) && !groups[g].IsShrinking)];
         _bytesPerSlot = exact.Length == 0 ? 0 : (double)exact.Sum(g => groups[g].Bytes) / exact.Sum(SlotsOf);
         _totalBytes = BytesOfAllSlots + catalog.Groups.Sum(g => BytesOf(g.Id));
@@ -64,6 +70,14 @@ public sealed class ClusterUsage
     public bool IsShrinking => _groups.Values.Any(usage => usage.IsShrinking);
 
     public bool HasLeader(uint group) => _groups.ContainsKey(group);
+
+    public int LeaderOf(uint group) => _groups.GetValueOrDefault(group).Leader;
+
+    /// <summary>Whether a member is down or lost.</summary>
+    public bool IsMissing(int node) => _missing.Contains(node);
+
+    /// <summary>Whether a replica of the group is on a missing member.</summary>
+    public bool IsDegraded(uint group) => _missing.Any(node => Catalog.IsOn(group, node));
 
     public int SlotsOf(uint group) => _slots[group];
 

@@ -4,7 +4,15 @@ using Lattice.Core.Catalog;
 namespace Lattice.Core.Balancing;
 
 /// <summary>A new placement of a group. Both placements begin with the preferred leader.</summary>
-public sealed record PlacementChange(uint Group, ImmutableArray<int> From, ImmutableArray<int> To, string Reason);
+/// <param name="Leader">The node that leads the group now, and so sends it to its new nodes.</param>
+public sealed record PlacementChange(uint Group, ImmutableArray<int> From, ImmutableArray<int> To, string Reason, int Leader)
+{
+    /// <summary>The nodes that get a copy of the group.</summary>
+    public IEnumerable<int> Receivers => To.Except(From);
+
+    /// <summary>The nodes that give the group up.</summary>
+    public IEnumerable<int> Donors => From.Except(To);
+}
 
 /// <summary>
 /// Decides which nodes store and lead each group. The goals, most important first: the wanted number of replicas, different zones,
@@ -17,6 +25,9 @@ public sealed class PlacementPlanner
 
     // A group moves only if two nodes differ by this multiple of its weight. At 1, a small change of sizes would move it back.
     private const double Hysteresis = 1.25;
+
+    // A group with this share of another one's weight evens two nodes out about as well.
+    private const double SimilarWeight = 0.8;
 
     private readonly ClusterUsage _usage;
     private readonly Dictionary<int, NodeCapacity> _nodes;
@@ -51,6 +62,9 @@ public sealed class PlacementPlanner
     {
         var planner = new PlacementPlanner(usage);
         planner._groups.ForEach(planner.Repair);
+
+        // The zone of a missing member is unknown, and its groups tolerate no further failure.
+        planner._groups.RemoveAll(group => group.Nodes.Any(usage.IsMissing));
         planner._groups.ForEach(planner.Trim);
         planner._groups.ForEach(planner.SpreadOverZones);
 
@@ -61,13 +75,6 @@ public sealed class PlacementPlanner
 
         return planner._changes;
     }
-
-    /// <summary>
-    /// The changes of a plan to make now: the first ones that copy nothing, or else one. Only the plan's own order improves the balance
-    /// with every step. In another order, groups could move back and forth.
-    /// </summary>
-    public static IReadOnlyList<PlacementChange> NextOf(IReadOnlyList<PlacementChange> plan) =>
-        [.. plan.Take(Math.Max(1, plan.TakeWhile(change => change.To.All(change.From.Contains)).Count()))];
 
     /// <summary>Chooses the nodes of a new group; empty if all nodes store all groups.</summary>
     public static ImmutableArray<int> ForNewGroup(ClusterUsage usage)
@@ -133,14 +140,29 @@ public sealed class PlacementPlanner
         {
             bool Fits(Draft g) =>
                 g.Nodes.Contains(from) && !g.Nodes.Contains(to) && InZoneOf(to, g.Nodes.Remove(from)) <= InZoneOf(from, g.Nodes);
-            if (Lighter(difference).FirstOrDefault(Fits) is { } group)
+            if (Lighter(difference).Where(Fits).ToList() is [var heaviest, ..] candidates)
             {
+                Draft group = WithFewestCommonNodes(candidates.TakeWhile(g => g.Weight >= SimilarWeight * heaviest.Weight), from, to);
                 Set(group, group.Nodes.Remove(from).Add(to), $"node {from} has more data or load than node {to}");
                 return true;
             }
         }
 
         return false;
+    }
+
+    /// <summary>
+    /// Chooses the group whose other nodes have the fewest groups in common with its new node. The groups of a node then have many
+    /// different leaders, which can all send copies when that node is lost.
+    /// </summary>
+    private Draft WithFewestCommonNodes(IEnumerable<Draft> candidates, int from, int to)
+    {
+        Dictionary<int, int> common = _groups
+            .Where(g => g.Nodes.Contains(to))
+            .SelectMany(g => g.Nodes)
+            .CountBy(node => node)
+            .ToDictionary();
+        return candidates.MinBy(group => group.Nodes.Where(node => node != from).Sum(common.GetValueOrDefault))!;
     }
 
     private bool TryMoveLeader()
@@ -183,8 +205,9 @@ public sealed class PlacementPlanner
     /// <summary>Pairs of nodes of which one is outside of the tolerance, the largest difference first.</summary>
     private IEnumerable<(int From, int To, double Difference)> Uneven(Dictionary<int, double> weights)
     {
-        double mean = weights.Values.Sum() / Math.Max(1, _nodes.Count);
-        return from heavy in weights
+        KeyValuePair<int, double>[] present = [.. weights.Where(node => !_usage.IsMissing(node.Key))];
+        double mean = present.Sum(node => node.Value) / Math.Max(1, _nodes.Keys.Count(node => !_usage.IsMissing(node)));
+        return from heavy in present
             from light in _available
             let weight = weights.GetValueOrDefault(light)
             where heavy.Value > weight && (heavy.Value > (1 + Tolerance) * mean || weight < (1 - Tolerance) * mean)
@@ -210,7 +233,7 @@ public sealed class PlacementPlanner
         }
         else
         {
-            _changes.Add(new PlacementChange(group.Record.Id, group.Nodes, nodes, reason));
+            _changes.Add(new PlacementChange(group.Record.Id, group.Nodes, nodes, reason, _usage.LeaderOf(group.Record.Id)));
         }
 
         Count(group, sign: -1);

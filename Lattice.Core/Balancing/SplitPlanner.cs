@@ -28,6 +28,9 @@ public sealed class SplitPlanner(ClusterUsage usage, long? givenSplitBytes, ulon
 
     private readonly GroupRecord[] _groups = [.. usage.Catalog.Groups.Where(g => usage.SlotsOf(g.Id) > 0)];
 
+    // A group with a replica on a missing member is left as it is.
+    private IEnumerable<GroupRecord> Complete => _groups.Where(g => !usage.IsDegraded(g.Id));
+
     private long SplitBytes => givenSplitBytes ?? DefaultSplitBytes;
 
     private int Replicas => usage.Catalog.Replicas == 0 ? usage.Nodes.Count : Math.Min(usage.Catalog.Replicas, usage.Nodes.Count);
@@ -41,7 +44,7 @@ public sealed class SplitPlanner(ClusterUsage usage, long? givenSplitBytes, ulon
     private bool IsLoadSettled => !usage.Catalog.Former.Any(move => move.AtMs + SettleMs > nowMs && usage.SlotsOf(move.From) > 0);
 
     private IEnumerable<uint> Splittable =>
-        MaySplit && _groups.Length < SystemCatalog.MaxGroups ? _groups.Select(g => g.Id).Where(g => usage.SlotsOf(g) > 1) : [];
+        MaySplit && _groups.Length < SystemCatalog.MaxGroups ? Complete.Select(g => g.Id).Where(g => usage.SlotsOf(g) > 1) : [];
 
     /// <summary>Returns the next split or merge; null if none is due, or the sizes after the last one are not known yet.</summary>
     public SplitDecision? Next() => usage.IsShrinking ? null : SplitBySize() ?? (IsLoadSettled ? SplitByLoad() ?? Merge() : null);
@@ -55,7 +58,9 @@ public sealed class SplitPlanner(ClusterUsage usage, long? givenSplitBytes, ulon
             return new SplitDecision(largest, 0, $"it has {bytes >> 20} MiB, and split_mb is {SplitBytes >> 20}");
         }
 
-        return bytes > SmallestSplit && _groups.Length < GroupsPerNode * usage.Nodes.Count && PlacementPlanner.IsUneven(usage)
+        // Groups that cannot move, rather than too few groups, may be the cause of a difference.
+        bool mayAddGroups = _groups.Length < GroupsPerNode * usage.Nodes.Count && Complete.Count() == _groups.Length;
+        return bytes > SmallestSplit && mayAddGroups && PlacementPlanner.IsUneven(usage)
             ? new SplitDecision(largest, 0, $"too few groups to spread the data over {usage.Nodes.Count} nodes")
             : null;
     }
@@ -72,7 +77,7 @@ public sealed class SplitPlanner(ClusterUsage usage, long? givenSplitBytes, ulon
 
     private SplitDecision? Merge()
     {
-        List<GroupRecord> idle = [.. _groups.Where(g => usage.BusyOf(g.Id) < IdleCore).OrderBy(g => usage.BytesOf(g.Id))];
+        List<GroupRecord> idle = [.. Complete.Where(g => usage.BusyOf(g.Id) < IdleCore).OrderBy(g => usage.BytesOf(g.Id))];
         return
             idle.Find(g => g.IsAutomatic) is { } source
             && idle.Find(g => g.Id != source.Id) is { } target

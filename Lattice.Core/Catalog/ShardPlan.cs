@@ -45,10 +45,7 @@ public static class ShardPlan
         GroupRecord? target = catalog.Groups.FirstOrDefault(record => counts[record.Id] == 0);
         if (target is null)
         {
-            next =
-                catalog.Groups.Length < SystemCatalog.MaxGroups
-                    ? catalog.AddGroup(members, nodes)
-                    : throw new ShardPlanException($"The cluster has {SystemCatalog.MaxGroups} groups, which is the maximum.");
+            next = AddGroup(catalog, members, nodes);
             target = next.Groups[^1];
         }
 
@@ -63,6 +60,25 @@ public static class ShardPlan
         return group == into
             ? throw new ShardPlanException($"Group {group} cannot be merged into itself.")
             : catalog.AddMove(Order(id, group, into, SlotsOf(catalog, group)));
+    }
+
+    private static SystemCatalog AddGroup(SystemCatalog catalog, Configuration members, ImmutableArray<int> nodes)
+    {
+        if (catalog.Groups.Length >= SystemCatalog.MaxGroups)
+        {
+            throw new ShardPlanException($"The cluster has {SystemCatalog.MaxGroups} groups, which is the maximum.");
+        }
+
+        SystemCatalog next = catalog.AddGroup(members, nodes);
+        if (next.Groups.Sum(record => record.Founders.Count) > SystemCatalog.MaxFounders)
+        {
+            throw new ShardPlanException(
+                $"The groups of a cluster can be created with {SystemCatalog.MaxFounders} replicas in all, and a further group would "
+                    + "exceed that. Merge two groups, so that the split can use the empty one."
+            );
+        }
+
+        return next;
     }
 
     private static SlotSet SlotsOf(SystemCatalog catalog, uint group, bool mayBeEmpty = false)

@@ -52,6 +52,16 @@ public sealed record SystemCatalog
     /// <summary>Maximum number of data groups in a cluster.</summary>
     public const int MaxGroups = 1024;
 
+    /// <summary>
+    /// Maximum number of initial members of all groups together. The catalog is a record of at most 1 MiB, and lists each of them in up
+    /// to 27 bytes. The groups and their slots need the rest.
+    /// </summary>
+    public const int MaxFounders = 25_000;
+
+    // The groups of a new cluster begin on more nodes than they need, because the zones are unknown then. The balancer keeps a replica
+    // in each zone, and removes the others.
+    private const int FirstNodes = 9;
+
     /// <summary>The catalog before the cluster is bootstrapped.</summary>
     public static SystemCatalog Empty { get; } = new();
 
@@ -179,6 +189,27 @@ public sealed record SystemCatalog
     {
         ImmutableArray<int> All(uint group) => [.. nodes.Select((_, i) => nodes[(int)((group + i) % nodes.Count)])];
         return this with { Replicas = replicas, Groups = [.. Groups.Select(g => g.Nodes.IsEmpty ? g with { Nodes = All(g.Id) } : g)] };
+    }
+
+    /// <summary>Sets the replicas of a new cluster, and places each group on some nodes from all over the list of members.</summary>
+    public SystemCatalog WithFirstPlacement(int replicas, Configuration system)
+    {
+        int count = Math.Min(FirstNodes, system.Voters.Count);
+        GroupRecord Placed(GroupRecord group)
+        {
+            IEnumerable<int> positions = Enumerable.Range(0, count).Select(i => (int)group.Id + (i * system.Voters.Count / count));
+            ImmutableArray<int> nodes = [.. positions.Select(position => system.Voters[position % system.Voters.Count])];
+            return new GroupRecord(group.Id, nodes.ToImmutableSortedDictionary(node => node, node => group.Founders[node]))
+            {
+                Nodes = nodes,
+            };
+        }
+
+        return this with
+        {
+            Replicas = replicas,
+            Groups = [.. Groups.Select(Placed)],
+        };
     }
 
     /// <summary>Adds a move of slots.</summary>

@@ -39,9 +39,7 @@ internal sealed class CatalogBootstrap(NodeCoreOptions options)
         // The write requires that the record does not exist. If two successive leaders write a catalog, the first one wins.
         byte[] key = Encoding.UTF8.GetBytes(SystemCatalog.Key);
         SystemCatalog catalog = SystemCatalog.CreateNew(options.ClusterName, raft.Configuration, options.Shards, options.Limits);
-
-        // The groups begin on all nodes, whose zones are unknown here. The balancer removes the surplus replicas.
-        byte[] value = (options.Replicas == 0 ? catalog : catalog.WithReplicas(options.Replicas, raft.Configuration.Voters)).Encode();
+        byte[] value = (options.Replicas == 0 ? catalog : catalog.WithFirstPlacement(options.Replicas, raft.Configuration)).Encode();
         _inFlight = true;
         system.Write(SystemRecordBatch.Write(key, value, Condition.IsAbsent(key)), _ => _inFlight = false);
     }

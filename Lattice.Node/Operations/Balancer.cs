@@ -11,7 +11,7 @@ namespace Lattice.Node.Operations;
 
 /// <summary>
 /// Replaces the replicas of lost nodes, and moves, splits and merges groups. It decides on the leader of the system group, and starts
-/// each decision as an operation. Apart from replacements, it waits while a member is down or another operation runs.
+/// each decision as an operation. Apart from replacements, it waits while another operation runs.
 /// </summary>
 internal sealed class Balancer(
     IOperations operations,
@@ -97,7 +97,7 @@ internal sealed class Balancer(
 
         ClusterUsage usage = snapshot.Usage(lost: lost);
         OperationRequest? repair = Move(PlacementPlanner.Repair(usage));
-        if ((repair ?? (MayBalance(snapshot) ? Move(PlacementPlanner.Balance(usage)) ?? SplitOrMerge(usage) : null)) is not { } request)
+        if ((repair ?? Improve(snapshot, usage)) is not { } request)
         {
             return;
         }
@@ -108,16 +108,20 @@ internal sealed class Balancer(
         _running = report.HasEnded ? null : report.Request.Id;
     }
 
-    private static bool MayBalance(ClusterSnapshot snapshot) =>
-        snapshot is { Catalog: { IsBalancing: true, NextMove: null }, MissingMembers: [], Leaderless: [] }
-        && !snapshot.Groups.Any(g => g.IsMoving);
+    private OperationRequest? Improve(ClusterSnapshot snapshot, ClusterUsage usage) =>
+        MayBalance(snapshot, usage) ? Move(PlacementPlanner.Balance(usage)) ?? SplitOrMerge(usage) : null;
+
+    // The move of a group to or from a missing member may take as long as that is missing.
+    private static bool MayBalance(ClusterSnapshot snapshot, ClusterUsage usage) =>
+        snapshot is { Catalog: { IsBalancing: true, NextMove: null }, Leaderless: [] }
+        && !snapshot.Groups.Any(group => group.IsMoving && !usage.IsDegraded(group.Group));
 
     private static bool PlacesGroups(OperationKind kind) =>
         kind is OperationKind.RemoveNode or OperationKind.MoveGroup or OperationKind.Rebalance;
 
     private OperationRequest? Move(IReadOnlyList<PlacementChange> plan) =>
-        PlacementChanges.NextOf(plan) is [var first, .. var others] moves
-            ? Request(OperationKind.Rebalance, "rebalance", others.Length == 0 ? $"{first}" : $"{first}; and {others.Length} more") with
+        PlacementChanges.NextOf(plan) is [_, ..] moves
+            ? Request(OperationKind.Rebalance, "rebalance", PlacementChanges.Describe(moves)) with
             {
                 Moves = moves,
             }

@@ -77,17 +77,20 @@ internal sealed class ClusterSnapshot
     {
         Dictionary<uint, GroupUsage> groups = Groups
             .Where(g => g.Leader != 0)
-            .ToDictionary(g => g.Group, g => new GroupUsage(g.Members.Bytes, g.Members.Busy, g.Members.IsShrinking));
+            .ToDictionary(g => g.Group, g => new GroupUsage(g.Members.Bytes, g.Members.Busy, g.Members.IsShrinking, g.Leader));
 
         // A compaction of a new replica needs its size once more.
         long needed = 2 * Groups.Max(g => g.Members.Bytes);
+        HashSet<int> voting = [.. System.AvailableVoters];
         NodeCapacity Capacity(int id)
         {
             NodeMembership? node = Nodes.GetValueOrDefault(id);
-            NodeAvailability availability =
-                node?.UsableBytes > needed && System.AvailableVoters.Contains(id) ? NodeAvailability.Available
-                : node is null && lost?.Contains(id) == true ? NodeAvailability.Lost
-                : NodeAvailability.Unavailable;
+            NodeAvailability availability = node switch
+            {
+                null when lost?.Contains(id) == true => NodeAvailability.Lost,
+                _ when node is null || !voting.Contains(id) => NodeAvailability.Down,
+                _ => node.UsableBytes > needed ? NodeAvailability.Available : NodeAvailability.Full,
+            };
             return new NodeCapacity(id, node?.Zone ?? "", availability, node?.Workers ?? 0);
         }
 

@@ -13,7 +13,9 @@ internal sealed class PlacementChanges(ClusterObserver observer, CatalogStore ca
     // Maximum time without a leader, or without the node that receives a group.
     private static readonly TimeSpan AbsenceTimeout = TimeSpan.FromMinutes(1);
 
-    public static GroupMove[] NextOf(IReadOnlyList<PlacementChange> plan) => [.. PlacementPlanner.NextOf(plan).Select(ToMove)];
+    public static GroupMove[] NextOf(IReadOnlyList<PlacementChange> plan) => [.. ConcurrentMoves.Of(plan).Select(ToMove)];
+
+    public static string Describe(GroupMove[] moves) => moves.Length == 1 ? $"{moves[0]}" : $"{moves[0]}; and {moves.Length - 1} more";
 
     public static GroupMove ToMove(PlacementChange change) =>
         new()
@@ -24,7 +26,7 @@ internal sealed class PlacementChanges(ClusterObserver observer, CatalogStore ca
             Reason = change.Reason,
         };
 
-    /// <summary>Makes the moves of a plan, which is renewed after each of them.</summary>
+    /// <summary>Makes the moves of a plan, which is renewed after each set of concurrent moves.</summary>
     /// <returns>The number of moves.</returns>
     public async Task<int> FollowAsync(
         Func<ClusterSnapshot, IReadOnlyList<PlacementChange>> planFor,
@@ -55,7 +57,7 @@ internal sealed class PlacementChanges(ClusterObserver observer, CatalogStore ca
             }
 
             GroupMove[] moves = NextOf(plan);
-            progress.Report($"moving {moves[0]}", done, done + plan.Count);
+            progress.Report($"moving {Describe(moves)}", done, done + plan.Count);
             await MoveAsync(moves, cancellation);
             progress.Report("", done + moves.Length, done + plan.Count);
             done += moves.Length;

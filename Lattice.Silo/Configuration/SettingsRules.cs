@@ -20,6 +20,15 @@ internal static partial class SettingsRules
             error("cluster.replicas", $"{settings.Cluster.Replicas} is not allowed; use 3, 5 or 7, or 0 for all nodes.");
         }
 
+        if (settings.Cluster.Replicas == 0 && settings.Cluster.Shards * settings.Cluster.Peers.Count > SystemCatalog.MaxFounders)
+        {
+            error(
+                "cluster.shards",
+                $"{settings.Cluster.Shards} groups on each of {settings.Cluster.Peers.Count} nodes are more than "
+                    + $"{SystemCatalog.MaxFounders} replicas; use fewer groups, or set cluster.replicas."
+            );
+        }
+
         if (settings.Zone.Length > 0 && !ClusterName().IsMatch(settings.Zone))
         {
             error("node.zone", $"\"{settings.Zone}\" is not a valid name; allowed are 1 to 64 letters, digits, '-', '_' and '.'.");

@@ -32,7 +32,7 @@ public sealed class PlacementPlannerTests
     public void A_lost_node_is_replaced_within_its_zone_and_one_that_is_only_down_is_not()
     {
         var cluster = new PlannedCluster(4, "abcabc");
-        cluster.Set(2, NodeAvailability.Unavailable);
+        cluster.Set(2, NodeAvailability.Down);
         Assert.Empty(cluster.Apply(PlacementPlanner.Repair));
 
         cluster.Set(2, NodeAvailability.Lost);
@@ -62,6 +62,49 @@ public sealed class PlacementPlannerTests
         cluster.Groups.Remove(2);
 
         Assert.Equal(1U, Assert.Single(cluster.Apply(PlacementPlanner.Repair)).Group);
+    }
+
+    [Fact]
+    public void The_replicas_of_a_lost_node_are_copied_at_the_same_time_but_by_and_to_different_nodes()
+    {
+        var cluster = new PlannedCluster(100, string.Concat(Enumerable.Repeat("abc", 10)));
+        cluster.Apply(PlacementPlanner.Balance);
+        cluster.Set(1, NodeAvailability.Lost);
+        int lost = cluster.Stored.First();
+
+        int rounds = 0;
+        for (; cluster.Apply(usage => ConcurrentMoves.Of(PlacementPlanner.Repair(usage))) is [_, ..] moves; rounds++)
+        {
+            Assert.Distinct(moves.SelectMany(move => move.Receivers.Append(move.Leader)));
+        }
+
+        Assert.Equal(0, cluster.Stored.First());
+        Assert.InRange(rounds, 2, lost / 2);
+    }
+
+    [Theory]
+    [InlineData(NodeAvailability.Down)]
+    [InlineData(NodeAvailability.Lost)]
+    public void The_other_nodes_are_balanced_while_a_member_is_missing(NodeAvailability missing)
+    {
+        var cluster = new PlannedCluster(12, ".......");
+        cluster.Set(7, missing);
+
+        cluster.Apply(PlacementPlanner.Balance);
+
+        Assert.Equal([6, 6, 6, 6, 6, 6, 0], cluster.Stored);
+        Assert.False(PlacementPlanner.IsUneven(cluster.Usage));
+    }
+
+    [Fact]
+    public void A_group_with_a_replica_on_a_node_that_is_down_stays_where_it_is()
+    {
+        var cluster = new PlannedCluster(12, "......");
+        cluster.Set(1, NodeAvailability.Down);
+        cluster.Groups[1] = new GroupUsage(50 * PlannedCluster.GiB);
+
+        Assert.Empty(cluster.Apply(PlacementPlanner.Balance));
+        Assert.Null(new SplitPlanner(cluster.Usage, givenSplitBytes: null, nowMs: 0).Next());
     }
 
     [Fact]
@@ -95,7 +138,7 @@ public sealed class PlacementPlannerTests
             }
 
             // As in a running cluster, the plan is renewed after each move.
-            for (int moves = 0; cluster.Apply(usage => PlacementPlanner.NextOf(PlacementPlanner.Balance(usage))).Count > 0; moves++)
+            for (int moves = 0; cluster.Apply(usage => ConcurrentMoves.Of(PlacementPlanner.Balance(usage))).Count > 0; moves++)
             {
                 Assert.True(moves < 3 * cluster.Groups.Count, $"Seed {seed}: the groups do not stop moving.");
             }

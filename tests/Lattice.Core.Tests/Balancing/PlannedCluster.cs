@@ -27,7 +27,7 @@ internal sealed class PlannedCluster
 
     public Dictionary<uint, GroupUsage> Groups { get; }
 
-    public ClusterUsage Usage => new(Catalog, Nodes, Groups);
+    public ClusterUsage Usage => new(Catalog, Nodes, Groups.ToDictionary(g => g.Key, g => g.Value with { Leader = LeaderOf(g.Key) }));
 
     public IEnumerable<int> Stored => Nodes.Select(node => Catalog.Groups.Count(g => g.Nodes.Contains(node.Id)));
 
@@ -47,4 +47,7 @@ internal sealed class PlannedCluster
         Catalog = Catalog.With(Catalog.Groups[^1] with { IsAutomatic = isAutomatic });
         Groups[group] = Groups[Catalog.Groups[^1].Id] = Groups[group] with { Bytes = Groups[group].Bytes / 2 };
     }
+
+    private int LeaderOf(uint group) =>
+        Catalog.NodesOf(group).FirstOrDefault(id => Nodes.Exists(node => node.Id == id && node.Availability == NodeAvailability.Available));
 }
