@@ -29,6 +29,25 @@ internal static class BenchOptions
     public static Task WriteAsync(string? file, string content, CancellationToken cancellation) =>
         file is null ? Task.CompletedTask : File.WriteAllTextAsync(file, content, cancellation);
 
+    /// <summary>An option for comma-separated integers.</summary>
+    public static Option<int[]> Numbers(string name, string description, int least, params int[] usual) =>
+        new(name)
+        {
+            Description = $"{description}, comma-separated",
+            DefaultValueFactory = _ => usual,
+            CustomParser = result =>
+            {
+                string[] words = [.. result.Tokens.SelectMany(token => Words(token.Value))];
+                if (words.FirstOrDefault(word => !int.TryParse(word, out int number) || number < least) is { } wrong)
+                {
+                    result.AddError($"{name}: '{wrong}' is not an integer of at least {least}.");
+                    return [];
+                }
+
+                return [.. words.Select(int.Parse)];
+            },
+        };
+
     /// <summary>Splits a comma-separated list.</summary>
     public static string[] Words(string? list) =>
         (list ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);

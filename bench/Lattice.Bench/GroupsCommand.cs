@@ -1,18 +1,17 @@
 using System.CommandLine;
 using Lattice.Bench.Load;
-using Lattice.Bench.Peers;
 using Lattice.Bench.Peers.Lattices;
 using Lattice.Bench.Report;
 using Lattice.Bench.Scaling;
 
 namespace Lattice.Bench;
 
-/// <summary><c>groups</c>: loads a cluster with one data group and one with several alternately, with puts and with transactions.</summary>
+/// <summary><c>groups</c>: loads a cluster with one data group and others with several in turn, with puts and with transactions.</summary>
 internal static class GroupsCommand
 {
     public static Command Create()
     {
-        var groups = BenchOptions.Positive("--groups", "Data groups of the second cluster", 2);
+        var groups = BenchOptions.Numbers("--groups", "Data groups of the further clusters", least: 2, 2);
         var works = new Option<string>("--works")
         {
             Description = "Workloads as for 'compare', comma-separated",
@@ -52,7 +51,7 @@ internal static class GroupsCommand
                     parsed.GetValue(rounds),
                     parsed.GetValue(delay) > 0 ? new DelayLine(TimeSpan.FromMilliseconds(parsed.GetValue(delay))) : null
                 );
-                Console.Write(await run.CompareAsync(Path.GetFullPath(parsed.GetValue(binary)!), parsed.GetValue(groups), cancellation));
+                Console.Write(await run.CompareAsync(Path.GetFullPath(parsed.GetValue(binary)!), parsed.GetValue(groups)!, cancellation));
                 return 0;
             }
         );
@@ -61,61 +60,41 @@ internal static class GroupsCommand
 
     private sealed record Run(Work[] Works, RoundTime Time, int Rounds, DelayLine? Delay)
     {
-        public async Task<Table> CompareAsync(string binary, int groups, CancellationToken cancellation)
+        public async Task<Table> CompareAsync(string binary, int[] groups, CancellationToken cancellation)
         {
-            using var firstFolder = new ScratchFolder();
-            using var secondFolder = new ScratchFolder();
-            await using var one = new LatticePeer(firstFolder.Path, new LatticeSetup(binary, 1, Verify: true));
-            await using IStoreClient oneClient = await StartAsync(one, cancellation);
-            await using var several = new LatticePeer(secondFolder.Path, new LatticeSetup(binary, groups, Verify: true));
-            await using IStoreClient severalClient = await StartAsync(several, cancellation);
+            await using var clusters = new LoadedClusters();
+            foreach (int count in groups.Prepend(1))
+            {
+                await WarmUpAsync(clusters, clusters.Add($"{count}", new LatticeSetup(binary, count, Verify: true)), cancellation);
+            }
 
-            var table = new Table(1, "workload", "1 group, per second", $"{groups} groups", "share", $"p50 / p99 with {groups} groups, ms");
+            var table = new Table(1, "workload", "groups", "a second", "share", "p50 / p99 ms");
             foreach (Work work in Works)
             {
-                List<RoundResult> withOne = [];
-                List<RoundResult> withSeveral = [];
-                for (int round = 0; round < Rounds; round++)
+                List<Median> medians = await clusters.MeasureAsync(work, Time, Rounds, cancellation);
+                foreach (Median median in medians)
                 {
-                    withOne.Add(await MeasureAsync(one, oneClient, work, cancellation));
-                    withSeveral.Add(await MeasureAsync(several, severalClient, work, cancellation));
+                    table.Add(
+                        median == medians[0] ? work.Description : "",
+                        median.Peer,
+                        Table.Rate(median.OperationsPerSecond, median.Errors),
+                        Table.Percent(median.OperationsPerSecond / medians[0].OperationsPerSecond),
+                        Table.Milliseconds(median.P50, median.P99)
+                    );
                 }
-
-                (Median first, Median second) = (Median.Of(withOne)[0], Median.Of(withSeveral)[0]);
-                table.Add(
-                    work.Description,
-                    Table.Rate(first.OperationsPerSecond, first.Errors),
-                    Table.Rate(second.OperationsPerSecond, second.Errors),
-                    Table.Percent(second.OperationsPerSecond / first.OperationsPerSecond),
-                    Table.Milliseconds(second.P50, second.P99)
-                );
             }
 
             return Delay is { Packets: 0 } ? throw new InvalidOperationException("No packet was delayed.") : table;
         }
 
-        private async Task<IStoreClient> StartAsync(LatticePeer peer, CancellationToken cancellation)
+        private Task WarmUpAsync(LoadedClusters clusters, LatticePeer peer, CancellationToken cancellation)
         {
             foreach (int port in Delay is null ? [] : peer.SiloPorts)
             {
                 DelayLine.Add(port);
             }
 
-            await peer.StartAsync(cancellation);
-            IStoreClient client = await StoreClients.ConnectAsync(peer.Name, peer.Address, cancellation);
-            await new Requests(client, Work.Mixed).FillAsync(cancellation);
-            foreach (Work work in Works)
-            {
-                await LoadRound.RunAsync(client, work, new RoundTime(Time.FirstWarmUp / Works.Length, TimeSpan.Zero), cancellation);
-            }
-
-            return client;
+            return clusters.StartAsync(peer, Works, Time.FirstWarmUp, cancellation);
         }
-
-        private async Task<RoundResult> MeasureAsync(LatticePeer peer, IStoreClient client, Work work, CancellationToken cancellation) =>
-            work.Processes > 1
-                // New processes need longer to warm up.
-                ? await ClientProcesses.RunAsync(peer, work, Time with { WarmUp = 5 * Time.WarmUp }, () => { }, cancellation)
-                : Latencies.Join(work.Name, peer.Name, [await LoadRound.RunAsync(client, work, Time, cancellation)], Time.Measured);
     }
 }

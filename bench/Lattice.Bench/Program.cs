@@ -17,6 +17,8 @@ return await new RootCommand("Measures Lattice, alone and in comparison with its
     BalanceCommand.Create(),
     ScaleCommand.Create(),
     GroupsCommand.Create(),
+    MachinesCommand.Create(),
+    SplitCommand.Create(),
     LifeCommand.Create(),
     MemoryCommand.Create(),
     HiddenCommands.Load(),

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Lattice.NodeSimulation;
 using Lattice.NodeSimulation.Archives.Life;
+using Lattice.NodeSimulation.Scale;
 using Lattice.Simulation;
 using Lattice.Simulation.CommandLine;
 
@@ -17,6 +18,15 @@ Option<bool> archive = new("--archive")
 
 Option<bool> life = new("--archive-life") { Description = "Runs 60 days of an archive instead, with what befalls it in that time." };
 
+Option<int> scale = new("--scale") { Description = "Runs a cluster of this many nodes instead, in three zones, with ten groups each." };
+scale.Validators.Add(result =>
+{
+    if (result.GetValueOrDefault<int>() is not (0 or (>= 12 and <= 102)) || result.GetValueOrDefault<int>() % 6 != 0)
+    {
+        result.AddError("--scale needs a multiple of 6 from 12 to 102.");
+    }
+});
+
 RootCommand root = new("Runs one cluster of whole nodes per seed, with an operator who changes, backs up and restores it.")
 {
     seeds,
@@ -26,14 +36,20 @@ RootCommand root = new("Runs one cluster of whole nodes per seed, with an operat
     all,
     archive,
     life,
+    scale,
 };
 root.SetAction(result =>
     new SeedRunner(
         new SeedRunnerOptions
         {
             Project = "Lattice.NodeSimulation",
-            Arguments = string.Concat(((Option<bool>[])[archive, life]).Where(result.GetValue).Select(option => $" {option.Name}")),
-            Execute = options => result.GetValue(life) ? ArchiveLife.Execute(options) : NodeRun.Execute(options, result.GetValue(archive)),
+            Arguments =
+                string.Concat(((Option<bool>[])[archive, life]).Where(result.GetValue).Select(option => $" {option.Name}"))
+                + (result.GetValue(scale) > 0 ? $" --scale {result.GetValue(scale)}" : ""),
+            Execute = options =>
+                result.GetValue(scale) > 0 ? new ScaleRun(result.GetValue(scale), options).Execute()
+                : result.GetValue(life) ? ArchiveLife.Execute(options)
+                : NodeRun.Execute(options, result.GetValue(archive)),
             Seeds = result.GetValue(seeds),
             First = new RunOptions
             {

@@ -97,6 +97,16 @@ public sealed class WholeNodeTests
     public async Task A_restore_under_skewed_clocks_does_not_step_back_over_two_splits() => await PassAsync(first: 1196137035, count: 1);
 
     [Fact]
+    [Full(Part.Scaling)]
+    public async Task Sixty_nodes_stay_quiet_repair_a_node_in_parallel_and_survive_the_loss_of_a_zone()
+    {
+        (int exitCode, string output) = await RunAsync("--scale 60 --seeds 1");
+
+        Assert.True(exitCode == 0, output);
+        Assert.Contains("scale: ms until every group has written after the loss of a zone", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     [Full(Part.Archive)]
     public async Task An_archive_offers_only_true_moments_and_keeps_them_for_sixty_days()
     {

@@ -95,7 +95,13 @@ internal sealed record Work(string Name, int Processes, int Clients, int ValueSi
         ];
 
     /// <summary>Enough clients to fill a slow network. Not part of a usual comparison.</summary>
-    public static IReadOnlyList<Work> Crowds => [new("writes-1024", 1, 1024, 256, 0), new("reads-1024", 1, 1024, 256, 1)];
+    public static IReadOnlyList<Work> Crowds =>
+        [
+            new("writes-1024", 1, 1024, 256, 0),
+            new("reads-1024", 1, 1024, 256, 1),
+            new("writes-2048", 1, 2048, 256, 0),
+            new("transfers-256", 1, 256, 8, 0) { Write = WriteKind.Transfer },
+        ];
 
     /// <summary>The warm-up before the first measurement of each peer.</summary>
     public static Work Mixed { get; } = new("warm-up", 1, 64, 256, 0.5);

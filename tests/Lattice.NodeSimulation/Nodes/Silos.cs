@@ -37,6 +37,9 @@ internal sealed class Silos
     /// <summary>The nodes with <c>on_divergence = "rebuild"</c>.</summary>
     public IReadOnlySet<int> Rebuilding { get; init; } = new HashSet<int>();
 
+    /// <summary>Changes the settings of a node.</summary>
+    public Func<NodeSettings, NodeSettings> Configure { get; init; } = static settings => settings;
+
     public Halts Halts { get; }
 
     /// <summary>Answers of peers that have arrived after the start that asked for them (<see cref="SimulatedConnector"/>).</summary>
@@ -69,7 +72,7 @@ internal sealed class Silos
             Verification = defaults.Verification with { RebuildsOnDivergence = Rebuilding.Contains(machine.Id) },
             Security = defaults.Security with { TokensFile = Tokens?.Path ?? "" },
         };
-        return new NodeInfo(settings, machine.Clock.GetUtcNow())
+        return new NodeInfo(Configure(settings), machine.Clock.GetUtcNow())
         {
             Version = "simulated",
             ReadMachine = static () => new ReportedMachine { Cores = 1, Kernel = "simulated" },

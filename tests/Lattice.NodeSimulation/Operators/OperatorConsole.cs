@@ -50,6 +50,24 @@ internal sealed class OperatorConsole(Silos silos, SeededRandom random)
         return _cluster.RetryAsync(() => Admin.StartOperationAsync(request));
     }
 
+    /// <summary>Moves a replica, and waits until the operation is done.</summary>
+    public async Task MoveGroupAsync(uint group, int from, int to)
+    {
+        OperationRequest request = Request(OperationKind.MoveGroup, from) with { Group = group, ToNode = to };
+        OperationReport report;
+
+        // A request with a known id returns the state of its operation.
+        while (!(report = await _cluster.RetryAsync(() => Admin.StartOperationAsync(request))).HasEnded)
+        {
+            await _cluster.DelayAsync(100);
+        }
+
+        if (report.State != OperationState.Done)
+        {
+            throw new SimulationFailure($"Group {group} has not moved: {report.Refusal ?? report.Failure}");
+        }
+    }
+
     /// <summary>Returns the nodes that have rebuilt themselves, and whose rebuild the operator has not acknowledged.</summary>
     public IEnumerable<int> Rebuilt => silos.Halts.Unacknowledged;
 

@@ -11,6 +11,9 @@ internal sealed class SimulatedNetwork(VirtualClock clock, SeededRandom random, 
     private readonly Dictionary<(int From, int To), Link> _links = [];
     private int _connections;
 
+    /// <summary>Called with the sender of each message.</summary>
+    public Action<int>? Sent { get; set; }
+
     /// <summary>Quality of all links without their own.</summary>
     public LinkQuality Default { get; set; } = new();
 
@@ -20,6 +23,7 @@ internal sealed class SimulatedNetwork(VirtualClock clock, SeededRandom random, 
     /// </summary>
     public void Send(int from, int to, int bytes, bool mayDuplicate, Action deliver)
     {
+        Sent?.Invoke(from);
         Link link = LinkOf(from, to);
         LinkQuality quality = link.Quality ?? Default;
         if (link.Cuts > 0 || random.Chance(quality.Loss))

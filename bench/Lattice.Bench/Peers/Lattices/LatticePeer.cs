@@ -20,6 +20,9 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
 
     public string Name { get; init; } = PeerName;
 
+    /// <summary>Tells the cluster from others of the same binary in a table.</summary>
+    public string Label { get; init; } = "";
+
     public bool ServesEtcd { get; init; }
 
     public string Description =>
@@ -76,6 +79,8 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
 
     /// <summary>The ports on which the nodes connect to each other.</summary>
     public IEnumerable<int> SiloPorts => Enumerable.Range(1, setup.Nodes).Select(SiloPort);
+
+    public IEnumerable<int> GatewayPorts => Enumerable.Range(1, setup.Nodes).Select(GatewayPort);
 
     public LocalProcesses Processes => _processes;
 
@@ -157,7 +162,8 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
         var text = new StringBuilder();
         text.AppendLine("[cluster]")
             .AppendLine(CultureInfo.InvariantCulture, $"name = \"{_cluster}\"")
-            .AppendLine(CultureInfo.InvariantCulture, $"shards = {setup.Shards}");
+            .AppendLine(CultureInfo.InvariantCulture, $"shards = {setup.Shards}")
+            .AppendLine(setup.Replicas > 0 ? $"replicas = {setup.Replicas}" : "");
         for (int peer = 1; peer <= setup.Nodes; peer++)
         {
             text.AppendLine("[[cluster.peers]]")
@@ -189,6 +195,11 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
             ["start", string.Create(CultureInfo.InvariantCulture, $"{node}"), ConfigurationFile(node)]
         );
         start.Environment["LATTICE_ROOT"] = folder;
+        if (setup.Cores > 0)
+        {
+            start.Environment["DOTNET_PROCESSOR_COUNT"] = $"{setup.Cores:x}";
+        }
+
         _processes.Start(node, start, "Publish Lattice.Cli, or set the path of the binary with --lattice.");
     }
 

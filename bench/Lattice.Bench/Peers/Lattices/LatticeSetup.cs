@@ -4,9 +4,15 @@ namespace Lattice.Bench.Peers.Lattices;
 /// <param name="Binary">The published binary.</param>
 /// <param name="Shards">Number of data groups.</param>
 /// <param name="Verify">Whether writes are verified before they are acknowledged.</param>
-/// <param name="Nodes">Number of nodes, each with a replica of every group.</param>
+/// <param name="Nodes">Number of nodes.</param>
 internal sealed record LatticeSetup(string Binary, int Shards, bool Verify, int Nodes = 3)
 {
+    /// <summary>Nodes that store each group; 0: all.</summary>
+    public int Replicas { get; init; }
+
+    /// <summary>The cores that a node believes to have; 0: those of the machine.</summary>
+    public int Cores { get; init; }
+
     /// <summary>The setting <c>memory_mb</c>; 0: the default.</summary>
     public int MemoryMb { get; init; }
 
