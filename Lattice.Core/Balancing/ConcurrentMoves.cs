@@ -1,37 +1,44 @@
 namespace Lattice.Core.Balancing;
 
-/// <summary>Chooses the changes of a plan that are made at the same time.</summary>
+/// <summary>Chooses the changes of a plan that one operation makes. They can be made in any order, and at the same time.</summary>
 public static class ConcurrentMoves
 {
     // The history of operations is one record, and lists the moves of each operation.
     private const int MaxCopies = 32;
     private const int MaxWithoutCopy = 256;
 
-    /// <summary>Returns the first changes of a plan if these copy nothing. Otherwise returns copies between different nodes.</summary>
-    public static IReadOnlyList<PlacementChange> Of(IReadOnlyList<PlacementChange> plan)
+    // A node makes its copies in turn. With several, the other nodes need not wait for the slowest copy before they make their next.
+    private const int RepairsPerNode = 4;
+
+    /// <summary>A node gets one copy, so that the operation is short, and a repair need not wait long for its end.</summary>
+    public static IReadOnlyList<PlacementChange> OfBalance(IReadOnlyList<PlacementChange> plan) => Of(plan, copiesPerNode: 1);
+
+    public static IReadOnlyList<PlacementChange> OfRepair(IReadOnlyList<PlacementChange> plan) => Of(plan, RepairsPerNode);
+
+    /// <summary>Returns the first changes of a plan if these copy nothing, and otherwise copies.</summary>
+    private static PlacementChange[] Of(IReadOnlyList<PlacementChange> plan, int copiesPerNode)
     {
         PlacementChange[] withoutCopy = [.. plan.TakeWhile(change => !change.Receivers.Any()).Take(MaxWithoutCopy)];
-        return withoutCopy.Length > 0 ? withoutCopy : [.. Copies(plan).Take(MaxCopies)];
+        return withoutCopy.Length > 0 ? withoutCopy : [.. Copies(plan, copiesPerNode).Take(MaxCopies)];
     }
 
-    private static IEnumerable<PlacementChange> Copies(IReadOnlyList<PlacementChange> plan)
+    private static IEnumerable<PlacementChange> Copies(IReadOnlyList<PlacementChange> plan, int copiesPerNode)
     {
         HashSet<uint> groups = [];
         HashSet<int> donors = [];
         HashSet<int> receivers = [];
-        HashSet<int> copying = [];
+        List<int> copying = [];
         foreach (PlacementChange change in plan)
         {
             // A change improves the balance only if its nodes are as heavy and as light as the plan assumes. Groups could otherwise move
             // back and forth.
             bool needsEarlierChange =
                 groups.Contains(change.Group) || donors.Overlaps(change.Receivers) || receivers.Overlaps(change.Donors);
-
-            // A node sends or receives one group at a time, so that a move costs its clients no more than in a small cluster.
             int[] nodes = [change.Leader, .. change.Receivers];
-            if (change.Receivers.Any() && !needsEarlierChange && !copying.Overlaps(nodes))
+            bool haveTime = nodes.All(node => copying.Count(other => other == node) < copiesPerNode);
+            if (change.Receivers.Any() && !needsEarlierChange && haveTime)
             {
-                copying.UnionWith(nodes);
+                copying.AddRange(nodes);
                 yield return change;
             }
 

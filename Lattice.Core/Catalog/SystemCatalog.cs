@@ -194,11 +194,16 @@ public sealed record SystemCatalog
     /// <summary>Sets the replicas of a new cluster, and places each group on some nodes from all over the list of members.</summary>
     public SystemCatalog WithFirstPlacement(int replicas, Configuration system)
     {
-        int count = Math.Min(FirstNodes, system.Voters.Count);
+        int members = system.Voters.Count;
+        int count = Math.Min(FirstNodes, members);
         GroupRecord Placed(GroupRecord group)
         {
-            IEnumerable<int> positions = Enumerable.Range(0, count).Select(i => (int)group.Id + (i * system.Voters.Count / count));
-            ImmutableArray<int> nodes = [.. positions.Select(position => system.Voters[position % system.Voters.Count])];
+            // Each node comes from another part of the list. The distance from the leader varies, so that the groups of a node have many
+            // different leaders.
+            int shift = (int)group.Id / members % (members / count);
+            IEnumerable<int> followers = Enumerable.Range(1, count - 1).Select(i => (int)group.Id + (i * members / count) + shift);
+            IEnumerable<int> positions = followers.Prepend((int)group.Id);
+            ImmutableArray<int> nodes = [.. positions.Select(position => system.Voters[position % members])];
             return new GroupRecord(group.Id, nodes.ToImmutableSortedDictionary(node => node, node => group.Founders[node]))
             {
                 Nodes = nodes,

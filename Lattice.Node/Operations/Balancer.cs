@@ -96,7 +96,7 @@ internal sealed class Balancer(
         }
 
         ClusterUsage usage = snapshot.Usage(lost: lost);
-        OperationRequest? repair = Move(PlacementPlanner.Repair(usage));
+        OperationRequest? repair = Move(ConcurrentMoves.OfRepair(PlacementPlanner.Repair(usage)));
         if ((repair ?? Improve(snapshot, usage)) is not { } request)
         {
             return;
@@ -109,7 +109,7 @@ internal sealed class Balancer(
     }
 
     private OperationRequest? Improve(ClusterSnapshot snapshot, ClusterUsage usage) =>
-        MayBalance(snapshot, usage) ? Move(PlacementPlanner.Balance(usage)) ?? SplitOrMerge(usage) : null;
+        MayBalance(snapshot, usage) ? Move(ConcurrentMoves.OfBalance(PlacementPlanner.Balance(usage))) ?? SplitOrMerge(usage) : null;
 
     // The move of a group to or from a missing member may take as long as that is missing.
     private static bool MayBalance(ClusterSnapshot snapshot, ClusterUsage usage) =>
@@ -119,8 +119,8 @@ internal sealed class Balancer(
     private static bool PlacesGroups(OperationKind kind) =>
         kind is OperationKind.RemoveNode or OperationKind.MoveGroup or OperationKind.Rebalance;
 
-    private OperationRequest? Move(IReadOnlyList<PlacementChange> plan) =>
-        PlacementChanges.NextOf(plan) is [_, ..] moves
+    private OperationRequest? Move(IReadOnlyList<PlacementChange> changes) =>
+        changes.Select(PlacementChanges.ToMove).ToArray() is [_, ..] moves
             ? Request(OperationKind.Rebalance, "rebalance", PlacementChanges.Describe(moves)) with
             {
                 Moves = moves,

@@ -13,8 +13,6 @@ internal sealed class PlacementChanges(ClusterObserver observer, CatalogStore ca
     // Maximum time without a leader, or without the node that receives a group.
     private static readonly TimeSpan AbsenceTimeout = TimeSpan.FromMinutes(1);
 
-    public static GroupMove[] NextOf(IReadOnlyList<PlacementChange> plan) => [.. ConcurrentMoves.Of(plan).Select(ToMove)];
-
     public static string Describe(GroupMove[] moves) => moves.Length == 1 ? $"{moves[0]}" : $"{moves[0]}; and {moves.Length - 1} more";
 
     public static GroupMove ToMove(PlacementChange change) =>
@@ -56,7 +54,7 @@ internal sealed class PlacementChanges(ClusterObserver observer, CatalogStore ca
                 );
             }
 
-            GroupMove[] moves = NextOf(plan);
+            GroupMove[] moves = [.. ConcurrentMoves.OfBalance(plan).Select(ToMove)];
             progress.Report($"moving {Describe(moves)}", done, done + plan.Count);
             await MoveAsync(moves, cancellation);
             progress.Report("", done + moves.Length, done + plan.Count);
@@ -64,26 +62,34 @@ internal sealed class PlacementChanges(ClusterObserver observer, CatalogStore ca
         }
     }
 
-    /// <summary>Moves groups. A group whose placement has changed since the move was planned keeps that placement.</summary>
+    /// <summary>
+    /// Moves groups, each as soon as its nodes make no other copy. So a move costs the clients of a node no more than in a small cluster.
+    /// A group whose placement has changed since the move was planned keeps that placement.
+    /// </summary>
     public async Task MoveAsync(IReadOnlyList<GroupMove> moves, CancellationToken cancellation)
     {
-        await catalog.ChangeAsync(now =>
-            moves.Aggregate(now, (next, move) =>
-                next.NodesOf(move.Group).SequenceEqual(move.From) ? next.Place(move.Group, [.. move.To]) : next
-            )
-        );
-        HashSet<uint> groups = [.. moves.Select(move => move.Group)];
-        await WaitAsync(group => groups.Contains(group.Group), cancellation, waitsForAbsent: true);
+        var queue = new MoveQueue(moves);
+        for (ClusterSnapshot snapshot = await observer.GetSnapshotAsync(); !queue.IsEmpty; )
+        {
+            GroupMove[] next = queue.Take(snapshot);
+            await catalog.ChangeAsync(now => next.Aggregate(now, Place));
+            snapshot = await WaitAsync(queue.HasBegun, cancellation, waitsForAbsent: true, endsEarly: queue.CanBeginAnother);
+        }
+
+        static SystemCatalog Place(SystemCatalog now, GroupMove move) =>
+            now.NodesOf(move.Group).SequenceEqual(move.From) ? now.Place(move.Group, [.. move.To]) : now;
     }
 
     /// <summary>Waits until groups have a leader and the members of their placement.</summary>
     /// <param name="isAwaited">Selects the groups.</param>
     /// <param name="cancellation">Cancels the wait.</param>
     /// <param name="waitsForAbsent">Whether to wait for a node that is to receive a group and is down or full.</param>
+    /// <param name="endsEarly">Ends the wait before that.</param>
     public async Task<ClusterSnapshot> WaitAsync(
         Func<GroupObservation, bool> isAwaited,
         CancellationToken cancellation,
-        bool waitsForAbsent = false
+        bool waitsForAbsent = false,
+        Func<ClusterSnapshot, bool>? endsEarly = null
     )
     {
         var poll = new RetryTimer(time, Timeout.InfiniteTimeSpan, cancellation);
@@ -98,7 +104,7 @@ internal sealed class PlacementChanges(ClusterObserver observer, CatalogStore ca
                 g.Leader == 0
                 || g.Placement.Except(g.Members.Voters).Any(node => waitsForAbsent || IsUp(node))
                 || (g.IsMoving && g.Placement.All(IsUp));
-            if (snapshot.Groups.Where(isAwaited).FirstOrDefault(IsOpen) is not { } open)
+            if (snapshot.Groups.Where(isAwaited).FirstOrDefault(IsOpen) is not { } open || endsEarly?.Invoke(snapshot) == true)
             {
                 return snapshot;
             }

@@ -1,4 +1,7 @@
 using Lattice.Core.Balancing;
+using Lattice.Core.Catalog;
+using Lattice.Core.Commands;
+using Lattice.Core.Consensus;
 
 namespace Lattice.Core.Tests.Balancing;
 
@@ -73,13 +76,28 @@ public sealed class PlacementPlannerTests
         int lost = cluster.Stored.First();
 
         int rounds = 0;
-        for (; cluster.Apply(usage => ConcurrentMoves.Of(PlacementPlanner.Repair(usage))) is [_, ..] moves; rounds++)
+        for (; cluster.Apply(usage => ConcurrentMoves.OfBalance(PlacementPlanner.Repair(usage))) is [_, ..] moves; rounds++)
         {
             Assert.Distinct(moves.SelectMany(move => move.Receivers.Append(move.Leader)));
         }
 
         Assert.Equal(0, cluster.Stored.First());
         Assert.InRange(rounds, 2, lost / 2);
+    }
+
+    [Fact]
+    public void The_groups_of_a_node_in_a_large_new_cluster_have_many_different_leaders_after_its_loss()
+    {
+        var cluster = new PlannedCluster(600, string.Concat(Enumerable.Repeat("abc", 20)));
+        var members = new Configuration { ClusterId = 1, Voters = [.. cluster.Nodes.Select(node => node.Id)] };
+        cluster.Catalog = SystemCatalog.CreateNew("test", members, 600, new StateLimits()).WithFirstPlacement(3, members);
+        cluster.Apply(PlacementPlanner.Balance);
+        cluster.Set(7, NodeAvailability.Lost);
+
+        IReadOnlyList<PlacementChange> repairs = cluster.Apply(PlacementPlanner.Repair);
+
+        Assert.InRange(repairs.Count, 27, 33);
+        Assert.InRange(repairs.SelectMany(move => move.Receivers.Append(move.Leader)).CountBy(node => node).Max(node => node.Value), 1, 4);
     }
 
     [Theory]
@@ -138,7 +156,7 @@ public sealed class PlacementPlannerTests
             }
 
             // As in a running cluster, the plan is renewed after each move.
-            for (int moves = 0; cluster.Apply(usage => ConcurrentMoves.Of(PlacementPlanner.Balance(usage))).Count > 0; moves++)
+            for (int moves = 0; cluster.Apply(usage => ConcurrentMoves.OfBalance(PlacementPlanner.Balance(usage))).Count > 0; moves++)
             {
                 Assert.True(moves < 3 * cluster.Groups.Count, $"Seed {seed}: the groups do not stop moving.");
             }

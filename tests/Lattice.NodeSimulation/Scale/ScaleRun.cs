@@ -21,7 +21,7 @@ internal sealed class ScaleRun(int nodes, RunOptions options)
     private static readonly TimeSpan IdlePeriod = TimeSpan.FromSeconds(10);
 
     // The groups are small. Slow steps make a copy take seconds, so that it outweighs the decision.
-    private static readonly TimeSpan CopyStep = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan CopyStep = TimeSpan.FromSeconds(1);
 
     private readonly Coverage _coverage = new();
     private TimeSpan _virtualTime;
