@@ -6,6 +6,7 @@ public sealed class LatticeNodeResource : ExecutableResource
     internal const string SiloEndpoint = "silo";
     internal const string GatewayEndpoint = "gateway";
     internal const string MetricsEndpoint = "metrics";
+    internal const string HttpEndpoint = "http";
 
     internal LatticeNodeResource(LatticeResource cluster, int id, string workingDirectory)
         : base($"{cluster.Name}-{id}", cluster.Executable.Command, workingDirectory)
@@ -28,4 +29,7 @@ public sealed class LatticeNodeResource : ExecutableResource
 
     /// <summary>Endpoint of the status page, the metrics and the health checks.</summary>
     public EndpointReference Metrics => new(this, MetricsEndpoint);
+
+    /// <summary>Endpoint of the HTTP API for records.</summary>
+    public EndpointReference Http => new(this, HttpEndpoint);
 }

@@ -31,6 +31,7 @@ internal static class NodeConfiguration
         var settings = new Dictionary<string, object>(node.Cluster.Settings, StringComparer.Ordinal)
         {
             ["metrics.address"] = AddressOf(node.Metrics),
+            ["http.address"] = AddressOf(node.Http),
         };
         var text = new StringBuilder("# The AppHost replaces this file at each start of the node.\n");
         foreach (

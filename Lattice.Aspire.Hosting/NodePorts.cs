@@ -7,7 +7,7 @@ using Microsoft.Extensions.Configuration;
 namespace Lattice.Aspire.Hosting;
 
 /// <summary>Ports of a node. The nodes' configuration files name them, so they are chosen before the start.</summary>
-internal sealed record NodePorts(int Silo, int Gateway, int Metrics)
+internal sealed record NodePorts(int Silo, int Gateway, int Metrics, int Http)
 {
     // Below the usual range of ephemeral ports, so that no outgoing connection takes one before the node listens.
     private const int FirstOther = 20_000;
@@ -23,11 +23,11 @@ internal sealed record NodePorts(int Silo, int Gateway, int Metrics)
         [
             .. builder.Resources.SelectMany(r => r.Annotations.OfType<EndpointAnnotation>()).Select(e => e.Port).OfType<int>(),
         ];
-        var defaults = new NodePorts(5000 + id, 30_000 + id, 9000 + id);
+        var defaults = new NodePorts(5000 + id, 30_000 + id, 9000 + id, 8100 + id);
         bool randomize = builder.Configuration.GetValue<bool>("DcpPublisher:RandomizePorts");
-        return !randomize && new[] { defaults.Silo, defaults.Gateway, defaults.Metrics }.All(port => IsFree(port, reserved))
+        return !randomize && new[] { defaults.Silo, defaults.Gateway, defaults.Metrics, defaults.Http }.All(port => IsFree(port, reserved))
             ? defaults
-            : new NodePorts(Other(reserved), Other(reserved), Other(reserved));
+            : new NodePorts(Other(reserved), Other(reserved), Other(reserved), Other(reserved));
     }
 
     private static int Other(HashSet<int> reserved)

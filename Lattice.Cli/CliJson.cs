@@ -9,8 +9,7 @@ using Lattice.Cli.Commands;
 using Lattice.Cli.Commands.Admin;
 using Lattice.Cli.Import;
 using Lattice.Cli.Operations;
-using Lattice.Cli.Output;
-using Lattice.Cli.Transactions;
+using Lattice.Node.Records;
 using Lattice.Node.Status;
 
 namespace Lattice.Cli;
@@ -44,7 +43,6 @@ namespace Lattice.Cli;
 [JsonSerializable(typeof(Commands.EtcdImportOutput))]
 [JsonSerializable(typeof(ImportReport))]
 [JsonSerializable(typeof(PrefixReport))]
-[JsonSerializable(typeof(TransactionInput))]
 [JsonSerializable(typeof(TransactionReport))]
 internal sealed partial class CliJson : JsonSerializerContext
 {

@@ -9,6 +9,7 @@ using Lattice.Silo.Connections;
 using Lattice.Silo.Embedding;
 using Lattice.Silo.Etcd;
 using Lattice.Silo.Hosting;
+using Lattice.Silo.HttpApi;
 using Lattice.Silo.Membership;
 using Lattice.Silo.Peers;
 using Microsoft.Extensions.DependencyInjection;
@@ -124,12 +125,13 @@ public static class SiloBuilderExtensions
         silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(services => services.GetRequiredService<ReplicaHostLifetime>());
         silo.Services.AddSingleton<IHostedService>(services => services.GetRequiredService<ReplicaHostLifetime>());
 
-        // Added last, so that it stops while the replicas still run.
+        // Added last, so that they stop while the replicas still run.
         silo.Services.AddSingleton<EtcdHost>();
         silo.Services.AddSingleton<IEtcdHost>(services => services.GetRequiredService<EtcdHost>());
         silo.Services.AddSingleton<IEtcdCalls>(services => services.GetRequiredService<EtcdHost>());
         silo.Services.AddSingleton<IRebuildParticipant>(services => services.GetRequiredService<EtcdHost>());
         silo.Services.AddHostedService(services => services.GetRequiredService<EtcdHost>());
+        silo.Services.AddHostedService<HttpApiHost>();
         return silo;
     }
 }

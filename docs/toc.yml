@@ -26,6 +26,7 @@
         - { name: Run a node inside an application, href: orleans/embedding.md }
         - { name: Call shards and grains of a node, href: orleans/calls.md }
     - { name: Aspire, href: aspire.md }
+    - { name: HTTP API, href: http.md }
     - { name: Etcd's API, href: etcd.md }
     - { name: Data model, href: data-model.md }
     - { name: Verification, href: verification.md }

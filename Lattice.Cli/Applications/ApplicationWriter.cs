@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Text;
-using Lattice.Cli.Output;
 using Lattice.Client;
 using Lattice.Grains.Requests;
+using Lattice.Node.Records;
 
 namespace Lattice.Cli.Applications;
 

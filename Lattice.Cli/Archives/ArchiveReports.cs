@@ -2,6 +2,7 @@ using System.Globalization;
 using Lattice.Archive.Format;
 using Lattice.Archive.Replay;
 using Lattice.Archive.Timelines;
+using Lattice.Node.Records;
 
 namespace Lattice.Cli.Archives;
 
@@ -81,7 +82,7 @@ internal sealed record TimelineReport(
 internal sealed record RangeReport(DateTimeOffset From, DateTimeOffset To);
 
 /// <summary>A line of <c>lattice archive history</c>, with the record after the change.</summary>
-internal sealed record HistoryReport(DateTimeOffset At, int Timeline, Output.RecordReport Record);
+internal sealed record HistoryReport(DateTimeOffset At, int Timeline, RecordReport Record);
 
 /// <summary>How the records with a prefix in a backup or archive differ from those of the cluster.</summary>
 /// <param name="Missing">The cluster does not have them.</param>

@@ -4,8 +4,8 @@ using Lattice.Archive.Format;
 using Lattice.Archive.Timelines;
 using Lattice.Cli.Archives;
 using Lattice.Cli.Cluster;
-using Lattice.Cli.Output;
 using Lattice.Core.Storage;
+using Lattice.Node.Records;
 
 namespace Lattice.Cli.Commands;
 

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text;
-using Lattice.Cli.Output;
 using Lattice.Client;
+using Lattice.Node.Records;
 
 namespace Lattice.Cli.Commands;
 

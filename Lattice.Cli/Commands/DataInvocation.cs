@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Text;
 using System.Text.Json;
-using Lattice.Cli.Output;
 using Lattice.Client;
+using Lattice.Node.Records;
 using Lattice.Silo.Configuration;
 
 namespace Lattice.Cli.Commands;

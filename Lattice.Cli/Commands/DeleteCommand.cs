@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Lattice.Cli.Output;
+using Lattice.Node.Records;
 
 namespace Lattice.Cli.Commands;
 

@@ -4,6 +4,7 @@ using System.Text.Json;
 using Lattice.Cli.Output;
 using Lattice.Client;
 using Lattice.Grains.Requests;
+using Lattice.Node.Records;
 using Lattice.Orleans.Connections;
 using Lattice.Orleans.States;
 using Command = System.CommandLine.Command;

@@ -4,11 +4,9 @@ using System.Text.Json;
 using Lattice.Cli.Output;
 using Lattice.Client;
 using Lattice.Client.Coordination;
+using Lattice.Node.Records;
 
 namespace Lattice.Cli.Commands;
-
-/// <summary>JSON output of <c>lattice lease</c>, documented in <c>docs/cli.md</c>.</summary>
-internal sealed record LeaseReport(string Lease, double? TtlSeconds = null, DateTimeOffset? Expires = null);
 
 /// <summary><c>lattice lease</c>: grants, shows, renews and revokes leases.</summary>
 internal static class LeaseCommand
@@ -43,7 +41,7 @@ internal static class LeaseCommand
         var ttl = new Argument<TimeSpan>("TIME")
         {
             Description = "Time to live: 90s, 15m, 1h, 7d, or a number of seconds",
-            CustomParser = result => DurationText.Parse(result, leastSeconds: 1, mostDays: 365),
+            CustomParser = result => DurationArgument.Parse(result, leastSeconds: 1, mostDays: 365),
         };
         return DataCommand.Create(
             shell,

@@ -31,13 +31,13 @@ internal static class LockCommand
         {
             Description = "Time until the lock is free after a crash; default: 15s",
             HelpName = "TIME",
-            CustomParser = result => DurationText.Parse(result, leastSeconds: 1, mostDays: 1),
+            CustomParser = result => DurationArgument.Parse(result, leastSeconds: 1, mostDays: 1),
         };
         var wait = new Option<TimeSpan?>("--wait")
         {
             Description = "Longest wait for the lock, then exit code 1; default: no limit",
             HelpName = "TIME",
-            CustomParser = result => DurationText.Parse(result, leastSeconds: 0, mostDays: 30),
+            CustomParser = result => DurationArgument.Parse(result, leastSeconds: 0, mostDays: 30),
         };
         return DataCommand.Create(
             shell,

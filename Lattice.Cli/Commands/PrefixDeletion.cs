@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text.Json;
 using Lattice.Cli.Operations;
-using Lattice.Cli.Output;
 using Lattice.Client;
 using Lattice.Grains;
+using Lattice.Node.Records;
 
 namespace Lattice.Cli.Commands;
 

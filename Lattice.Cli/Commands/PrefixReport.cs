@@ -1,5 +1,5 @@
 using Lattice.Cli.Archives;
-using Lattice.Cli.Output;
+using Lattice.Node.Records;
 
 namespace Lattice.Cli.Commands;
 

@@ -7,8 +7,8 @@ using Lattice.Cli.Archives;
 using Lattice.Cli.Backup;
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Operations;
-using Lattice.Cli.Output;
 using Lattice.Grains;
+using Lattice.Node.Records;
 using ScannedRecord = Lattice.Grains.Requests.ScannedRecord;
 
 namespace Lattice.Cli.Commands;

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Lattice.Cli.Output;
 using Lattice.Client;
 using Lattice.Grains.Requests;
+using Lattice.Node.Records;
 using Command = System.CommandLine.Command;
 
 namespace Lattice.Cli.Commands;
@@ -70,12 +71,7 @@ internal static class ScanCommand
     {
         if (json)
         {
-            RecordReport report = RecordReport.Of(record.Key.Span) with
-            {
-                Revision = record.Record.Revision,
-                Expires = record.Record.ExpiresAt,
-            };
-            report = onlyKeys ? report : report.WithValue(record.Record.Value.Span);
+            var report = RecordReport.Of(record, hasValue: !onlyKeys);
             return lines.WriteLineAsync(JsonSerializer.Serialize(report, CliJson.Lines.RecordReport));
         }
 

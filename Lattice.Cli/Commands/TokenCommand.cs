@@ -104,7 +104,7 @@ internal static class TokenCommand
         {
             Description = "How long the former secret stays valid, such as 1h or 7d; 0 ends it now. Default: 1d",
             HelpName = "TIME",
-            CustomParser = result => DurationText.Parse(result, leastSeconds: 0, mostDays: 365),
+            CustomParser = result => DurationArgument.Parse(result, leastSeconds: 0, mostDays: 365),
         };
         Option<string?> config = CommonOptions.Config();
         Option<string?> tokensFile = TokensFile();

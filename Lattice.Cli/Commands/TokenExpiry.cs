@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
-using Lattice.Cli.Output;
+using Lattice.Node.Records;
 
 namespace Lattice.Cli.Commands;
 

@@ -5,9 +5,9 @@ using System.IO.Pipelines;
 using System.Text.Json;
 using Lattice.Cli.Import;
 using Lattice.Cli.Output;
-using Lattice.Cli.Transactions;
 using Lattice.Client;
 using Lattice.Grains.Requests;
+using Lattice.Node.Records;
 using Command = System.CommandLine.Command;
 
 namespace Lattice.Cli.Commands;

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using Lattice.Cli.Output;
 using Lattice.Client;
+using Lattice.Node.Records;
 
 namespace Lattice.Cli.Commands;
 

@@ -27,6 +27,12 @@ internal sealed class DevCluster : IAsyncDisposable
 
     public IReadOnlyList<DevNode> Nodes { get; }
 
+    /// <summary>URL of the first node's HTTP API; null if its configuration has none.</summary>
+    public string? HttpUrl =>
+        SettingsFile.Load(Nodes[0].ConfigurationFile, Nodes[0].Id, new LatticePaths(Root)).Settings is { Http.Address: not "" } settings
+            ? $"{(settings.Security.Tls is null ? "http" : "https")}://{settings.Http.Address}"
+            : null;
+
     /// <summary>
     /// Prepares a cluster in a folder, or in a temporary folder that is deleted afterwards. Existing configuration files are
     /// reused.
@@ -136,6 +142,7 @@ internal sealed class DevCluster : IAsyncDisposable
             var values = new Dictionary<string, object>(further, StringComparer.Ordinal)
             {
                 ["metrics.address"] = plan.Metrics[peer.Id],
+                ["http.address"] = plan.Http[peer.Id],
                 ["metrics.show_data"] = true,
                 ["cluster.name"] = "dev",
             };

@@ -17,6 +17,8 @@ internal sealed class DevNode(int id, string configuration, string root, string 
 
     public int Id => id;
 
+    public string ConfigurationFile => configuration;
+
     /// <summary>Path of its log file.</summary>
     public string LogFile => logFile;
 

@@ -26,6 +26,11 @@ internal sealed class DevRunner(DevCluster cluster, Shell shell, DevRuntimeFile 
                 : $"Try in another shell: LATTICE_ROOT={cluster.Root} lattice status."
         );
         shell.Out.WriteLine($"Applications connect to {string.Join(" or ", cluster.Location.Members.Select(m => m.Gateway))}.");
+        if (cluster.HttpUrl is { } url)
+        {
+            shell.Out.WriteLine($"Other languages use HTTP: curl {url}/v1/records/greeting");
+        }
+
         cluster.StartAll();
         try
         {

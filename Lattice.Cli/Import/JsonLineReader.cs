@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using System.Text;
 using System.Text.Json;
 using Lattice.Cli.Output;
+using Lattice.Node.Records;
 
 namespace Lattice.Cli.Import;
 

@@ -1,7 +1,7 @@
 using System.Buffers.Text;
 using System.Globalization;
 using System.Text;
-using Lattice.Cli.Output;
+using Lattice.Node.Records;
 
 namespace Lattice.Cli.Import;
 
@@ -45,7 +45,7 @@ internal sealed class RecordFields(long line, TimeProvider time)
                 _value = Once(_value, FromBase64(name, text), "value");
                 break;
             case "ttl":
-                SetExpiry(ParseTimeToLive(Encoding.UTF8.GetString(text).Trim()));
+                SetExpiry(DurationText.ParseTimeToLive(Encoding.UTF8.GetString(text).Trim()));
                 break;
             case "expires":
                 SetExpiry(ParseMoment(Encoding.UTF8.GetString(text).Trim()) - time.GetUtcNow());
@@ -86,19 +86,6 @@ internal sealed class RecordFields(long line, TimeProvider time)
             ? bytes[..written]
             : throw new FormatException($"{name} is not base64. Use {name[..^"Base64".Length]} for text.");
     }
-
-    /// <summary>
-    /// Parses a time to live; null if the text is empty. Fractions are rejected, because 3.600 means an hour in some locales.
-    /// </summary>
-    /// <exception cref="FormatException">The text is invalid.</exception>
-    public static TimeSpan? ParseTimeToLive(string text) =>
-        text.Length == 0 ? null
-        : !text.Contains('.', StringComparison.Ordinal) && DurationText.Parse(text, bareUnit: 's') is { TotalSeconds: >= 1 } time ? time
-        : throw new FormatException(
-            $"'{ByteText.Excerpt(text)}' is not a valid time to live. "
-                + $"Use whole seconds, or a whole number with a unit: {DurationText.Units}. "
-                + "Leave it empty for a record that never expires."
-        );
 
     private static DateTimeOffset ParseMoment(string text) =>
         DateTimeOffset.TryParseExact(

@@ -2,6 +2,7 @@ using System.Text;
 using CsvHelper;
 using Lattice.Archive.Backups;
 using Lattice.Cli.Output;
+using Lattice.Node.Records;
 
 namespace Lattice.Cli.Import;
 

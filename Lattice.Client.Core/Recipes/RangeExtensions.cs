@@ -22,12 +22,22 @@ public static class RangeExtensions
 
     /// <summary>Reads a page of records. The cluster keeps no state between pages, so a continuation never expires.</summary>
     /// <exception cref="ArgumentException">The limit is not positive, or the continuation is not one of these keys.</exception>
-    public static async Task<RecordPage> ScanPageAsync(
+    public static Task<RecordPage> ScanPageAsync(
         this ILatticeClient client,
         KeyRange range,
         int limit,
         string? continuation = null,
         CancellationToken cancellation = default
+    ) => ReadPageAsync(client, range, limit, maxBytes: long.MaxValue, continuation, cancellation);
+
+    /// <summary>Reads a page that also ends with the record that exceeds a size.</summary>
+    internal static async Task<RecordPage> ReadPageAsync(
+        ILatticeClient client,
+        KeyRange range,
+        int limit,
+        long maxBytes,
+        string? continuation,
+        CancellationToken cancellation
     )
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(limit);
@@ -42,17 +52,19 @@ public static class RangeExtensions
         }
 
         var records = new List<ScannedRecord>();
+        long bytes = 0;
 
         // One more record tells whether this page is the last.
         IAsyncEnumerable<ScannedRecord> scan = ILimitedScans.Of(client, new KeyRange(from, range.To), (uint)limit + 1, cancellation);
         await foreach (ScannedRecord record in scan.ConfigureAwait(false))
         {
-            if (records.Count == limit)
+            if (records.Count == limit || bytes > maxBytes)
             {
                 return new RecordPage(records, Base64Url.EncodeToString(records[^1].Key.Span));
             }
 
             records.Add(record);
+            bytes += record.Key.Length + record.Record.Value.Length;
         }
 
         return new RecordPage(records, null);

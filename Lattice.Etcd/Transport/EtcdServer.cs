@@ -1,6 +1,7 @@
 using System.Net;
 using Grpc.AspNetCore.Server.Model;
 using Lattice.Etcd.Services;
+using Lattice.Node.Hosting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
@@ -88,13 +89,5 @@ internal sealed class EtcdServer : IAsyncDisposable
             guard(listen);
             listen.Use(next => connection => ProtocolDetection.OnConnectionAsync(connection, next));
         });
-    }
-
-    /// <summary>Leaves the signals of the process to the node's host.</summary>
-    private sealed class DetachedLifetime : IHostLifetime
-    {
-        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace Lattice.Cli.Output;
+namespace Lattice.Node.Records;
 
 /// <summary>Formats keys and values, which are bytes, as one line of text without loss.</summary>
 internal static class ByteText

@@ -1,20 +1,19 @@
-using Lattice.Cli.Output;
 using Lattice.Client;
 using Lattice.Grains.Requests;
 
-namespace Lattice.Cli.Commands;
+namespace Lattice.Node.Records;
 
 /// <summary>JSON output of <c>lattice watch</c>, documented in <c>docs/cli.md</c>.</summary>
 internal sealed record ChangeReport(
     string Kind,
-    string? Key,
-    string? KeyBase64,
-    ulong? Revision,
-    string? Value,
-    string? ValueBase64,
-    DateTimeOffset? Expires,
-    RecordReport? Previous,
-    string? Token
+    string? Key = null,
+    string? KeyBase64 = null,
+    ulong? Revision = null,
+    string? Value = null,
+    string? ValueBase64 = null,
+    DateTimeOffset? Expires = null,
+    RecordReport? Previous = null,
+    string? Token = null
 )
 {
     public static string NameOf(ChangeKind kind) => kind.ToString().ToLowerInvariant();

@@ -1,26 +1,25 @@
-using System.CommandLine.Parsing;
 using System.Globalization;
 
-namespace Lattice.Cli.Output;
+namespace Lattice.Node.Records;
 
-/// <summary>Parses durations on the command line: <c>90s</c>, <c>15m</c>, <c>1h</c>, <c>7d</c>.</summary>
+/// <summary>Parses durations: <c>90s</c>, <c>15m</c>, <c>1h</c>, <c>7d</c>.</summary>
 internal static class DurationText
 {
     /// <summary>The valid units, for messages.</summary>
     public const string Units = "s, m, h or d (90s, 15m, 1h, 7d)";
 
-    /// <summary>Parses an argument, in seconds unless it has a unit. Reports an error if it is invalid or out of range.</summary>
-    public static TimeSpan Parse(ArgumentResult result, int leastSeconds, int mostDays)
-    {
-        string text = result.Tokens[0].Value;
-        if (Parse(text, bareUnit: 's') is { } time && time.TotalSeconds >= leastSeconds && time.TotalDays <= mostDays)
-        {
-            return time;
-        }
-
-        result.AddError($"'{text}' is no time from {leastSeconds}s to {mostDays}d. Use seconds, or a number with a unit: {Units}.");
-        return default;
-    }
+    /// <summary>
+    /// Parses a time to live; null if the text is empty. Fractions are rejected, because 3.600 means an hour in some locales.
+    /// </summary>
+    /// <exception cref="FormatException">The text is invalid.</exception>
+    public static TimeSpan? ParseTimeToLive(string text) =>
+        text.Length == 0 ? null
+        : !text.Contains('.', StringComparison.Ordinal) && Parse(text, bareUnit: 's') is { TotalSeconds: >= 1 } time ? time
+        : throw new FormatException(
+            $"'{ByteText.Excerpt(text)}' is not a valid time to live. "
+                + $"Use whole seconds, or a whole number with a unit: {Units}. "
+                + "Leave it empty for a record that never expires."
+        );
 
     /// <summary>Parses a number with a unit.</summary>
     /// <param name="text">The text.</param>

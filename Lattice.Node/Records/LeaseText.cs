@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Lattice.Cli.Output;
+namespace Lattice.Node.Records;
 
 internal static class LeaseText
 {
@@ -8,5 +8,5 @@ internal static class LeaseText
     public static ulong Parse(string text) =>
         ulong.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong id) && id != 0
             ? id
-            : throw new FormatException($"'{text}' is no lease. Use the hexadecimal digits that 'lattice lease grant' printed.");
+            : throw new FormatException($"'{ByteText.Excerpt(text)}' is no lease. Use the hexadecimal digits that its grant returned.");
 }

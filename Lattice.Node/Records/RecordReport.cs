@@ -1,4 +1,6 @@
-namespace Lattice.Cli.Output;
+using Lattice.Grains.Requests;
+
+namespace Lattice.Node.Records;
 
 /// <summary>
 /// JSON output for a record or the result of a write, documented in <c>docs/cli.md</c>. Keys and values are text if they are
@@ -29,6 +31,12 @@ internal sealed record RecordReport
     {
         string? text = ByteText.Utf8OrNull(key);
         return new RecordReport { Key = text, KeyBase64 = text is null ? Convert.ToBase64String(key) : null };
+    }
+
+    public static RecordReport Of(ScannedRecord found, bool hasValue)
+    {
+        RecordReport report = Of(found.Key.Span) with { Revision = found.Record.Revision, Expires = found.Record.ExpiresAt };
+        return hasValue ? report.WithValue(found.Record.Value.Span) : report;
     }
 
     public RecordReport WithValue(ReadOnlySpan<byte> value)

@@ -1,7 +1,7 @@
 using Lattice.Client;
 using Lattice.Grains.Requests;
 
-namespace Lattice.Cli.Transactions;
+namespace Lattice.Node.Records;
 
 /// <summary>A transaction: conditions, and operations for either outcome.</summary>
 /// <param name="Conditions">The conditions.</param>
@@ -11,6 +11,9 @@ internal sealed record Transaction(IReadOnlyList<Condition> Conditions, IReadOnl
 {
     // Each failed attempt is caused by a concurrent write to the same record.
     private const int MaxAttempts = 100;
+
+    public IEnumerable<ReadOnlyMemory<byte>> Keys =>
+        Conditions.Select(condition => condition.Key).Concat(Then.Concat(Else).Select(operation => operation.Key));
 
     /// <summary>Converts a transaction from JSON.</summary>
     /// <exception cref="FormatException">The transaction is invalid.</exception>
@@ -53,10 +56,9 @@ internal sealed record Transaction(IReadOnlyList<Condition> Conditions, IReadOnl
             }
         }
 
-        throw new CommandFailedException(
-            ExitCodes.Unavailable,
+        throw new LatticeUnavailableException(
             $"The compared records changed during all {MaxAttempts} attempts. Nothing was done. "
-                + "Repeat the command when fewer clients write them."
+                + "Repeat the transaction when fewer clients write them."
         );
     }
 

@@ -1,11 +1,9 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Lattice.Cli.Import;
-using Lattice.Cli.Output;
 using Lattice.Grains.Requests;
 
-namespace Lattice.Cli.Transactions;
+namespace Lattice.Node.Records;
 
 /// <summary>A transaction in JSON, documented in <c>docs/cli.md</c>.</summary>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
@@ -30,7 +28,7 @@ internal sealed record TransactionInput
     {
         try
         {
-            return JsonSerializer.Deserialize(text, CliJson.Lines.TransactionInput) ?? throw new JsonException();
+            return JsonSerializer.Deserialize(text, RecordJson.ForHttp.TransactionInput) ?? throw new JsonException();
         }
         catch (JsonException e)
         {
@@ -148,6 +146,7 @@ internal sealed record RecordInput
     public string? Lease { get; init; }
 
     /// <summary>Amount of an increment.</summary>
+    [JsonNumberHandling(JsonNumberHandling.AllowReadingFromString)]
     public long? By { get; init; }
 
     [JsonIgnore]
@@ -163,7 +162,7 @@ internal sealed record RecordInput
     public bool IsKeyOnly => !IsForPut && Ttl is null && By is null;
 
     [JsonIgnore]
-    public TimeSpan? TimeToLive => Ttl is { } ttl ? RecordFields.ParseTimeToLive(ttl.ToString()) : null;
+    public TimeSpan? TimeToLive => Ttl is { } ttl ? DurationText.ParseTimeToLive(ttl.ToString()) : null;
 }
 
 /// <summary>Decodes fields that are given as text or base64.</summary>

@@ -1,8 +1,8 @@
-using Lattice.Cli.Output;
 using Lattice.Client;
 using Lattice.Grains.Requests;
+using RecordOperation = Lattice.Grains.Requests.OperationKind;
 
-namespace Lattice.Cli.Transactions;
+namespace Lattice.Node.Records;
 
 /// <summary>JSON output of <c>lattice txn</c>, documented in <c>docs/cli.md</c>.</summary>
 /// <param name="Succeeded">Whether the conditions held.</param>
@@ -34,14 +34,14 @@ internal sealed record TransactionReport(
     private static RecordReport Of(Operation operation, LatticeRecord? record, ulong revision) =>
         operation.Kind switch
         {
-            OperationKind.Put => RecordReport.Of(operation.Key.Span) with { Revision = revision },
-            OperationKind.Delete => RecordReport.Of(operation.Key.Span) with { Deleted = record is not null },
-            OperationKind.Increment => RecordReport.Of(operation.Key.Span) with
+            RecordOperation.Put => RecordReport.Of(operation.Key.Span) with { Revision = revision },
+            RecordOperation.Delete => RecordReport.Of(operation.Key.Span) with { Deleted = record is not null },
+            RecordOperation.Increment => RecordReport.Of(operation.Key.Span) with
             {
                 Revision = revision,
                 Value = $"{RecordExtensions.Sum(record, operation.Delta)}",
             },
-            OperationKind.Expire => RecordReport.Of(operation.Key.Span) with { Found = record is not null },
+            RecordOperation.Expire => RecordReport.Of(operation.Key.Span) with { Found = record is not null },
             _ => Found(operation.Key, record),
         };
 

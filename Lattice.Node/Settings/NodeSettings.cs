@@ -57,6 +57,9 @@ public sealed record NodeSettings
     /// <summary><c>[etcd]</c></summary>
     internal EtcdSettings Etcd { get; init; } = EtcdSettings.Off;
 
+    /// <summary><c>[http]</c></summary>
+    internal HttpSettings Http { get; init; } = HttpSettings.Off;
+
     /// <summary><c>[telemetry]</c></summary>
     public required TelemetrySettings Telemetry { get; init; }
 

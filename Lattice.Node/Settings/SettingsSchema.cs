@@ -22,6 +22,7 @@ internal static class SettingsSchema
         .. SecuritySettings.Schema,
         .. ArchiveSettings.Schema,
         .. EtcdSettings.Schema,
+        .. HttpSettings.Schema,
         .. NodeSettings.MetricsSchema,
         .. TelemetrySettings.Schema,
     ];

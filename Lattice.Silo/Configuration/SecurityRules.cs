@@ -81,9 +81,12 @@ internal static class SecurityRules
                 + "'openssl rand -base64 32' to a file, and name it here on all nodes.";
         }
 
-        if (settings.Etcd.Address.Length > 0 && IsReachable(settings.Etcd.Address) && security.Tls is null)
+        (string Key, string Address)[] endpoints = [("etcd.address", settings.Etcd.Address), ("http.address", settings.Http.Address)];
+        foreach (
+            (string key, string address) in endpoints.Where(e => security.Tls is null && e.Address.Length > 0 && IsReachable(e.Address))
+        )
         {
-            yield return $"etcd.address: other machines can reach {settings.Etcd.Address} without "
+            yield return $"{key}: other machines can reach {address} without "
                 + $"{(security.TokensFile.Length == 0 ? "authentication or " : "")}encryption. Set tls_certificate, tls_key and tls_ca in "
                 + "[security], or use a loopback address.";
         }

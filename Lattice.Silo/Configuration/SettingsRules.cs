@@ -94,6 +94,7 @@ internal static partial class SettingsRules
 
         settings.Archive.Check(Error);
         settings.Etcd.Check(settings.Limits, others.Append(settings.HealthAddress), Error);
+        settings.Http.Check([.. others, settings.HealthAddress, settings.Etcd.Address], Error);
         if (settings.Consensus.ElectionTimeout < HeartbeatsPerElectionTimeout * settings.Consensus.Heartbeat)
         {
             Error(

@@ -34,6 +34,11 @@ internal static class PortCheck
             Check(settings.Etcd.Address, "etcd.address");
         }
 
+        if (settings.Http.Address.Length > 0)
+        {
+            Check(settings.Http.Address, "http.address");
+        }
+
         void Check(string address, string key)
         {
             (string host, int port) = HostPort.Parse(address);

@@ -88,4 +88,7 @@ public sealed class LatticeOptions
 
     /// <summary>Endpoint for etcd's clients.</summary>
     public EtcdOptions Etcd { get; } = new();
+
+    /// <summary>The HTTP API for records.</summary>
+    public HttpOptions Http { get; } = new();
 }

@@ -99,14 +99,11 @@ internal sealed class EtcdRuntime : IAsyncDisposable
         await _layer.DisposeAsync().ConfigureAwait(false);
     }
 
-    private void Guard(IConnectionBuilder connections)
-    {
-        bool requiresTokens = _settings.Security.TokensFile.Length > 0;
-        PortGuard guard = _services.GetRequiredService<PortGuards>().Create(NodePort.Clients, closesStrangers: requiresTokens);
-        connections.Use(next => context => guard.OnConnectionAsync(context, next));
-        List<SslApplicationProtocol> protocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11];
-        _services
-            .GetService<TlsEndpoints>()
-            ?.Guard(connections, ConnectionGuards.ClientsOf(_settings.Security), "a connection to the etcd endpoint", protocols);
-    }
+    private void Guard(IConnectionBuilder connections) =>
+        ClientListener.Guard(
+            connections,
+            _services,
+            "a connection to the etcd endpoint",
+            [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11]
+        );
 }

@@ -9,8 +9,8 @@ namespace Lattice.Silo.Monitoring;
 internal sealed class RequestSampler(int oneIn) : Sampler
 {
     // Names of the root activities of requests: the shard's own activity if the client does not trace. If the caller is a grain, it is
-    // Orleans' activity of the call to the shard.
-    private static readonly string[] Requests = ["lattice.shard.", "IShardGrain/"];
+    // Orleans' activity of the call to the shard. The HTTP API has one of its own.
+    private static readonly string[] Requests = ["lattice.shard.", "IShardGrain/", "lattice.http"];
 
     private readonly TraceIdRatioBasedSampler _some = new(oneIn == 0 ? 0 : 1.0 / oneIn);
 

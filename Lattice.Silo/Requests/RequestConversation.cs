@@ -37,8 +37,8 @@ internal sealed class RequestConversation(
 
     private static readonly TimeSpan GreetingTimeout = TimeSpan.FromSeconds(5);
 
-    // Even on a slow connection, a client reads a chunk in well under a second.
-    private static readonly TimeSpan PieceReadWithin = TimeSpan.FromSeconds(30);
+    /// <summary>Even on a slow connection, a client reads a piece in well under a second.</summary>
+    public static readonly TimeSpan PieceReadWithin = TimeSpan.FromSeconds(30);
 
     private readonly PipeReader _input = context.Transport.Input;
     private readonly FrameOutbox _outbox = new(context.Transport.Output, new UnreadLimit(PieceReadWithin, () =>

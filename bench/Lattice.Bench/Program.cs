@@ -8,6 +8,7 @@ return await new RootCommand("Measures Lattice, alone and in comparison with its
     StartCommand.Create(),
     RecipesCommand.Create(),
     EtcdWatchCommand.Create(),
+    HttpCommand.Create(),
     BackupCommand.Create(),
     ArchiveCommand.Create(),
     GrantsCommand.Create(),

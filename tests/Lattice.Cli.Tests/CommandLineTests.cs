@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Commands;
-using Lattice.Cli.Output;
+using Lattice.Node.Records;
 using Lattice.Silo.Configuration;
 
 namespace Lattice.Cli.Tests;

@@ -1,6 +1,6 @@
 using System.Text;
-using Lattice.Cli.Transactions;
 using Lattice.Grains.Requests;
+using Lattice.Node.Records;
 
 namespace Lattice.Cli.Tests;
 

@@ -39,19 +39,20 @@ public sealed class ArchitectureTests
             + "Reports Catalog Balancing Replication Startup Sharding Groups Maintenance Monitoring Hosting",
         ["Lattice.Archive"] = "Targets Format Timelines Logs Replay Backups",
         ["Lattice.Node"] =
-            "Settings Hosting Peers Telemetry Routing HomeGroups Verifiers Status Operations Backup Archiving Tokens Usage Calls Admission "
-            + "Divergences LifeCycle",
+            "Settings Records Hosting Peers Telemetry Routing HomeGroups Verifiers Status Operations Backup Archiving Tokens Usage Calls "
+            + "Admission Divergences LifeCycle",
         ["Lattice.Grains.Abstractions"] = "Access Connections",
         ["Lattice.Grains"] = "Placement",
         ["Lattice.Etcd"] = "Mvcc Snapshots Storage Keys Sequencing Services Transport Hosting",
         ["Lattice.Silo"] =
-            "Configuration Connections Security Peers Requests Membership Analysis Logging Page Monitoring Etcd Hosting " + "Embedding",
+            "Configuration Connections Security Peers Requests Membership Analysis Logging Page Monitoring Etcd HttpApi "
+            + "Hosting Embedding",
         ["Lattice.Client.Core"] = "Gateways Commits Groups Watches Recipes Coordination InMemory",
         ["Lattice.Client"] = "Compatibility",
         ["Lattice.Orleans"] =
             "Connections Membership Directories Streams Reminders States Indexes Storage Journals Transactions Moves Hosting",
         ["Lattice.Cli"] =
-            "Output Cluster Configuration Certificates Operations Benchmark Applications Import Status Transactions Backup Archives Dev "
+            "Output Cluster Configuration Certificates Operations Benchmark Applications Import Status Backup Archives Dev "
             + "Monitoring Commands",
     };
 

@@ -11,6 +11,8 @@ internal static class FuzzTargets
             ["frames"] = new FrameTarget(),
             ["batches"] = new BatchTarget(),
             ["etcd-json"] = new EtcdJsonTarget(),
+            ["http"] = new HttpTarget(),
+            ["transaction"] = new TransactionTarget(),
             ["bbolt"] = new BoltTarget(),
             ["tar"] = new TarTarget(),
             ["archive"] = new ArchiveTarget(),

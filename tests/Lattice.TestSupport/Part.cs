@@ -42,6 +42,9 @@ public enum Part
     /// <summary>etcd's own server and clients.</summary>
     Etcd,
 
+    /// <summary>The HTTP API with curl, Python and Node.js, over lost nodes.</summary>
+    Http,
+
     /// <summary>Orleans applications, embedded nodes and Aspire.</summary>
     Applications,
 

@@ -61,6 +61,10 @@ etcd:
   # Older history is compacted. 0: never, for a client that compacts it, such as Kubernetes.
   keepMinutes: 60
 
+# Serves the HTTP API for records on port 8101 (docs/http.md).
+http:
+  enabled: false
+
 # The continuous archive (docs/operations/archive.md). Credentials come from serviceAccountName or env.
 archive:
   # s3://BUCKET/PREFIX or azblob://ACCOUNT/CONTAINER/PREFIX. Empty: no archive.
@@ -91,7 +95,7 @@ disruptionBudget: true
 # Has an effect only if the cluster's network enforces policies. Tokens apply in any case.
 networkPolicy:
   enabled: true
-  # Peers that may use the gateways and etcd's API.
+  # Peers that may use the gateways, etcd's API and the HTTP API.
   clients:
     - podSelector: { matchLabels: { lattice-client: "true" } }
   # Peers that may read the metrics and the status page.

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Lattice.Client;
+using Lattice.Node.Records;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Lattice.Cluster.Tests.Recipes;

@@ -1,8 +1,10 @@
 using System.Net;
 using System.Reflection;
 using System.Text;
+using System.Text.Json.Nodes;
 using Lattice.Client;
 using Lattice.Cluster.Tests.Harness;
+using Lattice.Cluster.Tests.HttpApi;
 using Lattice.Grains;
 using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
@@ -169,6 +171,62 @@ public sealed class IsolationTests(IsolationTests.TwoApplications applications) 
     }
 
     [Fact]
+    public async Task Every_route_of_the_HTTP_API_is_rejected_by_every_node()
+    {
+        WatchToken position = await applications.Cluster.Operator.GetWatchTokenAsync(KeyRange.Prefix("bank/"));
+        const string PutOwn = """{"put":{"key":"shop/cart","value":""}}""";
+        (string Operation, string Line, string? Body)[] rows =
+        [
+            ("getRecord", "GET records/bank/account", null),
+            ("getRecord", "GET records/YmFuay9hY2NvdW50?encoding=base64", null),
+            ("putRecord", "PUT records/bank/account", ""),
+            ("putRecord", "PUT records/catalog/readable", ""),
+            ("putRecord", $"PUT records/shop/cart?lease={Lease:x}", ""),
+            ("deleteRecord", "DELETE records/bank/account", null),
+            ("listRecords", "GET records", null),
+            ("listRecords", "GET records?prefix=bank/", null),
+            ("listRecords", "GET records?prefix=shop", null),
+            ("runTransaction", "POST transactions", $$"""{"compare":[{"key":"bank/account","found":true}],"then":[{{PutOwn}}]}"""),
+            (
+                "runTransaction",
+                "POST transactions",
+                """{"compare":[{"key":"shop/a","found":true}],"else":[{"get":{"key":"bank/account"}}]}"""
+            ),
+            ("runTransaction", "POST transactions", $$$"""{"then":[{{{PutOwn}}},{"delete":{"key":"bank/account"}}]}"""),
+            ("watch", "GET watch", null),
+            ("watch", "GET watch?prefix=bank/", null),
+            ("watch", $"GET watch?prefix=bank/&after={position}", null),
+            ("renewLease", $"POST leases/{Lease:x}/renew?ttl=1", null),
+            ("revokeLease", $"DELETE leases/{Lease:x}", null),
+        ];
+
+        foreach (int node in applications.Cluster.Nodes.Nodes)
+        {
+            using var shop = ApiCaller.Of(applications.Cluster.Nodes, node, applications.Shop);
+            using var stranger = ApiCaller.Of(applications.Cluster.Nodes, node);
+            JsonObject paths = (await stranger.SendAsync("GET openapi.json")).Json["paths"]!.AsObject();
+            IEnumerable<string?> operations = paths
+                .SelectMany(path => path.Value!.AsObject())
+                .Select(m => (string?)m.Value!["operationId"]);
+
+            // A new lease is always the caller's own. A key is never resolved like a path.
+            Assert.Equal(["grantLease"], operations.Except(rows.Select(row => row.Operation)));
+            Assert.Equal(404, (await shop.SendAsync("GET records/shop/../bank/account")).Status);
+            Assert.Equal(403, (await shop.SendAsync("HEAD records/bank/account")).Status);
+            (await stranger.SendAsync("POST leases?ttl=1")).AssertNotApplied(401, "unauthenticated");
+            await Assert.AllAsync(rows, async row =>
+            {
+                Answer answer = await shop.SendAsync(row.Line, row.Body);
+                answer.AssertNotApplied(403, "forbidden");
+                AssertRevealsNothing(answer.Text);
+                (await stranger.SendAsync(row.Line, row.Body)).AssertNotApplied(401, "unauthenticated");
+            });
+        }
+
+        await AssertUnchangedAsync();
+    }
+
+    [Fact]
     public async Task Every_call_is_rejected_except_for_the_own_usage()
     {
         using RawConversation connection = await GreetAsync(node: 1);
@@ -269,7 +327,7 @@ public sealed class IsolationTests(IsolationTests.TwoApplications applications) 
 
         public async Task InitializeAsync()
         {
-            Cluster = await TokenCluster.StartAsync(nodes: 3);
+            Cluster = await TokenCluster.StartAsync(nodes: 3, ApiCaller.SwitchOn());
             Shop = await Cluster.CreateAsync("shop", "write:shop/ read:catalog/ write:locks/{shop/");
             await using LatticeClient bank = await Cluster.ConnectAsync(await Cluster.CreateAsync("bank", "write:bank/"));
             Lease = await bank.GrantLeaseAsync(Hour);

@@ -15,7 +15,7 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
     public const string OtherName = "lattice-other";
 
     private readonly LocalProcesses _processes = new();
-    private readonly int[] _ports = LocalProcesses.FreePorts(4 * setup.Nodes);
+    private readonly int[] _ports = LocalProcesses.FreePorts(5 * setup.Nodes);
     private readonly string _cluster = string.Create(CultureInfo.InvariantCulture, $"bench-{Environment.ProcessId}");
 
     public string Name { get; init; } = PeerName;
@@ -24,6 +24,8 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
     public string Label { get; init; } = "";
 
     public bool ServesEtcd { get; init; }
+
+    public bool ServesHttp { get; init; }
 
     public string Description =>
         string.Create(
@@ -125,6 +127,8 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
 
     public string EtcdAddress(int node) => $"127.0.0.1:{_ports[(3 * setup.Nodes) + node - 1]}";
 
+    public string HttpAddress(int node) => $"127.0.0.1:{_ports[(4 * setup.Nodes) + node - 1]}";
+
     /// <summary>Runs a command of the binary on this cluster, and returns its output.</summary>
     /// <exception cref="InvalidOperationException">The command failed; the message contains its output.</exception>
     public async Task<string> RunAsync(string[] arguments, CancellationToken cancellation)
@@ -173,6 +177,7 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
         }
 
         text.AppendLine(ServesEtcd ? $"[etcd]\naddress = \"{EtcdAddress(node)}\"\nquota_mb = 8192" : "");
+        text.AppendLine(ServesHttp ? $"[http]\naddress = \"{HttpAddress(node)}\"" : "");
         text.AppendLine(setup.MemoryMb > 0 ? $"[performance]\nmemory_mb = {setup.MemoryMb}" : "");
         text.AppendLine(setup.IsArchived ? $"[archive]\ntarget = '{Archive}'\nkey_file = '{Archive}.key'" : "");
         text.AppendLine(

@@ -45,6 +45,7 @@ In a subchart, 'app: RELEASE' could also be a label of the parent's pods.
 {{- define "lattice.ports" -}}
 {{- $ports := dict "silo" 5001 "gateway" 30001 "metrics" 9001 }}
 {{- if .Values.etcd.enabled }}{{ $ports = set $ports "etcd" 2379 }}{{ end }}
+{{- if .Values.http.enabled }}{{ $ports = set $ports "http" 8101 }}{{ end }}
 {{- toYaml $ports }}
 {{- end }}
 
@@ -61,6 +62,9 @@ etcd.address = "0.0.0.0:2379"
 {{- with .Values.etcd.keepMinutes }}
 etcd.keep_minutes = {{ toJson . }}
 {{- end }}
+{{- end }}
+{{- if .Values.http.enabled }}
+http.address = "0.0.0.0:8101"
 {{- end }}
 {{- if ne .Values.onDivergence "halt" }}
 verification.on_divergence = {{ toJson .Values.onDivergence }}

@@ -17,7 +17,7 @@ spec:
     # Applications.
     - from:
         {{- toYaml . | nindent 8 }}
-      ports: [{ port: 30001 }{{ if $.Values.etcd.enabled }}, { port: 2379 }{{ end }}]
+      ports: [{ port: 30001 }{{ if $.Values.etcd.enabled }}, { port: 2379 }{{ end }}{{ if $.Values.http.enabled }}, { port: 8101 }{{ end }}]
     {{- end }}
     {{- with .Values.networkPolicy.monitoring }}
     # Prometheus.

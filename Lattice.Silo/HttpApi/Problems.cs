@@ -1,0 +1,88 @@
+using Lattice.Client;
+using Lattice.Grains.Access;
+using Lattice.Grains.Requests;
+using Lattice.Node.Records;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.WebUtilities;
+using static Microsoft.AspNetCore.Http.StatusCodes;
+
+namespace Lattice.Silo.HttpApi;
+
+/// <summary>Ends a request of which nothing was done.</summary>
+internal sealed class ProblemException(int status, string code, string detail) : Exception(detail)
+{
+    public ProblemReport Report { get; } = Problems.NotApplied(status, code, detail);
+}
+
+/// <summary>The errors of the HTTP API. <c>docs/http.md</c> lists their codes.</summary>
+internal static class Problems
+{
+    public const string ContentType = "application/problem+json";
+
+    private const string Invalid = "invalid-request";
+
+    public static ProblemReport NotApplied(int status, string code, string detail) =>
+        new(status, ReasonPhrases.GetReasonPhrase(status), code, ProblemReport.NotApplied, detail);
+
+    /// <summary>Returns the problem of a failed request; null if the failure is a defect.</summary>
+    public static ProblemReport? Of(Exception failure, bool isWrite) =>
+        failure switch
+        {
+            ProblemException e => e.Report,
+            FormatException e => NotApplied(Status400BadRequest, Invalid, e.Message),
+            BadHttpRequestException e => NotApplied(e.StatusCode, Invalid, e.Message),
+            AccessRefusedException e => OfAccess(e.Refusal, e.Message),
+            LatticeAccessException e => OfAccess(e.Refusal, e.Message),
+            LatticeQuotaException e => OfAccess(e.Quota, e.Message),
+            LatticeRequestException e => OfRejection(e),
+            LatticeLeaseExpiredException e => NotApplied(Status409Conflict, "lease-ended", e.Message),
+            LatticeWatchExpiredException => NotApplied(
+                Status410Gone,
+                "position-expired",
+                "The cluster does not have all changes after this position. Begin a watch without one, and list the records again."
+            ),
+            LatticeDiskFullException e => NotApplied(Status507InsufficientStorage, "disk-full", e.Message),
+            LatticeOverloadedException e => NotApplied(Status503ServiceUnavailable, "overloaded", e.Message),
+            LatticeException e when e is LatticeUnavailableException || !isWrite => Unavailable(e.Message),
+            LatticeException e => MayBeApplied(Status504GatewayTimeout, "timeout", e.Message),
+            _ => null,
+        };
+
+    public static ProblemReport Unavailable(string detail) => NotApplied(Status503ServiceUnavailable, "unavailable", detail);
+
+    public static ProblemReport OfDefect() =>
+        MayBeApplied(Status500InternalServerError, "defect", "The request failed on the node, whose log has the reason.");
+
+    private static ProblemReport MayBeApplied(int status, string code, string detail) =>
+        NotApplied(status, code, detail) with
+        {
+            Outcome = ProblemReport.Unknown,
+        };
+
+    private static ProblemReport OfAccess(AccessRefusal? refusal, string detail) =>
+        refusal switch
+        {
+            AccessRefusal.TokenMissing => NotApplied(
+                Status401Unauthorized,
+                "unauthenticated",
+                "The cluster requires a token. Send it as 'Authorization: Bearer TOKEN'. "
+                    + "An operator creates one with 'lattice token create'."
+            ),
+            AccessRefusal.RoleTooLow or AccessRefusal.OutsideGrant => NotApplied(Status403Forbidden, "forbidden", detail),
+            AccessRefusal.RequestQuota => NotApplied(Status429TooManyRequests, "request-quota", detail),
+            AccessRefusal.BytesQuota => NotApplied(Status507InsufficientStorage, "bytes-quota", detail),
+            _ => NotApplied(Status401Unauthorized, "unauthenticated", detail),
+        };
+
+    private static ProblemReport OfRejection(LatticeRequestException rejection) =>
+        rejection.Reason switch
+        {
+            RefusalReason.ValueTooLarge or RefusalReason.TransactionTooLarge => NotApplied(
+                Status413PayloadTooLarge,
+                "too-large",
+                rejection.Message
+            ),
+            RefusalReason.NotACounter => NotApplied(Status409Conflict, "not-a-counter", rejection.Message),
+            _ => NotApplied(Status400BadRequest, Invalid, rejection.Message),
+        };
+}

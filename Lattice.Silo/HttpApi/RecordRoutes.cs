@@ -1,0 +1,152 @@
+using System.ComponentModel;
+using System.Globalization;
+using Lattice.Client;
+using Lattice.Grains.Requests;
+using Lattice.Node.Records;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
+
+namespace Lattice.Silo.HttpApi;
+
+/// <summary><c>/v1/records</c></summary>
+internal static class RecordRoutes
+{
+    public const string ValueType = "application/octet-stream";
+    public const string ExpiresHeader = "Lattice-Expires";
+
+    private const int MaxDays = 365_000;
+    private const int UsualLimit = 100;
+    private const int MaxLimit = 1000;
+
+    public static async Task GetAsync(
+        ApiCall call,
+        [Description(Parameters.Key)] string key,
+        [FromQuery, Description(Parameters.Encoding)] string? encoding,
+        [FromHeader(Name = "If-Match"), Description(Parameters.IfMatch)] string? ifMatch,
+        [FromHeader(Name = "If-None-Match"), Description("The answer is 304 if the record has this revision.")] string? ifNoneMatch
+    )
+    {
+        ReadOnlyMemory<byte> name = call.CheckKey(RequestTarget.Decode(key, encoding));
+        if (await call.Client.GetAsync(name).ConfigureAwait(false) is not { } record)
+        {
+            // Not thrown, because a missing record is as usual as one that exists.
+            await ApiCall
+                .SendAsync(call.Http, Problems.NotApplied(StatusCodes.Status404NotFound, "not-found", "The record does not exist."))
+                .ConfigureAwait(false);
+            return;
+        }
+
+        if (ifMatch is not null && !Preconditions.Names(ifMatch, record.Revision))
+        {
+            await SendMismatchAsync(call, record).ConfigureAwait(false);
+            return;
+        }
+
+        bool isKnown = ifNoneMatch is not null && Preconditions.Names(ifNoneMatch, record.Revision);
+        HttpResponse response = call.Http.Response;
+        response.Headers.ETag = Preconditions.TagOf(record.Revision);
+        response.Headers[ExpiresHeader] = record.ExpiresAt?.UtcDateTime.ToString(
+            "yyyy-MM-dd'T'HH:mm:ss.fff'Z'",
+            CultureInfo.InvariantCulture
+        );
+        if (isKnown)
+        {
+            response.StatusCode = StatusCodes.Status304NotModified;
+            return;
+        }
+
+        await call.ReplyAsync(record.Value, ValueType).ConfigureAwait(false);
+    }
+
+    public static async Task PutAsync(
+        ApiCall call,
+        [Description(Parameters.Key)] string key,
+        [FromQuery, Description(Parameters.Encoding)] string? encoding,
+        [FromQuery, Description(Parameters.TimeToLive)] string? ttl,
+        [FromQuery, Description("The record is deleted when this lease ends.")] string? lease,
+        [FromHeader(Name = "If-Match"), Description(Parameters.IfMatch)] string? ifMatch,
+        [FromHeader(Name = "If-None-Match"), Description("*: the record must not exist.")] string? ifNoneMatch
+    )
+    {
+        if (ttl is not null && lease is not null)
+        {
+            throw new FormatException("A record has either a ttl or a lease. Remove one of them.");
+        }
+
+        ReadOnlyMemory<byte> name = call.CheckKey(RequestTarget.Decode(key, encoding));
+        Condition[] conditions = Preconditions.OfWrite(name, ifMatch, ifNoneMatch);
+        TimeSpan? timeToLive = ttl is null ? null : Parameters.ParseTimeToLive(ttl, MaxDays);
+        ulong leaseId = lease is null ? 0 : LeaseText.Parse(lease);
+        byte[] value = await call.ReadBodyAsync(call.Limits.MaxValueBytes).ConfigureAwait(false);
+        Operation put = leaseId == 0 ? Operation.Put(name, value, timeToLive) : Operation.PutWithLease(name, value, leaseId);
+        CommandResult result = await call.Client.ExecuteAsync(new Command(conditions, [put])).ConfigureAwait(false);
+        if (result.Status != CommandStatus.Done)
+        {
+            await SendMismatchAsync(call, result.Records[0]).ConfigureAwait(false);
+            return;
+        }
+
+        call.Http.Response.Headers.ETag = Preconditions.TagOf(result.Revision);
+        RecordReport report = RecordReport.Of(name.Span) with { Revision = result.Revision };
+        await call.ReplyAsync(report, RecordJson.ForHttp.RecordReport).ConfigureAwait(false);
+    }
+
+    public static async Task DeleteAsync(
+        ApiCall call,
+        [Description(Parameters.Key)] string key,
+        [FromQuery, Description(Parameters.Encoding)] string? encoding,
+        [FromHeader(Name = "If-Match"), Description(Parameters.IfMatch)] string? ifMatch
+    )
+    {
+        ReadOnlyMemory<byte> name = call.CheckKey(RequestTarget.Decode(key, encoding));
+        Condition[] conditions = Preconditions.OfWrite(name, ifMatch, call.Http.Request.Headers.IfNoneMatch);
+        CommandResult result = await call.Client.ExecuteAsync(new Command(conditions, [Operation.Delete(name)])).ConfigureAwait(false);
+        if (result.Status != CommandStatus.Done)
+        {
+            await SendMismatchAsync(call, result.Records[0]).ConfigureAwait(false);
+            return;
+        }
+
+        RecordReport report = RecordReport.Of(name.Span) with { Deleted = result.Records[0] is not null };
+        await call.ReplyAsync(report, RecordJson.ForHttp.RecordReport).ConfigureAwait(false);
+    }
+
+    public static async Task ListAsync(
+        ApiCall call,
+        [FromQuery, Description(Parameters.Prefix)] string? prefix,
+        [FromQuery, Description(Parameters.Encoding)] string? encoding,
+        [FromQuery, Description("Maximum number of records, from 1 to 1,000. By default 100.")] int? limit,
+        [FromQuery, Description("The continuation of the previous page.")] string? continuation
+    )
+    {
+        if (limit is < 1 or > MaxLimit)
+        {
+            throw new FormatException($"limit has to be from 1 to {MaxLimit}. Read further records with the continuation.");
+        }
+
+        var range = KeyRange.Prefix(RequestTarget.Decode(prefix ?? "", encoding));
+        RecordPageReport page;
+        try
+        {
+            page = await RecordPageReport
+                .ReadAsync(call.Client, range, limit ?? UsualLimit, continuation, call.Http.RequestAborted)
+                .ConfigureAwait(false);
+        }
+        catch (ArgumentException e) when (e.ParamName == nameof(continuation))
+        {
+            throw new FormatException("The continuation is not from a page of this prefix. Send it with the prefix of its list.", e);
+        }
+
+        await call.ReplyAsync(page, RecordJson.ForHttp.RecordPageReport).ConfigureAwait(false);
+    }
+
+    private static Task SendMismatchAsync(ApiCall call, LatticeRecord? present)
+    {
+        call.Http.Response.Headers.ETag = present is null ? null : Preconditions.TagOf(present.Revision);
+        string state = present is null ? "does not exist" : $"has the revision {present.Revision}";
+        return ApiCall.SendAsync(
+            call.Http,
+            Problems.NotApplied(StatusCodes.Status412PreconditionFailed, "condition-failed", $"The record {state}. Nothing was done.")
+        );
+    }
+}

@@ -1,0 +1,101 @@
+using System.Net.ServerSentEvents;
+using System.Text.Json.Nodes;
+using Lattice.Grains.Access;
+
+namespace Lattice.Cluster.Tests.HttpApi;
+
+/// <summary>The HTTP API together with tokens, quotas, a full disk, a stop and a lost majority.</summary>
+[Full(Part.Http)]
+public sealed class HttpFailureTests
+{
+    [Fact]
+    public async Task Quotas_reject_writes_but_neither_deletes_nor_renewals()
+    {
+        await using TokenCluster cluster = await TokenCluster.StartAsync(configure: ApiCaller.SwitchOn());
+        string small = await cluster.CreateAsync("small", "write:small/", token => token with { QuotaBytes = 1000 });
+        string slow = await cluster.CreateAsync("slow", "write:slow/", token => token with { QuotaRequests = 5 });
+        using var ofSmall = ApiCaller.Of(cluster.Nodes, token: small);
+        using var ofSlow = ApiCaller.Of(cluster.Nodes, token: slow);
+        string lease = (string)(await ofSlow.SendAsync("POST leases?ttl=1h")).Json["lease"]!;
+
+        (await UntilRejectedAsync(ofSmall, "PUT records/small/a", new string('x', 2000))).AssertNotApplied(507, "bytes-quota");
+        Assert.Equal(200, (await ofSmall.SendAsync("DELETE records/small/a")).Status);
+        (await UntilRejectedAsync(ofSlow, "PUT records/slow/a", "")).AssertNotApplied(429, "request-quota");
+        Answer[] renewals = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => ofSlow.SendAsync($"POST leases/{lease}/renew?ttl=1h")));
+        Assert.All(renewals, answer => Assert.Equal(200, answer.Status));
+    }
+
+    [Fact]
+    public async Task Only_a_valid_token_passes_also_from_a_page_and_its_revocation_ends_its_watch()
+    {
+        await using TokenCluster cluster = await TokenCluster.StartAsync(configure: ApiCaller.SwitchOn());
+        using var shop = ApiCaller.Of(cluster.Nodes, token: await cluster.CreateAsync("shop", "write:shop/"));
+        using var stranger = ApiCaller.Of(cluster.Nodes);
+        (await stranger.SendAsync("GET records/shop/a")).AssertNotApplied(401, "unauthenticated");
+        (await stranger.SendAsync("GET records/shop/a", null, "Authorization: Bearer guess")).AssertNotApplied(401, "unauthenticated");
+        Assert.Equal(200, (await stranger.SendAsync("GET openapi.json")).Status);
+        Assert.Equal(200, (await shop.SendAsync("PUT records/shop/a", "", "Origin: https://shop.example", "Host: shop.example")).Status);
+        await using IAsyncEnumerator<SseItem<string>> events = shop.WatchAsync("shop/").GetAsyncEnumerator();
+        Assert.True(await events.MoveNextAsync());
+
+        Assert.Equal(TokenOutcome.Done, (await cluster.Operator.Administration.RevokeTokenAsync("shop", "test")).Outcome);
+
+        Assert.Equal("unauthenticated", await ReadProblemAsync(events));
+        (await shop.SendAsync("GET records/shop/a")).AssertNotApplied(401, "unauthenticated");
+    }
+
+    [Fact]
+    public async Task A_full_disk_rejects_writes_and_serves_reads_and_deletes()
+    {
+        await using var cluster = new InProcessCluster(nodes: 1) { ConfigureNode = ApiCaller.SwitchOn() };
+        await cluster.StartAsync();
+        using var api = ApiCaller.Of(cluster);
+        Assert.Equal(200, (await api.SendAsync("PUT records/a", "kept")).Status);
+
+        await cluster.RestartAsync(isDiskFull: true);
+
+        (await api.SendAsync("PUT records/a", "new")).AssertNotApplied(507, "disk-full");
+        Assert.Equal("kept", (await api.SendAsync("GET records/a")).Text);
+        Assert.Equal(200, (await api.SendAsync("DELETE records/a")).Status);
+    }
+
+    [Fact]
+    public async Task A_node_that_stops_or_has_lost_its_majority_ends_its_watches_and_says_what_became_of_a_write()
+    {
+        await using var cluster = new InProcessCluster { ConfigureNode = ApiCaller.SwitchOn() };
+        await cluster.StartAsync();
+        await cluster.WaitUntilLedAsync();
+        using var last = ApiCaller.Of(cluster, node: 1);
+        using var stopping = ApiCaller.Of(cluster, node: 2);
+        await using IAsyncEnumerator<SseItem<string>> onLast = last.WatchAsync("").GetAsyncEnumerator();
+        await using IAsyncEnumerator<SseItem<string>> onStopping = stopping.WatchAsync("").GetAsyncEnumerator();
+        Assert.True(await onLast.MoveNextAsync() && await onStopping.MoveNextAsync());
+
+        await cluster.StopAsync(2);
+        await cluster.StopAsync(3);
+
+        Assert.Equal("unavailable", await ReadProblemAsync(onStopping));
+        Answer[] answers = await Task.WhenAll(last.SendAsync("GET records/a"), last.SendAsync("PUT records/a", ""));
+        Assert.All(answers, answer => answer.AssertNotApplied(503, "unavailable"));
+        Assert.Equal("unavailable", await ReadProblemAsync(onLast));
+        await cluster.StartAsync(2, 3);
+        await cluster.WaitUntilLedAsync();
+        (await last.SendAsync("GET records/a")).AssertNotApplied(404, "not-found");
+    }
+
+    private static Task<Answer> UntilRejectedAsync(ApiCaller api, string line, string body) =>
+        Eventually.HoldsAsync(() => api.SendAsync(line, body), answer => answer.Status != 200, ApiCaller.Timeout, "the quota is reached");
+
+    /// <summary>Returns the code of the last event.</summary>
+    private static async Task<string?> ReadProblemAsync(IAsyncEnumerator<SseItem<string>> events)
+    {
+        while (events.Current.EventType != "problem")
+        {
+            Assert.True(await events.MoveNextAsync());
+        }
+
+        string? code = (string?)JsonNode.Parse(events.Current.Data)!["code"];
+        Assert.False(await events.MoveNextAsync());
+        return code;
+    }
+}
