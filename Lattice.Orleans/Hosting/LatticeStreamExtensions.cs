@@ -28,6 +28,7 @@ public static class LatticeStreamExtensions
         silo.Services.AddProviderOptions(name, $"The stream provider '{name}'", configure);
         var streams = new SiloPersistentStreamConfigurator(name, change => change(silo.Services), LatticeStreamAdapter.Create);
         configureStreams?.Invoke(streams);
+        silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(services => new OutboxRelayStop(name, services));
         return silo;
     }
 

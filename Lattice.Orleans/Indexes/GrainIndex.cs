@@ -31,6 +31,12 @@ public sealed class GrainIndex<TState, TValue>
     public bool IsDescending { get; init; }
 
     /// <summary>
+    /// Whether each entry lies in the data group of its state. A write then needs no transaction over several groups, but a lookup asks
+    /// every group. A unique index cannot be local.
+    /// </summary>
+    public bool IsLocal { get; init; }
+
+    /// <summary>
     /// Names the version of the function. The index is built again when it changes. Null: every change of the function's compiled code, or
     /// of the application's methods that it calls, is another version.
     /// </summary>

@@ -18,6 +18,8 @@ internal sealed record IndexDefinition(
 
     public bool IsDescending { get; init; }
 
+    public bool IsLocal { get; init; }
+
     /// <summary>Names of the encodings of its values. An untyped function may have several, or none that can be seen.</summary>
     public required string[] ValueTypes { get; init; }
 
@@ -25,7 +27,8 @@ internal sealed record IndexDefinition(
     public required string Version { get; init; }
 
     /// <summary>Silos with the same text write the same entries.</summary>
-    public string Function => $"{Version} {string.Join('|', ValueTypes)} {(IsDescending ? "descending" : "ascending")}";
+    public string Function =>
+        $"{Version} {string.Join('|', ValueTypes)} {(IsDescending ? "descending" : "ascending")}{(IsLocal ? " local" : "")}";
 
     public static IndexDefinition Of<TState>(string name, Func<TState, IndexValue> value, bool unique)
     {
@@ -43,6 +46,7 @@ internal sealed record IndexDefinition(
         {
             IsUnique = index.IsUnique,
             IsDescending = index.IsDescending,
+            IsLocal = index.IsLocal,
             ValueTypes = [index.Encoding.Name],
             Version = index.Version ?? new FunctionCode(index.Value).Hash,
         };

@@ -19,7 +19,8 @@ internal sealed class IndexKeys(byte[] prefix)
     /// <summary>Name of the class of the states.</summary>
     public string TypeName => Uri.UnescapeDataString(ToString().Split('/')[3]);
 
-    public byte[] Entries { get; } = [.. prefix, .. "entries/{"u8];
+    /// <summary>Prefix of the entries. Those from before a change of the index may have another form than the present ones.</summary>
+    public byte[] Entries { get; } = [.. prefix, .. "entries/"u8];
 
     /// <summary>Key of the <see cref="IndexProgress"/>.</summary>
     public byte[] Progress { get; } = [.. prefix, .. "progress"u8];
@@ -62,6 +63,8 @@ internal sealed class IndexKeys(byte[] prefix)
     private static IndexKeys? Of(ReadOnlySpan<byte> key)
     {
         string rest = Encoding.Latin1.GetString(key).Split('/', NamesInPrefix + 1).ElementAtOrDefault(NamesInPrefix) ?? "";
-        return rest.Split('/') is ["progress"] or ["entries", ['{', ..], ..] or ["silos", _, _] ? new(key[..^rest.Length].ToArray()) : null;
+        return rest.Split('/') is ["progress"] or ["entries", ['{' or '=', ..], ..] or ["silos", _, _]
+            ? new(key[..^rest.Length].ToArray())
+            : null;
     }
 }

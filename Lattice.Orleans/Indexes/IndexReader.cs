@@ -20,7 +20,7 @@ internal sealed class IndexReader<TState>(IndexMonitor monitor)
     /// <exception cref="ArgumentException">The position is not of this index.</exception>
     public IAsyncEnumerable<StoredState<TState>> ReadAfterAsync(KeyRange range, string? after, CancellationToken cancellation)
     {
-        byte[] prefix = _index.Keys.Entries;
+        byte[] prefix = _index.Entries;
         byte[] checksum = Crc32.Hash([.. prefix, .. Encoding.UTF8.GetBytes(_index.Definition.Function)]);
         if (!string.IsNullOrEmpty(after))
         {

@@ -8,6 +8,7 @@ namespace Lattice.Orleans.Indexes;
 /// <summary>
 /// The records of an index, below <c>SERVICE/indexes/STORAGE/TYPE/NAME/</c>. An entry has the key <c>entries/{VALUE}STATE/GRAIN</c>, or
 /// only <c>entries/{VALUE}</c> in a unique index, and the value <c>STATE/GRAIN</c>. So the entries of one value share a slot.
+/// In a local index, the key is <c>entries/=VALUE}STATE/GRAIN</c>, a zero byte, and the tag of the state's slot.
 /// </summary>
 internal sealed class StateIndex
 {
@@ -19,6 +20,7 @@ internal sealed class StateIndex
         (Definition, States) = (definition, states);
         string folder = definition.IsUnique ? IndexKeys.UniqueFolder : IndexKeys.PlainFolder;
         Keys = new IndexKeys(RecordKey.Prefix(service, folder, storage, definition.State.Name, definition.Name));
+        Entries = [.. Keys.Entries, definition.IsLocal ? (byte)'=' : (byte)'{'];
         _localKinds = new(() => [.. states.Kinds.Where(kind => kind.State == definition.State).Select(kind => kind.Set)]);
     }
 
@@ -27,6 +29,9 @@ internal sealed class StateIndex
     public StateRecords States { get; }
 
     public IndexKeys Keys { get; }
+
+    /// <summary>Prefix of the entries of this definition.</summary>
+    public byte[] Entries { get; }
 
     /// <summary>The indexed states of this silo's grain classes.</summary>
     public StateSet[] LocalKinds => _localKinds.Value;
@@ -45,7 +50,7 @@ internal sealed class StateIndex
     /// <summary>The keys of the entries from one value to a greater one, exclusive. Null is no bound.</summary>
     public KeyRange EntriesBetween(byte[]? from, byte[]? to)
     {
-        KeyRange all = KeyRange.Prefix(Keys.Entries);
+        KeyRange all = KeyRange.Prefix(Entries);
         return Definition.IsDescending
             ? new KeyRange(to is null ? all.From : EntriesOf(to).To, from is null ? all.To : EntriesOf(from).To)
             : new KeyRange(from is null ? all.From : EntriesOf(from).From, to is null ? all.To : EntriesOf(to).From);
@@ -54,9 +59,7 @@ internal sealed class StateIndex
     /// <summary>Returns the key of a state's entry; null if it has none.</summary>
     /// <exception cref="InvalidOperationException">The application's function has thrown.</exception>
     public byte[]? EntryOf(StateId id, object? state) =>
-        state is not null && ValueOf(id, state) is { } value
-            ? [.. StartOf(value), (byte)'}', .. Definition.IsUnique ? [] : id.Encode()]
-            : null;
+        state is not null && ValueOf(id, state) is { } value ? [.. StartOf(value), (byte)'}', .. EndOf(id)] : null;
 
     /// <inheritdoc cref="EntryOf(StateId, object?)"/>
     public byte[]? EntryOf(ReadState state) => EntryOf(state.Id, StateOf(state));
@@ -114,8 +117,23 @@ internal sealed class StateIndex
 
     public override string ToString() => Definition.ToString();
 
-    // Scans only go forward, so a descending index inverts the bytes.
-    private byte[] StartOf(byte[] value) => [.. Keys.Entries, .. Definition.IsDescending ? Array.ConvertAll(value, b => (byte)~b) : value];
+    /// <summary>Replaces the opening brace, which would begin a tag, and the letter before it. The order of the values stays.</summary>
+    private static byte[] WithoutTag(byte[] text) =>
+        text.AsSpan().ContainsAny("z{"u8)
+            ? [.. text.SelectMany(next => next is (byte)'z' or (byte)'{' ? [(byte)'z', (byte)(next - 'z' + 1)] : new[] { next })]
+            : text;
+
+    private byte[] StartOf(byte[] value)
+    {
+        // Scans only go forward, so a descending index inverts the bytes.
+        byte[] ordered = Definition.IsDescending ? Array.ConvertAll(value, b => (byte)~b) : value;
+        return [.. Entries, .. Definition.IsLocal ? WithoutTag(ordered) : ordered];
+    }
+
+    private byte[] EndOf(StateId id) =>
+        Definition.IsUnique ? []
+        : Definition.IsLocal ? [.. WithoutTag(id.Encode()), 0, .. SlotTags.Beside(States.KeyOf(id))]
+        : id.Encode();
 
     private object? StateOf(ReadState state) => state.Bytes is null ? null : Definition.Deserialize(States, state);
 

@@ -3,6 +3,7 @@ using Lattice.Grains.Requests;
 using Lattice.Orleans.Connections;
 using Lattice.Orleans.Indexes;
 using Lattice.Orleans.States;
+using Lattice.Orleans.Streams;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -29,6 +30,7 @@ internal partial class LatticeGrainStorage : IGrainStorage
     private readonly IGrainContextAccessor _contexts;
     private readonly ILogger _logger;
     private readonly KnownEntries _entries;
+    private readonly RelayedEvents _relayed;
     private readonly SameClusterCheck _sameCluster;
     private readonly Dictionary<Type, StateIndex[]> _indexes;
 
@@ -48,6 +50,7 @@ internal partial class LatticeGrainStorage : IGrainStorage
         _sameCluster = new SameClusterCheck(service, _options, clients);
         _readBack = new StateReadBack(States, _logger);
         _entries = new KnownEntries(States);
+        _relayed = new RelayedEvents(States);
         _indexes = _options
             .Indexes.GroupBy(index => index.State, index => new StateIndex(index, service, name, States))
             .ToDictionary(same => same.Key, same => same.ToArray());
@@ -290,7 +293,11 @@ internal partial class LatticeGrainStorage : IGrainStorage
             IEnumerable<Operation> deletes = Enumerable
                 .Range(writes.Count, Math.Max(0, known.Parts + 1 - writes.Count))
                 .Select(part => Operation.Delete(States.Parts.KeyOf(write.Key.ToArray(), part)));
-            var command = new Command([unchanged], [.. writes, .. deletes]);
+            (OutboxRelay Relay, SavedEvent[] Events)[] saved = await _relayed
+                .PrepareAsync(state, write.Key, known.Revision, items, unstored, cancellation)
+                .ConfigureAwait(false);
+            IEnumerable<Operation> events = saved.SelectMany(queue => queue.Events).Select(e => Operation.Put(e.Key, e.Value));
+            var command = new Command([unchanged], [.. writes, .. deletes, .. events]);
             EntryChange[] changes =
                 entries.Length == 0
                     ? []
@@ -322,9 +329,10 @@ internal partial class LatticeGrainStorage : IGrainStorage
                     _unconfirmed.Clear(state);
                 }
 
+                ulong? stored = write.Kind == OperationKind.Put ? result.Revision : null;
+                _relayed.Relay(state, known.Revision, stored, saved);
                 if (entries.Length > 0)
                 {
-                    ulong? stored = write.Kind == OperationKind.Put ? result.Revision : null;
                     _entries.Note(state, stored, [.. entries.Select(entry => entry.Entry)], expires: timeToLive is not null);
                 }
 

@@ -54,9 +54,18 @@ public sealed class LatticeGrainStorageOptions : LatticeProviderOptions, IStorag
 
     /// <summary>Adds a typed index. It changes in the same commit as a state.</summary>
     /// <returns>The same options.</returns>
+    /// <exception cref="ArgumentException">The index is both unique and local.</exception>
     public LatticeGrainStorageOptions AddIndex<TState, TValue>(GrainIndex<TState, TValue> index)
     {
         ArgumentNullException.ThrowIfNull(index);
+        if (index is { IsUnique: true, IsLocal: true })
+        {
+            throw new ArgumentException(
+                $"The index '{index.Name}' cannot be both unique and local: one record has to decide who has a value. Remove IsLocal.",
+                nameof(index)
+            );
+        }
+
         Indexes.Add(IndexDefinition.Of(index));
         return this;
     }

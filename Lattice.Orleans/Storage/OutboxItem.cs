@@ -17,11 +17,14 @@ internal abstract class OutboxItem(LatticeProviderOptions provider)
 [GenerateSerializer, Alias("lattice.published-event")]
 internal sealed record PublishedEvent(string Provider, StreamId Stream, ReadOnlyMemory<byte> Value);
 
-internal sealed class OutboxEvent(PublishedEvent published, StreamQueueWriter writer) : OutboxItem(writer.Options)
+internal sealed class OutboxEvent(PublishedEvent published, StreamQueueWriter writer, OutboxRelay? relay) : OutboxItem(writer.Options)
 {
     public PublishedEvent Published => published;
 
     public StreamQueueWriter Writer { get; } = writer;
+
+    /// <summary>Null if the write of the state itself appends the event to its queue.</summary>
+    public OutboxRelay? Relay => relay;
 
     public ReadOnlyMemory<byte> Value => published.Value;
 }

@@ -5,7 +5,7 @@ using Lattice.Orleans.Streams;
 
 namespace Lattice.Orleans.Storage;
 
-/// <summary>Executes the write of a state together with its index entries, events and reminders.</summary>
+/// <summary>Executes the write of a state together with its index entries, its reminders, and the events that have no relay.</summary>
 internal static class StateCommit
 {
     /// <summary>Repeats the command until it is done, or the condition of the state fails. That is the first one of the result.</summary>
@@ -18,7 +18,10 @@ internal static class StateCommit
         CancellationToken cancellation
     )
     {
-        IGrouping<StreamQueueWriter, ReadOnlyMemory<byte>>[] queues = [.. items.OfType<OutboxEvent>().GroupBy(e => e.Writer, e => e.Value)];
+        IGrouping<StreamQueueWriter, ReadOnlyMemory<byte>>[] queues =
+        [
+            .. items.OfType<OutboxEvent>().Where(e => e.Relay is null).GroupBy(e => e.Writer, e => e.Value),
+        ];
         while (true)
         {
             List<Condition> conditions = [.. state.Conditions, .. entries.SelectMany(entry => entry.Conditions)];

@@ -19,14 +19,16 @@ internal sealed class LatticeStreamAdapter(
     Serializer<StreamEvents> serializer,
     ILoggerFactory loggers,
     IServiceProvider services
-) : IQueueAdapterFactory, IQueueAdapter, IQueueAdapterCache
+) : IQueueAdapterFactory, IQueueAdapter, IQueueAdapterCache, IDisposable
 {
     private readonly HashRingBasedStreamQueueMapper _queues = new(
         new HashRingStreamQueueMapperOptions { TotalQueueCount = options.QueueCount },
         name
     );
     private readonly ConcurrentDictionary<QueueId, StreamQueueWriter> _writers = new();
+    private readonly ConcurrentDictionary<QueueId, OutboxRelay> _relays = new();
     private readonly ConcurrentDictionary<QueueId, SimpleQueueCache> _caches = new();
+    private readonly CancellationTokenSource _stopped = new();
 
     // Only silos read queues.
     private readonly Lazy<ImplicitSubscribers> _subscribers = new(() =>
@@ -62,12 +64,18 @@ internal sealed class LatticeStreamAdapter(
         return WriterOf(streamId).AppendAsync([Encode(streamId, events, requestContext)]);
     }
 
-    public StreamQueueWriter WriterOf(StreamId stream) =>
-        _writers.GetOrAdd(
-            _queues.GetQueueForStream(stream),
-            static (id, self) => new StreamQueueWriter(self.QueueOf(id), self.Options, self.Clients),
-            this
-        );
+    public StreamQueueWriter WriterOf(StreamId stream) => WriterOf(_queues.GetQueueForStream(stream));
+
+    /// <summary>Null without <see cref="LatticeStreamOptions.RelaysOutboxEvents"/>.</summary>
+    public OutboxRelay? RelayOf(StreamId stream) => options.RelaysOutboxEvents ? RelayOf(_queues.GetQueueForStream(stream)) : null;
+
+    /// <summary>Moves the saved events of this silo as far as that is possible now. The owners of the queues find the others.</summary>
+    public async Task StopRelaysAsync(CancellationToken cancellation)
+    {
+        await Task.WhenAll(_relays.Values.Select(relay => relay.DrainAsync(cancellation)))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _stopped.CancelAsync().ConfigureAwait(false);
+    }
 
     public ReadOnlyMemory<byte> Encode<T>(StreamId stream, IEnumerable<T> events, Dictionary<string, object>? requestContext) =>
         new StreamEvents
@@ -86,6 +94,7 @@ internal sealed class LatticeStreamAdapter(
             clients,
             serializer,
             _subscribers.Value,
+            new OutboxSweep(RelayOf(queueId), loggers.CreateLogger<OutboxRelay>(), _stopped.Token),
             loggers.CreateLogger<StreamQueueReader>()
         );
 
@@ -115,9 +124,14 @@ internal sealed class LatticeStreamAdapter(
     public Task<IStreamFailureHandler> GetDeliveryFailureHandler(QueueId queueId) =>
         Task.FromResult<IStreamFailureHandler>(new NoOpStreamDeliveryFailureHandler());
 
-    private LatticeStreamOptions Options => options;
+    /// <summary>Ends the work in the background, also if the silo was not stopped.</summary>
+    public void Dispose() => _stopped.Cancel();
 
-    private ProviderClients Clients => clients;
+    private StreamQueueWriter WriterOf(QueueId queue) =>
+        _writers.GetOrAdd(queue, id => new StreamQueueWriter(QueueOf(id), options, clients));
+
+    private OutboxRelay RelayOf(QueueId queue) =>
+        _relays.GetOrAdd(queue, id => new OutboxRelay(WriterOf(id), loggers.CreateLogger<OutboxRelay>(), _stopped.Token));
 
     private StreamQueue QueueOf(QueueId id) => new(cluster.Value.ServiceId, name, id.GetNumericId());
 }

@@ -29,6 +29,13 @@ public sealed class LatticeStreamOptions : LatticeProviderOptions
     /// </summary>
     public int MaxDeliveryAttempts { get; set; } = 2;
 
+    /// <summary>
+    /// Whether a <see cref="StateOutbox{TState}"/> saves its events beside the state, from where the silo moves them to their queues. The
+    /// write then needs no transaction over several data groups. The events of one state keep their order, but may arrive after events
+    /// that others have published later.
+    /// </summary>
+    public bool RelaysOutboxEvents { get; set; }
+
     /// <inheritdoc/>
     internal override void Validate()
     {

@@ -24,6 +24,7 @@ internal sealed class StreamQueue
         Base = [.. _prefix, .. "base"u8];
         DeadLetters = [.. _prefix, .. "dead/"u8];
         Unreadable = [.. DeadLetters, .. "unreadable/"u8];
+        Saved = new SavedEvents([.. RecordKey.Prefix(service, "streams", "outbox", provider), .. EncodeNumber(number), (byte)'/']);
     }
 
     /// <summary>Name for messages.</summary>
@@ -43,6 +44,9 @@ internal sealed class StreamQueue
 
     /// <summary>Prefix of those dead letters that wait for their subscriber, or for a version that can read them.</summary>
     public byte[] Unreadable { get; }
+
+    /// <summary>The events that are on their way to the queue. They lie in the slots of their states.</summary>
+    public SavedEvents Saved { get; }
 
     /// <summary>Key of the number of an event's failed deliveries.</summary>
     public byte[] AttemptsOf(long number) => [.. _prefix, .. "attempts/"u8, .. EncodeNumber(number)];

@@ -25,6 +25,7 @@ namespace Lattice.Orleans.Streams;
 /// <param name="clients">The clients.</param>
 /// <param name="serializer">Decodes events.</param>
 /// <param name="subscribers">Knows the streams whose events have to wait.</param>
+/// <param name="sweep">Finds the events that have not reached the queue.</param>
 /// <param name="logger">Logs events that could not be delivered.</param>
 internal partial class StreamQueueReader(
     StreamQueue queue,
@@ -33,6 +34,7 @@ internal partial class StreamQueueReader(
     ProviderClients clients,
     Serializer<StreamEvents> serializer,
     ImplicitSubscribers subscribers,
+    OutboxSweep sweep,
     ILogger<StreamQueueReader> logger
 ) : IQueueAdapterReceiver
 {
@@ -186,6 +188,7 @@ internal partial class StreamQueueReader(
             await SynchronizeAsync(lattice).ConfigureAwait(false);
             await subscribers.RefreshIfDueAsync(lattice, cancellation).ConfigureAwait(false);
             await _failures.RedeliverWaitingAsync(lattice, CanDeliver, subscribers.Version, cancellation).ConfigureAwait(false);
+            sweep.StartIfDue(lattice);
             _polledLeader = Stopwatch.GetTimestamp();
         }
 

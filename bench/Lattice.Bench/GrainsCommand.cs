@@ -1,13 +1,9 @@
 using System.CommandLine;
 using System.Diagnostics;
 using Lattice.Bench.Grains;
-using Lattice.Bench.Peers;
 using Lattice.Bench.Peers.Lattices;
-using Lattice.Client;
 using Lattice.Orleans;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 using Orleans.Storage;
 
 namespace Lattice.Bench;
@@ -27,25 +23,16 @@ internal static class GrainsCommand
             Description = "The measurements",
             DefaultValueFactory = _ => "writes,compression,journal,lookups",
         };
-        only.AcceptWords(["writes", "compression", "journal", "lookups"]);
+        only.AcceptWords(["writes", "split", "compression", "journal", "lookups"]);
         var binary = BenchOptions.Binary();
         var command = new Command("grains", "Measures indexes, events, compression and journals.") { rounds, shards, states, only, binary };
         command.SetAction(
             async (parsed, cancellation) =>
             {
-                using var folder = new ScratchFolder();
-                await using var nodes = new LatticePeer(
-                    folder.Path,
-                    new LatticeSetup(Path.GetFullPath(parsed.GetValue(binary)!), parsed.GetValue(shards), Verify: true)
-                );
-                await nodes.StartAsync(cancellation);
-                await using LatticeClient client = await LatticeClient.ConnectAsync(
-                    LatticeStoreClient.Options(nodes.Address),
-                    cancellation
-                );
-                using IHost silo = CreateSilo(client);
-                await silo.StartAsync(cancellation);
-                IGrainFactory grains = silo.Services.GetRequiredService<IGrainFactory>();
+                var setup = new LatticeSetup(Path.GetFullPath(parsed.GetValue(binary)!), parsed.GetValue(shards), Verify: true);
+                await using var application = new GrainApplication(setup);
+                await application.StartAsync(cancellation);
+                IGrainFactory grains = application.Grains;
                 var runs = new Alternation(parsed.GetValue(rounds), cancellation);
                 foreach (string name in BenchOptions.Words(parsed.GetValue(only)))
                 {
@@ -53,36 +40,18 @@ internal static class GrainsCommand
                         name switch
                         {
                             "writes" => WritesAsync(runs, grains),
+                            "split" => SplitAsync(runs, grains, setup, cancellation),
                             "compression" => CompressionAsync(runs, grains),
                             "journal" => JournalAsync(runs, grains),
-                            _ => LookupsAsync(runs, silo.Services, parsed.GetValue(states), cancellation),
+                            _ => LookupsAsync(runs, application.Services, parsed.GetValue(states), cancellation),
                         }
                     );
                 }
 
                 Console.Write(runs.Table);
-                await silo.StopAsync(cancellation);
             }
         );
         return command;
-    }
-
-    private static IHost CreateSilo(LatticeClient client)
-    {
-        int[] ports = LocalProcesses.FreePorts(2);
-        HostApplicationBuilder builder = Host.CreateApplicationBuilder();
-        builder.Logging.ClearProviders();
-        builder.Services.AddSingleton(client);
-        builder.UseOrleans(silo =>
-            silo.UseLocalhostClustering(ports[0], ports[1])
-                .AddLatticeGrainStorage("plain")
-                .AddLatticeGrainStorage("compressed", o => o.Compress = true)
-                .AddLatticeGrainStorage("indexed", o => o.Index<Item>("owner", item => item.Owner))
-                .AddLatticeGrainStorage("PubSubStore")
-                .AddLatticeStreams("events")
-                .AddLatticeLogConsistencyProviderAsDefault()
-        );
-        return builder.Build();
     }
 
     private static async Task WritesAsync(Alternation runs, IGrainFactory grains)
@@ -98,6 +67,27 @@ internal static class GrainsCommand
                 ("changes an index, and has an event", Write<IndexedGrain>(grains, Text, publishes: true))
             );
         }
+    }
+
+    /// <summary>Compares the data groups of the setup with a second cluster that has one.</summary>
+    private static async Task SplitAsync(Alternation runs, IGrainFactory grains, LatticeSetup setup, CancellationToken cancellation)
+    {
+        await using var unsplit = new GrainApplication(setup with { Shards = 1 });
+        await unsplit.StartAsync(cancellation);
+        (string Name, Func<int, Task> Call)[] calls =
+        [
+            ("one group: index and event", Write<IndexedGrain>(unsplit.Grains, Text, publishes: true)),
+            ("one group: local index and relayed event", Write<LocalGrain>(unsplit.Grains, Text, publishes: true)),
+            ($"{setup.Shards} groups: index and event", Write<IndexedGrain>(grains, Text, publishes: true)),
+            ($"{setup.Shards} groups: local index and relayed event", Write<LocalGrain>(grains, Text, publishes: true)),
+            ($"{setup.Shards} groups: local index", Write<LocalGrain>(grains, Text)),
+        ];
+        TimeSpan usual = runs.Round;
+        await runs.WarmUpAsync([.. calls.Select(call => call.Call)]);
+        await runs.MeasureAsync(1, calls);
+        runs.Round = TimeSpan.FromSeconds(5);
+        await runs.MeasureAsync(64, calls);
+        runs.Round = usual;
     }
 
     private static async Task CompressionAsync(Alternation runs, IGrainFactory grains)

@@ -6,14 +6,15 @@ namespace Lattice.Bench.Grains;
 /// <summary>Compares calls in short alternating rounds, so that the machine's noise affects all alike.</summary>
 internal sealed class Alternation(int rounds, CancellationToken cancellation)
 {
-    private static readonly TimeSpan Round = TimeSpan.FromMilliseconds(400);
+    /// <summary>Calls that leave work to the background need longer rounds, or the next call would pay for that.</summary>
+    public TimeSpan Round { get; set; } = TimeSpan.FromMilliseconds(400);
 
     public Table Table { get; } = new(2, "call", "clients", "calls/s", "cost, times the first");
 
     /// <summary>Runs calls for 30 s, so that the processes compile their code before the measurements.</summary>
     public async Task WarmUpAsync(params Func<int, Task>[] calls)
     {
-        for (int round = 0; round < 75; round++)
+        for (int round = 0; round * Round < TimeSpan.FromSeconds(30); round++)
         {
             await Task.WhenAll(
                 Enumerable.Range(0, 64).Select(client => RepeatAsync(calls[round % calls.Length], client, Stopwatch.GetTimestamp()))

@@ -28,14 +28,16 @@ internal sealed class Total
     public long Sum { get; set; }
 }
 
-internal abstract class WriterGrain(IPersistentState<Item> state, StateOutbox<Item>? outbox) : Grain, IWriterGrain
+internal abstract class WriterGrain(IPersistentState<Item> state, StateOutbox<Item>? outbox, string streams = "events")
+    : Grain,
+        IWriterGrain
 {
     public Task Write(Item item, bool publishes)
     {
         state.State = item;
         if (publishes)
         {
-            outbox!.Publish(this.GetStreamProvider("events").GetStream<long>("items", this.GetPrimaryKeyLong()), item.Owner);
+            outbox!.Publish(this.GetStreamProvider(streams).GetStream<long>("items", this.GetPrimaryKeyLong()), item.Owner);
         }
 
         return state.WriteStateAsync();
@@ -48,6 +50,9 @@ internal sealed class CompressedGrain([PersistentState("item", "compressed")] IP
 
 internal sealed class IndexedGrain([PersistentState("item", "indexed")] IPersistentState<Item> state, StateOutbox<Item> outbox)
     : WriterGrain(state, outbox);
+
+internal sealed class LocalGrain([PersistentState("item", "local")] IPersistentState<Item> state, StateOutbox<Item> outbox)
+    : WriterGrain(state, outbox, streams: "relayed");
 
 internal sealed class JournalGrain : JournaledGrain<Total, Item>, IJournalGrain
 {

@@ -8,7 +8,7 @@ using Orleans.TestingHost;
 namespace Lattice.Orleans.Tests.Consistency;
 
 /// <summary>Two silos with <see cref="MemberGrain"/>, on an <see cref="UnreliableClient"/>.</summary>
-public sealed class MemberApplication : IAsyncLifetime
+public class MemberApplication : IAsyncLifetime
 {
     private readonly ILatticeClient _client = DispatchProxy.Create<ILatticeClient, UnreliableClient>();
 
@@ -18,11 +18,14 @@ public sealed class MemberApplication : IAsyncLifetime
 
     internal LatticeGrainStates States => Services.GetRequiredKeyedService<LatticeGrainStates>("members");
 
+    /// <summary>The option of the silos that start from now on.</summary>
+    internal bool RelaysEvents { get; set; }
+
     private IServiceProvider Services => Cluster.GetSiloServiceProvider(Cluster.Silos[0].SiloAddress);
 
     public async Task InitializeAsync()
     {
-        Cluster = await TestSilos.StartAsync(_client, "club", silo => Configure(silo, ofStreams: _client), silos: 2);
+        Cluster = await TestSilos.StartAsync(_client, "club", silo => Configure(silo, ofStreams: _client, RelaysEvents), silos: 2);
         await Eventually.HoldsAsync(
             () => States.GetIndexStatusAsync<Member>("email"),
             s => s.IsComplete,
@@ -34,11 +37,15 @@ public sealed class MemberApplication : IAsyncLifetime
     public async Task DisposeAsync() => await Cluster.DisposeAsync();
 
     /// <summary>The streams have another registration of a client than the storage, as when one comes from the configuration.</summary>
-    internal static void Configure(ISiloBuilder silo, ILatticeClient ofStreams)
+    internal static void Configure(ISiloBuilder silo, ILatticeClient ofStreams, bool relaysEvents = false)
     {
         silo.Services.AddKeyedSingleton("streams", ofStreams);
         silo.AddLatticeGrainStorage("members", o => o.Index<Member>("email", m => m.Email, unique: true).DeleteStateOnClear = true);
-        silo.AddLatticeStreams("events", o => o.ServiceKey = "streams", s => s.ConfigureStreamPubSub(StreamPubSubType.ImplicitOnly));
+        silo.AddLatticeStreams(
+            "events",
+            o => (o.ServiceKey, o.RelaysOutboxEvents) = ("streams", relaysEvents),
+            s => s.ConfigureStreamPubSub(StreamPubSubType.ImplicitOnly)
+        );
     }
 
     internal IMemberGrain NewMember() => Cluster.Client.GetGrain<IMemberGrain>(Guid.NewGuid().ToString("N"));
@@ -57,6 +64,13 @@ public sealed class MemberApplication : IAsyncLifetime
             .ToList();
     }
 
+    /// <summary>Waits until no event is on its way to a queue.</summary>
+    internal Task AllRelayedAsync() =>
+        Eventually.HoldsAsync(SavedEventsAsync, count => count == 0, OrderApplication.Timeout, "the saved events reach their queues");
+
+    internal async Task<int> SavedEventsAsync() =>
+        await ((ILatticeClient)Lattice.Real).ScanPrefixAsync("club/streams/outbox/").CountAsync();
+
     /// <summary>Orleans does not promise that a migration succeeds, and then activates the grain on any silo. So it is repeated.</summary>
     internal async Task MigrateAsync(IMemberGrain member)
     {
@@ -71,4 +85,10 @@ public sealed class MemberApplication : IAsyncLifetime
             return await member.GetAddressAsync();
         }
     }
+}
+
+/// <summary>The same with <see cref="LatticeStreamOptions.RelaysOutboxEvents"/>.</summary>
+public sealed class RelayingMemberApplication : MemberApplication
+{
+    public RelayingMemberApplication() => RelaysEvents = true;
 }

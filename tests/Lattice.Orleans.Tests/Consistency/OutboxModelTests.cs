@@ -4,7 +4,7 @@ namespace Lattice.Orleans.Tests.Consistency;
 /// A seed draws writes, rejections, faults, concurrent calls, reads, migrations and new activations. Orleans decides how concurrent calls
 /// interleave, so a failure may need several runs of its seed.
 /// </summary>
-public sealed class OutboxModelTests(MemberApplication club) : IClassFixture<MemberApplication>
+public abstract class OutboxModel(MemberApplication club)
 {
     private const int Steps = 100;
     private const int Emails = 4;
@@ -24,9 +24,20 @@ public sealed class OutboxModelTests(MemberApplication club) : IClassFixture<Mem
         string[] emails = [.. Enumerable.Range(0, Emails).Select(number => $"{number}@{seed}")];
         Array.ForEach(members, member => _acknowledged[member] = []);
 
+        if (club.RelaysEvents)
+        {
+            // The events of one queue pile up for a second, while their grains go on and change silos.
+            club.Lattice.MoveFaults.Enqueue((WriteFault)(seed % 3));
+        }
+
         for (int step = 0; step < Steps; step++)
         {
             await TakeStepAsync(random, members[random.Next(members.Length)], emails);
+        }
+
+        if (club.RelaysEvents)
+        {
+            await RelayAllAsync(members);
         }
 
         Assert.NotEmpty(_rejected);
@@ -39,6 +50,20 @@ public sealed class OutboxModelTests(MemberApplication club) : IClassFixture<Mem
         }
 
         Assert.Equal(new IndexCheck(0, 0, 0, 0), await club.States.CheckIndexAsync<Member>("email") with { States = 0 });
+    }
+
+    /// <summary>A last write of each grain finds the events whose answers were lost, so the test need not wait for a sweep.</summary>
+    private async Task RelayAllAsync(IMemberGrain[] members)
+    {
+        foreach (IMemberGrain member in members)
+        {
+            club.Lattice.FaultsOf(member).Clear();
+            await member.ReadAsync();
+            await member.ChangeAsync(_changes++);
+        }
+
+        await club.AllRelayedAsync();
+        Assert.Empty(club.Lattice.MoveFaults);
     }
 
     private Task TakeStepAsync(Random random, IMemberGrain member, string[] emails)
@@ -84,3 +109,7 @@ public sealed class OutboxModelTests(MemberApplication club) : IClassFixture<Mem
         }
     }
 }
+
+public sealed class OutboxModelTests(MemberApplication club) : OutboxModel(club), IClassFixture<MemberApplication>;
+
+public sealed class RelayedOutboxModelTests(RelayingMemberApplication club) : OutboxModel(club), IClassFixture<RelayingMemberApplication>;

@@ -16,11 +16,19 @@ public enum WriteFault
 
 /// <summary>Lets the next writes of a grain's state fail.</summary>
 [SuppressMessage("Performance", "CA1852", Justification = "DispatchProxy derives from it.")]
+[SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle.")]
 internal class UnreliableClient : DispatchProxy
 {
     private readonly ConcurrentDictionary<string, ConcurrentQueue<WriteFault>> _planned = new();
+    private readonly SemaphoreSlim _applying = new(1);
 
     public InMemoryLatticeClient Real { get; } = new();
+
+    /// <summary>The faults that the next moves of saved events to their queues meet.</summary>
+    public ConcurrentQueue<WriteFault> MoveFaults { get; } = [];
+
+    /// <summary>The last command that has stored a state.</summary>
+    public Command? LastStateWrite { get; private set; }
 
     /// <summary>Every event that was ever stored. The queues lose theirs with the delivery.</summary>
     public ConcurrentQueue<ReadOnlyMemory<byte>> Events { get; } = [];
@@ -38,9 +46,9 @@ internal class UnreliableClient : DispatchProxy
         // As over a network, the grain can run other calls meanwhile.
         await Task.Yield();
         string[] keys = [.. command.Operations.Select(operation => Encoding.UTF8.GetString(operation.Key.Span))];
-        ConcurrentQueue<WriteFault>? faults = _planned
-            .FirstOrDefault(p => keys.Any(key => key.EndsWith(p.Key, StringComparison.Ordinal)))
-            .Value;
+        ConcurrentQueue<WriteFault>? faults = command.Conditions.Any(condition => condition.Key.Span.IndexOf("/streams/outbox/"u8) >= 0)
+            ? MoveFaults
+            : _planned.FirstOrDefault(p => keys.Any(key => key.EndsWith(p.Key, StringComparison.Ordinal))).Value;
         if (faults is null || !faults.TryPeek(out WriteFault fault))
         {
             return await ApplyAsync(command);
@@ -58,15 +66,28 @@ internal class UnreliableClient : DispatchProxy
 
     private async Task<CommandResult> ApplyAsync(Command command)
     {
-        CommandResult result = await Real.ExecuteAsync(command);
-        foreach (Operation operation in result.Status == CommandStatus.Done ? command.Operations : [])
+        // Two silos may append to one queue. The events are noted in its order.
+        await _applying.WaitAsync();
+        try
         {
-            if (operation.Kind == OperationKind.Put && operation.Key.Span.IndexOf("}/events/"u8) >= 0)
+            CommandResult result = await Real.ExecuteAsync(command);
+            foreach (Operation put in result.Status == CommandStatus.Done ? command.Operations.Where(o => o.Kind == OperationKind.Put) : [])
             {
-                Events.Enqueue(operation.Value);
+                if (put.Key.Span.IndexOf("}/events/"u8) >= 0)
+                {
+                    Events.Enqueue(put.Value);
+                }
+                else if (put.Key.Span.IndexOf("/state/member/"u8) >= 0)
+                {
+                    LastStateWrite = command;
+                }
             }
-        }
 
-        return result;
+            return result;
+        }
+        finally
+        {
+            _applying.Release();
+        }
     }
 }

@@ -1,0 +1,105 @@
+using System.Runtime.CompilerServices;
+using Lattice.Client;
+using Lattice.Orleans.States;
+using Lattice.Orleans.Streams;
+
+namespace Lattice.Orleans.Storage;
+
+/// <summary>
+/// Numbers the events that are saved beside states, and keeps their order. A write that this activation has not seen succeed may have
+/// left events behind. These are read and passed to the relay before any new one. While the state has no other writes, no read is needed.
+/// </summary>
+internal sealed class RelayedEvents(StateRecords states)
+{
+    // Ends with the activation that has the state.
+    private readonly ConditionalWeakTable<object, Known> _known = [];
+
+    /// <summary>Returns the records for a write. They are wrong if the state has another revision, but then the write fails.</summary>
+    /// <param name="grainState">The grain's state object.</param>
+    /// <param name="key">Key of the state.</param>
+    /// <param name="revision">The revision that the write requires.</param>
+    /// <param name="items">All items of the write.</param>
+    /// <param name="unstored">Those that no earlier attempt has stored.</param>
+    /// <param name="cancellation">Ends the wait for a relay.</param>
+    /// <exception cref="LatticeOverloadedException">Too many events wait for a queue.</exception>
+    public async ValueTask<(OutboxRelay Relay, SavedEvent[] Events)[]> PrepareAsync(
+        object grainState,
+        ReadOnlyMemory<byte> key,
+        ulong? revision,
+        OutboxItem[] items,
+        OutboxItem[] unstored,
+        CancellationToken cancellation
+    )
+    {
+        if (!Array.Exists(items, item => item is OutboxEvent { Relay: not null }))
+        {
+            return [];
+        }
+
+        Known known = _known.GetOrCreateValue(grainState);
+        if (revision is null || known.Revision != revision)
+        {
+            known.Revision = revision;
+            known.NextNumbers.Clear();
+        }
+
+        List<(OutboxRelay, SavedEvent[])> records = [];
+        foreach (
+            IGrouping<OutboxRelay, OutboxEvent> queue in items.OfType<OutboxEvent>().Where(e => e.Relay is not null).GroupBy(e => e.Relay!)
+        )
+        {
+            OutboxRelay relay = queue.Key;
+            await relay.WaitForRoomAsync(cancellation).ConfigureAwait(false);
+            byte[] prefix = relay.Queue.Saved.PrefixOf(key.Span);
+            if (!known.NextNumbers.TryGetValue(relay, out ulong next))
+            {
+                next = await RelayEarlierAsync(relay, prefix, cancellation).ConfigureAwait(false);
+            }
+
+            records.Add(
+                (relay, [.. queue.Where(unstored.Contains).Select(e => new SavedEvent(SavedEvents.NewKey(prefix, next++), e.Value))])
+            );
+            known.NextNumbers[relay] = next;
+        }
+
+        return [.. records];
+    }
+
+    /// <summary>Call this after each successful write, also one without events.</summary>
+    /// <param name="grainState">The grain's state object.</param>
+    /// <param name="before">The revision that the write has required.</param>
+    /// <param name="after">The new one; null if the record is deleted.</param>
+    /// <param name="saved">The result of <see cref="PrepareAsync"/>.</param>
+    public void Relay(object grainState, ulong? before, ulong? after, (OutboxRelay Relay, SavedEvent[] Events)[] saved)
+    {
+        foreach ((OutboxRelay relay, SavedEvent[] events) in saved)
+        {
+            relay.Add(events);
+        }
+
+        // The absence of a record does not show that nobody else has written it meanwhile, unless it was just checked.
+        if (_known.TryGetValue(grainState, out Known? known) && known.Revision == before && (before is not null || saved.Length > 0))
+        {
+            known.Revision = after;
+        }
+    }
+
+    /// <summary>Returns the number for the next event of the state.</summary>
+    private async Task<ulong> RelayEarlierAsync(OutboxRelay relay, byte[] prefix, CancellationToken cancellation)
+    {
+        ILatticeClient lattice = await states.ConnectAsync().ConfigureAwait(false);
+        SavedEvent[] earlier = await SavedEvents.ReadAsync(lattice, prefix, cancellation).ConfigureAwait(false);
+        relay.Add(earlier);
+
+        // Numbers do not begin anew, because a sweep may be between two pages of events that are gone by now.
+        return Math.Max((ulong)DateTime.UtcNow.Ticks, earlier is [.., var last] ? SavedEvents.NumberOf(last) + 1 : 0);
+    }
+
+    private sealed class Known
+    {
+        /// <summary>While the state has this revision, the relays below have all its events.</summary>
+        public ulong? Revision { get; set; }
+
+        public Dictionary<OutboxRelay, ulong> NextNumbers { get; } = [];
+    }
+}

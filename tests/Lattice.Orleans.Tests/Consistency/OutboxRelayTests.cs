@@ -1,0 +1,96 @@
+using Lattice.Client;
+using Lattice.Grains.Requests;
+using Orleans.TestingHost;
+
+namespace Lattice.Orleans.Tests.Consistency;
+
+/// <summary>Events that are saved beside their states reach the queue once and in order.</summary>
+public sealed class OutboxRelayTests : IAsyncLifetime
+{
+    private readonly RelayingMemberApplication _club = new();
+
+    public Task InitializeAsync() => _club.InitializeAsync();
+
+    public Task DisposeAsync() => _club.DisposeAsync();
+
+    [Theory]
+    [InlineData("plain")]
+    [InlineData("with {a tag}")]
+    [InlineData("with {}no tag{")]
+    public async Task A_state_and_its_events_are_written_to_one_slot(string key)
+    {
+        IMemberGrain member = _club.Cluster.Client.GetGrain<IMemberGrain>(key);
+
+        await member.ChangeAsync(7, events: 2);
+
+        IReadOnlyList<Operation> written = _club.Lattice.LastStateWrite!.Operations;
+        Assert.Equal(3, written.Count);
+        Assert.Single(written.Select(operation => SlotHash.SlotOf(operation.Key.Span)).Distinct());
+        await _club.AllRelayedAsync();
+        Assert.Equal([7, 7], _club.EventsOf(member));
+    }
+
+    [Fact]
+    public async Task The_event_of_a_write_whose_answer_was_lost_comes_before_those_of_the_next_activation()
+    {
+        IMemberGrain member = _club.NewMember();
+        await member.ChangeAsync(1);
+        _club.Lattice.FaultsOf(member).Enqueue(WriteFault.LostAnswer);
+        await Assert.ThrowsAsync<OrleansException>(() => member.ChangeAsync(2));
+        await _club.Cluster.DeactivateAsync(member);
+
+        await member.ChangeAsync(3);
+
+        await _club.AllRelayedAsync();
+        Assert.Equal([1, 2, 3], _club.EventsOf(member));
+    }
+
+    [Fact]
+    public async Task The_events_of_stopped_silos_are_moved_by_the_next_owner_of_the_queue_even_without_the_option()
+    {
+        IMemberGrain member = _club.NewMember();
+        RefuseMoves();
+        await member.ChangeAsync(1);
+        await member.ChangeAsync(2);
+        foreach (SiloHandle silo in _club.Cluster.Silos.ToArray())
+        {
+            await _club.Cluster.StopSiloAsync(silo);
+        }
+
+        Assert.Equal(2, await _club.SavedEventsAsync());
+        _club.Lattice.MoveFaults.Clear();
+        _club.RelaysEvents = false;
+
+        await _club.Cluster.StartAdditionalSiloAsync();
+
+        await _club.AllRelayedAsync();
+        Assert.Equal([1, 2], _club.EventsOf(member));
+    }
+
+    [Fact]
+    public async Task While_a_queue_takes_nothing_its_backlog_is_limited_and_further_writes_are_refused()
+    {
+        IMemberGrain member = _club.NewMember();
+        RefuseMoves();
+        await member.ChangeAsync(1, events: 96);
+        await member.ChangeAsync(2, events: 96);
+
+        OrleansException refused = await Assert.ThrowsAsync<OrleansException>(() => member.ChangeAsync(3));
+
+        Assert.Matches("192 saved events wait .* Too busy", Assert.IsType<LatticeOverloadedException>(refused.InnerException).Message);
+        Assert.Equal([1, 2], (await _club.StoredAsync(member)).Changes);
+        _club.Lattice.MoveFaults.Clear();
+        await _club.AllRelayedAsync();
+        await member.ChangeAsync(4);
+        await _club.AllRelayedAsync();
+        Assert.Equal([.. Enumerable.Repeat(1, 96), .. Enumerable.Repeat(2, 96), 3, 4], _club.EventsOf(member));
+    }
+
+    private void RefuseMoves()
+    {
+        for (int i = 0; i < 1000; i++)
+        {
+            _club.Lattice.MoveFaults.Enqueue(WriteFault.Overloaded);
+        }
+    }
+}
