@@ -49,7 +49,7 @@ public sealed class PodTests : IDisposable
     [Fact]
     public void A_node_is_added_and_removed_while_etcd_and_TLS_are_on()
     {
-        Install("etcd.enabled=true");
+        Install("etcd.enabled=true,http.enabled=true");
         const string Etcdctl =
             "cd lattice-setup/secret; etcdctl --cacert ca.crt --cert tls.crt --key tls.key --user any:$(cat operator.token)";
         const string Curl = "cd lattice-setup/secret; curl -fsS --cacert ca.crt --cert tls.crt --key tls.key";
@@ -57,6 +57,8 @@ public sealed class PodTests : IDisposable
 
         // 'kubectl port-forward' connects to this address in the pod.
         Lattice("put forwarded value --endpoints 127.0.0.1:30001 --config /etc/lattice/node1.toml");
+        const string Bearer = "-H \"Authorization: Bearer $(cat operator.token)\"";
+        Assert.Equal("value", Run($"{Curl} {Bearer} https://lattice-1.lattice:8101/v1/records/forwarded"));
         Run($"{Etcdctl} --endpoints https://lattice-0.lattice:2379 put key value");
         IReadOnlyList<string> steps = MarkdownPage.CodeBelow("docs/kubernetes.md", "## Add or remove a node");
 
