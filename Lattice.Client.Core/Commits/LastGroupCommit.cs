@@ -21,6 +21,9 @@ internal sealed class LastGroupCommit(ITransactionGroups groups, Tickets tickets
     private readonly bool _writes = command.Operations.Any(operation => operation.Kind != OperationKind.Get);
     private int _attempts;
 
+    // Reads the keys of the last group, if one of them was locked in the former attempt.
+    private Command? _probe;
+
     /// <summary>What the coordinator knows about the decision of an attempt.</summary>
     private enum Decision
     {
@@ -35,6 +38,12 @@ internal sealed class LastGroupCommit(ITransactionGroups groups, Tickets tickets
         Attempt? attempt = null;
         try
         {
+            // The owner of that lock may wait for this transaction's other keys. Locking them again and again would keep it waiting.
+            if (_probe is not null && await SendProbeAsync(_probe).ConfigureAwait(false) is { Reason: RefusalReason.Busy } locked)
+            {
+                return locked;
+            }
+
             if (await tickets.NextIdAsync(groups, lastSlot).ConfigureAwait(false) is not { } id)
             {
                 return null;
@@ -69,6 +78,14 @@ internal sealed class LastGroupCommit(ITransactionGroups groups, Tickets tickets
                 or LatticeQuotaException
                 or LatticeRequestException;
 
+    private static Command ProbeOf(Command part) =>
+        new(part.Conditions, [.. part.Operations.Where(o => !SystemKeys.IsSystem(o.Key.Span)).Select(o => Operation.Get(o.Key))])
+        {
+            Step = TransactionStep.Execute,
+        };
+
+    private Task<CommandResult> SendProbeAsync(Command probe) => groups.SendAsync(groups.Map(lastSlot), probe);
+
     private async Task<CommandResult?> RunAsync(Attempt attempt)
     {
         var parts = new TransactionParts(groups, command with { Step = new TransactionStep(TransactionPhase.Prepare, attempt.Id, []) });
@@ -78,6 +95,7 @@ internal sealed class LastGroupCommit(ITransactionGroups groups, Tickets tickets
         }
 
         CommandResult result = await DecideAsync(attempt, DecisionOf(attempt, parts)).ConfigureAwait(false);
+        _probe = result.Reason == RefusalReason.Busy ? ProbeOf(parts.PartOf(attempt.LastSlots)) : null;
         switch (result)
         {
             case { Status: CommandStatus.Done }:

@@ -53,7 +53,8 @@ internal sealed class ShardMap(IGatewayPool pool, GatewayCalls calls, LatticeCli
             throw new LatticeUnavailableException(
                 reason switch
                 {
-                    RefusalReason.Busy => $"Transactions over several groups kept a key locked {time} Check 'lattice status'.",
+                    RefusalReason.Busy => $"Transactions over several groups kept a key locked {time} "
+                        + "Check 'lattice status': a lock stays while another group of its transaction has no leader.",
                     RefusalReason.FeatureLevel => $"The cluster's feature level was too low for this request {time} "
                         + "Start or upgrade all nodes, then run 'lattice admin finalize-upgrade'.",
                     _ => $"The records are moving to another group, and no group served them {time} Check 'lattice status'.",

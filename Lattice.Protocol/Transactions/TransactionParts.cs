@@ -27,6 +27,8 @@ internal sealed class TransactionParts
     // An inspection reports its conditions even if all hold.
     private CommandStatus Success => _inspects ? CommandStatus.ConditionFailed : CommandStatus.Done;
 
+    private bool Locks => _command.Step!.Phase is TransactionPhase.Prepare or TransactionPhase.Inspect;
+
     public static HashSet<int> SlotsOf(IEnumerable<ReadOnlyMemory<byte>> keys) => [.. keys.Select(key => SlotHash.SlotOf(key.Span))];
 
     /// <summary>Sends all parts in order. Returns the joined result, or that of the part that has failed.</summary>
@@ -34,20 +36,22 @@ internal sealed class TransactionParts
 
     /// <summary>
     /// Sends parts in the order of the groups, so that transactions do not wait for each other in a circle. Waits for locked keys, and
-    /// follows slots that move.
+    /// follows slots that move. Many busy keys are never free at one moment, so after a wait it locks fewer, in the order of the slots.
     /// </summary>
     /// <returns>The result of a part that was rejected or could not be prepared; null if all have succeeded.</returns>
     public async Task<CommandResult?> SendInOrderAsync(IEnumerable<int> slots)
     {
         HashSet<int> left = [.. slots];
+        int slotsPerPart = left.Count;
         while (left.Count > 0)
         {
             Func<int, uint> groupOf = _groups.Map;
             uint group = left.Min(groupOf);
-            HashSet<int> part = [.. left.Where(slot => groupOf(slot) == group)];
+            HashSet<int> part = [.. left.Where(slot => groupOf(slot) == group).Order().Take(slotsPerPart)];
             CommandResult result = await _groups.SendAsync(group, PartOf(part)).ConfigureAwait(false);
             if (result.Reason.IsTransient())
             {
+                slotsPerPart = result.Reason == RefusalReason.Busy && Locks ? Math.Max(1, part.Count / 2) : slotsPerPart;
                 await _groups.PauseAsync(result.Reason).ConfigureAwait(false);
                 continue;
             }
@@ -59,6 +63,7 @@ internal sealed class TransactionParts
 
             Add(part, result);
             left.ExceptWith(part);
+            slotsPerPart = Math.Min(2 * slotsPerPart, left.Count);
         }
 
         return null;

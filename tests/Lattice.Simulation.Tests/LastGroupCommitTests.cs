@@ -90,6 +90,47 @@ public sealed class LastGroupCommitTests
             }
         });
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_read_of_all_keys_and_many_small_transactions_on_them_do_not_starve_each_other(bool shareCounter) =>
+        _s.Run(async () =>
+        {
+            await SlowDisksAsync();
+            (string[] low, string[] high) = ([.. _s.KeysOf(1).Take(24)], [.. _s.KeysOf(2).Take(24)]);
+            long end = _s.Clock.Now + (20 * VirtualClock.Second);
+            var readAll = new Command([], [.. low.Concat(high).Select(key => Operation.Get(LibraryTypes.Bytes(key)))]);
+
+            // With a shared counter in the lower group, that is the writers' last one, and so they lock in another order than the reader.
+            Task<long>[] writers = [.. Enumerable.Range(0, 12).Select(WriteAsync)];
+            await _s.DelayAsync(10_000);
+            long[] longest = await Task.WhenAll([.. writers, LongestAsync(() => _s.Client.ExecuteAsync(readAll), pauseMs: 1000)]);
+
+            // A ticket expires after four to five seconds.
+            Assert.InRange(longest.Max(), 0, 4 * VirtualClock.Second);
+
+            Task<long> WriteAsync(int number)
+            {
+                LatticeClient client = SimulatedGatewayPool.CreateClient(_s.Cluster, new SeededRandom((ulong)number + 2));
+                var random = new Random(number);
+                return LongestAsync(() =>
+                    client.Transaction().Increment(low[shareCounter ? 0 : random.Next(24)]).Increment(high[random.Next(24)]).CommitAsync()
+                );
+            }
+
+            async Task<long> LongestAsync(Func<Task> call, int pauseMs = 0)
+            {
+                long slowest = 0;
+                while (_s.Clock.Now < end)
+                {
+                    slowest = Math.Max(slowest, await TimeAsync(call));
+                    await _s.DelayAsync(pauseMs);
+                }
+
+                return slowest;
+            }
+        });
+
     [Fact]
     public void A_failed_condition_in_either_group_reports_the_records_of_all_conditions() =>
         _s.Run(async () =>
