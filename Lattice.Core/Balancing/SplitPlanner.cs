@@ -20,6 +20,10 @@ public sealed class SplitPlanner(ClusterUsage usage, long? givenSplitBytes, ulon
     private const double BusyCore = 0.8;
     private const double IdleCore = 0.05;
 
+    // The history of watches, sessions and replaced values count towards a group's size, but do not move with its slots.
+    private const long BytesBesideRecords = 128 << 20;
+    private const int UsualSkew = 4;
+
     // More groups do not even out the nodes: unequal zones are the cause then.
     private const int GroupsPerNode = 4;
 
@@ -51,7 +55,7 @@ public sealed class SplitPlanner(ClusterUsage usage, long? givenSplitBytes, ulon
 
     private SplitDecision? SplitBySize()
     {
-        uint largest = Splittable.OrderByDescending(usage.BytesOf).FirstOrDefault();
+        uint largest = Splittable.OrderByDescending(usage.BytesOf).FirstOrDefault(WouldShrink);
         long bytes = largest == 0 ? 0 : usage.BytesOf(largest);
         if (bytes > SplitBytes)
         {
@@ -64,6 +68,20 @@ public sealed class SplitPlanner(ClusterUsage usage, long? givenSplitBytes, ulon
             ? new SplitDecision(largest, 0, $"too few groups to spread the data over {usage.Nodes.Count} nodes")
             : null;
     }
+
+    /// <summary>A small group with far more bytes a slot than the others consists of what a split leaves behind.</summary>
+    private bool WouldShrink(uint group)
+    {
+        if (usage.BytesOf(group) > BytesBesideRecords)
+        {
+            return true;
+        }
+
+        double[] others = [.. _groups.Where(g => g.Id != group).Select(g => BytesPerSlot(g.Id)).Order()];
+        return others.Length == 0 || BytesPerSlot(group) <= UsualSkew * others[(others.Length - 1) / 2];
+    }
+
+    private double BytesPerSlot(uint group) => (double)usage.BytesOf(group) / usage.SlotsOf(group);
 
     private SplitDecision? SplitByLoad()
     {

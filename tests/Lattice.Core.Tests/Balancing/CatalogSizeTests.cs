@@ -19,7 +19,7 @@ public sealed class CatalogSizeTests
 
         Assert.InRange(catalog.Encode().Length, 1, MaxBytes / 2);
         Assert.All(catalog.Groups, group => Assert.Equal(group.Founders.Keys, group.Nodes.Order()));
-        Assert.Equal(Members(nodes).Voters, catalog.Groups.SelectMany(group => group.Nodes).Distinct().Order());
+        Assert.Equal(Members(nodes).Voters.Order(), catalog.Groups.SelectMany(group => group.Nodes).Distinct().Order());
     }
 
     [Fact]

@@ -21,6 +21,20 @@ public sealed class SplitPlannerTests
         Assert.Null(Next(cluster));
     }
 
+    [Fact]
+    public void A_small_group_is_not_split_again_and_again_for_bytes_that_no_split_moves()
+    {
+        const long MiB = 1 << 20;
+        var cluster = new PlannedCluster(4, "...");
+        cluster.Groups[1] = new GroupUsage(9 * MiB);
+        cluster.Groups[2] = cluster.Groups[3] = cluster.Groups[4] = new GroupUsage(2 * MiB);
+        Assert.Null(new SplitPlanner(cluster.Usage, 3 * MiB, HourMs).Next());
+
+        cluster.Groups[2] = new GroupUsage(4 * MiB);
+
+        Assert.Equal(2U, new SplitPlanner(cluster.Usage, 3 * MiB, HourMs).Next()?.Group);
+    }
+
     [Theory]
     [InlineData(4)]
     [InlineData(5)]
