@@ -74,12 +74,14 @@ internal static class VerificationText
             return "there are no two replicas to compare";
         }
 
-        double? longest = view
-            .Verifiers.Where(v => v.Agreement is not DigestAgreement.NothingToCompare)
-            .Select(v => v.AgreedAgeSeconds ?? double.PositiveInfinity)
-            .Max();
-        return double.IsFinite(longest.Value)
-            ? $"all compared {HumanText.Duration(TimeSpan.FromSeconds(longest.Value))} ago"
+        if (view.Verifiers.Where(v => v.Agreement == DigestAgreement.NothingToCompare).Select(v => v.Group).ToArray() is [_, ..] single)
+        {
+            return $"there are no two replicas of group {Join(single)} to compare";
+        }
+
+        double longest = view.Verifiers.Max(v => v.AgreedAgeSeconds ?? double.PositiveInfinity);
+        return double.IsFinite(longest)
+            ? $"all compared {HumanText.Duration(TimeSpan.FromSeconds(longest))} ago"
             : "not all have been seen to agree yet";
     }
 

@@ -100,11 +100,17 @@ internal sealed class RemoveNodeOperation(
                     $"Node {request.Node} could not be added to group {string.Join(", ", left.Order())} again: "
                         + $"no majority responded in time. When 'lattice status' shows one, {repeat}"
                 )
-            : latest.Nodes.ContainsKey(request.Node) ? $"Node {request.Node} is a member of all groups."
+            : latest.Nodes.ContainsKey(request.Node) ? DescribeMembership(latest)
             : $"Node {request.Node} does not respond. It rejoins the groups that it has left when it starts; {repeat}";
     }
 
     private static OperationPlan Refused(string why) => new() { Refusal = why };
+
+    private string DescribeMembership(ClusterSnapshot latest) =>
+        latest.Groups.Any(group => group.IsPlaced)
+            ? $"Node {request.Node} is still a member. Groups that have begun to move to other nodes stay there, until the balancer "
+                + "evens the nodes out again."
+            : $"Node {request.Node} is a member of all groups.";
 
     private bool Responds(ClusterSnapshot snapshot) => snapshot.Nodes.ContainsKey(request.Node);
 
@@ -161,7 +167,10 @@ internal sealed class RemoveNodeOperation(
 
         // A leadership that is not transferred in time does not prevent the removal: the leader hands over when it leaves its own
         // group.
-        await moves.MoveAsync(SuccessorOf, progress, MovesTimeout, cancellation);
+        if (await moves.MoveAsync(SuccessorOf, progress, MovesTimeout, cancellation) is [_, ..] kept)
+        {
+            progress.Report($"(it still leads group {string.Join(", ", kept)}, and hands each over when it leaves it)");
+        }
     }
 
     /// <summary>Returns the new leader of a group: the voter with the most up-to-date log; 0 if another node leads already.</summary>

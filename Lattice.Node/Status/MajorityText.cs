@@ -17,7 +17,8 @@ internal static class MajorityText
             { IsBootstrapped: false } => $"Not bootstrapped yet: {Reachable(view)}",
             { GroupsWithoutMajority: [_, ..], RecoveringVoters: > 0 } =>
                 $"Majority recovering: {Reachable(view)}, {view.AbleVoters} can vote",
-            { GroupsWithoutMajority: [_, ..] } when 2 * view.ReachableVoters <= view.Voters => $"Majority lost: {Reachable(view)}",
+            { GroupsWithoutMajority: [_, ..] groups } when 2 * view.ReachableVoters <= view.Voters =>
+                $"Majority lost: {Reachable(view)}{(groups.Count <= view.DataGroups ? $", in group {string.Join(", ", groups)}" : "")}",
             { GroupsWithoutMajority: [_, ..] groups } =>
                 $"Majority lost in group {string.Join(", ", groups)}: {Reachable(view)}, {view.AbleVoters} can vote",
             { GroupsWithoutLeader: [], GroupsUndecided: [_, ..] groups } =>

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Lattice.Cli.Output;
 using Lattice.Cli.Status;
+using Lattice.Core.Verification;
 using Lattice.Grains;
 using Lattice.Node.Status;
 using Lattice.Silo.Configuration;
@@ -261,6 +262,16 @@ public sealed class StatusTextTests
             text,
             StringComparison.Ordinal
         );
+    }
+
+    [Fact]
+    public void A_group_with_one_replica_left_does_not_count_as_compared()
+    {
+        VerifierReport alone = Statuses.Verifier(1) with { Verdict = nameof(DigestAgreement.NothingToCompare) };
+
+        string text = StatusText.Render(ClusterView.Of(Statuses.Healthy().WithVerifiers(Statuses.Verifier(0), alone)));
+
+        Assert.Contains("; there are no two replicas of group 1 to compare\n", text, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -47,7 +47,7 @@ internal static class AddNodeCommand
                 Address = at,
             };
             return new(request, _ =>
-                $"Node {id} is a voting member of all groups and has caught up. Add it to the other nodes' "
+                $"Node {id} is a voting member and has caught up. Add it to the other nodes' "
                 + "configuration files, where commands look up nodes."
             );
         });

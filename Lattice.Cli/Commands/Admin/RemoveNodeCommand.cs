@@ -32,7 +32,7 @@ internal static class RemoveNodeCommand
     {
         string detail = report.Steps[^1].Detail;
         return $"Node {report.Request.Node} was removed from the "
-            + $"cluster{(detail.Length > 0 ? $"; {detail}" : " and is stopping")}. Remove it from the other nodes' configuration "
-            + "files before their next restart.";
+            + $"cluster{(detail.Length > 0 ? $" {detail}" : " and is stopping")}. Remove it from the other nodes' configuration "
+            + "files.";
     }
 }
