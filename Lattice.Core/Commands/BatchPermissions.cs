@@ -7,7 +7,16 @@ namespace Lattice.Core.Commands;
 /// <summary>Requests of a batch that a token may not make.</summary>
 /// <param name="Action">What the first one does, to follow "may not". It names only what the client has sent.</param>
 /// <param name="Requests">Their numbers; null: the whole batch.</param>
-public sealed record Violation(string Action, List<int>? Requests = null);
+public sealed record Violation(string Action, List<int>? Requests = null)
+{
+    internal const string NotItsOwn = "is not its own";
+
+    /// <summary>Whether it concerns a lease or a transaction of another token, which no grant permits.</summary>
+    public bool IsOfAnotherToken => Action.EndsWith(NotItsOwn, StringComparison.Ordinal);
+
+    /// <summary>Whether a grant to read would permit it, although it may be part of a write.</summary>
+    public bool OnlyReads => Action.StartsWith("read ", StringComparison.Ordinal);
+}
 
 /// <summary>Checks every key of a client's batch against the permissions of its token. What cannot be parsed is rejected.</summary>
 internal static class BatchPermissions
@@ -164,10 +173,10 @@ internal static class BatchPermissions
     private static string Describe(ReadOnlySpan<byte> key) =>
         SystemKeys.KindOf(key) switch
         {
-            SystemKind.Lease => $"the lease {SystemKeys.LeaseOf(key):x16}, which is not its own",
+            SystemKind.Lease => $"the lease {SystemKeys.LeaseOf(key):x16}, which {Violation.NotItsOwn}",
             SystemKind.Attachment =>
                 $"the key {CommandRules.Show(SystemKeys.AttachedKey(key))} with the lease {SystemKeys.LeaseOf(key):x16}",
-            SystemKind.Transaction => "a transaction that is not its own",
+            SystemKind.Transaction => $"a transaction that {Violation.NotItsOwn}",
             _ => $"the key {CommandRules.Show(key)}",
         };
 }

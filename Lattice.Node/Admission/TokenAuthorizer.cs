@@ -97,8 +97,10 @@ internal sealed class TokenAuthorizer(TokenStore tokens, AccessLog log, RefusalA
             AccessRefusal.OutsideGrant => (
                 AccessReason.OutsideGrant,
                 $"the token '{bearer!.Name}' may not {violation!.Action}",
-                $"It has {bearer.DescribeOptions()}. An operator adds a grant with "
-                    + $"'lattice token update {bearer.Name} --allow {role}:PREFIX'."
+                violation.IsOfAnotherToken
+                    ? "Use the token that has created it."
+                    : $"It has {bearer.DescribeOptions()}. An operator adds a grant with "
+                        + $"'lattice token update {bearer.Name} --allow {(violation.OnlyReads ? Word(LatticeRole.Read) : role)}:PREFIX'."
             ),
             _ => (
                 AccessReason.RoleTooLow,

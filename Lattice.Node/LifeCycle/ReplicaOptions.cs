@@ -12,6 +12,9 @@ internal static class ReplicaOptions
 
     private static readonly TimeSpan LimitedBootCheck = TimeSpan.FromSeconds(2);
 
+    /// <summary>Returns the size of the largest command that a group accepts.</summary>
+    public static int MaxEntryBytes(int maxValueBytes) => Math.Max(SmallestMaxEntryBytes, 2 * maxValueBytes);
+
     public static ReplicaHostOptions Of(NodeSettings settings, MemoryBudget memory) =>
         new()
         {
@@ -59,7 +62,7 @@ internal static class ReplicaOptions
                 {
                     BatchSize = settings.Performance.BatchSize,
                     BatchTimeout = settings.Performance.BatchTimeout,
-                    MaxEntryBytes = Math.Max(SmallestMaxEntryBytes, 2 * settings.Limits.MaxValueBytes),
+                    MaxEntryBytes = MaxEntryBytes(settings.Limits.MaxValueBytes),
                     MaxEntriesPerAppend = settings.Consensus.MaxEntriesPerAppend,
                     TickInterval = settings.Consensus.Heartbeat,
                     ElectionTicks = (int)Math.Ceiling(settings.Consensus.ElectionTimeout / settings.Consensus.Heartbeat),

@@ -1,5 +1,6 @@
 using Lattice.Client;
 using Lattice.Grains.Requests;
+using RecordOperation = Lattice.Grains.Requests.OperationKind;
 
 namespace Lattice.Node.Records;
 
@@ -14,6 +15,8 @@ internal sealed record Transaction(IReadOnlyList<Condition> Conditions, IReadOnl
 
     public IEnumerable<ReadOnlyMemory<byte>> Keys =>
         Conditions.Select(condition => condition.Key).Concat(Then.Concat(Else).Select(operation => operation.Key));
+
+    private bool ElseOnlyReads => Else.All(operation => operation.Kind == RecordOperation.Get);
 
     /// <summary>Converts a transaction from JSON.</summary>
     /// <exception cref="FormatException">The transaction is invalid.</exception>
@@ -30,13 +33,13 @@ internal sealed record Transaction(IReadOnlyList<Condition> Conditions, IReadOnl
     }
 
     /// <summary>
-    /// Runs the transaction. The cluster has no 'else' branch, so it is a second command. Its condition is that the record that
-    /// failed the comparison has not changed since. So comparison and operations are still atomic.
+    /// Runs the transaction. The cluster has no 'else' branch, so it is a second command. That takes effect only while the
+    /// comparison still fails. So comparison and operations are atomic.
     /// </summary>
     /// <exception cref="LatticeException">
     /// The transaction failed. After a <see cref="LatticeTimeoutException"/> its outcome is unknown.
     /// </exception>
-    public async Task<TransactionOutcome> RunAsync(LatticeClient client, CancellationToken cancellation)
+    public async Task<TransactionOutcome> RunAsync(ILatticeClient client, CancellationToken cancellation)
     {
         for (int attempt = 0; attempt < MaxAttempts; attempt++)
         {
@@ -46,13 +49,15 @@ internal sealed record Transaction(IReadOnlyList<Condition> Conditions, IReadOnl
                 return new TransactionOutcome(this, first, first.Status == CommandStatus.Done ? first : null);
             }
 
+            // A busy record changes between any two commands. From the second attempt on, its comparison only has to fail still.
             int failed = first.Held.TakeWhile(held => held).Count();
-            ReadOnlyMemory<byte> key = Conditions[failed].Key;
-            Condition still = first.Records[failed] is { } seen ? Condition.HasRevision(key, seen.Revision) : Condition.IsAbsent(key);
-            CommandResult second = await client.ExecuteAsync(new Command([still], Else), cancellation);
-            if (second.Status == CommandStatus.Done)
+            Condition[]? looser = attempt > 0 ? GuardsOfFailure(Conditions[failed], first.Records[failed]) : null;
+            Task<TransactionOutcome?> second = looser is null
+                ? RunElseIfUnchangedAsync(client, first, failed, cancellation)
+                : RunElseIfStillFailingAsync(client, first, failed, looser, cancellation);
+            if (await second is { } outcome)
             {
-                return new TransactionOutcome(this, first, second);
+                return outcome;
             }
         }
 
@@ -60,6 +65,62 @@ internal sealed record Transaction(IReadOnlyList<Condition> Conditions, IReadOnl
             $"The compared records changed during all {MaxAttempts} attempts. Nothing was done. "
                 + "Repeat the transaction when fewer clients write them."
         );
+    }
+
+    private static bool Holds(Condition condition, LatticeRecord? record) =>
+        condition.Kind switch
+        {
+            ConditionKind.Absent => record is null,
+            ConditionKind.Exists => record is not null,
+            ConditionKind.RevisionEquals => record?.Revision == condition.Revision,
+            _ => record is not null && record.Value.Span.SequenceEqual(condition.Value.Span),
+        };
+
+    /// <summary>Returns conditions under which 'else' writes only while a comparison fails; null if there are none.</summary>
+    private Condition[]? GuardsOfFailure(Condition failed, LatticeRecord? seen) =>
+        failed.Kind switch
+        {
+            _ when ElseOnlyReads => [],
+            ConditionKind.Absent => [Condition.Exists(failed.Key)],
+            ConditionKind.Exists => [Condition.IsAbsent(failed.Key)],
+
+            // A record never returns to an earlier revision.
+            ConditionKind.RevisionEquals when seen?.Revision > failed.Revision => [],
+            _ => null,
+        };
+
+    private async Task<TransactionOutcome?> RunElseIfUnchangedAsync(
+        ILatticeClient client,
+        CommandResult compared,
+        int failed,
+        CancellationToken cancellation
+    )
+    {
+        ReadOnlyMemory<byte> key = Conditions[failed].Key;
+        Condition still = compared.Records[failed] is { } seen ? Condition.HasRevision(key, seen.Revision) : Condition.IsAbsent(key);
+        CommandResult result = await client.ExecuteAsync(new Command([still], Else), cancellation);
+        return result.Status == CommandStatus.Done ? new TransactionOutcome(this, compared, result) : null;
+    }
+
+    /// <summary>Also reads the compared record, so that the outcome shows it as 'else' has found it.</summary>
+    private async Task<TransactionOutcome?> RunElseIfStillFailingAsync(
+        ILatticeClient client,
+        CommandResult compared,
+        int failed,
+        Condition[] guards,
+        CancellationToken cancellation
+    )
+    {
+        Condition condition = Conditions[failed];
+        CommandResult result = await client.ExecuteAsync(new Command(guards, [.. Else, Operation.Get(condition.Key)]), cancellation);
+        if (result.Status != CommandStatus.Done || (ElseOnlyReads && Holds(condition, result.Records[^1])))
+        {
+            return null;
+        }
+
+        LatticeRecord?[] records = [.. compared.Records];
+        records[failed] = result.Records[^1];
+        return new TransactionOutcome(this, compared with { Records = records }, result);
     }
 
     private static IEnumerable<T> Each<T>(IReadOnlyList<T?>? items)

@@ -34,7 +34,8 @@ internal sealed record TransactionInput
         {
             throw new FormatException(
                 $"Line {(e.LineNumber ?? 0) + 1}{(e.Path is { Length: > 1 } path ? $", at {ByteText.Excerpt(path)}" : "")} is invalid. "
-                    + $"Write it as {Example}, with no field twice in one object.",
+                    + $"Write it as {Example}, with no field twice in one object. "
+                    + "Keys and values are strings, and 'by' is a whole number.",
                 e
             );
         }

@@ -10,6 +10,9 @@ internal enum NodePort
 
     /// <summary>HTTP endpoint for the status page, metrics and health checks.</summary>
     Http,
+
+    /// <summary>The HTTP API for records.</summary>
+    Api,
 }
 
 /// <summary>
@@ -34,7 +37,7 @@ internal sealed record ConnectionLimits(int OpenFiles, int InUse, int MaxClients
     public int Of(NodePort port) =>
         port switch
         {
-            NodePort.Clients => Math.Min(Free / 2, MaxClients),
+            NodePort.Clients or NodePort.Api => Math.Min(Free / 2, MaxClients),
             NodePort.Nodes => Math.Min(Free / 4, MaxNodes),
             _ => Math.Min(Free / 4, MaxHttp),
         };

@@ -52,7 +52,7 @@ internal sealed partial class ConnectionLog
     public ConnectionLog(LatticeMeter meter, TimeProvider time, ILogger<ConnectionLog> logger)
     {
         (_time, _logger) = (time, logger);
-        meter.CreateObservableGauge("lattice_connections", Open, "{connection}", "Open connections by port: clients, nodes, http.");
+        meter.CreateObservableGauge("lattice_connections", Open, "{connection}", "Open connections by port: clients, nodes, http, api.");
         meter.CreateObservableCounter(
             "lattice_connections_refused_total",
             Refused,
@@ -110,7 +110,7 @@ internal sealed partial class ConnectionLog
 
     private static string Remedy(NodePort port) =>
         "'ss -tn' lists them. To allow more, raise the open-file limit (LimitNOFILE in the unit file, 'ulimit -n' in a "
-        + $"shell){(port == NodePort.Clients ? " and [network] max_connections" : "")}";
+        + $"shell){(port is NodePort.Clients or NodePort.Api ? " and [network] max_connections" : "")}";
 
     private static string NameOf(NodePort port) => port.ToString().ToLowerInvariant();
 

@@ -103,6 +103,7 @@ internal sealed class EtcdRuntime : IAsyncDisposable
         ClientListener.Guard(
             connections,
             _services,
+            NodePort.Clients,
             "a connection to the etcd endpoint",
             [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11]
         );

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using System.Reflection;
 using Lattice.Core.Hosting;
 using Lattice.Core.Telemetry;
@@ -123,6 +124,14 @@ internal sealed partial class ApiMiddleware(
                 $"This route has no parameter '{ByteText.Excerpt(unknown)}'. It has {others}. Write a '?' in a key as %3F."
             );
         }
+
+        foreach (string name in parameters.Where(p => p.ParameterType == typeof(int?)).Select(p => p.Name!))
+        {
+            if (request.Query[name] is [{ } text] && !int.TryParse(text, CultureInfo.InvariantCulture, out _))
+            {
+                throw new FormatException($"{name}={ByteText.Excerpt(text)} is no whole number, or far too large. Use one such as 100.");
+            }
+        }
     }
 
     private static Activity? StartActivity(HttpRequest request, RouteEndpoint route)
@@ -178,7 +187,7 @@ internal sealed partial class ApiMiddleware(
 
     private void Close(ConnectionContext connection, RefusalReason reason)
     {
-        connections.Refused(NodePort.Clients, reason, connection.RemoteEndPoint);
+        connections.Refused(NodePort.Api, reason, connection.RemoteEndPoint);
         connection.Abort();
     }
 

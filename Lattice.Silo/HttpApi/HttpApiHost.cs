@@ -1,11 +1,14 @@
 using System.Net;
 using System.Net.Security;
+using System.Net.Sockets;
 using Lattice.Node.Admission;
 using Lattice.Node.Hosting;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Connections;
 using Lattice.Silo.Security;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -26,6 +29,7 @@ internal sealed class HttpApiHost(NodeSettings settings, IServiceProvider node, 
     // The position of a watch has about 50 characters for each group.
     private const int MaxPositionBytes = 64 << 10;
     private const int OtherHeaderBytes = 16 << 10;
+    private const int MaxUnsentBytes = 64 << 10;
 
     // A part of the five seconds in which a node stops.
     private static readonly TimeSpan StopTimeout = TimeSpan.FromMilliseconds(500);
@@ -74,6 +78,16 @@ internal sealed class HttpApiHost(NodeSettings settings, IServiceProvider node, 
         _stopping.Dispose();
     }
 
+    /// <summary>Otherwise Linux takes megabytes and then nothing for long, so that a slow reader seems to have stalled.</summary>
+    private static void LimitUnsentBytes(ConnectionContext connection)
+    {
+        const int TcpNotSentLowWater = 25;
+        if (OperatingSystem.IsLinux() && connection.Features.Get<IConnectionSocketFeature>() is { } transport)
+        {
+            transport.Socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, TcpNotSentLowWater, BitConverter.GetBytes(MaxUnsentBytes));
+        }
+    }
+
     private WebApplication Build(IPEndPoint address, LocalClients clients)
     {
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new() { ContentRootPath = AppContext.BaseDirectory });
@@ -103,13 +117,14 @@ internal sealed class HttpApiHost(NodeSettings settings, IServiceProvider node, 
         kestrel.Listen(address, listen =>
         {
             listen.Protocols = HttpProtocols.Http1;
-            ClientListener.Guard(listen, node, "a connection to the HTTP API", [SslApplicationProtocol.Http11]);
+            ClientListener.Guard(listen, node, NodePort.Api, "a connection to the HTTP API", [SslApplicationProtocol.Http11]);
 
             // Limits close a connection from other threads, when the context of its request may have ended.
             listen.Use(next =>
                 connection =>
                 {
                     connection.Features.Set(connection);
+                    LimitUnsentBytes(connection);
                     return next(connection);
                 }
             );

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using System.ComponentModel.DataAnnotations;
 using Lattice.Client;
 using Lattice.Node.Records;
 using Microsoft.AspNetCore.Mvc;
@@ -11,9 +12,9 @@ internal static class LeaseRoutes
     private const int MaxDays = 365;
     private const string Id = "Id of the lease, in hexadecimal digits.";
 
-    public static async Task GrantAsync(ApiCall call, [FromQuery, Description(Parameters.TimeToLive)] string ttl)
+    public static async Task GrantAsync(ApiCall call, [FromQuery, Required, Description(Parameters.TimeToLive)] string? ttl)
     {
-        TimeSpan timeToLive = Parameters.ParseTimeToLive(ttl, MaxDays);
+        TimeSpan timeToLive = ParseTimeToLive(ttl);
         ulong id = await call.Client.GrantLeaseAsync(timeToLive).ConfigureAwait(false);
         await ReplyAsync(call, id, timeToLive).ConfigureAwait(false);
     }
@@ -22,11 +23,11 @@ internal static class LeaseRoutes
     public static async Task RenewAsync(
         ApiCall call,
         [Description(Id)] string lease,
-        [FromQuery, Description(Parameters.TimeToLive)] string ttl
+        [FromQuery, Required, Description(Parameters.TimeToLive)] string? ttl
     )
     {
         ulong id = LeaseText.Parse(lease);
-        TimeSpan timeToLive = Parameters.ParseTimeToLive(ttl, MaxDays);
+        TimeSpan timeToLive = ParseTimeToLive(ttl);
         if (!await call.Client.RenewLeaseAsync(id, timeToLive).ConfigureAwait(false))
         {
             throw new LatticeLeaseExpiredException(id);
@@ -42,6 +43,9 @@ internal static class LeaseRoutes
         await call.Client.RevokeLeaseAsync(id).ConfigureAwait(false);
         await ReplyAsync(call, id, timeToLive: null).ConfigureAwait(false);
     }
+
+    private static TimeSpan ParseTimeToLive(string? ttl) =>
+        Parameters.ParseTimeToLive(ttl ?? throw new FormatException("A lease needs a time to live. Add one, such as ?ttl=30s."), MaxDays);
 
     private static Task ReplyAsync(ApiCall call, ulong id, TimeSpan? timeToLive) =>
         call.ReplyAsync(new LeaseReport($"{id:x16}", timeToLive?.TotalSeconds), RecordJson.ForHttp.LeaseReport);

@@ -30,6 +30,11 @@ internal static class Problems
         {
             ProblemException e => e.Report,
             FormatException e => NotApplied(Status400BadRequest, Invalid, e.Message),
+            BadHttpRequestException { StatusCode: Status408RequestTimeout } => NotApplied(
+                Status408RequestTimeout,
+                Invalid,
+                "The body has not arrived in time. Send as many bytes as Content-Length says, without a pause of several seconds."
+            ),
             BadHttpRequestException e => NotApplied(e.StatusCode, Invalid, e.Message),
             AccessRefusedException e => OfAccess(e.Refusal, e.Message),
             LatticeAccessException e => OfAccess(e.Refusal, e.Message),

@@ -109,6 +109,6 @@ internal sealed record RequestTarget(string Path, IReadOnlyDictionary<string, st
         text.AsSpan().Replace((byte)'/', (byte)'_');
         return Base64Url.IsValid(text) && !text.AsSpan().ContainsAny(" \t\r\n"u8)
             ? Base64Url.DecodeFromUtf8(text)
-            : throw new FormatException("The key is not base64. Use the alphabet for URLs, with '-' and '_'.");
+            : throw new FormatException("The key or prefix is not base64. Use the alphabet for URLs, with '-' and '_'.");
     }
 }

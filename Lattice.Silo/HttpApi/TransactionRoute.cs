@@ -1,5 +1,9 @@
 using System.Text;
+using Lattice.Grains.Requests;
+using Lattice.Node.LifeCycle;
 using Lattice.Node.Records;
+using Microsoft.AspNetCore.Http;
+using RecordOperation = Lattice.Grains.Requests.OperationKind;
 
 namespace Lattice.Silo.HttpApi;
 
@@ -8,6 +12,9 @@ internal static class TransactionRoute
 {
     // Twice the largest transaction that a cluster with the default limits accepts, which leaves room for base64 and field names.
     private const int MaxBytes = 8 << 20;
+
+    // More than the encoding adds to the key and the value of a condition or an operation.
+    private const int OverheadBytes = 128;
 
     public static async Task RunAsync(ApiCall call)
     {
@@ -22,6 +29,8 @@ internal static class TransactionRoute
             call.CheckKey(key);
         }
 
+        CheckBranch("then", transaction.Conditions, transaction.Then, call);
+        CheckBranch("else", transaction.Conditions, transaction.Else, call);
         TransactionOutcome outcome = await transaction.RunAsync(call.Client, CancellationToken.None).ConfigureAwait(false);
         await call.ReplyAsync(TransactionReport.Of(outcome), RecordJson.ForHttp.TransactionReport).ConfigureAwait(false);
     }
@@ -32,5 +41,28 @@ internal static class TransactionRoute
         // Editors on Windows begin a file with it.
         ReadOnlySpan<byte> byteOrderMark = Encoding.UTF8.Preamble;
         return Transaction.Of(TransactionInput.Parse(body.StartsWith(byteOrderMark) ? body[byteOrderMark.Length..] : body));
+    }
+
+    /// <summary>The cluster would find these mistakes only when the branch runs, and the size only for each group's part.</summary>
+    private static void CheckBranch(string name, IReadOnlyList<Condition> conditions, IReadOnlyList<Operation> operations, ApiCall call)
+    {
+        HashSet<string> written = new(StringComparer.Ordinal);
+        if (operations.Any(o => o.Kind != RecordOperation.Get && !written.Add(Encoding.Latin1.GetString(o.Key.Span))))
+        {
+            throw new FormatException($"'{name}' writes a key twice. Keep one of the operations.");
+        }
+
+        int limit = ReplicaOptions.MaxEntryBytes(call.Limits.MaxValueBytes);
+        int bytes =
+            conditions.Sum(c => c.Key.Length + c.Value.Length + OverheadBytes)
+            + operations.Sum(o => o.Key.Length + o.Value.Length + OverheadBytes);
+        if (bytes > limit)
+        {
+            throw new ProblemException(
+                StatusCodes.Status413PayloadTooLarge,
+                "too-large",
+                $"'compare' and '{name}' take {bytes} bytes, but the limit is {limit}. Nothing was done. Split the transaction."
+            );
+        }
     }
 }

@@ -11,12 +11,19 @@ internal static class ClientListener
 {
     /// <param name="connections">Connection pipeline of the listener.</param>
     /// <param name="node">Services of the node.</param>
+    /// <param name="port">The port for which metrics and log count its connections.</param>
     /// <param name="what">Describes a connection for the log.</param>
     /// <param name="protocols">Application protocols that TLS negotiates.</param>
-    public static void Guard(IConnectionBuilder connections, IServiceProvider node, string what, List<SslApplicationProtocol> protocols)
+    public static void Guard(
+        IConnectionBuilder connections,
+        IServiceProvider node,
+        NodePort port,
+        string what,
+        List<SslApplicationProtocol> protocols
+    )
     {
         SecuritySettings security = node.GetRequiredService<NodeSettings>().Security;
-        PortGuard guard = node.GetRequiredService<PortGuards>().Create(NodePort.Clients, closesStrangers: security.TokensFile.Length > 0);
+        PortGuard guard = node.GetRequiredService<PortGuards>().Create(port, closesStrangers: security.TokensFile.Length > 0);
         connections.Use(next => context => guard.OnConnectionAsync(context, next));
         node.GetService<TlsEndpoints>()?.Guard(connections, ConnectionGuards.ClientsOf(security), what, protocols);
     }

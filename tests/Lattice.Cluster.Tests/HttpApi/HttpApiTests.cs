@@ -107,10 +107,10 @@ public sealed class HttpApiTests(HttpApiTests.OpenNode node) : IClassFixture<Htt
     [InlineData("PUT records/%FF%FFlattice/x", "", 400, "reserved")]
     [InlineData("POST records/bad", "", 405, "PUT")]
     [InlineData("GET record/bad", "", 404, "openapi.json")]
-    [InlineData("GET records?limit=many", "", 400, "limit")]
+    [InlineData("GET records?limit=many", "", 400, "limit=many is no whole number")]
     [InlineData("GET records?prefix=a&continuation=Yg", "", 400, "continuation")]
     [InlineData("GET watch?after=nonsense", "", 400, "position")]
-    [InlineData("POST leases", "", 400, "ttl")]
+    [InlineData("POST leases", "", 400, "?ttl=30s")]
     [InlineData("POST transactions", "", 400, "Write it as")]
     public async Task A_bad_request_is_explained_and_writes_nothing(string line, string header, int status, string explanation)
     {
@@ -191,6 +191,22 @@ public sealed class HttpApiTests(HttpApiTests.OpenNode node) : IClassFixture<Htt
         JsonNode repeated = (await Api.SendAsync("POST transactions", second)).Json;
 
         Assert.Equal((false, "18014398509481986"), ((bool)repeated["succeeded"]!, (string?)repeated["results"]![0]!["value"]));
+    }
+
+    [Fact]
+    public async Task A_branch_that_could_never_run_is_rejected_whatever_the_comparison_says()
+    {
+        const string Put = """{"put":{"key":"never/then","value":"1"}}""";
+        IEnumerable<string> large = Enumerable
+            .Range(0, 5)
+            .Select(i => $$$"""{"put":{"key":"never/{{{i}}}","value":"{{{new string('x', 1_000_000)}}}"}}""");
+
+        Answer twice = await Api.SendAsync("POST transactions", $$"""{"then":[{{Put}}],"else":[{{Put}},{{Put}}]}""");
+        Answer tooLarge = await Api.SendAsync("POST transactions", $$"""{"then":[{{Put}}],"else":[{{string.Join(',', large)}}]}""");
+
+        twice.AssertNotApplied(400, "invalid-request");
+        tooLarge.AssertNotApplied(413, "too-large");
+        Assert.Null(await Client.GetAsync("never/then"));
     }
 
     [Fact]

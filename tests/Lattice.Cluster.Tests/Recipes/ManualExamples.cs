@@ -1,6 +1,5 @@
 using System.Text.Json.Serialization;
 using Lattice.Client;
-using Lattice.Node.Records;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Lattice.Cluster.Tests.Recipes;

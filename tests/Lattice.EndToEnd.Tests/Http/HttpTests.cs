@@ -16,13 +16,17 @@ public sealed class HttpTests : IDisposable
     {
         await using LatticeClient client = await _nodes.ConnectAsync();
         await Task.WhenAll(client.PutAsync("order/1", "paid"), client.PutAsync("order/2", "sent"), client.PutAsync("stock/apples", "41"));
+        await client.PutAsync((byte[])[.. "order/8"u8, 0xFF], (byte[])[0xFF]);
         await client.IncrementAsync("balance/ann", 100);
         WatchToken before = await client.GetWatchTokenAsync(KeyRange.All);
 
         Assert.Contains("\r\n\r\nopen", _nodes.RunShell(_nodes.Example("## Records")), StringComparison.Ordinal);
         _nodes.Run("node", "--input-type=module", "-e", _nodes.Example("## Records", block: 1));
         _nodes.RunShell(_nodes.Example("## Keys"));
-        Assert.Equal("order/1 paid\norder/2 sent\norder/7 open\n", _nodes.Run("python3", "-c", _nodes.Example("## Lists")));
+        Assert.Equal(
+            "order/1 paid\norder/2 sent\norder/7 open\nb3JkZXIvOP8= /w==\n",
+            _nodes.Run("python3", "-c", _nodes.Example("## Lists"))
+        );
         Assert.StartsWith("""{"succeeded":true""", _nodes.RunShell(_nodes.Example("## Transactions")), StringComparison.Ordinal);
         Assert.StartsWith("""{"succeeded":false""", _nodes.RunShell(_nodes.Example("## Transactions")), StringComparison.Ordinal);
         _nodes.RunShell(_nodes.Example("## Leases"));
