@@ -1,3 +1,5 @@
+using Lattice.Core.Catalog;
+
 namespace Lattice.Node.Status;
 
 /// <summary>
@@ -17,8 +19,8 @@ internal static class MajorityText
             { IsBootstrapped: false } => $"Not bootstrapped yet: {Reachable(view)}",
             { GroupsWithoutMajority: [_, ..], RecoveringVoters: > 0 } =>
                 $"Majority recovering: {Reachable(view)}, {view.AbleVoters} can vote",
-            { GroupsWithoutMajority: [_, ..] groups } when 2 * view.ReachableVoters <= view.Voters =>
-                $"Majority lost: {Reachable(view)}{(groups.Count <= view.DataGroups ? $", in group {string.Join(", ", groups)}" : "")}",
+            { GroupsWithoutMajority: [_, ..] groups } when 2 * view.ReachableVoters <= view.Voters => $"Majority lost: {Reachable(view)}"
+                + (groups.Contains(SystemCatalog.Group) ? "" : $", in group {string.Join(", ", groups)}"),
             { GroupsWithoutMajority: [_, ..] groups } =>
                 $"Majority lost in group {string.Join(", ", groups)}: {Reachable(view)}, {view.AbleVoters} can vote",
             { GroupsWithoutLeader: [], GroupsUndecided: [_, ..] groups } =>

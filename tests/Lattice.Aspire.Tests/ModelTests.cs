@@ -43,7 +43,7 @@ public sealed class ModelTests : IDisposable
         _builder.AddLattice("cache");
         int?[] ports = [.. _builder.Resources.SelectMany(r => r.Annotations.OfType<EndpointAnnotation>()).Select(e => e.Port)];
 
-        Assert.Equal(18, ports.Distinct().Count());
+        Assert.Equal(24, ports.Distinct().Count());
     }
 
     [Fact]
@@ -79,6 +79,9 @@ public sealed class ModelTests : IDisposable
             [metrics]
             address = "127.0.0.1:{ports[2]}"
 
+            [http]
+            address = "127.0.0.1:{ports[3]}"
+
             [[cluster.peers]]
             id = 1
             address = "127.0.0.1:{ports[0]}"
@@ -86,8 +89,8 @@ public sealed class ModelTests : IDisposable
 
             [[cluster.peers]]
             id = 2
-            address = "127.0.0.1:{ports[3]}"
-            gateway = "127.0.0.1:{ports[4]}"
+            address = "127.0.0.1:{ports[4]}"
+            gateway = "127.0.0.1:{ports[5]}"
 
             """,
             await File.ReadAllTextAsync(path)

@@ -57,6 +57,11 @@ public sealed partial class ManualExamples
         client.AddLatticeStreams("events");
     }
 
+    internal static void Relay(ISiloBuilder silo)
+    {
+        silo.AddLatticeStreams("events", o => o.RelaysOutboxEvents = true);
+    }
+
     internal static void Move(ISiloBuilder silo)
     {
         silo.AddRedisGrainStorage("former", o => o.ConfigurationOptions = ConfigurationOptions.Parse("redis:6379"));

@@ -68,7 +68,7 @@ public sealed class PlacementTests
             "all groups are on the other nodes"
         );
         OperationHistory history = await client.Administration.OperationsAsync();
-        Assert.Contains(history.Operations, o => o.Request.Reason?.EndsWith($"node {lost} is lost", StringComparison.Ordinal) == true);
+        Assert.Contains(history.Operations.SelectMany(o => o.Request.Moves ?? []), move => move.Reason == $"node {lost} is lost");
         await AssertRefusedAsync(client, Request(OperationKind.Rebalance), $"Node {lost} is down");
         await RunAsync(client, Request(OperationKind.RemoveNode) with { Node = lost });
         await SettledAsync(client);

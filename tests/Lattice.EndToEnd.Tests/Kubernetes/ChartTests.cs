@@ -9,7 +9,8 @@ namespace Lattice.EndToEnd.Tests.Kubernetes;
 public sealed class ChartTests
 {
     private const string AllOptions =
-        "--set nodes=5,etcd.enabled=true,http.enabled=true,secrets.tls=certificate,placement.zones=required,placement.nodeSelector.disk=fast,"
+        "--set nodes=5,etcd.enabled=true,http.enabled=true,secrets.tls=certificate,placement.zones=required,"
+        + "placement.nodeSelector.disk=fast,"
         + "archive.target=s3://bucket/lattice,serviceAccountName=archiver,onDivergence=rebuild,"
         + "placement.tolerations[0].operator=Exists,imagePullSecrets[0].name=registry,storage.className=fast,settings.cluster.replicas=3,"
         + "podLabels.team=shop,podAnnotations.owner=shop,imagePullPolicy=Always,podSecurityContext.fsGroupChangePolicy=OnRootMismatch,"
