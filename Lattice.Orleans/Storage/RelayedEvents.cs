@@ -77,7 +77,7 @@ internal sealed class RelayedEvents(StateRecords states)
             relay.Add(events);
         }
 
-        // The absence of a record does not show that nobody else has written it meanwhile, unless it was just checked.
+        // Another activation may have written and deleted an absent record. Its events were read only if this write had some too.
         if (_known.TryGetValue(grainState, out Known? known) && known.Revision == before && (before is not null || saved.Length > 0))
         {
             known.Revision = after;

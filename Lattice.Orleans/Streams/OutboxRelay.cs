@@ -10,7 +10,7 @@ namespace Lattice.Orleans.Streams;
 /// appended once, even if several silos move it.
 /// </summary>
 /// <remarks>
-/// Events are moved in the order in which they are added. So whoever adds an event of a state has to add its earlier ones first.
+/// Events are moved in the order in which they are added. So the caller has to add the earlier events of a state first.
 /// </remarks>
 internal sealed partial class OutboxRelay(StreamQueueWriter writer, ILogger logger, CancellationToken stopped)
 {
