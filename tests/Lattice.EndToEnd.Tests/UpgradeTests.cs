@@ -1,7 +1,9 @@
+using Lattice.Client;
 using Lattice.Core.Upgrade;
 using Lattice.EndToEnd.Tests.Applications;
 using Lattice.EndToEnd.Tests.Harness;
 using Lattice.EndToEnd.Tests.Released;
+using Lattice.Grains.Requests;
 using Xunit.Abstractions;
 
 namespace Lattice.EndToEnd.Tests;
@@ -23,6 +25,31 @@ public sealed class UpgradeTests(ITestOutputHelper output)
     [InlineData("0.3.0", 3)]
     public Task An_earlier_release_is_upgraded_while_its_clients_work(string version, int level) =>
         UpgradeAsync(new FormerRelease(version), level);
+
+    [Fact]
+    public async Task Transfers_between_groups_stay_whole_while_the_last_release_is_upgraded()
+    {
+        var release = new FormerRelease("0.4.0");
+        using var cluster = new TestCluster(shards: 2);
+        cluster.StartAll(release.Binary);
+        cluster.WaitUntilHealthy();
+
+        // In a new cluster, one group has the lower half of the slots, and the other one the upper half.
+        Assert.Equal(2, SharedAccounts.Keys.DistinctBy(key => SlotHash.SlotOf(key) < SlotHash.Slots / 2).Count());
+        LatticeClientOptions options = cluster.ClientOptions();
+        options.RequestTimeout = Timeout;
+        await using LatticeClient client = await LatticeClient.ConnectAsync(options);
+        var accounts = new SharedAccounts(cluster, client, release);
+
+        new RollingUpgrade(cluster, release.Binary, LatticeBinary.Path, output).Run(4, FeatureLevels.Newest, accounts.WaitForEach);
+
+        // The present client has now learned of the new level, and commits in another way than the former one.
+        cluster.Run("admin", "split", "1").AssertSucceeded();
+        accounts.WaitForEach();
+        await accounts.StopAndVerifyAsync();
+        output.WriteLine($"{accounts}");
+        await cluster.AssertStatesAreEqualAsync();
+    }
 
     /// <summary>Once this version is released, it is too late to mend how it treats its successor.</summary>
     [Fact]
