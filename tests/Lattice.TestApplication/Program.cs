@@ -1,5 +1,6 @@
 using System.Net;
 using Lattice.Client;
+using Lattice.Orleans;
 using Lattice.TestApplication;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -11,6 +12,10 @@ using Orleans.Configuration;
 HostApplicationBuilder builder = Host.CreateApplicationBuilder(args);
 builder.Logging.SetMinimumLevel(LogLevel.Warning).AddSimpleConsole(options => options.TimestampFormat = "HH:mm:ss.fff ");
 builder.Services.AddLatticeClient(options => builder.Configuration.GetSection("Lattice").Bind(options));
+
+// --Local=true keeps the entries of an index, and the events of a write, in the group of their state.
+bool isLocal = builder.Configuration.GetValue<bool>("Local");
+var count = new GrainIndex<Claim, int>("count", claim => claim.Numbers.Count) { IsLocal = isLocal };
 builder.UseOrleans(silo =>
 {
     silo.ConfigureEndpoints(
@@ -19,13 +24,13 @@ builder.UseOrleans(silo =>
             builder.Configuration.GetValue<int>("GatewayPort")
         )
         .UseLatticeClustering()
-        .AddLatticeGrainStorageAsDefault(o => o.Index<Claim>("code", c => c.Code, unique: true).Index<Claim>("count", c => c.Numbers.Count))
+        .AddLatticeGrainStorageAsDefault(o => o.Index<Claim>("code", c => c.Code, unique: true).AddIndex(count))
         .UseLatticeReminderService()
         .UseLatticeGrainDirectoryAsDefault()
         .UseTransactions()
         .AddLatticeTransactionalStateStorageAsDefault()
         .AddLatticeGrainStorage("PubSubStore")
-        .AddLatticeStreams(TestApplication.Streams);
+        .AddLatticeStreams(TestApplication.Streams, o => o.RelaysOutboxEvents = isLocal);
     silo.Configure<ClusterOptions>(o => (o.ClusterId, o.ServiceId) = (TestApplication.Cluster, TestApplication.Service));
     silo.Configure<ReminderOptions>(o => o.MinimumReminderPeriod = TimeSpan.FromSeconds(1));
 

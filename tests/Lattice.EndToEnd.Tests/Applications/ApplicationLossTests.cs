@@ -32,15 +32,17 @@ public sealed class ApplicationLossTests(ITestOutputHelper output)
         await SurviveAsync(secured.Cluster, secured.Options(secured.CreateToken("shop", "write")));
     }
 
-    [Fact]
-    public async Task Indexes_and_events_match_the_states_after_kills_of_silos_and_leaders_a_split_and_a_merge()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Indexes_and_events_match_the_states_after_kills_of_silos_and_leaders_a_split_and_a_merge(bool isLocal)
     {
         using var cluster = new TestCluster(shards: 1);
         cluster.StartAll();
         cluster.WaitUntilHealthy();
-        await using var application = new ApplicationProcesses(cluster.ClientOptions());
+        await using var application = new ApplicationProcesses(cluster.ClientOptions()) { IsLocal = isLocal };
         await application.StartAsync();
-        await using var claims = new ClaimLoad(application.Client, writers: 16);
+        await using var claims = new ClaimLoad(application, writers: 16);
         await claims.WaitForIndexesAsync();
         claims.Start();
 

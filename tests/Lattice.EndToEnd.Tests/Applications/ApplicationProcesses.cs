@@ -34,6 +34,9 @@ internal sealed class ApplicationProcesses : IAsyncDisposable
     public ApplicationProcesses(LatticeClientOptions lattice, string? program = null) =>
         (_lattice, _program) = (lattice, program ?? Present);
 
+    /// <summary>Whether the silos have a local index, and relay the events of their outboxes.</summary>
+    public bool IsLocal { get; init; }
+
     public IClusterClient Client => _client!.Services.GetRequiredService<IClusterClient>();
 
     public LatticeClient Lattice => _client!.Services.GetRequiredService<LatticeClient>();
@@ -62,6 +65,7 @@ internal sealed class ApplicationProcesses : IAsyncDisposable
                 _program,
                 string.Create(CultureInfo.InvariantCulture, $"--SiloPort={port}"),
                 string.Create(CultureInfo.InvariantCulture, $"--GatewayPort={gateway}"),
+                $"--Local={IsLocal}",
                 $"--Lattice:ClusterName={_lattice.ClusterName}",
                 .. _lattice.Gateways.Select(
                     (address, i) => string.Create(CultureInfo.InvariantCulture, $"--Lattice:Gateways:{i}={address}")

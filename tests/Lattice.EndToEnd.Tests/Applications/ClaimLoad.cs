@@ -1,11 +1,12 @@
 using System.Collections.Concurrent;
+using Lattice.Client;
 using Lattice.TestApplication;
 using App = Lattice.TestApplication.TestApplication;
 
 namespace Lattice.EndToEnd.Tests.Applications;
 
 /// <summary>Four writers want each unique code. A grain takes up to three in turn and keeps the last. Each write has an event.</summary>
-internal sealed class ClaimLoad(IClusterClient client, int writers) : ApplicationLoad(writers)
+internal sealed class ClaimLoad(ApplicationProcesses application, int writers) : ApplicationLoad(writers)
 {
     // Keys of a writer's grains and of its stream begin here.
     private const long Keys = 1_000_000;
@@ -16,7 +17,9 @@ internal sealed class ClaimLoad(IClusterClient client, int writers) : Applicatio
     private readonly ConcurrentDictionary<(int Writer, long Number), bool> _answers = [];
     private Dictionary<long, Claim>? _states;
 
-    private IClaimGrain Reader => client.GetGrain<IClaimGrain>(0);
+    private IClusterClient Client => application.Client;
+
+    private IClaimGrain Reader => Client.GetGrain<IClaimGrain>(0);
 
     public Task WaitForIndexesAsync() =>
         Assert.AllAsync(Indexes, index =>
@@ -29,7 +32,7 @@ internal sealed class ClaimLoad(IClusterClient client, int writers) : Applicatio
         );
 
     protected override async Task CallAsync(int writer, long number) =>
-        _answers[(writer, number)] = await client
+        _answers[(writer, number)] = await Client
             .GetGrain<IClaimGrain>(KeyOf(writer) + (number / 3))
             .TakeAsync($"{writer / 4}-{number}", number, KeyOf(writer));
 
@@ -43,11 +46,12 @@ internal sealed class ClaimLoad(IClusterClient client, int writers) : Applicatio
         ];
         Assert.Equal(accepted, stored.Where(number => number <= acknowledged));
 
-        // All earlier events arrive before this one.
+        // Once no event is on its way to a queue, all earlier events arrive before this one.
+        await Eventually.HoldsAsync(CountSavedEventsAsync, count => count == 0, Timeout, "the saved events reach their queues");
         long end = acknowledged + 2;
-        await client.GetStreamProvider(App.Streams).GetStream<long>(StreamId.Create(App.Streams, KeyOf(writer))).OnNextAsync(end);
+        await Client.GetStreamProvider(App.Streams).GetStream<long>(StreamId.Create(App.Streams, KeyOf(writer))).OnNextAsync(end);
         long[] missing = await Eventually.HoldsAsync(
-            () => client.GetGrain<IOrderGrain>(KeyOf(writer)).MissingAsync(end),
+            () => Client.GetGrain<IOrderGrain>(KeyOf(writer)).MissingAsync(end),
             numbers => !numbers.Contains(end),
             Timeout,
             "the last event arrives"
@@ -56,6 +60,9 @@ internal sealed class ClaimLoad(IClusterClient client, int writers) : Applicatio
     }
 
     private static long KeyOf(int writer) => (writer + 1) * Keys;
+
+    private async Task<int> CountSavedEventsAsync() =>
+        await application.Lattice.ScanPrefixAsync($"{App.Service}/streams/outbox/").CountAsync();
 
     private async Task<Dictionary<long, Claim>> VerifyIndexesAsync()
     {
