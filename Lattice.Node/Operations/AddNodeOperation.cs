@@ -49,7 +49,7 @@ internal sealed class AddNodeOperation(
             return new OperationPlan
             {
                 Refusal =
-                    $"Group {string.Join(", ", latest.Leaderless)} has no leader, and no node can be added without a majority: "
+                    $"There is no leader in group {string.Join(", ", latest.Leaderless)}, and no node can be added without a majority: "
                     + "'lattice status' shows which nodes are missing. Nothing was done.",
             };
         }

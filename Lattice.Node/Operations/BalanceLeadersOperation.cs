@@ -27,7 +27,7 @@ internal sealed class BalanceLeadersOperation(ClusterObserver observer, Leadersh
             : new OperationPlan
             {
                 Refusal =
-                    $"Group {string.Join(", ", leaderless)} has no leader: 'lattice status' shows which nodes are missing. "
+                    $"There is no leader in group {string.Join(", ", leaderless)}: 'lattice status' shows which nodes are missing. "
                     + "Start them first. Nothing was done.",
             };
     }

@@ -115,7 +115,8 @@ internal sealed class PlacementChanges(ClusterObserver observer, CatalogStore ca
             {
                 throw new OperationFailedException(
                     $"Group {open.Group} has not moved to the nodes {string.Join(", ", open.Placement)}: it has no leader, or one of them "
-                        + "is down or full. It keeps its replicas, and the move continues when 'lattice status' shows these nodes as ready."
+                        + "is down or full. It keeps its replicas. The move continues when 'lattice status' shows these nodes as ready, "
+                        + "unless the balancer has chosen other nodes by then."
                 );
             }
         }

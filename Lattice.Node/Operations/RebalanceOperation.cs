@@ -67,7 +67,8 @@ internal sealed class RebalanceOperation(
             _ when snapshot.MissingMembers is [_, ..] missing =>
                 $"Node {string.Join(", ", missing)} is down or catching up, and groups are balanced only among all members. "
                     + "Start it, or remove it with 'lattice admin remove-node'.",
-            _ when snapshot.Leaderless is [_, ..] groups => $"Group {string.Join(", ", groups)} has no leader: see 'lattice status'.",
+            _ when snapshot.Leaderless is [_, ..] groups =>
+                $"There is no leader in group {string.Join(", ", groups)}: see 'lattice status'.",
             _ => null,
         };
 

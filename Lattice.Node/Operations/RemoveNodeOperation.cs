@@ -42,7 +42,7 @@ internal sealed class RemoveNodeOperation(
         if (latest.Leaderless.Count > 0)
         {
             return Refused(
-                $"Group {string.Join(", ", latest.Leaderless)} has no leader, and no node can be removed without a majority. "
+                $"There is no leader in group {string.Join(", ", latest.Leaderless)}, and no node can be removed without a majority. "
                     + "Start the nodes that 'lattice status' shows as unreachable. If they are lost permanently, "
                     + "run 'lattice admin transfer-leadership' to a remaining node first. Nothing was done."
             );

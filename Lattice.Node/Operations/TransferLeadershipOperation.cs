@@ -105,8 +105,8 @@ internal sealed class TransferLeadershipOperation(
         var text = new StringBuilder();
         text.Append(
             CultureInfo.InvariantCulture,
-            $"Group {string.Join(", ", latest.Leaderless)} has no leader: "
-                + $"too few of its members respond, or still have the data that they acknowledged, for a majority.\n"
+            $"There is no leader in group {string.Join(", ", latest.Leaderless)}: "
+                + $"too few members respond, or still have the data that they acknowledged, for a majority.\n"
         );
         foreach (GroupObservation group in latest.Groups.Where(g => g.Leader == 0))
         {
@@ -159,8 +159,8 @@ internal sealed class TransferLeadershipOperation(
                     ? $"No leader was elected in group {string.Join(", ", leaderless)} within {ForcedTimeout.TotalSeconds:0} s: "
                         + "a node rejected the election, or the nodes cannot reach each other. "
                         + "See their logs; repeat the command when 'lattice status --verbose' shows working links."
-                    : $"Group {string.Join(", ", leaderless)} lost its leader during the operation. No leadership was transferred. "
-                        + "Repeat the command."
+                    : $"The leader of group {string.Join(", ", leaderless)} was lost during the operation. "
+                        + "No leadership was transferred. Repeat the command."
             );
         }
     }
@@ -176,7 +176,7 @@ internal sealed class TransferLeadershipOperation(
         if (left.Count > 0)
         {
             throw new OperationFailedException(
-                $"Group {string.Join(", ", left)} still has another leader: node {request.Node} has not caught up, "
+                $"Another node still leads group {string.Join(", ", left)}: node {request.Node} has not caught up, "
                     + $"has too little free space or is unreachable. Node {request.Node} remains the preferred leader, "
                     + "and the leadership moves when it is ready; 'lattice admin balance-leaders' cancels that."
             );
