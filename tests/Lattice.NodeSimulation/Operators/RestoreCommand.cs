@@ -29,16 +29,23 @@ internal sealed class RestoreCommand(Silos silos, SeededRandom random)
         SimulatedDisk disk = machine.Disk;
         string identityPath = Path.Combine(machine.DataDirectory, NodeIdentity.FileName);
         FileContent? identity = disk.Find(identityPath);
+        FileContent[] formerIdentities = FindIdentities(machine);
         disk.Tree.CanExchange = random.Chance(0.6);
         bool isDone = StoppedNode.Run(silos, machine, random, lifeCycle => RunWithPowerCut(machine, lifeCycle, backup, force));
         silos.Cluster.Coverage.Count($"life cycle: restores {(isDone ? "done" : "interrupted")}");
-        if (identity is not null && !disk.FilesBelow(machine.DataDirectory).Any(path => disk.Find(path) == identity))
+        if (formerIdentities.Except(FindIdentities(machine)).Any())
         {
             throw new SimulationFailure($"A restore has deleted the former data of node {machine.Id}.");
         }
 
         bool isReplaced = disk.Find(identityPath) is null;
-        bool hasSnapshot = disk.Find(Path.Combine(machine.DataDirectory, "snapshots", SnapshotFile.LatestName)) is not null;
+        string snapshots = Path.Combine(machine.DataDirectory, "snapshots");
+        bool hasSnapshot = disk.Find(Path.Combine(snapshots, SnapshotFile.LatestName)) is not null;
+        if (identity is not null && isReplaced && disk.FilesBelow(snapshots).Any(path => disk.Find(path)!.Dirty))
+        {
+            throw new SimulationFailure($"A restore has replaced the data of node {machine.Id} by a snapshot file that is not durable.");
+        }
+
         if (isDone && !(isReplaced && hasSnapshot))
         {
             throw new SimulationFailure($"A restore of node {machine.Id} has reported success, and a power failure has undone it.");
@@ -56,6 +63,15 @@ internal sealed class RestoreCommand(Silos silos, SeededRandom random)
 
         return (isDone, isReplaced && hasSnapshot);
     }
+
+    /// <summary>Finds the identity file of the data directory, and those that interrupted restores have left beside it.</summary>
+    private static FileContent[] FindIdentities(Machine machine) =>
+        [
+            .. machine
+                .Disk.FilesBelow(machine.DataDirectory)
+                .Where(path => Path.GetFileName(path) == NodeIdentity.FileName)
+                .Select(path => machine.Disk.Find(path)!),
+        ];
 
     private static void DeleteFormerData(Machine machine)
     {
