@@ -45,6 +45,7 @@ public sealed class ApplicationLossTests(ITestOutputHelper output)
         await using var claims = new ClaimLoad(application, writers: 16);
         await claims.WaitForIndexesAsync();
         claims.Start();
+        await (isLocal ? claims.WaitForSavedEventsAsync() : Task.CompletedTask);
 
         // With one group, and then with two, whose commits take two phases.
         await KillAsync(silo: 0, group: 1);

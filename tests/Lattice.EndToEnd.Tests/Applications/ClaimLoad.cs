@@ -31,6 +31,10 @@ internal sealed class ClaimLoad(ApplicationProcesses application, int writers) :
             )
         );
 
+    /// <summary>Shows that the silos relay their events.</summary>
+    public Task WaitForSavedEventsAsync() =>
+        Eventually.HoldsAsync(CountSavedEventsAsync, count => count > 0, Timeout, "an event is saved beside its state");
+
     protected override async Task CallAsync(int writer, long number) =>
         _answers[(writer, number)] = await Client
             .GetGrain<IClaimGrain>(KeyOf(writer) + (number / 3))

@@ -45,6 +45,23 @@ public sealed class OutboxRelayTests : IAsyncLifetime
         Assert.Equal([1, 2, 3], _club.EventsOf(member));
     }
 
+    /// <summary>Waits for the next search of the queue's owner, which takes up to 30 s.</summary>
+    [Fact]
+    [Full(Part.Applications)]
+    public async Task The_event_of_a_write_whose_answer_was_lost_arrives_even_if_the_grain_is_never_called_again()
+    {
+        IMemberGrain member = _club.NewMember();
+        await member.ChangeAsync(1);
+        await _club.AllRelayedAsync();
+        _club.Lattice.FaultsOf(member).Enqueue(WriteFault.LostAnswer);
+        await Assert.ThrowsAsync<OrleansException>(() => member.ChangeAsync(2));
+        await _club.Cluster.DeactivateAsync(member);
+
+        await _club.AllRelayedAsync();
+
+        Assert.Equal([1, 2], _club.EventsOf(member));
+    }
+
     [Fact]
     public async Task The_events_of_stopped_silos_are_moved_by_the_next_owner_of_the_queue_even_without_the_option()
     {
