@@ -97,7 +97,10 @@ public sealed class PhysicalDisk : IDisk
         }
         else
         {
+            // Unlike a link, a copy is not durable just because the original is.
             File.Copy(existing, name);
+            using IDiskFile copy = Open(name, DiskFileMode.ReadWrite);
+            copy.Sync();
         }
     }
 
