@@ -9,7 +9,7 @@ namespace Lattice.Node.Admission;
 /// <summary>Counts the requests of tokens, and rejects those that exceed a quota.</summary>
 internal sealed class Quotas(LocalUsage usage)
 {
-    // Beyond this, a token cannot use records that look like membership tables to escape its quota.
+    // Beyond this, a token cannot use records that look like those of the Orleans providers to escape its quota.
     private const long MaxExcessBytes = 256 << 20;
 
     /// <summary>Counts a batch; returns the rejection if a quota is reached.</summary>
@@ -74,8 +74,9 @@ internal sealed class Quotas(LocalUsage usage)
             return [];
         }
 
-        List<int> membership = usedBytes - quota < MaxExcessBytes ? MembershipRequests.InWrites(batch) : [];
-        return [.. BatchQuotas.FindLimited(batch, onlyGrowing: true).Except(membership)];
+        bool hasExceptions = usedBytes - quota < MaxExcessBytes;
+        List<int> excepted = hasExceptions ? [.. MembershipRequests.InWrites(batch), .. ProviderUpkeep.InWrites(batch)] : [];
+        return [.. BatchQuotas.FindLimited(batch, onlyGrowing: true).Except(excepted)];
     }
 
     private static AccessRefusedException OverBytes(TokenRecord token, long bytes, int[] requests) =>

@@ -64,6 +64,7 @@ internal sealed class BatchTarget : IFuzzTarget
         // A node also reads the batch for these purposes, before it knows that the batch is valid.
         BatchQuotas.FindLimited(batch.Span, onlyGrowing: false);
         MembershipRequests.InWrites(batch.Span);
+        ProviderUpkeep.InWrites(batch.Span);
         RetrySafety.IsSafe(batch.Span);
         WriteBatchParts.Read(batch);
         long estimate = new ResultSizeEstimate(group.State.Limits).Of(batch.Span);
