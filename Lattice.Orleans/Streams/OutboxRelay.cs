@@ -30,7 +30,9 @@ internal sealed partial class OutboxRelay(StreamQueueWriter writer, ILogger logg
     private readonly OrderedDictionary<string, SavedEvent> _waiting = new(StringComparer.Ordinal);
     private TaskCompletionSource _attemptEnded = NewSignal();
     private long _waitingBytes;
-    private int _eventsPerMove = MaxEventsPerMove;
+
+    // Even an empty queue would not take more than its length.
+    private int _eventsPerMove = Math.Min(MaxEventsPerMove, writer.Options.MaxQueueLength);
     private bool _isMoving;
 
     // Why the last attempt has failed; null if it has not.

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Lattice.Client;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.Connections;
@@ -166,7 +165,7 @@ internal sealed class StreamQueueWriter(StreamQueue queue, LatticeStreamOptions 
         long number = StreamQueue.NumberOf(last);
         if (number + events.Count - Volatile.Read(ref _delivered) > options.MaxQueueLength)
         {
-            await CheckLengthAsync(lattice, number + events.Count).ConfigureAwait(false);
+            await CheckLengthAsync(lattice, number, events.Count).ConfigureAwait(false);
         }
 
         return new Command(
@@ -178,15 +177,16 @@ internal sealed class StreamQueueWriter(StreamQueue queue, LatticeStreamOptions 
         );
     }
 
-    private async Task CheckLengthAsync(ILatticeClient lattice, long last)
+    private async Task CheckLengthAsync(ILatticeClient lattice, long last, int added)
     {
         _delivered = StreamQueue.NumberOf(await lattice.GetAsync(queue.Delivered).ConfigureAwait(false));
-        if (last - _delivered > options.MaxQueueLength)
+        long length = last - _delivered;
+        if (length + added > options.MaxQueueLength)
         {
             throw new LatticeOverloadedException(
-                string.Create(CultureInfo.InvariantCulture, $"The stream queue '{queue.Name}' is full: {options.MaxQueueLength} events ")
-                    + "are not delivered yet. The event is not stored. Check that silos with this stream provider run and that their "
-                    + "consumers keep up, or increase MaxQueueLength."
+                $"The stream queue '{queue.Name}' is full: {length} events are not delivered yet, and {added} more would exceed its "
+                    + $"MaxQueueLength of {options.MaxQueueLength}. Nothing is stored. Check that silos with this stream provider run and "
+                    + "that their consumers keep up, or increase MaxQueueLength."
             );
         }
     }

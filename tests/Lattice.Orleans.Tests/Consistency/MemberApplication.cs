@@ -21,11 +21,14 @@ public class MemberApplication : IAsyncLifetime
     /// <summary>The option of the silos that start from now on.</summary>
     internal bool RelaysEvents { get; set; }
 
+    /// <summary>The option of the silos that start from now on.</summary>
+    internal int MaxQueueLength { get; set; } = new LatticeStreamOptions().MaxQueueLength;
+
     private IServiceProvider Services => Cluster.GetSiloServiceProvider(Cluster.Silos[0].SiloAddress);
 
     public async Task InitializeAsync()
     {
-        Cluster = await TestSilos.StartAsync(_client, "club", silo => Configure(silo, ofStreams: _client, RelaysEvents), silos: 2);
+        Cluster = await TestSilos.StartAsync(_client, "club", ConfigureOwn, silos: 2);
         await Eventually.HoldsAsync(
             () => States.GetIndexStatusAsync<Member>("email"),
             s => s.IsComplete,
@@ -37,15 +40,11 @@ public class MemberApplication : IAsyncLifetime
     public async Task DisposeAsync() => await Cluster.DisposeAsync();
 
     /// <summary>The streams have another registration of a client than the storage, as when one comes from the configuration.</summary>
-    internal static void Configure(ISiloBuilder silo, ILatticeClient ofStreams, bool relaysEvents = false)
+    internal static void Configure(ISiloBuilder silo, ILatticeClient ofStreams)
     {
         silo.Services.AddKeyedSingleton("streams", ofStreams);
         silo.AddLatticeGrainStorage("members", o => o.Index<Member>("email", m => m.Email, unique: true).DeleteStateOnClear = true);
-        silo.AddLatticeStreams(
-            "events",
-            o => (o.ServiceKey, o.RelaysOutboxEvents) = ("streams", relaysEvents),
-            s => s.ConfigureStreamPubSub(StreamPubSubType.ImplicitOnly)
-        );
+        silo.AddLatticeStreams("events", o => o.ServiceKey = "streams", s => s.ConfigureStreamPubSub(StreamPubSubType.ImplicitOnly));
     }
 
     internal IMemberGrain NewMember() => Cluster.Client.GetGrain<IMemberGrain>(Guid.NewGuid().ToString("N"));
@@ -84,6 +83,14 @@ public class MemberApplication : IAsyncLifetime
             await Cluster.MigrateAsync(member, target);
             return await member.GetAddressAsync();
         }
+    }
+
+    private void ConfigureOwn(ISiloBuilder silo)
+    {
+        Configure(silo, ofStreams: _client);
+        silo.Services.Configure<LatticeStreamOptions>("events", o =>
+            (o.RelaysOutboxEvents, o.MaxQueueLength) = (RelaysEvents, MaxQueueLength)
+        );
     }
 }
 

@@ -103,6 +103,26 @@ public sealed class OutboxRelayTests : IAsyncLifetime
         Assert.Equal([.. Enumerable.Repeat(1, 96), .. Enumerable.Repeat(2, 96), 3, 4], _club.EventsOf(member));
     }
 
+    [Fact]
+    public async Task More_saved_events_than_a_queue_may_hold_pass_through_it_in_parts()
+    {
+        var club = new RelayingMemberApplication { MaxQueueLength = 20 };
+        await club.InitializeAsync();
+        try
+        {
+            IMemberGrain member = club.NewMember();
+
+            await member.ChangeAsync(1, events: 30);
+
+            await club.AllRelayedAsync();
+            Assert.Equal(30, club.EventsOf(member).Count);
+        }
+        finally
+        {
+            await club.DisposeAsync();
+        }
+    }
+
     private void RefuseMoves()
     {
         for (int i = 0; i < 1000; i++)
