@@ -169,7 +169,8 @@ internal partial class LatticeGrainStorage : IGrainStorage
     private async Task StoreAsync<T>(StateId id, IGrainState<T> grainState, OutboxItem[] items, CancellationToken cancellation)
     {
         BinaryData state = _options.GrainStorageSerializer.Serialize(grainState.State);
-        object? indexed = _readBack.Check(id, grainState.State, state, _indexes.GetValueOrDefault(typeof(T), []));
+        StateIndex[] indexes = _indexes.GetValueOrDefault(typeof(T), []);
+        object? indexed = _readBack.Check(id, grainState.State, state, indexes);
         (IReadOnlyList<Operation> writes, int parts) = States.Parts.Write(
             States.KeyOf(id),
             state.ToMemory(),
@@ -181,18 +182,30 @@ internal partial class LatticeGrainStorage : IGrainStorage
         {
             revision = await CommitAsync(id, grainState, indexed, writes, items, cancellation).ConfigureAwait(false);
         }
-        catch (LatticeRequestException e) when (state.ToMemory().Length > StateParts.MaxBytes)
+        catch (LatticeRequestException e) when (e.Reason == RefusalReason.KeyTooLarge && indexes.Length > 0)
         {
+            StateIndex longest = indexes.MaxBy(index => index.EntryOf(id, indexed)?.Length)!;
             throw new LatticeRequestException(
                 e.Reason,
-                $"The state '{id.Name}' of the grain {id.Grain} has {state.ToMemory().Length} bytes and was not stored. "
-                    + $"By default, a state can have 4 MB. {e.Message}"
+                $"The state '{id.Name}' of the grain {id.Grain} was not stored. The key of an index entry contains the indexed value, "
+                    + $"and the longest one is that of the index {longest}. {e.Message}"
+            );
+        }
+        catch (LatticeRequestException e) when (state.ToMemory().Length + BytesOfEvents(items) > StateParts.MaxBytes)
+        {
+            string events = BytesOfEvents(items) is > 0 and var bytes ? $", with further {bytes} bytes of events," : "";
+            throw new LatticeRequestException(
+                e.Reason,
+                $"The state '{id.Name}' of the grain {id.Grain} has {state.ToMemory().Length} bytes{events} and was not stored. "
+                    + $"By default, a state can have 4 MB, including its events. {e.Message}"
             );
         }
 
         grainState.ETag = new StateETag(revision, parts).ToString();
         grainState.RecordExists = true;
     }
+
+    private static long BytesOfEvents(OutboxItem[] items) => items.OfType<OutboxEvent>().Sum(item => (long)item.Value.Length);
 
     private async Task ClearAsync<T>(
         StateId id,

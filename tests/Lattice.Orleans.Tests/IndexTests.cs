@@ -129,6 +129,18 @@ public sealed class IndexTests(LatticeFixture lattice)
     }
 
     [Fact]
+    public async Task A_write_with_a_value_that_is_too_long_names_the_index()
+    {
+        await using OrderApplication shop = await StartAsync(lattice.Client);
+
+        Exception failure = await Assert.ThrowsAsync<OrleansException>(() =>
+            shop["a"].SetAsync(new Order { Code = new string('x', 2000) })
+        );
+
+        Assert.Matches("order/a was not stored.* the index .*code.* the limit is 1024", failure.InnerException!.Message);
+    }
+
+    [Fact]
     public async Task A_list_names_an_unreadable_state_and_where_to_continue()
     {
         await using OrderApplication shop = await StartAsync(lattice.Client);
