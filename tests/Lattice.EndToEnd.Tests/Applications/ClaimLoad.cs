@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Lattice.Client;
 using Lattice.TestApplication;
 using App = Lattice.TestApplication.TestApplication;
 
