@@ -6,6 +6,10 @@ namespace Lattice.Core.Commands;
 /// Recognizes the writes that the Orleans providers need to deliver stored events, to start a silo and to use its indexes. They add
 /// hardly any bytes. Without them, an application at its quota could not free any.
 /// </summary>
+/// <remarks>
+/// The move of a failed event is not among them. Its subscriber has probably failed because of the quota, so the event is better off
+/// in its queue than among the dead letters.
+/// </remarks>
 internal static class ProviderUpkeep
 {
     /// <summary>Returns the numbers of these commands.</summary>
@@ -27,31 +31,27 @@ internal static class ProviderUpkeep
         return found;
     }
 
-    /// <summary>A command may move an event within its queue, but not add one.</summary>
     private static bool IsUpkeep(ParsedCommand command, ReadOnlySpan<byte> batch)
     {
-        int addedEvents = 0;
         foreach (ref readonly ParsedOperation operation in command.Operations)
         {
             ReadOnlySpan<byte> key = batch[operation.Key];
-            if (!IsOfStreams(key) && !DescribesIndex(key))
+            bool mayGrow = operation.Kind is OperationKind.Put or OperationKind.Increment;
+            if (mayGrow && !IsPositionInQueue(key) && !ListsSubscribers(key) && !DescribesIndex(key))
             {
                 return false;
             }
-
-            if (IsEvent(key) && operation.Kind is OperationKind.Put or OperationKind.Delete)
-            {
-                addedEvents += operation.Kind == OperationKind.Put ? 1 : -1;
-            }
         }
 
-        return addedEvents <= 0;
+        return true;
     }
 
-    /// <summary>The records of a queue, and those that remember implicit subscribers.</summary>
-    private static bool IsOfStreams(ReadOnlySpan<byte> key) => Has(key, "/streams/{"u8) || Has(key, "/streams/subscribers/"u8);
+    private static bool IsPositionInQueue(ReadOnlySpan<byte> key) =>
+        Has(key, "/streams/{"u8) && (key.EndsWith("}/delivered"u8) || key.EndsWith("}/base"u8));
 
-    private static bool IsEvent(ReadOnlySpan<byte> key) => Has(key, "}/events/"u8) || Has(key, "}/dead/"u8);
+    /// <summary>Before Orleans delivers the first event of a stream, it adds the queue's reader to the stream's subscriptions.</summary>
+    private static bool ListsSubscribers(ReadOnlySpan<byte> key) =>
+        Has(key, "/streams/subscribers/"u8) || Has(key, "/state/PubSubRendezvousGrain/"u8);
 
     /// <summary>The progress of an index, and the records by which silos announce that they have it.</summary>
     private static bool DescribesIndex(ReadOnlySpan<byte> key) =>

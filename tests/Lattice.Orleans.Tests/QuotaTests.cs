@@ -35,6 +35,9 @@ public sealed class QuotaTests
         await Eventually.HoldsAsync(CountEventsAsync, count => count == 0, TokenCluster.Timeout, "the delivered events are deleted");
         Assert.Equal(20, received);
         await Assert.ThrowsAsync<LatticeQuotaException>(() => stream.OnNextAsync(20));
+
+        // Orleans writes the same record before it delivers the first event of a stream.
+        await shop.Cluster.Client.GetStreamProvider("events").GetStream<int>("numbers", "2").SubscribeAsync((_, _) => Task.CompletedTask);
         await shop.ReplaceSiloAsync(OrderApplication.Indexed);
         Assert.Equal("1", await shop.FindAsync("code", "X"));
 
