@@ -25,7 +25,14 @@ internal sealed class EtcdServer : IAsyncDisposable
     private readonly WebApplication _app;
 
     /// <param name="guard">Adds limits and TLS to connections.</param>
-    public EtcdServer(EtcdLayer layer, IEtcdAdministration administration, IPEndPoint address, Action<IConnectionBuilder> guard)
+    /// <param name="transport">Creates the transport that accepts them.</param>
+    public EtcdServer(
+        EtcdLayer layer,
+        IEtcdAdministration administration,
+        IPEndPoint address,
+        Action<IConnectionBuilder> guard,
+        Func<IServiceProvider, IConnectionListenerFactory> transport
+    )
     {
         int maxMessageBytes = layer.Options.MaxRequestBytes + MessageOverhead;
         var gate = new Gatekeeper(layer, administration);
@@ -33,7 +40,7 @@ internal sealed class EtcdServer : IAsyncDisposable
         var grpc = new GrpcMethods(runner, table => AddMethods(table, layer, gate));
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new() { ContentRootPath = AppContext.BaseDirectory });
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => Configure(kestrel, address, maxMessageBytes, guard));
-        builder.Services.AddSingleton<IHostLifetime, DetachedLifetime>();
+        builder.Services.AddSingleton(transport).AddSingleton<IHostLifetime, DetachedLifetime>();
         builder.Services.AddSingleton(grpc).AddSingleton<IServiceMethodProvider<GrpcMethods>>(grpc);
         builder.Services.AddRoutingCore().AddGrpc(options => options.MaxReceiveMessageSize = maxMessageBytes);
         _app = builder.Build();

@@ -45,7 +45,7 @@ internal sealed partial class SocketTransport(IOptions<SocketConnectionOptions> 
 
         // The configured host name may have several addresses.
         LogListening(listener.EndPoint);
-        return ValueTask.FromResult<IConnectionListener>(listener);
+        return ValueTask.FromResult(PacedListener.Of(listener));
     }
 
     public async ValueTask<ConnectionContext> ConnectAsync(EndPoint endpoint, CancellationToken cancellationToken = default)

@@ -82,7 +82,13 @@ internal sealed class EtcdRuntime : IAsyncDisposable
     {
         (string host, int port) = HostPort.Parse(_settings.Etcd.Address);
         var address = new IPEndPoint(HostAddress.Resolve(host, cancellation: cancellation), port);
-        _server = new EtcdServer(_layer, ActivatorUtilities.CreateInstance<EtcdAdministration>(_services), address, Guard);
+        _server = new EtcdServer(
+            _layer,
+            ActivatorUtilities.CreateInstance<EtcdAdministration>(_services),
+            address,
+            Guard,
+            PacedSockets.Create
+        );
         await _server.StartAsync(cancellation).ConfigureAwait(false);
         _logger.LogInformation("Serving etcd's API at {Address}", address);
     }

@@ -92,7 +92,7 @@ internal sealed class HttpApiHost(NodeSettings settings, IServiceProvider node, 
     {
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new() { ContentRootPath = AppContext.BaseDirectory });
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => Configure(kestrel, address));
-        builder.Services.AddSingleton<IHostLifetime, DetachedLifetime>();
+        builder.Services.AddSingleton(PacedSockets.Create).AddSingleton<IHostLifetime, DetachedLifetime>();
         builder.Services.AddRoutingCore().Configure<RouteHandlerOptions>(options => options.ThrowOnBadRequest = true);
         WebApplication app = builder.Build();
         ApiMiddleware middleware = ActivatorUtilities.CreateInstance<ApiMiddleware>(node, clients, _stopping.Token);

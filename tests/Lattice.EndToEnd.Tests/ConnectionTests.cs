@@ -33,7 +33,8 @@ public sealed class ConnectionTests(ITestOutputHelper output)
         for (int i = 0; i < 6; i++)
         {
             // Each value needs a new log segment.
-            await client.PutAsync("large"u8.ToArray(), new byte[900_000]);
+            Exception? failure = await Record.ExceptionAsync(() => client.PutAsync("large"u8.ToArray(), new byte[900_000]));
+            Assert.True(failure is null, $"{failure}\n{cluster.Logs()}");
         }
 
         // Later clients are served after the idle connections are closed.
