@@ -31,7 +31,7 @@ internal sealed partial class OutboxRelay(StreamQueueWriter writer, ILogger logg
     private TaskCompletionSource _attemptEnded = NewSignal();
     private long _waitingBytes;
 
-    // Even an empty queue would not take more than its length.
+    // A move of more than MaxQueueLength events would be rejected even by an empty queue.
     private int _eventsPerMove = Math.Min(MaxEventsPerMove, writer.Options.MaxQueueLength);
     private bool _isMoving;
 
