@@ -9,23 +9,11 @@ namespace Lattice.Core.Commands;
 internal static class BatchQuotas
 {
     /// <summary>Returns the numbers of the commands that may add bytes, or of all that count as a request.</summary>
-    public static List<int> FindLimited(ReadOnlySpan<byte> batch, bool onlyGrowing)
-    {
-        var found = new List<int>();
-        var command = new ParsedCommand();
-        if (WriteBatchReader.TryReadHeader(batch, out WriteBatchReader reader))
-        {
-            for (int i = 0; i < reader.Count && reader.TryRead(command); i++)
-            {
-                if (Grows(command, batch) || (!onlyGrowing && IsOtherRequest(command, batch) && !RenewsLock(command, batch)))
-                {
-                    found.Add(i);
-                }
-            }
-        }
+    public static List<int> FindLimited(ReadOnlySpan<byte> batch, bool onlyGrowing) =>
+        onlyGrowing ? CommandSearch.Find(batch, Grows) : CommandSearch.Find(batch, CountsAsRequest);
 
-        return found;
-    }
+    private static bool CountsAsRequest(ParsedCommand command, ReadOnlySpan<byte> batch) =>
+        Grows(command, batch) || (IsOtherRequest(command, batch) && !RenewsLock(command, batch));
 
     private static bool Grows(ParsedCommand command, ReadOnlySpan<byte> batch)
     {

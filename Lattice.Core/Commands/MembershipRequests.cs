@@ -10,23 +10,7 @@ namespace Lattice.Core.Commands;
 internal static class MembershipRequests
 {
     /// <summary>Returns the numbers of the commands that replace a membership table.</summary>
-    public static List<int> InWrites(ReadOnlySpan<byte> batch)
-    {
-        var found = new List<int>();
-        var command = new ParsedCommand();
-        if (WriteBatchReader.TryReadHeader(batch, out WriteBatchReader reader))
-        {
-            for (int i = 0; i < reader.Count && reader.TryRead(command); i++)
-            {
-                if (ReplacesTable(command, batch))
-                {
-                    found.Add(i);
-                }
-            }
-        }
-
-        return found;
-    }
+    public static List<int> InWrites(ReadOnlySpan<byte> batch) => CommandSearch.Find(batch, ReplacesTable);
 
     /// <summary>Returns the numbers of the queries that get a membership table.</summary>
     public static List<int> InQueries(ReadOnlySpan<byte> batch)

@@ -13,23 +13,7 @@ namespace Lattice.Core.Commands;
 internal static class ProviderUpkeep
 {
     /// <summary>Returns the numbers of these commands.</summary>
-    public static List<int> InWrites(ReadOnlySpan<byte> batch)
-    {
-        var found = new List<int>();
-        var command = new ParsedCommand();
-        if (WriteBatchReader.TryReadHeader(batch, out WriteBatchReader reader))
-        {
-            for (int i = 0; i < reader.Count && reader.TryRead(command); i++)
-            {
-                if (IsUpkeep(command, batch))
-                {
-                    found.Add(i);
-                }
-            }
-        }
-
-        return found;
-    }
+    public static List<int> InWrites(ReadOnlySpan<byte> batch) => CommandSearch.Find(batch, IsUpkeep);
 
     private static bool IsUpkeep(ParsedCommand command, ReadOnlySpan<byte> batch)
     {

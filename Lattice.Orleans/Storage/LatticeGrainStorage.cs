@@ -187,13 +187,13 @@ internal partial class LatticeGrainStorage : IGrainStorage
             StateIndex longest = indexes.MaxBy(index => index.EntryOf(id, indexed)?.Length)!;
             throw new LatticeRequestException(
                 e.Reason,
-                $"The state '{id.Name}' of the grain {id.Grain} was not stored. The key of an index entry contains the indexed value, "
-                    + $"and the longest one is that of the index {longest}. {e.Message}"
+                $"The state '{id.Name}' of the grain {id.Grain} was not stored. {e.Message} The key of an index entry contains "
+                    + $"the indexed value. Of the indexes of this state, {longest} has the longest key."
             );
         }
         catch (LatticeRequestException e) when (state.ToMemory().Length + BytesOfEvents(items) > StateParts.MaxBytes)
         {
-            string events = BytesOfEvents(items) is > 0 and var bytes ? $", with further {bytes} bytes of events," : "";
+            string events = BytesOfEvents(items) is > 0 and var bytes ? $", plus {bytes} bytes of events," : "";
             throw new LatticeRequestException(
                 e.Reason,
                 $"The state '{id.Name}' of the grain {id.Grain} has {state.ToMemory().Length} bytes{events} and was not stored. "
