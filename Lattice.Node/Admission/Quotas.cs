@@ -67,7 +67,8 @@ internal sealed class Quotas(LocalUsage usage)
         return null;
     }
 
-    private static int[] FindGrowingBeyondQuota(ReadOnlySpan<byte> batch, long usedBytes, long? quotaBytes)
+    /// <summary>Returns the numbers of the commands that the quota of bytes rejects.</summary>
+    public static int[] FindGrowingBeyondQuota(ReadOnlySpan<byte> batch, long usedBytes, long? quotaBytes)
     {
         if (quotaBytes is not { } quota || usedBytes < quota)
         {

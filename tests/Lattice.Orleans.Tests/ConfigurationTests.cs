@@ -67,6 +67,24 @@ public sealed class ConfigurationTests(LatticeFixture lattice)
     }
 
     [Fact]
+    public void A_section_sets_the_options_of_a_stream_provider()
+    {
+        HostApplicationBuilder builder = LatticeFixture.NewApplication();
+        const string Section = "Orleans:Streaming:events";
+        Set(builder, $"{Section}:ProviderType", "Lattice");
+        Set(builder, $"{Section}:ConnectionString", "10.0.0.1:30001");
+        Set(builder, $"{Section}:RelaysOutboxEvents", "true");
+        Set(builder, $"{Section}:MaxDeliveryAttempts", "7");
+        builder.UseOrleans(silo => silo.UseLocalhostClustering());
+        using IHost host = builder.Build();
+
+        LatticeStreamOptions options = host.Services.GetRequiredService<IOptionsMonitor<LatticeStreamOptions>>().Get("events");
+
+        Assert.True(options.RelaysOutboxEvents);
+        Assert.Equal(7, options.MaxDeliveryAttempts);
+    }
+
+    [Fact]
     public async Task A_provider_without_a_client_prevents_the_start()
     {
         Assert.Contains("AddLatticeClient", await ErrorOfAsync(null), StringComparison.Ordinal);
