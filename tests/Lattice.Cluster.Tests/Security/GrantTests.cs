@@ -130,7 +130,16 @@ public sealed class GrantTests : IAsyncLifetime
 
         async Task FloodAsync(int node)
         {
-            await using LatticeClient shop = await _cluster.ConnectAsync(token, node);
+            // The client must not repeat a slow attempt, because the node would count the request twice.
+            var options = new LatticeClientOptions
+            {
+                ClusterName = "test",
+                Gateways = { _cluster.Nodes.Settings(node).Self.Gateway },
+                Token = token,
+                RequestTimeout = Timeout,
+                AttemptTimeout = Timeout,
+            };
+            await using LatticeClient shop = await LatticeClient.ConnectAsync(options);
             while (Volatile.Read(ref rejected) < 500)
             {
                 Exception? failure = await Record.ExceptionAsync(() => shop.GetAsync("shop/cart", ReadConsistency.Local));
