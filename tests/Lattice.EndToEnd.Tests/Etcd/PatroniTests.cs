@@ -48,9 +48,20 @@ public sealed class PatroniTests(ITestOutputHelper output)
         pair.WaitForWrites();
 
         // The former leader still answers the primary, but must not renew its lease.
-        pair.FailOver(pair.B, cluster.Machine.Cut, cluster.Machine.Join);
+        pair.FailOver(pair.B, cluster.Machine.Cut, Heal);
 
         await pair.VerifyAsync(pair.B);
+
+        // Patroni 3.0.2 overwrites the leader key without a condition if an outdated read names it as the leader.
+        // So the former primary may see its node again only when that has caught up.
+        void Heal()
+        {
+            Assert.False(pair.A.IsPrimary, pair.A.Log);
+            pair.A.Kill();
+            cluster.Machine.Join();
+            cluster.WaitUntilHealthy();
+            pair.A.Start();
+        }
     }
 
     /// <summary>Restarts a node with the etcd endpoint, and forwards it.</summary>
