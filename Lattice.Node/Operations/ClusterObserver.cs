@@ -9,24 +9,27 @@ namespace Lattice.Node.Operations;
 internal sealed class ClusterObserver(PeerDirectory peers, CatalogStore catalog, TimeProvider time)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(700);
+    private static readonly TimeSpan BusyNodeTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>Returns a snapshot from the nodes that respond.</summary>
+    /// <summary>
+    /// Returns a snapshot from the nodes that respond. Callers take the other nodes for down. A running node that misses the snapshot
+    /// may only be busy, so it gets a second chance with more time.
+    /// </summary>
     internal async Task<ClusterSnapshot> GetSnapshotAsync()
     {
-        NodeMembership?[] answers = await Task.WhenAll(
-            peers.Known.Select(known => peers.AskOperatorAsync(known.Node, static node => node.Membership(), Timeout))
-        );
-        return new ClusterSnapshot(answers.OfType<NodeMembership>(), await catalog.GetAsync(Timeout));
+        ClusterSnapshot snapshot = await AskNodesAsync(Timeout);
+        bool isComplete = peers.Known.All(known => snapshot.Nodes.ContainsKey(known.Node));
+        return isComplete ? snapshot : await AskNodesAsync(BusyNodeTimeout);
     }
 
-    /// <summary>Takes snapshots until a condition holds.</summary>
+    /// <summary>Takes snapshots until a condition holds. A busy node may be missing in each of them.</summary>
     /// <param name="wanted">The condition; may act on the snapshot.</param>
     /// <param name="within">Timeout.</param>
     /// <param name="cancellation">Cancels the wait.</param>
     /// <returns>Whether the condition held in time.</returns>
     internal async Task<bool> WaitForAsync(Func<ClusterSnapshot, Task<bool>> wanted, TimeSpan within, CancellationToken cancellation)
     {
-        for (var poll = new RetryTimer(time, within, cancellation); !await wanted(await GetSnapshotAsync()); )
+        for (var poll = new RetryTimer(time, within, cancellation); !await wanted(await AskNodesAsync(Timeout)); )
         {
             if (!await poll.NextAsync())
             {
@@ -45,8 +48,18 @@ internal sealed class ClusterObserver(PeerDirectory peers, CatalogStore catalog,
         return latest;
     }
 
-    internal Task<ClusterSnapshot> WaitForLeadersAsync(TimeSpan within, CancellationToken cancellation) =>
-        WaitUntilAsync(static snapshot => snapshot.Leaderless.Count == 0, within, cancellation);
+    /// <summary>Like <see cref="GetSnapshotAsync"/>, but gives the groups time to elect their leaders.</summary>
+    internal async Task<ClusterSnapshot> WaitForLeadersAsync(TimeSpan within, CancellationToken cancellation)
+    {
+        var poll = new RetryTimer(time, within, cancellation);
+        ClusterSnapshot snapshot = await GetSnapshotAsync();
+        while (snapshot.Leaderless.Count > 0 && await poll.NextAsync())
+        {
+            snapshot = await GetSnapshotAsync();
+        }
+
+        return snapshot;
+    }
 
     /// <summary>Waits until no responding node is behind. Returns false if the time is over.</summary>
     internal async Task<bool> WaitForNodesAsync(
@@ -128,5 +141,13 @@ internal sealed class ClusterObserver(PeerDirectory peers, CatalogStore catalog,
             // The next snapshot shows whether the call had an effect.
             return false;
         }
+    }
+
+    private async Task<ClusterSnapshot> AskNodesAsync(TimeSpan timeout)
+    {
+        NodeMembership?[] answers = await Task.WhenAll(
+            peers.Known.Select(known => peers.AskOperatorAsync(known.Node, static node => node.Membership(), timeout))
+        );
+        return new ClusterSnapshot(answers.OfType<NodeMembership>(), await catalog.GetAsync(Timeout));
     }
 }

@@ -7,9 +7,6 @@ namespace Lattice.Node.Operations;
 /// <summary>Changes the placement of groups, and waits until their leaders have changed the members accordingly.</summary>
 internal sealed class PlacementChanges(ClusterObserver observer, CatalogStore catalog, TimeProvider time)
 {
-    // A busy node may miss a snapshot. A plan without it would take it for down.
-    private const int Retries = 5;
-
     // Maximum time without a leader, or without the node that receives a group.
     private static readonly TimeSpan AbsenceTimeout = TimeSpan.FromMinutes(1);
 
@@ -36,11 +33,6 @@ internal sealed class PlacementChanges(ClusterObserver observer, CatalogStore ca
         {
             // An earlier attempt, or the balancer, may have left a group moving.
             ClusterSnapshot snapshot = await WaitAsync(static group => group.IsPlaced, cancellation);
-            for (int retry = 0; retry < Retries && snapshot.Catalog.Replicas > 0 && snapshot.MissingMembers.Count > 0; retry++)
-            {
-                snapshot = await WaitAsync(static group => group.IsPlaced, cancellation);
-            }
-
             IReadOnlyList<PlacementChange> plan = planFor(snapshot);
             if (plan.Count == 0)
             {

@@ -6,6 +6,7 @@ using Lattice.Grains;
 using Lattice.Node.Backup;
 using Lattice.Node.Operations;
 using Lattice.Node.Status;
+using Lattice.Protocol.Peers;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Cluster.Tests.Cluster;
@@ -160,10 +161,8 @@ public sealed class OperationTests
         Assert.All(cluster[1].Host.Status().Replicas, replica => Assert.Equal(isMember, replica.Configuration.IsMember(3)));
         if (isMember)
         {
-            Assert.Equal(
-                OperationState.Done,
-                (await EndAsync(client, await BeginAsync(client, OperationKind.RemoveNode, "", node: 3))).State
-            );
+            OperationReport removed = await EndAsync(client, await BeginAsync(client, OperationKind.RemoveNode, "", node: 3));
+            Assert.True(removed.State == OperationState.Done, removed.Failure);
         }
 
         await cluster.StopAsync(3);
@@ -184,19 +183,45 @@ public sealed class OperationTests
         Assert.All(cluster[1].Host.Status().Replicas, replica => Assert.False(replica.Configuration.IsMember(3)));
     }
 
+    [Fact]
+    public async Task A_busy_node_is_not_taken_for_one_that_is_down()
+    {
+        var busy = new BusyNode(2);
+        await using var cluster = new InProcessCluster();
+        cluster.ConfigureSilo = silo => silo.AddIncomingGrainCallFilter(busy.DelayAsync);
+        await cluster.StartAsync();
+        await cluster.WaitUntilLedAsync();
+        await using LatticeClient client = await cluster.ConnectAsync(1);
+        await EndAsync(client, await BeginAsync(client, OperationKind.TransferLeadership, "", node: 1));
+
+        busy.IsBusy = true;
+
+        Assert.Null((await client.Administration.PlanOperationAsync(Request(OperationKind.TransferLeadership, "", node: 2))).Refusal);
+        OperationReport removing = await BeginAsync(client, OperationKind.RemoveNode, "", node: 3);
+        OperationReport? removed = await Eventually.HoldsAsync(
+            () => client.Administration.FindOperationAsync(removing.Request.Id),
+            o => o!.HasEnded || o.Steps[1].State == OperationState.Done,
+            2 * Timeout,
+            "node 3 has left all groups"
+        );
+        Assert.Null(removed!.Failure);
+        Assert.NotEqual(0, busy.DelayedCalls);
+    }
+
+    private static OperationRequest Request(OperationKind kind, string address, int node) =>
+        new()
+        {
+            Id = Guid.NewGuid(),
+            Kind = kind,
+            Node = node,
+            Address = address,
+            Who = "anna",
+            Title = string.Create(CultureInfo.InvariantCulture, $"{kind} {node} {address}"),
+        };
+
     private static async Task<OperationReport> BeginAsync(LatticeClient client, OperationKind kind, string address, int node = 9)
     {
-        OperationReport begun = await client.Administration.StartOperationAsync(
-            new OperationRequest
-            {
-                Id = Guid.NewGuid(),
-                Kind = kind,
-                Node = node,
-                Address = address,
-                Who = "anna",
-                Title = string.Create(CultureInfo.InvariantCulture, $"{kind} {node} {address}"),
-            }
-        );
+        OperationReport begun = await client.Administration.StartOperationAsync(Request(kind, address, node));
         Assert.Null(begun.Refusal);
         return begun;
     }
@@ -218,4 +243,24 @@ public sealed class OperationTests
                 "the operation ends"
             )
         )!;
+
+    /// <summary>Lets a node take a second to report its groups, which is longer than operations wait for it at first.</summary>
+    private sealed class BusyNode(int node)
+    {
+        private int _delayedCalls;
+
+        public bool IsBusy { get; set; }
+
+        public int DelayedCalls => _delayedCalls;
+
+        public async Task DelayAsync(IIncomingGrainCallContext call)
+        {
+            await call.Invoke();
+            if (IsBusy && call.Result is NodeMembership answer && answer.Node == node)
+            {
+                Interlocked.Increment(ref _delayedCalls);
+                await Task.Delay(TimeSpan.FromSeconds(1));
+            }
+        }
+    }
 }
