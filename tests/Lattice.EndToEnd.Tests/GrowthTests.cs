@@ -141,7 +141,7 @@ public sealed class GrowthTests(ITestOutputHelper output)
 
     [Fact]
     [Full(Part.Scaling)]
-    public async Task While_a_member_is_down_its_replicas_are_replaced_but_no_group_is_split()
+    public async Task While_a_member_is_down_its_group_is_split_only_after_its_replica_was_replaced()
     {
         using var cluster = new TestCluster(nodes: 4);
         cluster.Nodes.ToList().ForEach(node => Start(cluster, node, "split_mb = 64\nreplace_after_minutes = 1"));
@@ -159,14 +159,22 @@ public sealed class GrowthTests(ITestOutputHelper output)
         cluster[lost].Kill();
         Eventually.Holds(() => cluster.Run("status").Output, text => text.Contains("Degraded", StringComparison.Ordinal), Timeout);
 
-        // The replacement shows that the balancer has made decisions for a minute.
         cluster.Run("admin", "resume-balancing").AssertSucceeded();
-        WaitFor(cluster, groups => !groups[0].Nodes.Contains(lost));
-        Assert.Single(GroupsOf(cluster));
-        Assert.DoesNotContain("split", cluster.Run("admin", "operations").Output, StringComparison.Ordinal);
-
-        cluster.Start(lost);
         WaitFor(cluster, groups => groups.Length > 1);
+
+        // The group was too large for the whole minute until the replacement. The list begins with the newest operation.
+        string[] decisions =
+        [
+            .. cluster
+                .Run("admin", "operations")
+                .Output.Split('\n')
+                .TakeWhile(line => !line.Contains("resume-balancing", StringComparison.Ordinal))
+                .Where(line => line.Contains("(balancer,", StringComparison.Ordinal))
+                .Reverse(),
+        ];
+        Assert.Contains("rebalance", decisions[0], StringComparison.Ordinal);
+        Assert.Contains(decisions, line => line.Contains("split 1", StringComparison.Ordinal));
+        Assert.All(GroupsOf(cluster), group => Assert.DoesNotContain(lost, group.Nodes));
     }
 
     [Fact]
