@@ -137,7 +137,10 @@ public sealed class IndexTests(LatticeFixture lattice)
             shop["a"].SetAsync(new Order { Code = new string('x', 2000) })
         );
 
-        Assert.Matches("order/a was not stored.* the index .*code.* the limit is 1024", failure.InnerException!.Message);
+        Assert.Matches(
+            "order/a was not stored.* the limit is 1024 .* 'code' of Order has the longest key",
+            failure.InnerException!.Message
+        );
     }
 
     [Fact]
