@@ -166,8 +166,13 @@ public sealed class MixedClusterTests
         );
         IShardGrain shard = grains.GetGrain<IShardGrain>(topology.Slots.Where(run => run.First <= slot).MaxBy(run => run.First)!.Group);
 
-        ShardReply written = await shard.Write(
-            new ShardRequest { Payload = WriteBatch.Encode([new Command([], [Operation.Put(key, "value"u8.ToArray())])]) }
+        // A grain call has no session, so a change of the leader leaves its outcome unknown. This write can be repeated.
+        var put = new ShardRequest { Payload = WriteBatch.Encode([new Command([], [Operation.Put(key, "value"u8.ToArray())])]) };
+        ShardReply written = await Eventually.HoldsAsync(
+            async () => await shard.Write(put),
+            reply => reply.Status != ShardStatus.OutcomeUnknown,
+            Timeout,
+            "the outcome of the write is known"
         );
         Assert.Equal(ShardStatus.Ok, written.Status);
         ShardReply read = await shard.Query(new ShardRequest { Payload = QueryBatch.EncodeGets([key]) });
