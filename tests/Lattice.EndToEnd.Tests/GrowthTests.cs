@@ -162,7 +162,7 @@ public sealed class GrowthTests(ITestOutputHelper output)
         cluster.Run("admin", "resume-balancing").AssertSucceeded();
         WaitFor(cluster, groups => groups.Length > 1);
 
-        // The group was too large for the whole minute until the replacement. The list begins with the newest operation.
+        // The group is too large from the start, but its split has to wait for the replacement. The newest operation is listed first.
         string[] decisions =
         [
             .. cluster

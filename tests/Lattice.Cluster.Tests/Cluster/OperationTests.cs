@@ -192,7 +192,9 @@ public sealed class OperationTests
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         await using LatticeClient client = await cluster.ConnectAsync(1);
-        await EndAsync(client, await BeginAsync(client, OperationKind.TransferLeadership, "", node: 1));
+
+        // The removal has to see the leader of each group in its short polls, so the busy node must lead none.
+        Assert.Null((await EndAsync(client, await BeginAsync(client, OperationKind.TransferLeadership, "", node: 1))).Failure);
 
         busy.IsBusy = true;
 
