@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using System.Net;
 using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
+using Lattice.Node.LifeCycle;
 using Lattice.Node.Operations;
 using Lattice.Node.Peers;
 using Lattice.Node.Routing;
@@ -25,6 +26,7 @@ internal sealed partial class PeerListener(
     MajorityRecovery recovery,
     NodeStatusSource status,
     StatusCollector cluster,
+    JointStop stop,
     ILogger<PeerListener> logger
 )
 {
@@ -99,6 +101,7 @@ internal sealed partial class PeerListener(
                 CallCodec.Encode(await cluster.GetAsync((int)PeerGreeting.Timeout.TotalMilliseconds / 2).ConfigureAwait(false)),
                 0
             ),
+            PeerRequest.NeedsMajority => stop.Answer(),
             _ => Outcome.Failed(OutcomeKind.Malformed),
         };
         return [(byte)outcome.Kind, .. outcome.Result.Span];

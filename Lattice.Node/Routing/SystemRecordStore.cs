@@ -30,6 +30,11 @@ internal sealed class SystemRecordStore(ReplicaHost host, LeaderRouter leaders, 
     /// <inheritdoc/>
     public async Task<SystemValue?> ReadHereAsync(ReadOnlyMemory<byte> key)
     {
+        if (host.HasLeft)
+        {
+            return null;
+        }
+
         Outcome outcome = await host.QueryAsync(SystemCatalog.Group, SystemRecordBatch.Read(key), linearizable: false)
             .ConfigureAwait(false);
         return outcome.Kind == OutcomeKind.Done ? SystemRecordBatch.DecodeRead(outcome.Result) : null;

@@ -25,7 +25,8 @@ internal sealed class ReplicaHostLifetime(
     IServiceProvider services,
     IHostApplicationLifetime lifetime,
     FatalReason fatal,
-    DivergenceHalt divergences
+    DivergenceHalt divergences,
+    JointStop jointStop
 ) : ILifecycleParticipant<ISiloLifecycle>, IHostedService
 {
     // Below the default of a host's ShutdownTimeout, 30 s.
@@ -51,7 +52,11 @@ internal sealed class ReplicaHostLifetime(
     }
 
     /// <inheritdoc/>
-    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public Task StartAsync(CancellationToken cancellationToken)
+    {
+        lifetime.ApplicationStopping.Register(() => jointStop.NeedsMajority = fatal.IsInApplication);
+        return Task.CompletedTask;
+    }
 
     /// <inheritdoc/>
     public async Task StopAsync(CancellationToken cancellationToken)
@@ -67,6 +72,7 @@ internal sealed class ReplicaHostLifetime(
 
     private async Task StopLastAsync(CancellationToken cancellation)
     {
+        jointStop.NeedsMajority = false;
         await lifeCycle.WaitForRebuildAsync().ConfigureAwait(false);
         if (StopsLast)
         {
@@ -83,23 +89,26 @@ internal sealed class ReplicaHostLifetime(
     /// <summary>Silos that stop at the same time need a majority until their grains are deactivated.</summary>
     private async Task WaitForStoppingSilosAsync(CancellationToken cancellation)
     {
-        SiloAddress self = services.GetRequiredService<ILocalSiloDetails>().SiloAddress;
-        for (
-            var poll = new RetryTimer(TimeProvider.System, Timeout.InfiniteTimeSpan, cancellation);
-            ;
-            await poll.NextAsync().ConfigureAwait(false)
-        )
+        var poll = new RetryTimer(TimeProvider.System, Timeout.InfiniteTimeSpan, cancellation);
+        while (true)
         {
-            await services.GetRequiredService<ReplicatedMembershipTable>().RefreshHereAsync().ConfigureAwait(false);
-            MembershipTableData table = await services
-                .GetRequiredService<IMembershipTable>()
-                .ReadAllAsync(cancellation)
-                .ConfigureAwait(false);
-            if (!table.Members.Any(silo => silo.Item1.Status == SiloStatus.ShuttingDown && !silo.Item1.SiloAddress.Equals(self)))
+            int[] stopping = await jointStop.FindStoppingNodesAsync().ConfigureAwait(false);
+            if (stopping.Length == 0 && !await IsOtherSiloShuttingDownAsync(cancellation).ConfigureAwait(false))
             {
                 return;
             }
+
+            jointStop.HandOverTo(stopping);
+            await poll.NextAsync().ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Silos without a node, and nodes of earlier versions, announce their stop only in the membership table.</summary>
+    private async Task<bool> IsOtherSiloShuttingDownAsync(CancellationToken cancellation)
+    {
+        SiloAddress self = services.GetRequiredService<ILocalSiloDetails>().SiloAddress;
+        MembershipTableData table = await services.GetRequiredService<IMembershipTable>().ReadAllAsync(cancellation).ConfigureAwait(false);
+        return table.Members.Any(silo => silo.Item1.Status == SiloStatus.ShuttingDown && !silo.Item1.SiloAddress.Equals(self));
     }
 
     private async Task StartBeforeOrleansAsync(CancellationToken cancellation)

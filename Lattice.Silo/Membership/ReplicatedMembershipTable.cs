@@ -1,6 +1,7 @@
 using Lattice.Core.Catalog;
 using Lattice.Grains.Requests;
 using Lattice.Node.Routing;
+using Lattice.Protocol.Threading;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -117,15 +118,6 @@ internal sealed partial class ReplicatedMembershipTable(
             ? SiloRecord.Decode(here.Value.Span).Moves
             : 0;
 
-    /// <summary>Updates the table from this node's replica. A stopping silo does not read it otherwise.</summary>
-    public async Task RefreshHereAsync()
-    {
-        if (await system.ReadHereAsync(SiloRecord.Key).ConfigureAwait(false) is { Revision: not 0 } here)
-        {
-            Remember(SiloRecord.Decode(here.Value.Span));
-        }
-    }
-
     /// <summary>Copies the table from a database to the system group.</summary>
     /// <param name="table">The table, which no longer changes.</param>
     /// <param name="moves">Number of moves, including this one.</param>
@@ -192,8 +184,21 @@ internal sealed partial class ReplicatedMembershipTable(
             await ReadAsync(Timeout, cancellation).ConfigureAwait(false);
             cancellation.ThrowIfCancellationRequested();
         }
+        else
+        {
+            // A stop must not wait for a majority. But the silo has to learn which others have ended, or it waits for their answers.
+            await RefreshHereAsync().WaitAtMostAsync(StopTimeout, time, cancellation).ConfigureAwait(false);
+        }
 
         return Known();
+    }
+
+    private async Task RefreshHereAsync()
+    {
+        if (await system.ReadHereAsync(SiloRecord.Key).ConfigureAwait(false) is { Revision: not 0 } here)
+        {
+            Remember(SiloRecord.Decode(here.Value.Span));
+        }
     }
 
     private async Task<(SiloRecord Record, SystemValue Stored)?> ReadAsync(TimeSpan within, CancellationToken cancellation)

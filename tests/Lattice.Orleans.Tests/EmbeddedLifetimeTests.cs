@@ -25,13 +25,29 @@ public sealed class EmbeddedLifetimeTests
     [InlineData(3)]
     [Full(Part.Applications)]
     [Promise]
-    public async Task States_that_are_written_at_the_deactivation_survive_a_stop_of_all_silos(int nodes)
+    public Task States_that_are_written_at_the_deactivation_survive_a_stop_of_all_silos(int nodes) =>
+        RestartAndCountAsync(nodes, runs: 2, _ => { });
+
+    [Fact]
+    [Full(Part.Applications)]
+    public Task The_grains_of_a_silo_that_stops_late_find_a_majority_and_leaders_that_they_can_reach() =>
+        // Where the leaders end up depends on chance, hence several runs.
+        RestartAndCountAsync(nodes: 3, runs: 6, last =>
+        {
+            // Added last, so it stops before the silo does.
+            last.AddHostedService<SlowStop>();
+
+            // Ends before the other nodes give up waiting, which would pass on their leaderships too.
+            last.Configure<LatticeClientOptions>(o => o.RequestTimeout = TimeSpan.FromSeconds(12));
+        });
+
+    private static async Task RestartAndCountAsync(int nodes, int runs, Action<IServiceCollection> configureLast)
     {
         await using var cluster = new InProcessCluster(nodes);
-        for (int run = 0; run < 2; run++)
+        for (int run = 0; run < runs; run++)
         {
             int[] counts = new int[nodes * Grains];
-            IHost[] silos = [.. cluster.Nodes.Select(node => Build(cluster, node))];
+            IHost[] silos = [.. cluster.Nodes.Select(node => Build(cluster, node, node == nodes ? configureLast : null))];
             try
             {
                 await Task.WhenAll(silos.Select(silo => silo.StartAsync()));
@@ -62,7 +78,7 @@ public sealed class EmbeddedLifetimeTests
         }
     }
 
-    private static IHost Build(InProcessCluster cluster, int node)
+    private static IHost Build(InProcessCluster cluster, int node, Action<IServiceCollection>? configure)
     {
         HostApplicationBuilder builder = LatticeFixture.NewApplication();
         builder.Services.Configure<HostOptions>(o => o.ShutdownTimeout = TimeSpan.FromSeconds(60));
@@ -74,7 +90,16 @@ public sealed class EmbeddedLifetimeTests
                 (services, cancellation) => services.GetRequiredService<LatticeClient>().PutAsync("started", "", cancellation: cancellation)
             );
         });
+        configure?.Invoke(builder.Services);
         return builder.Build();
+    }
+
+    /// <summary>Delays the stop of its silo, like a web server that completes its requests.</summary>
+    private sealed class SlowStop : IHostedService
+    {
+        public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.Delay(TimeSpan.FromSeconds(4), cancellationToken);
     }
 }
 
