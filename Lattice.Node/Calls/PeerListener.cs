@@ -3,7 +3,6 @@ using System.IO.Pipelines;
 using System.Net;
 using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
-using Lattice.Node.LifeCycle;
 using Lattice.Node.Operations;
 using Lattice.Node.Peers;
 using Lattice.Node.Routing;

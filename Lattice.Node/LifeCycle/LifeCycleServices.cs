@@ -6,9 +6,5 @@ namespace Lattice.Node.LifeCycle;
 internal static class LifeCycleServices
 {
     public static IServiceCollection AddLifeCycle(this IServiceCollection services) =>
-        services
-            .AddSingleton<DivergenceInvestigation>()
-            .AddSingleton<DivergenceHalt>()
-            .AddSingleton<JointStop>()
-            .AddHostedService<DivergenceFollowUp>();
+        services.AddSingleton<DivergenceInvestigation>().AddSingleton<DivergenceHalt>().AddHostedService<DivergenceFollowUp>();
 }

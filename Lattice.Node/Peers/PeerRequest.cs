@@ -26,6 +26,6 @@ internal enum PeerRequest : byte
     /// <summary>Asks for the <see cref="Grains.ClusterStatus"/> that the receiver collects, as JSON.</summary>
     ClusterStatus,
 
-    /// <summary>Asks for <see cref="LifeCycle.JointStop.NeedsMajority"/>, as one byte.</summary>
+    /// <summary>Asks for <see cref="JointStop.NeedsMajority"/>, as one byte.</summary>
     NeedsMajority,
 }

@@ -13,5 +13,6 @@ internal static class PeerServices
             .AddSingleton<PeerRoutes>()
             .AddSingleton<PeerTransport>()
             .AddSingleton<DuplicateNodes>()
+            .AddSingleton<JointStop>()
             .AddHostedService<PeerMonitor>();
 }

@@ -2,9 +2,8 @@ using Lattice.Core.Catalog;
 using Lattice.Core.Consensus;
 using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
-using Lattice.Node.Peers;
 
-namespace Lattice.Node.LifeCycle;
+namespace Lattice.Node.Peers;
 
 /// <summary>
 /// Tells nodes in applications which of them still need a majority while they stop. The nodes ask each other directly. Orleans'
