@@ -13,7 +13,7 @@ internal sealed class JointStop(ReplicaHost host, MemberDirectory members, PeerR
 {
     private volatile bool _needsMajority;
 
-    /// <summary>True from the begin of the application's stop until its grains are deactivated.</summary>
+    /// <summary>True from the beginning of the application's stop until its grains are deactivated.</summary>
     public bool NeedsMajority
     {
         get => _needsMajority;
@@ -33,8 +33,9 @@ internal sealed class JointStop(ReplicaHost host, MemberDirectory members, PeerR
     }
 
     /// <summary>
-    /// Passes the groups that this node leads to those nodes. Writes reach a leader through its silo, and this node's silo has ended.
-    /// It can still become a leader, because stopping nodes transfer their leaderships to each other.
+    /// Passes each data group that this node leads to one of <paramref name="nodes"/>. Writes reach the leader of a data group through
+    /// its silo, and this node's silo has ended. The system group stays, because its writes use the peer channel.
+    /// This node can become a leader again after its own handover, because stopping nodes transfer their leaderships to each other.
     /// </summary>
     public void HandOverTo(int[] nodes)
     {
