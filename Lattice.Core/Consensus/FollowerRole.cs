@@ -222,9 +222,17 @@ internal sealed class FollowerRole(RaftCore core) : Role(core)
         if (message.HintIndex == Core.Nonce && place >= 0)
         {
             _forwarded.RemoveAt(place);
-            Core.Outbox.Answer(new ReadState(message.Context, message.Reject ? 0 : message.Index));
+            bool isRefused = message.Reject || HasOtherHistoryAt(message.Index);
+            Core.Outbox.Answer(new ReadState(message.Context, isRefused ? 0 : message.Index));
         }
     }
+
+    /// <summary>
+    /// Whether this replica has reached a read index with entries of a history that the cluster abandoned at a restore. The leader's
+    /// entries from the read index on are of its own term, and it answers only the members in its log.
+    /// </summary>
+    private bool HasOtherHistoryAt(ulong readIndex) =>
+        Core.Log.Commit >= readIndex && (Core.Log.Committed.Term != Core.Term || !Core.Configuration.Accepts(Core.Node, Core.Incarnation));
 
     private void AgeReads()
     {
