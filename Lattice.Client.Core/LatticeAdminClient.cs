@@ -119,7 +119,7 @@ public sealed class LatticeAdminClient
 
     /// <summary>Starts a backup of a node. It ends with <see cref="CloseBackupAsync"/>, or if no part is read for a minute.</summary>
     public Task<BackupTicket> OpenBackupAsync(int node, Guid id, string who, CancellationToken cancellation = default) =>
-        _calls.CallAsync(AdminCalls.BackupOpen, new BackupOpenArguments(node, id, who), cancellation);
+        _calls.CallNodeAsync(node, AdminCalls.BackupOpen, new BackupOpenArguments(node, id, who), cancellation);
 
     /// <summary>Returns the incident whose rebuild was acknowledged; empty: there is none; null: the node did not respond.</summary>
     internal Task<string?> AcknowledgeRebuildAsync(int node, string who, CancellationToken cancellation) =>
@@ -127,15 +127,15 @@ public sealed class LatticeAdminClient
 
     /// <summary>Starts a backup of some groups of a node.</summary>
     internal Task<BackupTicket> OpenGroupBackupAsync(int node, Guid id, string who, uint[] groups, CancellationToken cancellation) =>
-        _calls.CallAsync(AdminCalls.BackupOpen, new BackupOpenArguments(node, id, who, groups), cancellation);
+        _calls.CallNodeAsync(node, AdminCalls.BackupOpen, new BackupOpenArguments(node, id, who, groups), cancellation);
 
     /// <summary>Reads a part of a backup: the next one, or the previous one again. Parts are numbered from 0.</summary>
     public Task<BackupPart> ReadBackupAsync(int node, Guid id, long number, CancellationToken cancellation = default) =>
-        _calls.CallAsync(AdminCalls.BackupRead, new BackupReadArguments(node, id, number), cancellation);
+        _calls.CallNodeAsync(node, AdminCalls.BackupRead, new BackupReadArguments(node, id, number), cancellation);
 
     /// <summary>Ends a backup.</summary>
     public Task CloseBackupAsync(int node, Guid id, bool isWhole, CancellationToken cancellation = default) =>
-        _calls.CallAsync(AdminCalls.BackupClose, new BackupCloseArguments(node, id, isWhole), cancellation);
+        _calls.CallNodeAsync(node, AdminCalls.BackupClose, new BackupCloseArguments(node, id, isWhole), cancellation);
 
     private Task<TokenReply> CallTokensAsync<TArguments>(
         AdminCall<TArguments, TokenReply> call,

@@ -28,6 +28,15 @@ internal sealed class GatewayCalls(IGatewayPool pool, LatticeClientOptions optio
         CancellationToken cancellation
     ) => AskAsync(gateway => gateway.CallAsync(call, arguments), cancellation);
 
+    /// <summary>Makes a call about one node, and asks that node first. Another one has to relay the call, and may not know it.</summary>
+    /// <exception cref="LatticeException">No node answered in time, or the cluster rejects this client.</exception>
+    public Task<TResult> CallNodeAsync<TArguments, TResult>(
+        int node,
+        AdminCall<TArguments, TResult> call,
+        TArguments arguments,
+        CancellationToken cancellation
+    ) => AskAsync(node, gateway => gateway.CallAsync(call, arguments), cancellation);
+
     /// <summary>Makes a call that is not idempotent, so it is sent only once.</summary>
     /// <exception cref="LatticeTimeoutException">The node did not answer, and may have executed the call.</exception>
     /// <exception cref="LatticeException">No node can be reached, or the cluster rejects this client.</exception>
@@ -60,7 +69,9 @@ internal sealed class GatewayCalls(IGatewayPool pool, LatticeClientOptions optio
 
     /// <summary>Retries until a node answers.</summary>
     /// <exception cref="LatticeException">No node answered in time, or the cluster rejects this client.</exception>
-    public async Task<T> AskAsync<T>(Func<IGateway, Task<T>> ask, CancellationToken cancellation)
+    public Task<T> AskAsync<T>(Func<IGateway, Task<T>> ask, CancellationToken cancellation) => AskAsync(preferred: 0, ask, cancellation);
+
+    private async Task<T> AskAsync<T>(int preferred, Func<IGateway, Task<T>> ask, CancellationToken cancellation)
     {
         using CancellationTokenSource deadline = options.Runtime.Deadline(options.RequestTimeout, cancellation);
         await ConnectAsync(deadline.Token, cancellation).ConfigureAwait(false);
@@ -70,7 +81,7 @@ internal sealed class GatewayCalls(IGatewayPool pool, LatticeClientOptions optio
         Exception? last = null;
         while (!deadline.IsCancellationRequested)
         {
-            if (pool.Choose(0, not: gateway) is { } next)
+            if (pool.Choose(preferred, not: gateway) is { } next)
             {
                 gateway = next;
                 asked.Add(AskOneAsync(ask, gateway));

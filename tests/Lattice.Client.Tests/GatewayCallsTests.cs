@@ -35,6 +35,25 @@ public sealed class GatewayCallsTests
         Assert.NotEqual(0, _second.GrainCallCount);
     }
 
+    [Fact]
+    public async Task A_backup_asks_its_own_node_first_because_another_may_not_know_that_node()
+    {
+        _options.AttemptTimeout = TimeSpan.FromMinutes(1);
+        var client = new LatticeAdminClient(new GatewayCalls(new Pool(_first, _second), _options));
+        using var stop = new CancellationTokenSource();
+
+        Task calls = Task.WhenAll(
+            client.OpenBackupAsync(2, Guid.Empty, "test", stop.Token),
+            client.OpenGroupBackupAsync(2, Guid.Empty, "test", [1], stop.Token),
+            client.ReadBackupAsync(2, Guid.Empty, 0, stop.Token),
+            client.CloseBackupAsync(2, Guid.Empty, isWhole: true, stop.Token)
+        );
+        await stop.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => calls);
+        Assert.Equal((0, 4), (_first.GrainCallCount, _second.GrainCallCount));
+    }
+
     private sealed class Pool(FakeGateway first, FakeGateway second) : IGatewayPool
     {
         public IEnumerable<string> Connected => [];
@@ -49,6 +68,6 @@ public sealed class GatewayCallsTests
 
         public Task ConnectAsync(CancellationToken cancellation) => Task.CompletedTask;
 
-        public IGateway? Choose(int preferred, IGateway? not) => not == first ? second : first;
+        public IGateway? Choose(int preferred, IGateway? not) => not == first || (not is null && preferred == second.Node) ? second : first;
     }
 }
