@@ -1,4 +1,5 @@
 using System.Globalization;
+using Lattice.Core.Catalog;
 using Lattice.Core.Hosting;
 using Lattice.Core.Maintenance;
 using Lattice.Core.Replication;
@@ -82,15 +83,8 @@ internal sealed partial class BackupService(
             };
         }
 
-        // Linearizable reads bring the replicas up to date. A node that is cut off is backed up as it is.
-        Task<Outcome[]> reads = Task.WhenAll(
-            host.Catalog.Groups.Where(group => groups?.Contains(group.Id) != false)
-                .Select(group => host.QueryAsync(group.Id, QueryBatch.EncodeGets([]), linearizable: true))
-        );
-        bool isCurrent =
-            await reads.WaitAtMostAsync(LongestCatchUp, time)
-            && (await reads).All(read => read.Kind is OutcomeKind.Done or OutcomeKind.NoSuchGroup);
-
+        // A node that is cut off is backed up as it is. Its ticket says so.
+        HashSet<uint> current = await CatchUpAsync(groups);
         NodeSnapshot? snapshot = await host.Administration.TakeSnapshotAsync();
         if (abandoned is not null)
         {
@@ -121,13 +115,14 @@ internal sealed partial class BackupService(
             Version = node.Version,
             Groups = Describe(snapshot),
             EstimatedBytes = snapshot.Groups.Sum(group => host.Placement.UsageOf(group.Group).Bytes),
+            MayBeOutdated = !snapshot.Groups.All(group => current.Contains(group.Group)),
             MissingGroups = snapshot.Coverage.Missing.ToArray(),
             Layouts = groups is null ? [] : snapshot.Groups.Select(g => snapshot.Coverage.Layouts[g.Group]).ToArray(),
         };
         lock (_gate)
         {
             _current = new BackupStream(id, snapshot, background, time, host.ReportFatal);
-            _canRestoreCluster = isCurrent && (groups is not null || ticket.MissingGroups.Count == 0);
+            _canRestoreCluster = !ticket.MayBeOutdated && (groups is not null || ticket.MissingGroups.Count == 0);
             _recordStart = () =>
             {
                 LogBegun(ticket.Number, who);
@@ -142,6 +137,31 @@ internal sealed partial class BackupService(
         }
 
         return ticket;
+    }
+
+    /// <summary>
+    /// Brings the replicas up to date with linearizable reads, and returns the groups whose read has succeeded. Only that proves a replica
+    /// to be current. Its index does not: a history that the cluster has abandoned may be longer than the present one.
+    /// </summary>
+    private async Task<HashSet<uint>> CatchUpAsync(uint[]? chosen)
+    {
+        Dictionary<uint, Task<Outcome>> reads = host
+            .Catalog.Groups.Select(group => group.Id)
+            .Prepend(SystemCatalog.Group)
+            .Where(group => chosen is null || chosen.Contains(group))
+            .ToDictionary(group => group, group => host.QueryAsync(group, QueryBatch.EncodeGets([]), linearizable: true));
+        await Task.WhenAll(reads.Values).WaitAtMostAsync(LongestCatchUp, time);
+
+        var current = new HashSet<uint>();
+        foreach ((uint group, Task<Outcome> read) in reads)
+        {
+            if (read.IsCompleted && (await read).Kind == OutcomeKind.Done)
+            {
+                current.Add(group);
+            }
+        }
+
+        return current;
     }
 
     /// <summary>Returns the progress or the result of a backup.</summary>

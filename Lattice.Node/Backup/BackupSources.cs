@@ -41,9 +41,12 @@ internal sealed class BackupSources(LatticeClient client, string who) : IAsyncDi
         await DisposeAsync();
         _node = node ?? 0;
         await (node is null ? OpenClusterAsync(timeout, cancellation) : OpenAsync(_node, groups: null, cancellation));
+
+        // The positions of a node that could not catch up may be those of another history, so they count as the earliest.
+        bool isCurrent = _sources.TrueForAll(source => !source.Ticket.MayBeOutdated);
         return _sources
             .SelectMany(source => source.Ticket.Groups)
-            .Select(group => (group.Group, group.AppliedIndex))
+            .Select(group => (group.Group, isCurrent ? group.AppliedIndex : 0))
             .Concat(First.MissingGroups.Where(_ => _node != 0).Select(group => (group, TransactionBarrier.LeftOut)));
     }
 
@@ -140,8 +143,8 @@ internal sealed class BackupSources(LatticeClient client, string who) : IAsyncDi
             .OrderBy(group => group.Key)
             .Select(group =>
             {
-                // A leader of an earlier term has been replaced.
-                ulong term = group.Max(r => r.Replica.Term);
+                // A leader has been replaced if a replica follows one of a later term. A later term alone may be of an abandoned history.
+                ulong term = group.Max(r => r.Replica.Leader == 0 ? 0 : r.Replica.Term);
                 return group.MaxBy(r => (r.Replica.RaftRole == RaftRole.Leader && r.Replica.Term == term, r.Replica.Applied));
             })
             .GroupBy(r => r.Node, r => r.Replica.Group);

@@ -53,6 +53,13 @@ public sealed record BackupTicket
     /// <summary>Size of the groups on the node's disk; 0 from earlier versions. The backup may compress them better.</summary>
     [Id(9)]
     public long EstimatedBytes { get; init; }
+
+    /// <summary>
+    /// Whether the node could not bring one of <see cref="Groups"/> up to date with its leader. The backup may then lack acknowledged
+    /// writes. Always false from earlier versions.
+    /// </summary>
+    [Id(10)]
+    public bool MayBeOutdated { get; init; }
 }
 
 /// <summary>A group in a backup.</summary>

@@ -123,6 +123,23 @@ public sealed class ClusterViewTests
         Assert.Equal([0U, 1U], BackupSources.Choose(status).SelectMany(groups => groups));
     }
 
+    [Theory]
+    [InlineData("Recovering", 0, 2)]
+    [InlineData("Follower", 1, 3)]
+    public void A_backup_reads_from_the_leader_unless_a_replica_follows_a_later_one(string role, int follows, int source)
+    {
+        NodeStatus ahead = Statuses.Node(3, role);
+        ahead = ahead with
+        {
+            Groups = [.. ahead.Groups.Select(g => g with { Term = g.Term + 5, Leader = follows, Applied = g.Applied + 5 })],
+        };
+        NodeStatus[] nodes = [Statuses.Node(2, "Leader", dataLeader: 2), ahead];
+
+        ClusterStatus status = Statuses.Of([.. nodes.Select(node => node with { NewestLevel = 4 })]);
+
+        Assert.Equal(source, Assert.Single(BackupSources.Choose(status)).Key);
+    }
+
     [Fact]
     public void A_few_entries_of_lag_under_load_are_healthy()
     {

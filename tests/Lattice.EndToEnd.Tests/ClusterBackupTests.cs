@@ -173,6 +173,60 @@ public sealed class ClusterBackupTests
         Assert.DoesNotContain("lattice_backup_last_success_timestamp_seconds{", await cluster.MetricsOfAsync(1), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("[verification]\nenabled = false\n")]
+    public async Task A_backup_takes_nothing_from_a_node_with_an_abandoned_history(string settings)
+    {
+        using var cluster = new TestCluster(shards: 4, extra: settings);
+        string records = await FillAsync(cluster);
+        string early = Backup(cluster);
+        await GrowLogsAndTermsAsync(cluster);
+        string abandoned = Backup(cluster);
+        Kill(cluster);
+        Restore(cluster, early);
+        AssertServes(cluster, records);
+        cluster[3].Kill();
+        cluster.Run("restore", "3", abandoned, "--force").AssertSucceeded();
+        cluster.Start(3);
+        Eventually.Holds(
+            () => cluster.Run("status"),
+            status => status.Output.Contains("Node 3 cannot join", StringComparison.Ordinal),
+            TimeSpan.FromSeconds(60),
+            cluster.Logs
+        );
+
+        string ofCluster = Backup(cluster);
+
+        // The other nodes reach node 3 once its silo has joined.
+        ProcessResult ofNode = Eventually.Holds(
+            () => cluster.Run("backup", "3", Path.Combine(cluster.Root, "node3.tar.gz"), "--timeout", "5"),
+            result => !result.Errors.Contains("Node 3 cannot be reached", StringComparison.Ordinal),
+            TimeSpan.FromSeconds(60),
+            cluster.Logs
+        );
+
+        Assert.Contains("later", cluster.Run("backup", "list", ofCluster, "later").Output, StringComparison.Ordinal);
+        Assert.Equal(records, Sorted(cluster.Run("backup", "list", ofCluster, "kept/", "--json")));
+        Assert.Equal(2, ofNode.ExitCode);
+        Assert.Contains("may lack acknowledged writes", ofNode.Errors, StringComparison.Ordinal);
+    }
+
+    /// <summary>Changes every record and elects several leaders, so that the replicas look newer than restored ones.</summary>
+    private static async Task GrowLogsAndTermsAsync(TestCluster cluster)
+    {
+        await using var store = await TestStore.ConnectAsync(cluster);
+        for (int i = 0; i < 4 * Records; i++)
+        {
+            await store.PutAsync($"kept/{i % Records}", "abandoned");
+        }
+
+        for (int i = 0; i < 9; i++)
+        {
+            cluster.Run("admin", "transfer-leadership", $"{(i % 3) + 1}").AssertSucceeded();
+        }
+    }
+
     private static TestCluster Create(int nodes, int replicas = 0, string? name = null)
     {
         var cluster = new TestCluster(nodes, shards: 4, name: name);

@@ -1,6 +1,7 @@
 using Lattice.Archive.Backups;
 using Lattice.Client;
 using Lattice.Client.Groups;
+using Lattice.Core.Consensus;
 using Lattice.Node.Backup;
 using Lattice.NodeSimulation.Applications;
 
@@ -33,6 +34,7 @@ internal sealed class BackupShelf(SimulatedCluster cluster, LatticeClient client
             .Machines.Where(machine => machine is { IsStranger: false, Process.Alive: true })
             .SelectMany(machine => machine.Process!.Core.Replicas)
             .ToLookup(replica => replica.Group, replica => (long)replica.Status.Applied.Index);
+        NodeProcess[] strangers = [.. cluster.Machines.Where(m => m.IsStranger).Select(m => m.Process).OfType<NodeProcess>()];
         await using var sources = new BackupSources(client, OperatorConsole.Who);
         try
         {
@@ -50,6 +52,7 @@ internal sealed class BackupShelf(SimulatedCluster cluster, LatticeClient client
             var output = new MemoryOutput();
             var run = new BackupRun("memory", () => output, CancellationToken.None) { Node = node, Background = new PooledWork() };
             BackupManifest manifest = (await run.StoreAsync(sources)).Manifest;
+            CheckOrigin(manifest, strangers);
             long lag = manifest.Groups.Sum(g => applied[g.Group].Select(index => index - (long)g.AppliedIndex).Append(0).Max());
             All.Add(new Backup(manifest, output.Finish(), new Period(before, bank.Sent), History) { Lag = lag });
             cluster.Coverage.Count($"backups: of {(node is null ? "the cluster" : "a node")}");
@@ -64,6 +67,22 @@ internal sealed class BackupShelf(SimulatedCluster cluster, LatticeClient client
 
             cluster.Coverage.Count("backups: failed");
             cluster.Trace.Line(0, $"a backup fails: {e.Message}");
+        }
+    }
+
+    /// <summary>A replica that the cluster has not accepted since a wrong restore still has the data of another history.</summary>
+    private static void CheckOrigin(BackupManifest manifest, NodeProcess[] strangers)
+    {
+        foreach (BackupManifestGroup group in manifest.Groups)
+        {
+            int node = group.Node ?? manifest.Node;
+            NodeProcess? stranger = Array.Find(strangers, process => process.Alive && process.Machine.Id == node);
+            if (stranger?.Core.Find(group.Group)?.Status.Role == RaftRole.Recovering)
+            {
+                throw new SimulationFailure(
+                    $"A backup without doubts has group {group.Group} of node {node}, which is of another history."
+                );
+            }
         }
     }
 }
