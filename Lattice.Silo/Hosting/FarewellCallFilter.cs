@@ -5,26 +5,51 @@ using Orleans.Serialization.Invocation;
 namespace Lattice.Silo.Hosting;
 
 /// <summary>
-/// Limits how long a stopping silo waits for the others to confirm its new status and the removal of its grains. A silo that hangs, or
-/// stops at the same moment, never answers, and Orleans would wait longer than a stop may take. The calls are only a shortcut: the others
-/// also notice the closed port, and forget the grains of a dead silo.
+/// Limits how long a stopping silo waits for answers of the others. A silo that hangs, or stops at the same moment, never answers, and
+/// Orleans would wait longer than a stop may take. That also holds for calls that began before the stop.
 /// </summary>
 internal sealed class FarewellCallFilter(IHostApplicationLifetime lifetime, TimeProvider time) : IOutgoingGrainCallFilter
 {
     private static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(300);
 
+    // Orleans' interfaces for these calls are internal.
     public Task Invoke(IOutgoingGrainCallContext context) =>
-        lifetime.ApplicationStopping.IsCancellationRequested && IsFarewell(context) ? InvokeBrieflyAsync(context) : context.Invoke();
+        context.MethodName switch
+        {
+            "Ping" or "ProbeIndirectly" => InvokeProbeAsync(context),
+            "MembershipChangeNotification" or "UnregisterAsync" or "UnregisterManyAsync" or "CancelCallsAsync" => InvokeNoticeAsync(
+                context
+            ),
+            _ => context.Invoke(),
+        };
 
-    // Orleans' interfaces for membership and the grain directory are internal.
-    private static bool IsFarewell(IOutgoingGrainCallContext call) =>
-        call.MethodName is "MembershipChangeNotification" or "UnregisterAsync" or "UnregisterManyAsync";
-
-    private async Task InvokeBrieflyAsync(IOutgoingGrainCallContext call)
+    /// <summary>A probe fails without an answer, since another silo may have asked for its result.</summary>
+    private async Task InvokeProbeAsync(IOutgoingGrainCallContext call)
     {
         Task answered = call.Invoke();
+        await WaitForAnswerOrStopAsync(answered).ConfigureAwait(false);
+        await answered.WaitAsync(LongestWait, time).ConfigureAwait(false);
+    }
+
+    /// <summary>A notice is only a shortcut: the others also find the closed port, and then forget this silo's grains and calls.</summary>
+    private async Task InvokeNoticeAsync(IOutgoingGrainCallContext call)
+    {
+        Task answered = call.Invoke();
+        await WaitForAnswerOrStopAsync(answered).ConfigureAwait(false);
+        if (lifetime.ApplicationStopping.IsCancellationRequested)
+        {
+            await answered.WaitAsync(LongestWait, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            call.Response = Response.Completed;
+        }
+        else
+        {
+            await answered.ConfigureAwait(false);
+        }
+    }
+
+    private async Task WaitForAnswerOrStopAsync(Task answered)
+    {
         TaskWaits.Observe(answered);
-        await answered.WaitAsync(LongestWait, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        call.Response = Response.Completed;
+        await answered.WaitAsync(lifetime.ApplicationStopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }
