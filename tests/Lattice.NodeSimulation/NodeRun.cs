@@ -238,6 +238,15 @@ internal sealed class NodeRun
     /// <summary>One file for all nodes, or for each node one of its own, of any age.</summary>
     private Backup[] ChooseBackups()
     {
+        // A random choice rarely meets the backups that lose slots.
+        if (_shelf.FindBackupBeforeMove() is (Backup early, int outsider))
+        {
+            int known = _shelf.All.Count;
+            EnsureBackup(backup => _shelf.All.IndexOf(backup) >= known, outsider);
+            _cluster.Coverage.Count("restores: from backups before and after a move");
+            return [.. _cluster.Machines.Select(machine => machine.Id == outsider ? _shelf.All[^1] : early)];
+        }
+
         if (_random.Chance(0.4))
         {
             foreach (Machine machine in _cluster.Machines)

@@ -84,7 +84,7 @@ public sealed class WholeNodeTests
     [Full(Part.Simulator)]
     public async Task A_removed_node_with_groups_of_an_abandoned_history_can_be_added_again()
     {
-        (int exitCode, string output) = await RunAsync("--archive --seeds 1 --start 1025");
+        (int exitCode, string output) = await RunAsync("--archive --seeds 1 --start 1049");
 
         Assert.True(exitCode == 0, output);
         Assert.All(["operations: RemoveNode Done", "repairs: nodes added again", "repairs: bad nodes emptied"], name =>

@@ -1,5 +1,6 @@
 using Lattice.Archive.Backups;
 using Lattice.Archive.Replay;
+using Lattice.Core.Catalog;
 using Lattice.Core.Snapshots;
 using Lattice.NodeSimulation.Applications;
 
@@ -14,6 +15,9 @@ internal sealed record Backup(BackupManifest Manifest, BackupFile File, Period P
 
     /// <summary>Number of the entries that it lacks, although a node had applied them before it began.</summary>
     public long Lag { get; init; }
+
+    /// <summary>The cluster's catalog when the backup ended; empty for a moment of the archive.</summary>
+    public SystemCatalog Catalog { get; init; } = SystemCatalog.Empty;
 
     /// <summary>Exports a moment of the archive, as <c>lattice restore --at</c> does before it restores it.</summary>
     public static Backup Of(RestoredState state, Period period, int history)

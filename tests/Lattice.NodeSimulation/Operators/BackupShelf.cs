@@ -1,9 +1,11 @@
 using Lattice.Archive.Backups;
 using Lattice.Client;
 using Lattice.Client.Groups;
+using Lattice.Core.Catalog;
 using Lattice.Core.Consensus;
 using Lattice.Node.Backup;
 using Lattice.NodeSimulation.Applications;
+using Lattice.Simulation.Clients;
 
 namespace Lattice.NodeSimulation.Operators;
 
@@ -54,7 +56,7 @@ internal sealed class BackupShelf(SimulatedCluster cluster, LatticeClient client
             BackupManifest manifest = (await run.StoreAsync(sources)).Manifest;
             CheckOrigin(manifest, strangers);
             long lag = manifest.Groups.Sum(g => applied[g.Group].Select(index => index - (long)g.AppliedIndex).Append(0).Max());
-            All.Add(new Backup(manifest, output.Finish(), new Period(before, bank.Sent), History) { Lag = lag });
+            All.Add(new Backup(manifest, output.Finish(), new Period(before, bank.Sent), History) { Lag = lag, Catalog = cluster.Catalog });
             cluster.Coverage.Count($"backups: of {(node is null ? "the cluster" : "a node")}");
             cluster.Trace.Line(0, $"OPERATOR has {All[^1]}");
         }
@@ -68,6 +70,34 @@ internal sealed class BackupShelf(SimulatedCluster cluster, LatticeClient client
             cluster.Coverage.Count("backups: failed");
             cluster.Trace.Line(0, $"a backup fails: {e.Message}");
         }
+    }
+
+    /// <summary>
+    /// Returns a backup of the cluster from before one of its groups got further slots, and a node without that group. If only that node
+    /// is restored from a later backup, the catalog assigns slots to a group that lacks them.
+    /// </summary>
+    public (Backup Early, int Outsider)? FindBackupBeforeMove()
+    {
+        SystemCatalog now = cluster.Catalog;
+        foreach (Backup early in All.Where(backup => backup.History == History && backup.Manifest.IsOfCluster))
+        {
+            SystemCatalog then = early.Catalog;
+            IEnumerable<uint> grown = Enumerable
+                .Range(0, WireFormat.Slots)
+                .Where(slot => now.GroupOf(slot) != then.GroupOf(slot))
+                .Select(slot => now.GroupOf(slot) ?? uint.MaxValue)
+                .Where(group => group <= then.Groups.Length)
+                .Distinct();
+            foreach (uint group in grown)
+            {
+                if (cluster.Machines.FirstOrDefault(m => !now.IsOn(group, m.Id) && !then.IsOn(group, m.Id)) is { } outsider)
+                {
+                    return (early, outsider.Id);
+                }
+            }
+        }
+
+        return null;
     }
 
     /// <summary>A replica that the cluster has not accepted since a wrong restore still has the data of another history.</summary>
