@@ -198,18 +198,23 @@ public sealed class ClusterBackupTests
 
         string ofCluster = Backup(cluster);
 
-        // The other nodes reach node 3 once its silo has joined.
-        ProcessResult ofNode = Eventually.Holds(
-            () => cluster.Run("backup", "3", Path.Combine(cluster.Root, "node3.tar.gz"), "--timeout", "5"),
-            result => !result.Errors.Contains("Node 3 cannot be reached", StringComparison.Ordinal),
+        // If node 3 finds the leader of the system group, it keeps its gateway closed, and the other nodes pass calls on to it.
+        // If not, it starts alone, and only its own gateway reaches it.
+        string file = Path.Combine(cluster.Root, "node3.tar.gz");
+        ProcessResult[] ofNode = Eventually.Holds<ProcessResult[]>(
+            () => [BackUpNodeThrough(1), BackUpNodeThrough(3)],
+            results => results.Any(r => r.ExitCode == 0 || r.Errors.Contains("may lack acknowledged writes", StringComparison.Ordinal)),
             TimeSpan.FromSeconds(60),
             cluster.Logs
         );
 
         Assert.Contains("later", cluster.Run("backup", "list", ofCluster, "later").Output, StringComparison.Ordinal);
         Assert.Equal(records, Sorted(cluster.Run("backup", "list", ofCluster, "kept/", "--json")));
-        Assert.Equal(2, ofNode.ExitCode);
-        Assert.Contains("may lack acknowledged writes", ofNode.Errors, StringComparison.Ordinal);
+        Assert.All(ofNode, result => Assert.Equal(2, result.ExitCode));
+        Assert.False(File.Exists(file));
+
+        ProcessResult BackUpNodeThrough(int node) =>
+            cluster.Run("backup", "3", file, "--timeout", "5", "--endpoints", cluster.GatewayOf(node));
     }
 
     /// <summary>Changes every record and elects several leaders, so that the replicas look newer than restored ones.</summary>
