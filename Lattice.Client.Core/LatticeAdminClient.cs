@@ -142,7 +142,7 @@ public sealed class LatticeAdminClient
         TArguments arguments,
         CancellationToken cancellation
     ) =>
-        _calls.AskAsync(
+        _calls.ChangeAsync(
             async gateway =>
             {
                 try
@@ -159,6 +159,7 @@ public sealed class LatticeAdminClient
                     };
                 }
             },
+            isSuccess: reply => reply.Outcome == TokenOutcome.Done,
             cancellation
         );
 }

@@ -67,6 +67,35 @@ internal sealed class GatewayCalls(IGatewayPool pool, LatticeClientOptions optio
         }
     }
 
+    /// <summary>
+    /// Makes a change that a node may refuse when it finds the change done. Such an attempt often answers sooner than the one that
+    /// did the work. So a refusal counts only when all attempts have ended without success, or the request's time is over.
+    /// </summary>
+    /// <exception cref="LatticeException">No node answered in time, or the cluster rejects this client.</exception>
+    public async Task<T> ChangeAsync<T>(Func<IGateway, Task<T>> ask, Func<T, bool> isSuccess, CancellationToken cancellation)
+    {
+        using CancellationTokenSource deadline = options.Runtime.Deadline(options.RequestTimeout, cancellation);
+        var attempts = new List<Task<T>>();
+        T first = await AskAsync(AttemptAsync, cancellation).ConfigureAwait(false);
+        if (isSuccess(first))
+        {
+            return first;
+        }
+
+        Task all = Task.WhenAll(attempts);
+        TaskWaits.Observe(all);
+        await all.WaitAsync(deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellation.ThrowIfCancellationRequested();
+        T[] answers = await Task.WhenAll(attempts.Where(attempt => attempt.IsCompletedSuccessfully)).ConfigureAwait(false);
+        return answers.FirstOrDefault(isSuccess, first);
+
+        Task<T> AttemptAsync(IGateway gateway)
+        {
+            attempts.Add(ask(gateway));
+            return attempts[^1];
+        }
+    }
+
     /// <summary>Retries until a node answers.</summary>
     /// <exception cref="LatticeException">No node answered in time, or the cluster rejects this client.</exception>
     public Task<T> AskAsync<T>(Func<IGateway, Task<T>> ask, CancellationToken cancellation) => AskAsync(preferred: 0, ask, cancellation);

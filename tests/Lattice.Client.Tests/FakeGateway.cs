@@ -91,13 +91,15 @@ internal sealed class FakeGateway(int node, Func<uint, byte[], Task<ShardReply>>
 
     public Task<ClusterTopology> NextTopologyAsync(ulong knownMap, int waitMs) => throw new NotSupportedException();
 
-    /// <summary>Number of grain calls. They are never answered.</summary>
     public int GrainCallCount { get; private set; }
 
-    public Task<TResult> CallAsync<TArguments, TResult>(AdminCall<TArguments, TResult> call, TArguments arguments)
+    /// <summary>The answer to every grain call. They are not answered until the test sets it.</summary>
+    public TaskCompletionSource<object> GrainAnswer { get; } = new();
+
+    public async Task<TResult> CallAsync<TArguments, TResult>(AdminCall<TArguments, TResult> call, TArguments arguments)
     {
         GrainCallCount++;
-        return new TaskCompletionSource<TResult>().Task;
+        return (TResult)await GrainAnswer.Task.ConfigureAwait(false);
     }
 
     public void Failed() => Failures++;
@@ -108,10 +110,9 @@ internal sealed class FakeGateway(int node, Func<uint, byte[], Task<ShardReply>>
 
     public void OnShutdown() => IsStopping = true;
 
-    public void Answered()
-    {
-        // No test depends on it.
-    }
+    public int AnswerCount { get; private set; }
+
+    public void Answered() => AnswerCount++;
 
     private static byte[] UpToWhere(ulong applied)
     {

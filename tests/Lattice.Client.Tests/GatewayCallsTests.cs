@@ -1,4 +1,5 @@
 using Lattice.Client.Gateways;
+using Lattice.Grains.Access;
 using Lattice.Protocol.Calls;
 
 namespace Lattice.Client.Tests;
@@ -52,6 +53,38 @@ public sealed class GatewayCallsTests
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => calls);
         Assert.Equal((0, 4), (_first.GrainCallCount, _second.GrainCallCount));
+    }
+
+    [Theory]
+    [InlineData(TokenOutcome.WasRevoked)]
+    [InlineData(TokenOutcome.Refused)]
+    public async Task A_slow_change_of_a_token_is_not_reported_by_the_attempt_that_finds_it_done(TokenOutcome ofSecond)
+    {
+        _options.RequestTimeout = TimeSpan.FromMinutes(1);
+        var client = new LatticeAdminClient(new GatewayCalls(new Pool(_first, _second), _options));
+        _second.GrainAnswer.SetResult(new TokenReply { Outcome = ofSecond });
+
+        Task<TokenReply> change =
+            ofSecond == TokenOutcome.WasRevoked
+                ? client.RevokeTokenAsync("shop", "test")
+                : client.UpdateTokenAsync(new TokenChange("shop") { Remove = ["catalog/"] }, "test");
+        await Eventually.HoldsAsync(() => _second.AnswerCount > 0, _options.RequestTimeout, "the second node has answered");
+        _first.GrainAnswer.SetResult(new TokenReply { UnconfirmedNodes = [3] });
+
+        TokenReply reply = await change;
+        Assert.Equal(TokenOutcome.Done, reply.Outcome);
+        Assert.Equal([3], reply.UnconfirmedNodes);
+    }
+
+    [Fact]
+    public async Task A_refused_change_of_a_token_is_reported_although_the_node_that_was_asked_first_hangs()
+    {
+        var client = new LatticeAdminClient(new GatewayCalls(new Pool(_first, _second), _options));
+        _second.GrainAnswer.SetResult(new TokenReply { Outcome = TokenOutcome.NotFound });
+
+        TokenReply reply = await client.RevokeTokenAsync("nobody", "test");
+
+        Assert.Equal((TokenOutcome.NotFound, 1), (reply.Outcome, _first.GrainCallCount));
     }
 
     private sealed class Pool(FakeGateway first, FakeGateway second) : IGatewayPool
