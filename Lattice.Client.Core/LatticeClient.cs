@@ -46,8 +46,8 @@ public sealed partial class LatticeClient : ILatticeClient, ILimitedScans, IAsyn
     /// <summary>Status and administration of the cluster, over the connections of this client.</summary>
     public LatticeAdminClient Administration { get; }
 
-    /// <summary>Addresses of the connected gateways.</summary>
-    internal IEnumerable<string> Gateways => _pool.Connected;
+    /// <summary>The connected gateways.</summary>
+    internal IEnumerable<NodeGateway> Gateways => _pool.Connected;
 
     /// <summary>Connects to the cluster through the first gateway that answers.</summary>
     /// <exception cref="LatticeUnavailableException">

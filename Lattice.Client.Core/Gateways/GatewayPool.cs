@@ -54,8 +54,8 @@ internal sealed class GatewayPool : IGatewayPool
     public LatticeAccessException? Refusal =>
         Array.Exists(_gateways, g => g.IsConnected) ? null : _gateways.Select(g => g.Refusal).FirstOrDefault(r => r is not null);
 
-    /// <summary>Addresses of the gateways that are connected.</summary>
-    public IEnumerable<string> Connected => _gateways.Where(g => g.IsConnected).Select(g => g.Address);
+    /// <inheritdoc/>
+    public IEnumerable<NodeGateway> Connected => _gateways.Where(g => g.IsConnected);
 
     /// <inheritdoc/>
     public bool IsDisposed => Volatile.Read(ref _isDisposed) != 0;

@@ -3,8 +3,8 @@ namespace Lattice.Client.Gateways;
 /// <summary>Chooses the gateway for a call.</summary>
 internal interface IGatewayPool : IAsyncDisposable
 {
-    /// <summary>Addresses of the connected gateways.</summary>
-    IEnumerable<string> Connected { get; }
+    /// <summary>The gateways that have a connection over the network.</summary>
+    IEnumerable<NodeGateway> Connected { get; }
 
     bool IsDisposed { get; }
 

@@ -20,7 +20,7 @@ internal sealed class PipelineGateway(RequestPipeline pipeline, int node, Client
 
     public long LastActivity => 0;
 
-    public IEnumerable<string> Connected => [];
+    public IEnumerable<NodeGateway> Connected => [];
 
     public bool IsDisposed => false;
 

@@ -89,7 +89,7 @@ public sealed class GatewayCallsTests
 
     private sealed class Pool(FakeGateway first, FakeGateway second) : IGatewayPool
     {
-        public IEnumerable<string> Connected => [];
+        public IEnumerable<NodeGateway> Connected => [];
 
         public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 

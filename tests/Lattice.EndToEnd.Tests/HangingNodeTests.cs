@@ -1,6 +1,8 @@
 using Lattice.Client;
 using Lattice.EndToEnd.Tests.Harness;
 using Lattice.Grains;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace Lattice.EndToEnd.Tests;
 
@@ -29,6 +31,51 @@ public sealed class HangingNodeTests
 
             Assert.Equal([node], status.Nodes.Where(n => !n.Reachable).Select(n => n.Node));
             cluster.WaitUntilHealthy();
+        }
+    }
+
+    [Fact]
+    public async Task An_Orleans_client_leaves_a_gateway_that_hangs_and_uses_it_again_afterwards()
+    {
+        using var cluster = new TestCluster();
+        cluster.StartAll();
+        cluster.WaitUntilHealthy();
+        HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(settings: null);
+        builder.UseOrleansClient(client =>
+            client.UseLatticeGateways(options =>
+            {
+                options.ClusterName = cluster.Name;
+                options.Gateways.Add(cluster.GatewayOf(1));
+            })
+        );
+        using IHost application = builder.Build();
+        await application.StartAsync();
+        IClusterClient grains = application.Services.GetRequiredService<IClusterClient>();
+        TimeSpan timeout = TimeSpan.FromSeconds(60);
+
+        // All calls to one grain use the same gateway, as long as that is in the client's list.
+        int key = 0;
+        await Eventually.HoldsAsync(() => NodeOfAsync(++key), node => node == 3, timeout, "a grain is called through node 3");
+
+        cluster[3].Pause();
+        Assert.Equal(0, await NodeOfAsync(key));
+        await Eventually.HoldsAsync(() => NodeOfAsync(key), node => node is 1 or 2, timeout, "that grain is called through another node");
+
+        cluster[3].Resume();
+        cluster.WaitUntilHealthy(timeout);
+        await Eventually.HoldsAsync(() => NodeOfAsync(++key), node => node == 3, timeout, "node 3 is used again");
+        await application.StopAsync();
+
+        async Task<int> NodeOfAsync(int grain)
+        {
+            try
+            {
+                return await grains.GetGrain<INodeGrain>(grain).Id();
+            }
+            catch (Exception e) when (e is OrleansException or TimeoutException)
+            {
+                return 0;
+            }
         }
     }
 

@@ -3,6 +3,7 @@ using Lattice.Grains;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Orleans.Messaging;
 
 namespace Lattice.Cluster.Tests.Cluster;
 
@@ -28,6 +29,10 @@ public sealed class GatewayListTests
         using IHost host = builder.Build();
         await host.StartAsync();
         IClusterClient client = host.Services.GetRequiredService<IClusterClient>();
+
+        // A call does not show this: a silo that has just started may forward it to another one.
+        IGatewayListProvider gateways = host.Services.GetRequiredService<IGatewayListProvider>();
+        await Eventually.HoldsAsync(gateways.GetGateways, known => known.Count == 3, Timeout, "the client knows all gateways");
 
         // All calls of a client to one grain use the same gateway, so each call uses another grain.
         int key = 0;

@@ -16,7 +16,7 @@ internal sealed class SimulatedGatewayPool(SimulatedCluster cluster, SeededRando
     /// <summary>Connects to a node.</summary>
     public Func<int, IGateway> Connect { get; init; } = node => new SimulatedGateway(cluster, node);
 
-    public IEnumerable<string> Connected => [];
+    public IEnumerable<NodeGateway> Connected => [];
 
     public bool IsDisposed => false;
 
