@@ -6,7 +6,6 @@ using Lattice.Grains;
 using Lattice.Node.Backup;
 using Lattice.Node.Operations;
 using Lattice.Node.Status;
-using Lattice.Protocol.Peers;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Cluster.Tests.Cluster;
@@ -183,34 +182,7 @@ public sealed class OperationTests
         Assert.All(cluster[1].Host.Status().Replicas, replica => Assert.False(replica.Configuration.IsMember(3)));
     }
 
-    [Fact]
-    public async Task A_busy_node_is_not_taken_for_one_that_is_down()
-    {
-        var busy = new BusyNode(2);
-        await using var cluster = new InProcessCluster();
-        cluster.ConfigureSilo = silo => silo.AddIncomingGrainCallFilter(busy.DelayAsync);
-        await cluster.StartAsync();
-        await cluster.WaitUntilLedAsync();
-        await using LatticeClient client = await cluster.ConnectAsync(1);
-
-        // The removal has to see the leader of each group in its short polls, so the busy node must lead none.
-        Assert.Null((await EndAsync(client, await BeginAsync(client, OperationKind.TransferLeadership, "", node: 1))).Failure);
-
-        busy.IsBusy = true;
-
-        Assert.Null((await client.Administration.PlanOperationAsync(Request(OperationKind.TransferLeadership, "", node: 2))).Refusal);
-        OperationReport removing = await BeginAsync(client, OperationKind.RemoveNode, "", node: 3);
-        OperationReport? removed = await Eventually.HoldsAsync(
-            () => client.Administration.FindOperationAsync(removing.Request.Id),
-            o => o!.HasEnded || o.Steps[1].State == OperationState.Done,
-            2 * Timeout,
-            "node 3 has left all groups"
-        );
-        Assert.Null(removed!.Failure);
-        Assert.NotEqual(0, busy.DelayedCalls);
-    }
-
-    private static OperationRequest Request(OperationKind kind, string address, int node) =>
+    internal static OperationRequest Request(OperationKind kind, string address, int node) =>
         new()
         {
             Id = Guid.NewGuid(),
@@ -221,7 +193,7 @@ public sealed class OperationTests
             Title = string.Create(CultureInfo.InvariantCulture, $"{kind} {node} {address}"),
         };
 
-    private static async Task<OperationReport> BeginAsync(LatticeClient client, OperationKind kind, string address, int node = 9)
+    internal static async Task<OperationReport> BeginAsync(LatticeClient client, OperationKind kind, string address, int node = 9)
     {
         OperationReport begun = await client.Administration.StartOperationAsync(Request(kind, address, node));
         Assert.Null(begun.Refusal);
@@ -236,7 +208,7 @@ public sealed class OperationTests
             "the node is waited for"
         );
 
-    private static async Task<OperationReport> EndAsync(LatticeClient client, OperationReport begun) =>
+    internal static async Task<OperationReport> EndAsync(LatticeClient client, OperationReport begun) =>
         (
             await Eventually.HoldsAsync(
                 () => client.Administration.FindOperationAsync(begun.Request.Id),
@@ -245,24 +217,4 @@ public sealed class OperationTests
                 "the operation ends"
             )
         )!;
-
-    /// <summary>Lets a node take a second to report its groups, which is longer than operations wait for it at first.</summary>
-    private sealed class BusyNode(int node)
-    {
-        private int _delayedCalls;
-
-        public bool IsBusy { get; set; }
-
-        public int DelayedCalls => _delayedCalls;
-
-        public async Task DelayAsync(IIncomingGrainCallContext call)
-        {
-            await call.Invoke();
-            if (IsBusy && call.Result is NodeMembership answer && answer.Node == node)
-            {
-                Interlocked.Increment(ref _delayedCalls);
-                await Task.Delay(TimeSpan.FromSeconds(1));
-            }
-        }
-    }
 }
