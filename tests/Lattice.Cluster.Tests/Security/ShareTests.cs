@@ -87,7 +87,12 @@ public sealed class ShareTests : IAsyncLifetime
     public async Task Queries_that_wait_for_changes()
     {
         var change = new TaskCompletionSource<ShardReply>();
-        Task<ShardStatus>[] waiting = [.. Enumerable.Range(0, ChangeQuery.MaxWaiting).Select(_ => WatchAsync(_shop, "shop/"))];
+
+        // Outside of the test's synchronization context. In it, so many continuations hold up the thread pool for seconds, and with it
+        // the nodes of the other tests.
+        Task<ShardStatus>[] waiting = await Task.Run(() =>
+            Enumerable.Range(0, ChangeQuery.MaxWaiting).Select(_ => WatchAsync(_shop, "shop/")).ToArray()
+        );
         Task<ShardStatus> ofBank = WatchAsync(_bank, "bank/");
 
         change.SetResult(await Served(new ShardRequest { Payload = default }));
