@@ -25,7 +25,7 @@ public sealed class ClusterTests
                 await cluster.OperateAsync(
                     OperationKind.TransferLeadership,
                     r => r with { Node = leader },
-                    () => cluster.Nodes.LeaderOf(cluster.Group) == leader
+                    () => cluster.Nodes.Leads(leader, cluster.Group)
                 );
                 await WritesContinueAsync();
             }

@@ -38,7 +38,7 @@ public sealed class ImportTests(ImportTests.UsedEtcd etcd) : IClassFixture<Impor
     {
         await using EtcdCluster cluster = await EtcdCluster.StartAsync(3);
         await cluster.Nodes.WaitUntilLedAsync();
-        int leader = cluster.Nodes.LeaderOf(cluster.Group);
+        int leader = await cluster.Nodes.LeaderOfAsync(cluster.Group);
         int other = (leader % 3) + 1;
         await using Client.LatticeClient client = await cluster.Nodes.ConnectAsync(other);
         await using FileStream file = File.OpenRead(etcd.Snapshot);

@@ -169,7 +169,26 @@ public sealed class InProcessCluster : IAsyncDisposable
             "every group has a leader that all nodes know"
         );
 
-    public int LeaderOf(uint group) => _running.Values.First().Host.LeaderOf(group);
+    public bool Leads(int node, uint group) => KnownLeaderOf(group) == node;
+
+    /// <summary>Waits for a group's leader. A healthy group also has none for a moment, while the cluster spreads its leaders.</summary>
+    public Task<int> LeaderOfAsync(uint group) =>
+        Eventually.HoldsAsync(() => Task.FromResult(KnownLeaderOf(group)), leader => leader != 0, Timeout, $"group {group} has a leader");
+
+    /// <summary>Has the leader of a group hand over to the next node, and waits until another node leads.</summary>
+    public async Task ChangeLeaderAsync(uint group)
+    {
+        int former = await LeaderOfAsync(group);
+        await Eventually.HoldsAsync(HasLeft, Timeout, $"group {group} has another leader");
+
+        // The request is repeated, because a leader abandons a transfer if the target does not catch up in time.
+        bool HasLeft()
+        {
+            this[former].Host.Administration.TransferLeadership(group, (former % _peers.Count) + 1);
+            int leader = KnownLeaderOf(group);
+            return leader != 0 && leader != former;
+        }
+    }
 
     public static Task<ClusterStatus> WaitForStatusAsync(LatticeClient client, Func<ClusterStatus, bool> wanted, string what) =>
         Eventually.HoldsAsync(() => client.Administration.StatusAsync(), wanted, Timeout, what);
@@ -227,6 +246,9 @@ public sealed class InProcessCluster : IAsyncDisposable
         await Task.WhenAll(_running.Values.Select(node => node.DisposeAsync().AsTask()));
         _folder.Dispose();
     }
+
+    /// <summary>The leader as one running node knows it; 0: none.</summary>
+    private int KnownLeaderOf(uint group) => _running.Values.First().Host.LeaderOf(group);
 
     private static string Address() => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{Ports.Free()}");
 }

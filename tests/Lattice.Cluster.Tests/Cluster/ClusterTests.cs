@@ -133,7 +133,7 @@ public sealed class ClusterTests
         await using var cluster = new InProcessCluster();
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
-        int leader = cluster.LeaderOf(1);
+        int leader = await cluster.LeaderOfAsync(1);
         await using LatticeClient client = await cluster.ConnectAsync([.. cluster.Nodes.Where(n => n != leader)]);
         await using var load = new Writers(client, 8);
         await load.UntilMoreAsync(200);

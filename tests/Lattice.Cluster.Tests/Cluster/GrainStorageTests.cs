@@ -13,7 +13,6 @@ namespace Lattice.Cluster.Tests.Cluster;
 
 public sealed class GrainStorageTests
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
     private static readonly GrainId Id = GrainId.Create("kind", "key");
 
     [Fact]
@@ -105,20 +104,11 @@ public sealed class GrainStorageTests
 
         for (int changes = 0; changes < 10; changes++)
         {
-            int leader = 0;
-            await Eventually.HoldsAsync(() => (leader = cluster.LeaderOf(SystemCatalog.Group)) != 0, Timeout, "the group has a leader");
-            await Eventually.HoldsAsync(() => HasLeft(leader), Timeout, "the leader has changed");
+            await cluster.ChangeLeaderAsync(SystemCatalog.Group);
         }
 
         await end.CancelAsync();
         await Task.WhenAll(writers);
-
-        // A leader abandons a transfer if the target does not catch up in time.
-        bool HasLeft(int leader)
-        {
-            cluster[leader].Host.Administration.TransferLeadership(SystemCatalog.Group, (leader % 3) + 1);
-            return cluster.LeaderOf(SystemCatalog.Group) != leader;
-        }
     }
 
     private static async Task WriteAndClearAsync(IGrainStorage storage, GrainId id, CancellationToken end)

@@ -53,7 +53,7 @@ public sealed class SlotMoveTests(ITestOutputHelper output)
         await using var cluster = new InProcessCluster();
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
-        int leader = cluster.LeaderOf(1);
+        int leader = await cluster.LeaderOfAsync(1);
         using GreetingLink link = GreetingLink.FromEarlierClient(cluster.Settings((leader % 3) + 1).Self.Gateway);
         await using LatticeClient client = await LatticeClient.ConnectAsync(
             new LatticeClientOptions { ClusterName = "test", Gateways = { link.Address } }
@@ -185,14 +185,7 @@ public sealed class SlotMoveTests(ITestOutputHelper output)
     {
         for (uint group = 1; group <= cluster[1].Host.Catalog.Groups.Length; group++)
         {
-            int former = cluster.LeaderOf(group);
-            await Eventually.HoldsAsync(() => HasLeft(group, former), Timeout, $"group {group} has another leader");
-        }
-
-        bool HasLeft(uint group, int former)
-        {
-            cluster[former].Host.Administration.TransferLeadership(group, (former % 3) + 1);
-            return cluster.LeaderOf(group) is not 0 and var leader && leader != former;
+            await cluster.ChangeLeaderAsync(group);
         }
     }
 

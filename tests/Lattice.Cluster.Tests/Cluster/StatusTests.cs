@@ -40,7 +40,8 @@ public sealed class StatusTests
             "all nodes are ready"
         );
         const uint group = 1;
-        int stuck = cluster.Nodes.First(n => n != cluster.LeaderOf(group));
+        int leader = await cluster.LeaderOfAsync(group);
+        int stuck = cluster.Nodes.First(n => n != leader);
         using var end = new ManualResetEventSlim();
         cluster[stuck].Host.Core.Find(group)!.Do(_ => end.Wait());
         try

@@ -18,7 +18,7 @@ public sealed class TraceTests
         await cluster.WaitUntilLedAsync();
         await using LatticeClient client = await cluster.ConnectAsync();
         ulong before = TermOf(cluster);
-        int former = cluster.LeaderOf(Group);
+        int former = await cluster.LeaderOfAsync(Group);
         int next = cluster.Nodes.First(node => node != former);
         cluster[former].Host.Administration.TransferLeadership(Group, next);
         await Eventually.HoldsAsync(() => TermOf(cluster) > before, Timeout, "another term begins");

@@ -88,8 +88,8 @@ public sealed class ShareTests : IAsyncLifetime
     {
         var change = new TaskCompletionSource<ShardReply>();
 
-        // Outside of the test's synchronization context. In it, so many continuations hold up the thread pool for seconds, and with it
-        // the nodes of the other tests.
+        // The queries start outside of the test's synchronization context. In it, so many continuations hold up the thread pool for
+        // seconds, and with it the nodes of the other tests.
         Task<ShardStatus>[] waiting = await Task.Run(() =>
             Enumerable.Range(0, ChangeQuery.MaxWaiting).Select(_ => WatchAsync(_shop, "shop/")).ToArray()
         );
