@@ -52,13 +52,15 @@ internal sealed partial class NodeLifeCycle(NodeInfo node, IDisk disk, TimeProvi
 
     /// <summary>Moves the data of a diverged node aside, so that it receives all data from the others at its next start.</summary>
     /// <param name="who">The operator, for the audit trail.</param>
-    /// <returns>The folder that keeps the data.</returns>
+    /// <returns>The folder that keeps the data; null if the node has no divergence report, and nothing was changed.</returns>
     /// <exception cref="DataDirectoryInUseException">The node runs.</exception>
-    public string ClearDivergence(string who)
+    public string? ClearDivergence(string who)
     {
         Require(NodePhase.Closed);
         using IDirectoryLock held = disk.Directories.Lock(node.DataDirectory);
-        return _mark.Clear(who, time.GetUtcNow());
+
+        // Another command or a start may have cleared it before this lock. Clearing again would delete the data that they have kept.
+        return _mark.Exists ? _mark.Clear(who, time.GetUtcNow()) : null;
     }
 
     /// <summary>Locks and opens the data directory. It waits only if a diverged node has to ask the others before it is rebuilt.</summary>

@@ -48,10 +48,7 @@ internal static class ClearDivergenceCommand
         var mark = new DivergenceMark(known, new PhysicalDisk());
         if (!mark.Exists)
         {
-            throw new CommandFailedException(
-                ExitCodes.Negative,
-                $"Node {node} has not diverged: there is no {DivergenceReportFile.FileName} in {data}. Nothing was changed."
-            );
+            throw NotDiverged(node, data);
         }
 
         if (settings is null && mark.Read() is { } report && report.Node != node)
@@ -81,7 +78,7 @@ internal static class ClearDivergenceCommand
 
         try
         {
-            string kept = NodeLifeCycle.OfStoppedNode(known).ClearDivergence(Shell.Operator);
+            string kept = NodeLifeCycle.OfStoppedNode(known).ClearDivergence(Shell.Operator) ?? throw NotDiverged(node, data);
             shell.Out.WriteLine(
                 $"Start node {node} again; it receives the data from the other nodes. Its former data is kept in {kept}: "
                     + $"completely until the node has caught up, then at most "
@@ -104,4 +101,10 @@ internal static class ClearDivergenceCommand
             );
         }
     }
+
+    private static CommandFailedException NotDiverged(int node, string data) =>
+        new(
+            ExitCodes.Negative,
+            $"Node {node} has not diverged: there is no {DivergenceReportFile.FileName} in {data}. Nothing was changed."
+        );
 }

@@ -3,6 +3,7 @@ using Lattice.Core.Disk;
 using Lattice.Core.Reports;
 using Lattice.Core.Startup;
 using Lattice.Node.Divergences;
+using Lattice.Node.LifeCycle;
 using Lattice.Node.Verifiers;
 using Lattice.Silo.Configuration;
 
@@ -40,6 +41,23 @@ public sealed class LifeCycleTests
 
         Assert.True(refusal.IsNew);
         Assert.NotNull(new DivergenceMark(cluster.Settings(1), _disk).Read());
+    }
+
+    [Fact]
+    public async Task Clearing_a_divergence_twice_keeps_its_report_and_its_data()
+    {
+        await using var cluster = new InProcessCluster();
+        string data = cluster.DataOf(1);
+        await File.WriteAllTextAsync(Path.Combine(Directory.CreateDirectory(Path.Combine(data, "wal")).FullName, "1.wal"), "the log");
+        await File.WriteAllTextAsync(Path.Combine(data, DivergenceReportFile.FileName), "the report");
+        await using var stopped = NodeLifeCycle.OfStoppedNode(cluster.Settings(1));
+        string kept = stopped.ClearDivergence("an operator")!;
+
+        string? keptAgain = stopped.ClearDivergence("another operator");
+
+        Assert.Equal("the report", await File.ReadAllTextAsync(Path.Combine(kept, DivergenceReportFile.FileName)));
+        Assert.Equal("the log", await File.ReadAllTextAsync(Path.Combine(kept, "wal", "1.wal")));
+        Assert.Null(keptAgain);
     }
 
     [Fact]
