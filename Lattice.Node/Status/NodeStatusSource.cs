@@ -1,7 +1,9 @@
 using Lattice.Core.Catalog;
+using Lattice.Core.Consensus;
 using Lattice.Core.Hosting;
 using Lattice.Core.Maintenance;
 using Lattice.Core.Replication;
+using Lattice.Core.Startup;
 using Lattice.Core.Upgrade;
 using Lattice.Node.Hosting;
 using Lattice.Node.Peers;
@@ -45,7 +47,7 @@ internal sealed class NodeStatusSource(
             Watchers = status.Watchers,
             HistoryBytes = status.HistoryBytes,
             ClockMs = time.GetUtcNow().ToUnixTimeMilliseconds(),
-            Groups = [.. status.Replicas.Select(Group)],
+            Groups = [.. status.Replicas.Select(replica => Group(replica, status.Identity))],
             Peers = [.. members.Members().Where(id => id != node.Node).Select(Link)],
             Verifiers = verifiers.Current(),
             ExpiringCredentials = credentials.Expiring,
@@ -83,7 +85,7 @@ internal sealed class NodeStatusSource(
             : null;
     }
 
-    private GroupStatus Group(ReplicaStatus replica) =>
+    private GroupStatus Group(ReplicaStatus replica, NodeIdentity self) =>
         new()
         {
             Group = replica.Group,
@@ -103,7 +105,12 @@ internal sealed class NodeStatusSource(
             AgreedIndex = replica.AgreedIndex,
             Serves = replica.Serves,
             ClockAheadMs = (long)replica.ClockAheadMs,
+            Incarnation = self.IncarnationIn(replica.Group),
+            AcceptedIncarnations = replica.Role == RaftRole.Leader ? AcceptedBy(replica.Configuration) : [],
         };
+
+    private static ulong[] AcceptedBy(Configuration members) =>
+        [.. members.Incarnations.Where(member => members.Accepts(member.Key, member.Value)).Select(member => member.Value)];
 
     private PeerLink Link(int peer)
     {

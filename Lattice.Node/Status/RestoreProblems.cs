@@ -67,6 +67,10 @@ internal static class RestoreProblems
                 .Any(i => i.Kind == IncidentKind.Difference && i.Group == group && i.Nodes.Contains(node));
 
         static bool IsAhead(GroupStatus replica, GroupStatus leader) =>
-            replica.Term > leader.Term ? replica.Leader == 0 : replica.EarlierCommit > leader.LastIndex;
+            replica.Term > leader.Term ? StaysInLaterTerm(replica, leader) : replica.EarlierCommit > leader.LastIndex;
+
+        // A leader enters the later term of a member that it accepts, even if that member does not know yet that it is one.
+        static bool StaysInLaterTerm(GroupStatus replica, GroupStatus leader) =>
+            replica.Leader == 0 && !leader.AcceptedIncarnations.Contains(replica.Incarnation);
     }
 }

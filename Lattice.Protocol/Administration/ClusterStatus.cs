@@ -267,6 +267,14 @@ public sealed record GroupStatus
     /// <summary>Bytes that have arrived of a copy of the leader's state; 0 without one, and from earlier versions.</summary>
     [Id(16)]
     public long CopiedBytes { get; init; }
+
+    /// <summary>Incarnation of the replica, which changes when its data is lost or restored; 0 from earlier versions.</summary>
+    [Id(17)]
+    public ulong Incarnation { get; init; }
+
+    /// <summary>Incarnations that a leader accepts as members; empty from other replicas, and from earlier versions.</summary>
+    [Id(18)]
+    public IReadOnlyList<ulong> AcceptedIncarnations { get; init; } = [];
 }
 
 /// <summary>Connection of a node to a peer.</summary>

@@ -129,6 +129,20 @@ public sealed class StatusTextTests
         );
     }
 
+    /// <summary>Node 3 has lost the election after a restore with a later term. Its next reply tells the winner that term.</summary>
+    [Theory]
+    [InlineData(33, 0)]
+    [InlineData(34, 1)]
+    public void A_node_in_a_later_term_keeps_its_data_if_the_leader_accepts_it(ulong incarnation, int problems)
+    {
+        ClusterStatus status = Statuses
+            .Healthy()
+            .With(1, data => data with { Incarnation = 11, AcceptedIncarnations = [11, 22, 33] })
+            .With(3, data => data with { Role = "Recovering", Leader = 0, Term = 9, Incarnation = incarnation });
+
+        Assert.Equal(problems, ClusterView.Of(status).Problems.Count);
+    }
+
     [Theory]
     [InlineData(0, 0)]
     [InlineData(25, 1)]

@@ -97,6 +97,15 @@ public sealed class WholeNodeTests
     public async Task A_restore_under_skewed_clocks_does_not_step_back_over_two_splits() => await PassAsync(first: 1196137035, count: 1);
 
     [Fact]
+    [Full(Part.Simulator)]
+    public async Task A_repeated_clear_divergence_keeps_the_report() => await PassAsync(first: 271, count: 1);
+
+    [Fact]
+    [Full(Part.Simulator)]
+    public async Task A_node_that_loses_the_election_after_a_restore_is_not_told_to_discard_its_data() =>
+        await PassAsync(first: 333, count: 1);
+
+    [Fact]
     [Full(Part.Scaling)]
     public async Task Sixty_nodes_stay_quiet_repair_a_node_in_parallel_and_survive_the_loss_of_a_zone()
     {

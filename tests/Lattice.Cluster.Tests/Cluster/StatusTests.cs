@@ -28,6 +28,24 @@ public sealed class StatusTests
     }
 
     [Fact]
+    public async Task Each_leader_reports_that_it_accepts_the_incarnations_of_its_members()
+    {
+        await using var cluster = new InProcessCluster();
+        await cluster.StartAsync();
+        await cluster.WaitUntilLedAsync();
+        await using LatticeClient client = await cluster.ConnectAsync();
+
+        await InProcessCluster.WaitForStatusAsync(
+            client,
+            status => status.Nodes.SelectMany(node => node.Groups).GroupBy(replica => replica.Group).Count(AcceptsAllThree) == 3,
+            "the leaders of the three groups accept their members"
+        );
+
+        static bool AcceptsAllThree(IEnumerable<GroupStatus> replicas) =>
+            replicas.Any(leader => replicas.Count(member => leader.AcceptedIncarnations.Contains(member.Incarnation)) == 3);
+    }
+
+    [Fact]
     public async Task A_stalled_replica_is_reported_however_small_its_lag()
     {
         await using var cluster = new InProcessCluster();
