@@ -30,6 +30,15 @@ public sealed class FullDiskTests(ITestOutputHelper output)
             cluster.LeaveFree(node, megabytes: 12);
         }
 
+        // Each node measures its volume by itself. A leader that has not done so yet rejects writes too, but for its followers.
+        Eventually.Holds(
+            () =>
+                Enumerable
+                    .Range(1, 3)
+                    .Count(node => cluster.Services[node].Journal.Contains("This node rejects writes", StringComparison.Ordinal)),
+            nodes => nodes == 3,
+            TimeSpan.FromSeconds(120)
+        );
         ProcessResult refused = Eventually.Holds(
             () => cluster.Machine.Run("lattice", "put", "key", "other"),
             r => r.ExitCode != 0,
