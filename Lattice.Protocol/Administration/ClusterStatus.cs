@@ -274,7 +274,11 @@ public sealed record GroupStatus
 
     /// <summary>Incarnations that a leader accepts as members; empty from other replicas, and from earlier versions.</summary>
     [Id(18)]
-    public IReadOnlyList<ulong> AcceptedIncarnations { get; init; } = [];
+    public IReadOnlyList<ulong> AcceptedIncarnations
+    {
+        get => field ?? [];
+        init;
+    }
 }
 
 /// <summary>Connection of a node to a peer.</summary>
