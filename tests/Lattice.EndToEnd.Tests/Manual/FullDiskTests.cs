@@ -30,7 +30,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
             cluster.LeaveFree(node, megabytes: 12);
         }
 
-        // Each node measures its volume by itself. A leader that has not done so yet rejects writes too, but for its followers.
+        // A leader that has not measured its own volume yet rejects writes with another message, because its followers are full.
         Eventually.Holds(
             () =>
                 Enumerable
