@@ -106,6 +106,11 @@ public sealed class WholeNodeTests
         await PassAsync(first: 333, count: 1);
 
     [Fact]
+    [Full(Part.Simulator)]
+    public async Task A_second_node_loses_data_only_after_all_voters_have_applied_the_promotion_of_the_first() =>
+        await PassAsync(first: 1824116491, count: 1);
+
+    [Fact]
     [Full(Part.Scaling)]
     public async Task Sixty_nodes_stay_quiet_repair_a_node_in_parallel_and_survive_the_loss_of_a_zone()
     {

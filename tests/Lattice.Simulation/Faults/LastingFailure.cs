@@ -1,4 +1,3 @@
-using Lattice.Core.Consensus;
 using Lattice.Core.Replication;
 using Lattice.Simulation.Cluster;
 using Lattice.Simulation.Runtime;
@@ -24,8 +23,7 @@ internal sealed class LastingFailure(SimulatedCluster cluster, SeededRandom rand
     private readonly List<(int Node, string Kind, Healing? Healing)> _broken = [];
 
     /// <summary>Whether every group tolerates the failure of a node. Its replicas may still be far behind.</summary>
-    public bool IsPossible =>
-        cluster.Machines.All(m => m.Process is not null) && Losses.MayLose(cluster, cluster.Machines[0]) && cluster.Groups.All(VotersAgree);
+    public bool IsPossible => cluster.Machines.All(m => m.Process is not null) && Losses.MayLose(cluster, cluster.Machines[0]);
 
     /// <summary>Breaks as many nodes as the groups tolerate, up to a limit.</summary>
     public void Begin(int limit)
@@ -53,17 +51,6 @@ internal sealed class LastingFailure(SimulatedCluster cluster, SeededRandom rand
     public void Heal() => _broken.ForEach(broken => broken.Healing?.Heal());
 
     public override string ToString() => string.Join(" and ", _broken.Select(broken => $"node {broken.Node} {broken.Kind}"));
-
-    /// <summary>A configuration takes effect when it is applied. Until then, a voter needs a majority of the former one.</summary>
-    private bool VotersAgree(uint group)
-    {
-        Configuration members = cluster.LeaderOf(group, out _)!.Configuration;
-        return members.Voters.All(node =>
-            cluster[node].Process!.Core.Find(group)!.Status.Configuration is { IsJoint: false } known
-            && known.Voters.SetEquals(members.Voters)
-            && known.Voters.All(voter => known.IncarnationOf(voter) == members.IncarnationOf(voter))
-        );
-    }
 
     /// <summary>The nodes have to be a minority in every configuration up to the group's placement.</summary>
     private bool IsMinority(uint group, List<int> nodes)

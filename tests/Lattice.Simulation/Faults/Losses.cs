@@ -1,3 +1,4 @@
+using Lattice.Core.Consensus;
 using Lattice.Core.Replication;
 using Lattice.Simulation.Cluster;
 
@@ -24,6 +25,7 @@ internal static class Losses
                 || leader.Configuration.Voters.Count < 3
                 || leader.LastIndex != leader.Applied.Index
                 || !AllIntact(cluster, group, leader, except: 0)
+                || !VotersAgree(cluster, group, leader.Configuration)
             )
             {
                 return false;
@@ -36,6 +38,17 @@ internal static class Losses
     /// <summary>Whether all voters, except possibly one, run with everything that they acknowledged.</summary>
     public static bool AllIntact(SimulatedCluster cluster, uint group, ReplicaStatus leader, int except) =>
         leader.Configuration.Voters.All(node => node == except || IsIntact(cluster[node], group, leader));
+
+    /// <summary>
+    /// Whether every voter has applied the leader's configuration. Until then it needs a majority of the former one, in which a node
+    /// that was just promoted has no vote.
+    /// </summary>
+    private static bool VotersAgree(SimulatedCluster cluster, uint group, Configuration members) =>
+        members.Voters.All(node =>
+            cluster[node].Process!.Core.Find(group)!.Status.Configuration is { IsJoint: false } known
+            && known.Voters.SetEquals(members.Voters)
+            && known.Voters.All(voter => known.IncarnationOf(voter) == members.IncarnationOf(voter))
+        );
 
     private static bool IsIntact(Machine machine, uint group, ReplicaStatus leader) =>
         machine.Process is { Alive: true } process
