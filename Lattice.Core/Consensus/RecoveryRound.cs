@@ -69,7 +69,11 @@ internal sealed class RecoveryRound(RaftCore core)
     public void OnLeaderlessTimeout()
     {
         // If the voters are intact, an election suffices. Otherwise even a learner may have the most advanced log.
-        bool needed = core.PassiveKind == RaftRole.Recovering || IsRecent(core.UnknownIncarnationTick) || IsRecent(_soughtTick);
+        bool needed =
+            core.PassiveKind == RaftRole.Recovering
+            || core.HasMissedForcedElection
+            || IsRecent(core.UnknownIncarnationTick)
+            || IsRecent(_soughtTick);
         if (_forced || (needed && core.Configurations.Latest.IsMember(core.Node)))
         {
             Ask();
@@ -269,6 +273,7 @@ internal sealed class RecoveryRound(RaftCore core)
             }
         }
 
-        core.BecomeRecoveryCandidate(term + 1, participants, _forced);
+        ulong next = _forced ? ForcedTerms.Next(term, core.Options.TimeOfRecovery?.Invoke(participants) ?? 0) : term + 1;
+        core.BecomeRecoveryCandidate(next, participants, _forced);
     }
 }

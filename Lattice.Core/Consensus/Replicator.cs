@@ -237,7 +237,9 @@ internal sealed class Replicator
 
         foreach (Progress member in _sendOrder)
         {
-            if (member.Member.Incarnation == 0)
+            // A learner without an incarnation lost its vote by a forced election. It has to hear of that even if it does not ask,
+            // because it may be leading the other absent nodes.
+            if (member is { Member.Incarnation: 0, IsVoter: true })
             {
                 continue;
             }

@@ -31,8 +31,9 @@ internal static class RecommendedActions
                 $"Entry {report.Index} of group {report.Group} had a different effect on node {report.Node} than on the other replicas, "
                     + $"though all executed the same command{Keys(report, " on ")}.",
             DivergenceClass.ProtocolViolation when HasLostEntries(report) =>
-                $"Node {report.Node} and the leader of group {report.Group} have different histories. Another node has probably lost "
-                    + "committed entries: it was rolled back to a snapshot of its machine or volume, or its disk ignores flushes.",
+                $"Node {report.Node} and the leader of group {report.Group} have different histories. Either the cluster was restored "
+                    + "or an election was forced without this node. Or another node has lost committed entries: it was rolled back "
+                    + "to a snapshot of its machine or volume, or its disk ignores flushes.",
             DivergenceClass.ProtocolViolation => report.Detection.Rule is { } rule
                 ? $"Consensus of group {report.Group} violated the invariant '{rule}', detected by node {report.Node}."
                 : $"Consensus of group {report.Group} violated an invariant, detected by node {report.Node}.",
@@ -61,7 +62,8 @@ internal static class RecommendedActions
                     + "Do not send the reported command again until all nodes run a patched version.",
             DivergenceClass.ProtocolViolation when HasLostEntries(report) =>
                 $"Keep a copy of the data directory of node {report.Node}: it may have the only copy of acknowledged writes. "
-                    + "Find the node that was rolled back. Then decide which history the cluster continues with.",
+                    + "If there was no restore and no forced election, find the node that was rolled back. "
+                    + "Then decide which history the cluster continues with.",
             DivergenceClass.ProtocolViolation => "Keep the reports and traces of all nodes, and send them to the maintainers of Lattice. "
                 + "Check that no two processes run with the same node id, "
                 + "and that no data directory was copied from one node to another.",

@@ -338,6 +338,12 @@ internal sealed class DigestExchange(uint group, int node, ulong incarnation, in
             return;
         }
 
+        if (received.Entry != entry && !members.IsVoter(received.Node))
+        {
+            // The learner has another entry at this index. Its history was abandoned, and says nothing about this state.
+            return;
+        }
+
         bool agrees = received.Entry == entry && received.Digest == own;
         trace.Compared(received.Node, entry, own, received.Digest, agrees);
         _otherEntry = received.Entry == entry ? _otherEntry : received;

@@ -123,7 +123,8 @@ internal sealed class TransferLeadershipOperation(
         text.Append(
             "The most up-to-date node that responds will lead each group. Data that exists only on unresponsive nodes, "
                 + "or existed on nodes that are empty now, is lost permanently, including acknowledged writes. "
-                + "Unresponsive nodes adopt the data of the others when they return. "
+                + "A node that returns later receives the data of the others. "
+                + "If it has writes that they lack, it may first stop with a divergence report. "
         );
         if (latest.Groups.Any(group => group.Leader == 0 && group.Members.Voters.Any(voter => !latest.Nodes.ContainsKey(voter))))
         {
@@ -136,7 +137,7 @@ internal sealed class TransferLeadershipOperation(
     private static string DescribeLog(ClusterSnapshot latest, GroupObservation group, int member) =>
         group.Replicas.TryGetValue(member, out GroupMembership? replica)
             ? string.Create(CultureInfo.InvariantCulture, $"up to entry {replica.LastIndex} of term {replica.LastTerm}")
-        : latest.Nodes.ContainsKey(member) ? "runs, but has no data of it"
+        : latest.Nodes.ContainsKey(member) ? "runs, but its data is missing or has diverged"
         : "does not respond";
 
     private async Task ElectAsync(StepProgress progress, CancellationToken cancellation)

@@ -101,6 +101,54 @@ public sealed class LossTests(ITestOutputHelper output)
         await cluster.AssertStatesAreEqualAsync();
     }
 
+    [Fact]
+    public async Task Nodes_that_return_after_a_forced_election_do_not_undo_the_writes_since()
+    {
+        int[] absent = [2, 3];
+        using var cluster = new TestCluster();
+        cluster.StartAll();
+        cluster.WaitUntilHealthy();
+        cluster.Run("put", "key", "held by all").AssertSucceeded();
+        WaitUntilEqual(cluster);
+        cluster[1].Kill();
+
+        // Each transfer begins a term that node 1 does not know.
+        foreach (int leader in (int[])[2, 3, 2, 3, 2])
+        {
+            cluster.Run("admin", "transfer-leadership", $"{leader}", "--timeout", "60").AssertSucceeded();
+        }
+
+        cluster.Run("put", "key", "abandoned").AssertSucceeded();
+        Array.ForEach(absent, node => cluster[node].Kill());
+        cluster.Start(1);
+        Eventually.Holds(() => cluster.Run("status").Output, IsAloneWithoutMajority, TimeSpan.FromSeconds(120), cluster.Logs);
+        cluster.Run("admin", "transfer-leadership", "1", "--yes", "--timeout", "60").AssertSucceeded();
+        cluster.Run("put", "key", "after the forced election").AssertSucceeded();
+
+        Array.ForEach(absent, node => cluster.Start(node));
+        Eventually.Holds(() => absent.All(IsTurnedAway), all => all, TimeSpan.FromSeconds(120), cluster.Logs);
+
+        Assert.True(cluster[1].IsRunning, cluster.Logs());
+        foreach (int node in absent)
+        {
+            cluster[node].Kill();
+            Directory.Delete(cluster.DataOf(node), recursive: true);
+            cluster.Start(node);
+        }
+
+        cluster.WaitUntilHealthy(TimeSpan.FromSeconds(120));
+        Assert.Equal("after the forced election", cluster.Run("get", "key").Output);
+        await cluster.AssertStatesAreEqualAsync();
+
+        static bool IsAloneWithoutMajority(string status) => status.Contains("Majority lost: 1/3", StringComparison.Ordinal);
+
+        // It stops if the leader's entries contradict its own. If its log is longer than the leader's, it waits.
+        bool IsTurnedAway(int node) =>
+            cluster[node].IsRunning
+                ? cluster.Run("status").Output.Contains($"Node {node} cannot join", StringComparison.Ordinal)
+                : cluster[node].ExitCode == DivergedNode.ExitCode;
+    }
+
     private static string FileOf(TestCluster cluster, int node) => Path.Combine(cluster.Root, $"backups/node{node}.tar.gz");
 
     private static void KillAll(TestCluster cluster)
