@@ -106,7 +106,7 @@ internal sealed class NodeRestore(NodeSettings settings, IDisk disk, RestoreOpti
             throw new RestoreException(
                 $"Node {node} is running, or another restore is in progress: {data} is in use{holder}. "
                     + $"Stop the node first ('systemctl stop lattice@{node}' or 'lattice stop {node}'), or wait for the "
-                    + "other restore. Nothing was changed.",
+                    + "other restore. If that directory is another node's, correct the path. Nothing was changed.",
                 e
             );
         }

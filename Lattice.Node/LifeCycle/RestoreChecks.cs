@@ -2,6 +2,7 @@ using System.Globalization;
 using Lattice.Archive.Backups;
 using Lattice.Core.Disk;
 using Lattice.Core.Maintenance;
+using Lattice.Core.Reports;
 using Lattice.Core.Startup;
 
 namespace Lattice.Node.LifeCycle;
@@ -11,6 +12,11 @@ namespace Lattice.Node.LifeCycle;
 /// </summary>
 internal sealed class RestoreChecks(NodeSettings settings, IDisk disk, RestoreOptions options)
 {
+    private const int MostNamesShown = 3;
+
+    // A data directory has at least one of these, however damaged it is. A temporary file has the same name with an extension.
+    private static readonly string[] PartsOfNode = [NodeIdentity.FileName, "wal", "state", "snapshots", DivergedData.FolderName];
+
     /// <exception cref="RestoreException">It does not fit.</exception>
     public void RequireFit(BackupManifest manifest, string address)
     {
@@ -22,16 +28,16 @@ internal sealed class RestoreChecks(NodeSettings settings, IDisk disk, RestoreOp
             throw Refused($"{address} cannot be restored with {(options.IsCopy ? "--copy" : "--new-members")}. {notice}");
         }
 
+        // The advice to use the backup of another node holds only within one cluster.
+        RequireId((options.IsCopy ? manifest.OfCopy(settings.Cluster.Name) : manifest).ClusterId, source);
         if (manifest.Node != settings.Node && !manifest.IsOfCluster && options is { Force: false, NewMembers: false })
         {
             throw Refused(
                 $"{source} is of node {manifest.Node}, not of node {settings.Node}. "
-                    + (manifest.PartialNotice ?? "The backups of all nodes have the same data.")
+                    + (manifest.PartialNotice ?? "The backups of all nodes of one cluster have the same data.")
                     + " If this node has none, repeat the command with --force to use this one."
             );
         }
-
-        RequireId((options.IsCopy ? manifest.OfCopy(settings.Cluster.Name) : manifest).ClusterId, source);
     }
 
     /// <exception cref="RestoreException">It does not fit.</exception>
@@ -58,6 +64,25 @@ internal sealed class RestoreChecks(NodeSettings settings, IDisk disk, RestoreOp
                     + $"Correct the node's id or its data directory. If node {owner} no longer needs that data, move the directory away."
             );
         }
+
+        RequireNoForeignFiles();
+    }
+
+    /// <summary>A restore moves the whole directory aside. After a wrong path, that could be the parent of other nodes' data.</summary>
+    private void RequireNoForeignFiles()
+    {
+        string data = settings.Storage.DataDirectory;
+        string[] names = [.. disk.Directories.List(data).Concat(disk.List(data)).Where(name => name != DataDirectoryLock.FileName)];
+        if (names.Length > 0 && !names.Any(IsPartOfNode))
+        {
+            string shown = string.Join(", ", names.Take(MostNamesShown)) + (names.Length > MostNamesShown ? ", …" : "");
+            throw Refused(
+                $"{data} is not the data directory of a node: it contains {shown}. "
+                    + $"Set [storage] data_dir in {settings.File} to the directory of node {settings.Node}, or to a new or empty one."
+            );
+        }
+
+        static bool IsPartOfNode(string name) => PartsOfNode.Contains(Path.GetFileNameWithoutExtension(name), StringComparer.Ordinal);
     }
 
     private void RequireName(string name, string source)

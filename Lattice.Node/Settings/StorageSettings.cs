@@ -26,7 +26,13 @@ public sealed record StorageSettings(
 
     internal static IEnumerable<SettingDefinition> Schema =>
         [
-            new("storage", "data_dir", SettingKind.Text, (node, paths) => paths.DataOf(node), "Data directory of the node.")
+            new(
+                "storage",
+                "data_dir",
+                SettingKind.Text,
+                (node, paths) => paths.DataOf(node),
+                "Data directory of the node, as an absolute path."
+            )
             {
                 Property = "Storage.DataDirectory",
             },

@@ -69,13 +69,29 @@ public static class SettingsFile
         int id = node ?? NodeOf(path) ?? (peers.Count > 0 ? peers[0].Id : 1);
         NodeSettings settings = Build(path, id, peers, values, paths);
         SettingsRules.Check(settings, values, paths, errors);
+        string written = (string)values.Get("storage", "data_dir", id, paths);
         errors.Sort((a, b) => a.Line.CompareTo(b.Line));
         return errors.Count > 0
             ? new SettingsResult(null, errors)
             : new SettingsResult(settings, [])
             {
-                Warnings = [.. SecurityRules.Warnings(settings), .. LoopbackNameCheck.Warnings(settings)],
+                Warnings =
+                [
+                    .. SecurityRules.Warnings(settings),
+                    .. LoopbackNameCheck.Warnings(settings),
+                    .. PathWarnings(written, settings),
+                ],
             };
+    }
+
+    /// <summary>Started from another directory, such a node would find no data, and a restore would put the data elsewhere.</summary>
+    private static IEnumerable<string> PathWarnings(string dataDirectory, NodeSettings settings)
+    {
+        if (!Path.IsPathFullyQualified(dataDirectory))
+        {
+            yield return $"storage.data_dir: \"{dataDirectory}\" depends on the current directory, and is {settings.Storage.DataDirectory} "
+                + "from here. Write an absolute path; ~ and environment variables are not expanded.";
+        }
     }
 
     private static int? NodeOf(string path)
