@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Lattice.Cli.Output;
+using Lattice.Core.Verification;
 using Lattice.Grains;
 using Lattice.Node.Status;
 
@@ -67,13 +68,18 @@ internal static class StatusText
         return text.Append("Verification: ").Append(VerificationText.Of(view)).Append('\n').Append(CredentialText.Of(view)).ToString();
     }
 
-    private static string What(Incident incident) =>
+    private static string What(Incident incident, NodeView node) =>
         incident.Kind switch
         {
             IncidentKind.Difference => "differs from the majority",
             _ when incident.Outcome.Length > 0 => "rebuilt after a divergence",
+            _ when IsBack(node, incident.Group) => "recovers from a divergence",
             _ => incident.Class.Length > 0 ? $"halted: {incident.Class}" : "halted",
         };
+
+    /// <summary>An incident stays open until the node has agreed with the others again.</summary>
+    private static bool IsBack(NodeView node, uint group) =>
+        node.Status.Reachable && node.Status.Groups.Any(replica => replica.Group == group && replica.State != VerificationState.Diverged);
 
     private static string Sign(NodeCondition condition) =>
         condition switch
@@ -139,7 +145,7 @@ internal static class StatusText
         line = node.Status.HasNoRoom ? $"{line}   no room: {HumanText.Bytes(node.Status.FreeBytes)} free, writes refused" : line;
         if (view.OpenIncidents.FirstOrDefault(i => i.Kind != IncidentKind.NoMajority && i.Nodes.Contains(node.Status.Node)) is { } incident)
         {
-            return $"{line.TrimEnd()}   {What(incident)} in group {incident.Group}";
+            return $"{line.TrimEnd()}   {What(incident, node)} in group {incident.Group}";
         }
 
         line = node.Condition == NodeCondition.CatchingUp ? line + Copies(view, node) : line;

@@ -17,6 +17,7 @@ public sealed class DivergedData(IDisk disk, string dataDirectory)
     /// <summary>Name of the folder in the data directory.</summary>
     public const string FolderName = "divergence";
 
+    private const long LargeBytes = 1 << 20;
     private const string Log = "wal";
     private const string Snapshots = "snapshots";
     private const string State = "state";
@@ -28,6 +29,20 @@ public sealed class DivergedData(IDisk disk, string dataDirectory)
 
     /// <summary>The path of the report that was moved aside last; null if there is none.</summary>
     public string? FindReport() => Incidents.Select(incident => Path.Combine(incident, Report)).LastOrDefault(disk.Exists);
+
+    /// <summary>Returns the folder of the kept data if it takes enough space to matter on a full volume; null otherwise.</summary>
+    internal string? FindLargeFolder()
+    {
+        try
+        {
+            return Incidents.LastOrDefault() is { } incident && SizeOf(incident) >= LargeBytes ? incident : null;
+        }
+        catch (IOException)
+        {
+            // The files are being trimmed or deleted at this moment. The next call sees what is left.
+            return null;
+        }
+    }
 
     /// <summary>
     /// Moves the data and the report of a node that has closed its files aside, and deletes the data of an earlier incident. After a

@@ -17,6 +17,11 @@ internal sealed class TargetProbe(NodeInfo node, ArchivedCluster cluster, Archiv
 
     private ArchivePolicy Policy => node.Archive!;
 
+    // A node that waits for its rebuild knows no members, and so cannot tell which timeline is that of its cluster.
+    private bool CanProbe => state.NewestMs > 0 && !cluster.Incarnations.IsEmpty;
+
+    private bool IsDue => _passedAt is not { } last || cluster.Time.GetElapsedTime(last) >= Policy.CleanupInterval;
+
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -27,7 +32,7 @@ internal sealed class TargetProbe(NodeInfo node, ArchivedCluster cluster, Archiv
             {
                 (_failures, state.ProbeFailure) = (0, null);
             }
-            else if (state.NewestMs > 0 && (_passedAt is not { } last || cluster.Time.GetElapsedTime(last) >= Policy.CleanupInterval))
+            else if (CanProbe && IsDue)
             {
                 Note(await FindFailureAsync(stoppingToken), stoppingToken);
             }

@@ -96,6 +96,7 @@ internal sealed record IncidentReport
                 $"node {incident.Nodes[0]} has rebuilt itself{(incident.Class.Length > 0 ? $" after {incident.Class}" : "")}",
             IncidentKind.Halt => $"node {incident.Nodes[0]} halted{(incident.Class.Length > 0 ? $": {incident.Class}" : "")}",
             IncidentKind.Difference => $"node {incident.Nodes[0]} differs from the majority",
+            _ when incident.Nodes.Count == 1 => $"node {incident.Nodes[0]} has found a difference that no majority decides",
             _ => $"nodes {string.Join(", ", incident.Nodes)} differ without a majority",
         };
 

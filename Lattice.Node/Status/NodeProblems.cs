@@ -1,5 +1,7 @@
+using Lattice.Core.Catalog;
 using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
+using Lattice.Core.Reports;
 using Lattice.Node.Hosting;
 using Lattice.Node.Peers;
 using Lattice.Node.Verifiers;
@@ -31,6 +33,12 @@ internal sealed class NodeProblems(
         {
             yield return $"Node {node.Node} has replaced its data after the divergence {rebuilt.Incident}. Look at the cause in "
                 + $"'lattice admin incidents', then run 'lattice admin acknowledge-rebuild {node.Node}'.";
+        }
+
+        if (status.DiskFull && new DivergedData(host.Disk, node.DataDirectory).FindLargeFolder() is { } kept)
+        {
+            yield return $"Node {node.Node} has no room, and keeps its data from before a divergence in {kept}. "
+                + "Move that folder to another volume, or delete it if you no longer need it.";
         }
 
         foreach (int stranger in status.Strangers.Intersect(members.Members()))
@@ -70,7 +78,7 @@ internal sealed class NodeProblems(
 
         // Every round of a recovery begins with all nodes silent.
         ReplicaStatus[] leaderless = [.. status.Replicas.Where(replica => replica.Leader == 0)];
-        foreach (int silent in leaderless.SelectMany(r => r.SilentMembers).Distinct().Where(id => id != node.Node && !links.Of(id).Alive))
+        foreach (int silent in FindAwaited(leaderless).Where(id => id != node.Node && !links.Of(id).Alive))
         {
             yield return $"The recovery waits for node {silent}, which may have more data. Start it if it does not run. "
                 + "If it no longer exists, remove it from the peers in the configuration files, "
@@ -83,4 +91,12 @@ internal sealed class NodeProblems(
                 + "backup that does not fit. 'lattice admin transfer-leadership N' shows the possible loss and lets the cluster continue.";
         }
     }
+
+    /// <summary>
+    /// The system group counts first. Until it has a leader, a running node does not answer for a group that is newer than its backup.
+    /// </summary>
+    private static IEnumerable<int> FindAwaited(ReplicaStatus[] leaderless) =>
+        Array.Find(leaderless, replica => replica.Group == SystemCatalog.Group) is { SilentMembers.Count: > 0 } system
+            ? system.SilentMembers
+            : leaderless.SelectMany(replica => replica.SilentMembers).Distinct();
 }

@@ -143,6 +143,17 @@ public sealed class StatusTextTests
         Assert.Equal(problems, ClusterView.Of(status).Problems.Count);
     }
 
+    [Fact]
+    public void An_accepted_learner_in_the_term_of_an_abandoned_forced_election_cannot_join()
+    {
+        ClusterStatus status = Statuses
+            .Healthy()
+            .With(1, data => data with { Incarnation = 11, AcceptedIncarnations = [11, 22, 33] })
+            .With(3, data => data with { Role = "Recovering", Leader = 0, Term = 2_000_009, Incarnation = 33 });
+
+        Assert.StartsWith("Node 3 cannot join", Assert.Single(ClusterView.Of(status).Problems), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(0, 0)]
     [InlineData(25, 1)]
@@ -335,6 +346,24 @@ public sealed class StatusTextTests
             StatusText.Render(ClusterView.Of(Statuses.Of(Statuses.Dead(1), Statuses.Dead(2), Statuses.Dead(3)))),
             StringComparison.Ordinal
         );
+
+    [Fact]
+    public void A_node_that_runs_again_is_not_called_halted_while_its_incident_is_open()
+    {
+        var halt = new Incident
+        {
+            Id = "20260101T000000-node3-group1",
+            At = DateTimeOffset.UnixEpoch,
+            Group = 1,
+            Kind = IncidentKind.Halt,
+            Nodes = [3],
+        };
+        ClusterStatus status = Statuses
+            .Of(Statuses.Node(1, "Follower"), Statuses.Node(2, "Leader"), Statuses.Node(3, "Follower"))
+            .WithVerifiers(Statuses.Verifier(0), Statuses.Verifier(1) with { OpenIncidents = [halt] });
+
+        Assert.Matches("(?m)^Node 3: .*   recovers from a divergence in group 1$", StatusText.Render(ClusterView.Of(status)));
+    }
 
     [Fact]
     public void A_halted_node_is_reported_with_the_class_of_the_cause()

@@ -96,7 +96,8 @@ internal static class ClearDivergenceCommand
             string process = e.ProcessId is { } id ? $" by process {id}" : "";
             throw new CommandFailedException(
                 ExitCodes.Negative,
-                $"Node {node} is running: {data} is in use{process}. Stop the node first. Nothing was changed.",
+                $"Node {node} is running, or another command is changing its data: {data} is in use{process}. "
+                    + "Stop the node first, or wait for that command. Nothing was changed.",
                 e
             );
         }

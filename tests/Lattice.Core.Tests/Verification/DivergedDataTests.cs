@@ -25,6 +25,18 @@ public sealed class DivergedDataTests : IDisposable
     }
 
     [Fact]
+    public void Only_data_of_a_mebibyte_or_more_is_named_as_a_way_to_make_room()
+    {
+        Fill();
+        string folder = Diverged.MoveAside(Now);
+        Assert.Null(Diverged.FindLargeFolder());
+
+        File.WriteAllBytes(Path.Combine(folder, "state", "3.sst"), new byte[1 << 20]);
+
+        Assert.Equal(folder, Diverged.FindLargeFolder());
+    }
+
+    [Fact]
     public void Files_are_kept_up_to_the_maximum_size()
     {
         Fill();
