@@ -1,7 +1,7 @@
 namespace Lattice.Core.Consensus;
 
 /// <summary>
-/// The term of a forced election lies far above all earlier ones. The absent nodes may have held elections of which the candidate knows
+/// The winner of a forced election leads a term far above all earlier ones. The absent nodes may have held elections of which it knows
 /// nothing, and they may be a majority of the former voters. With a later term than the forced leader's, they would depose it when they
 /// return, and the group would lose every write since.
 /// </summary>
@@ -10,8 +10,8 @@ internal static class ForcedTerms
     // More terms than a log lags behind through ordinary elections, since a pre-vote precedes each of them.
     private const ulong Gap = 1_000_000;
 
-    /// <summary>Returns the term for a forced election.</summary>
-    /// <param name="known">The latest term of the nodes that answered.</param>
+    /// <summary>Returns the term that the winner of a forced election leads.</summary>
+    /// <param name="known">The term in which it got the votes.</param>
     /// <param name="nowUs">
     /// Microseconds since 1970; 0: unknown. The time puts this election after an earlier forced one that only absent nodes know.
     /// </param>

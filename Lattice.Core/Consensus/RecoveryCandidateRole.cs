@@ -89,6 +89,13 @@ internal sealed class RecoveryCandidateRole(RaftCore core, IReadOnlyCollection<i
         }
 
         ulong recoveredAtUs = Core.Options.TimeOfRecovery?.Invoke(participants) ?? 0;
+        if (forced)
+        {
+            // Only the winner enters such a term. A loser would make others believe that they have missed a forced election.
+            Core.EnterTerm(ForcedTerms.Next(Core.Term, recoveredAtUs));
+            Core.VoteFor(Core.Node);
+        }
+
         Core.BecomeLeader(
             recovered with
             {

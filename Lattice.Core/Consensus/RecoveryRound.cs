@@ -273,7 +273,6 @@ internal sealed class RecoveryRound(RaftCore core)
             }
         }
 
-        ulong next = _forced ? ForcedTerms.Next(term, core.Options.TimeOfRecovery?.Invoke(participants) ?? 0) : term + 1;
-        core.BecomeRecoveryCandidate(next, participants, _forced);
+        core.BecomeRecoveryCandidate(term + 1, participants, _forced);
     }
 }
