@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Lattice.Archive.Format;
 using Lattice.Core.Catalog;
 using Lattice.Core.Consensus;
 using Lattice.Core.Hosting;
@@ -24,15 +25,24 @@ internal sealed class ArchivedCluster(ReplicaHost host, MemberDirectory members,
     /// <summary>The leader of the system group archives.</summary>
     public bool IsArchiver => host.Catalog.IsBootstrapped && host.StatusOf(SystemCatalog.Group)?.Role == RaftRole.Leader;
 
+    /// <summary>False while this node's data is being replaced.</summary>
+    public bool KnowsMembers => Members is not null;
+
     /// <inheritdoc cref="Archive.Format.Segment.Incarnations"/>
+    /// <exception cref="ArchiveException">
+    /// This node does not know them. Without any, it would take the cluster's timeline for that of another history, and begin a new one.
+    /// </exception>
     public ImmutableArray<ulong> Incarnations =>
-        host.StatusOf(SystemCatalog.Group)?.Configuration is { } system
+        Members is { } system
             ? [.. system.Voters.Select(system.IncarnationOf).Where(id => id != 0)]
-            : [];
+            : throw new ArchiveException("The node's own data is being replaced. Another node continues the archive.");
 
     /// <summary>False if most voters of the system group are known to be down.</summary>
     public bool SeemsToHaveMajority =>
         host.StatusOf(SystemCatalog.Group)?.Configuration.Voters is { } voters && 2 * voters.Count(SeemsToRun) > voters.Count;
+
+    private Configuration? Members =>
+        host.StatusOf(SystemCatalog.Group) is { Role: not RaftRole.Recovering, Configuration: { IsEmpty: false } known } ? known : null;
 
     public ulong NewId() => (ulong)host.Random.NextInt64(1, long.MaxValue);
 

@@ -18,7 +18,7 @@ internal sealed class TargetProbe(NodeInfo node, ArchivedCluster cluster, Archiv
     private ArchivePolicy Policy => node.Archive!;
 
     // A node that waits for its rebuild knows no members, and so cannot tell which timeline is that of its cluster.
-    private bool CanProbe => state.NewestMs > 0 && !cluster.Incarnations.IsEmpty;
+    private bool CanProbe => state.NewestMs > 0 && cluster.KnowsMembers;
 
     private bool IsDue => _passedAt is not { } last || cluster.Time.GetElapsedTime(last) >= Policy.CleanupInterval;
 

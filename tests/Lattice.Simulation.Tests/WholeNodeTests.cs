@@ -111,6 +111,10 @@ public sealed class WholeNodeTests
         await PassAsync(first: 1824116491, count: 1);
 
     [Fact]
+    [Full(Part.Simulator)]
+    public async Task An_archiver_that_rebuilds_itself_begins_no_timeline() => await PassAsync(first: 2882965261, count: 1);
+
+    [Fact]
     [Full(Part.Scaling)]
     public async Task Sixty_nodes_stay_quiet_repair_a_node_in_parallel_and_survive_the_loss_of_a_zone()
     {
