@@ -71,7 +71,7 @@ internal static class RestoreCommand
                     return Print(shell, settings, report, warnings, (options, parsed.GetValue(json)));
                 }
 
-                NodeRestore.ThrowIfRunning(settings, disk);
+                NodeRestore.ThrowIfNotReplaceable(settings, disk);
                 string beside = Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(settings.Storage.DataDirectory))!;
                 using OpenArchive source = archive.Open(shell, parsed, settings, beside, cancellation);
                 ArchivedMoment moment = await source.FindAsync(parsed.GetValue(archive.At)!.Value);

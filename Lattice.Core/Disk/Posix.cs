@@ -47,8 +47,7 @@ internal static partial class Posix
     /// <summary>Whether the file system does not support the call.</summary>
     public static bool IsRefused(int error) => error is InvalidArgument or NotSupported;
 
-    public static string DiskFullMessage(string path) =>
-        $"The disk is full: no free space to write {path}. Writes resume automatically when there is free space.";
+    public static string DiskFullMessage(string path) => $"The disk is full: no free space to write {path}.";
 
     public static string SyncFailure(string path, string reason) =>
         $"Syncing {path} failed: {reason}. Writes since the last sync may be lost, so the node has to stop. "

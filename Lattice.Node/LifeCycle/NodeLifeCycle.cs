@@ -2,6 +2,7 @@ using Lattice.Archive.Backups;
 using Lattice.Core.Disk;
 using Lattice.Core.Divergences;
 using Lattice.Core.Hosting;
+using Lattice.Core.Reports;
 using Lattice.Core.Storage;
 using Lattice.Node.Divergences;
 using Lattice.Node.Hosting;
@@ -78,6 +79,11 @@ internal sealed partial class NodeLifeCycle(NodeInfo node, IDisk disk, TimeProvi
             _replicas = OpenReplicas();
             _phase = NodePhase.Open;
         }
+        catch (DiskFullException e)
+        {
+            ReleaseData();
+            throw new DiskFullException(DescribeFullStart(e), e);
+        }
         catch
         {
             ReleaseData();
@@ -137,6 +143,14 @@ internal sealed partial class NodeLifeCycle(NodeInfo node, IDisk disk, TimeProvi
         {
             throw new InvalidOperationException($"The node is in the phase {_phase}, and this step needs {phase}.");
         }
+    }
+
+    private string DescribeFullStart(DiskFullException cause)
+    {
+        string remedy = new DivergedData(disk, node.DataDirectory).FindLargeFolder() is { } kept
+            ? $"It keeps its data from before a divergence in {kept}. Move that folder to another volume or free other space"
+            : $"Free space on the volume of {node.DataDirectory}";
+        return $"Node {node.Node} cannot start without free space. {cause.Message} {remedy}, then start the node again.";
     }
 
     private void ReleaseData()

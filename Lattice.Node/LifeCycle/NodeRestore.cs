@@ -55,10 +55,11 @@ internal sealed class NodeRestore(NodeSettings settings, IDisk disk, RestoreOpti
     private string Snapshots => Path.Combine(_staging.Prepared, "snapshots");
 
     /// <summary>Fails as <see cref="Run"/> would, before a long preparation.</summary>
-    public static void ThrowIfRunning(NodeSettings settings, IDisk disk)
+    public static void ThrowIfNotReplaceable(NodeSettings settings, IDisk disk)
     {
         if (disk.Directories.Exists(settings.Storage.DataDirectory))
         {
+            ForeignDirectory.ThrowIfConfigured(settings, disk);
             Lock(disk, settings.Node, settings.Storage.DataDirectory).Dispose();
         }
     }
@@ -90,6 +91,8 @@ internal sealed class NodeRestore(NodeSettings settings, IDisk disk, RestoreOpti
             return CreateAndReplace(progress.Watch(backup), now);
         }
 
+        // Before the lock, which leaves a file.
+        ForeignDirectory.ThrowIfConfigured(settings, disk);
         using IDirectoryLock held = Lock(disk, settings.Node, Data);
         return Replace(progress.Watch(backup), held, now);
     }

@@ -2,7 +2,6 @@ using System.Globalization;
 using Lattice.Archive.Backups;
 using Lattice.Core.Disk;
 using Lattice.Core.Maintenance;
-using Lattice.Core.Reports;
 using Lattice.Core.Startup;
 
 namespace Lattice.Node.LifeCycle;
@@ -12,11 +11,6 @@ namespace Lattice.Node.LifeCycle;
 /// </summary>
 internal sealed class RestoreChecks(NodeSettings settings, IDisk disk, RestoreOptions options)
 {
-    private const int MostNamesShown = 3;
-
-    // A data directory has at least one of these, however damaged it is. A temporary file has the same name with an extension.
-    private static readonly string[] PartsOfNode = [NodeIdentity.FileName, "wal", "state", "snapshots", DivergedData.FolderName];
-
     /// <exception cref="RestoreException">It does not fit.</exception>
     public void RequireFit(BackupManifest manifest, string address)
     {
@@ -64,25 +58,6 @@ internal sealed class RestoreChecks(NodeSettings settings, IDisk disk, RestoreOp
                     + $"Correct the node's id or its data directory. If node {owner} no longer needs that data, move the directory away."
             );
         }
-
-        RequireNoForeignFiles();
-    }
-
-    /// <summary>A restore moves the whole directory aside. After a wrong path, that could be the parent of other nodes' data.</summary>
-    private void RequireNoForeignFiles()
-    {
-        string data = settings.Storage.DataDirectory;
-        string[] names = [.. disk.Directories.List(data).Concat(disk.List(data)).Where(name => name != DataDirectoryLock.FileName)];
-        if (names.Length > 0 && !names.Any(IsPartOfNode))
-        {
-            string shown = string.Join(", ", names.Take(MostNamesShown)) + (names.Length > MostNamesShown ? ", …" : "");
-            throw Refused(
-                $"{data} is not the data directory of a node: it contains {shown}. "
-                    + $"Set [storage] data_dir in {settings.File} to the directory of node {settings.Node}, or to a new or empty one."
-            );
-        }
-
-        static bool IsPartOfNode(string name) => PartsOfNode.Contains(Path.GetFileNameWithoutExtension(name), StringComparer.Ordinal);
     }
 
     private void RequireName(string name, string source)

@@ -1,7 +1,10 @@
 using Lattice.Archive.Backups;
 using Lattice.Core.Disk;
+using Lattice.Core.Hosting;
 using Lattice.Core.Startup;
+using Lattice.Core.Storage;
 using Lattice.Node.LifeCycle;
+using Lattice.Node.Peers;
 using Lattice.Silo.Configuration;
 
 namespace Lattice.Cli.Tests;
@@ -16,13 +19,54 @@ public sealed class DataDirectoryTests : IDisposable
     [Theory]
     [InlineData("node-1/identity", "node-1")]
     [InlineData("notes.txt", "notes.txt")]
+    [InlineData("state.txt", "state.txt")]
     public void A_restore_does_not_move_a_folder_aside_that_is_not_the_data_of_a_node(string file, string named)
     {
         Create(file);
 
-        var refusal = Assert.Throws<RestoreException>(() => Check(BackupSpaceTests.Manifest, force: true));
+        var refusal = Assert.Throws<RestoreException>(CheckDirectory);
 
         Assert.Contains($"is not the data directory of a node: it contains {named}.", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_restore_does_not_move_the_parent_of_a_node_aside_that_also_has_a_folder_for_snapshots()
+    {
+        Create("node-2/identity");
+        Create("snapshots/monday.snap");
+
+        var refusal = Assert.Throws<RestoreException>(CheckDirectory);
+
+        Assert.Contains("is not the data directory of a node: it contains node-2", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_refused_restore_leaves_no_file_in_a_foreign_folder()
+    {
+        Create("backup.tar.gz");
+        NodeSettings settings = Read(_data.Path).Settings!;
+        var backup = BackupFile.At(_data.File("backup.tar.gz"));
+
+        Assert.Throws<RestoreException>(() =>
+            NodeLifeCycle.OfStoppedNode(settings).Restore(backup, new RestoreOptions("a test"), progress: null, CancellationToken.None)
+        );
+
+        Assert.Equal([_data.File("backup.tar.gz")], Directory.GetFileSystemEntries(_data.Path));
+    }
+
+    [Fact]
+    public async Task A_start_without_free_space_names_the_data_that_was_kept_after_a_divergence()
+    {
+        string kept = Path.Combine(_data.Path, "divergence", "20260101T000000");
+        Directory.CreateDirectory(kept);
+        await File.WriteAllBytesAsync(Path.Combine(kept, "data"), new byte[2 << 20]);
+        await using var lifeCycle = NodeLifeCycle.OfStoppedNode(Read(_data.Path).Settings!);
+
+        var refusal = await Assert.ThrowsAsync<DiskFullException>(() => lifeCycle.OpenAsync(new FullVolume()));
+
+        Assert.Contains("Node 1 cannot start without free space.", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains(kept, refusal.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("resume", refusal.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -35,7 +79,7 @@ public sealed class DataDirectoryTests : IDisposable
         Create(file);
         Create("notes.txt");
 
-        Assert.Null(Record.Exception(() => Check(BackupSpaceTests.Manifest, force: false)));
+        Assert.Null(Record.Exception(CheckDirectory));
     }
 
     [Fact]
@@ -50,7 +94,7 @@ public sealed class DataDirectoryTests : IDisposable
         };
         own.Save(new PhysicalDisk(), _data.Path);
 
-        var refusal = Assert.Throws<RestoreException>(() => Check(BackupSpaceTests.Manifest with { Node = 2 }, force: false));
+        var refusal = Assert.Throws<RestoreException>(() => Check(BackupSpaceTests.Manifest with { Node = 2 }));
 
         Assert.Contains("belongs to another one with the same name", refusal.Message, StringComparison.Ordinal);
     }
@@ -73,9 +117,11 @@ public sealed class DataDirectoryTests : IDisposable
         return SettingsFile.Parse(text, "node1.toml", node: 1, paths);
     }
 
-    private void Check(BackupManifest manifest, bool force)
+    private void CheckDirectory() => NodeRestore.ThrowIfNotReplaceable(Read(_data.Path).Settings!, new PhysicalDisk());
+
+    private void Check(BackupManifest manifest)
     {
-        var checks = new RestoreChecks(Read(_data.Path).Settings!, new PhysicalDisk(), new RestoreOptions("a test") { Force = force });
+        var checks = new RestoreChecks(Read(_data.Path).Settings!, new PhysicalDisk(), new RestoreOptions("a test"));
         checks.RequireFit(manifest, "backup.tar.gz");
     }
 
@@ -83,5 +129,19 @@ public sealed class DataDirectoryTests : IDisposable
     {
         Directory.CreateDirectory(Path.GetDirectoryName(_data.File(file))!);
         File.WriteAllText(_data.File(file), "content");
+    }
+
+    /// <summary>Fails at the first step of opening the replicas.</summary>
+    private sealed class FullVolume : INodeEquipment
+    {
+        public ReplicaHostOptions Options => throw Full();
+
+        public IPeerConnector Peers => throw new NotSupportedException();
+
+        public IStateEngine OpenEngine() => throw Full();
+
+        public ReplicaHostDevices DevicesWith(Lazy<IStateEngine> engine) => throw Full();
+
+        private static DiskFullException Full() => new(Posix.DiskFullMessage("wal/1.wal"));
     }
 }
