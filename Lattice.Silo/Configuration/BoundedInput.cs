@@ -79,6 +79,15 @@ internal static class BoundedInput
             content = content[Encoding.UTF8.Preamble.Length..];
         }
 
+        if (GuessUtf16(content) is { } encoding)
+        {
+            throw new InputFileException(
+                0,
+                $"the file looks like {encoding} without a byte-order mark. Save the file as UTF-8, "
+                    + $"or convert it with 'iconv -f {encoding} -t UTF-8 FILE > NEW_FILE'."
+            );
+        }
+
         int wrong = content.IndexOf((byte)0);
         try
         {
@@ -99,6 +108,15 @@ internal static class BoundedInput
                 + "To convert a file in the usual encoding of Windows, use 'iconv -f WINDOWS-1252 -t UTF-8 FILE > NEW_FILE'."
         );
     }
+
+    /// <summary>These files begin with ASCII characters, which have a zero byte each in UTF-16.</summary>
+    private static string? GuessUtf16(ReadOnlySpan<byte> content) =>
+        content switch
+        {
+            [> 0, 0, > 0, 0, ..] => "UTF-16LE",
+            [0, > 0, 0, > 0, ..] => "UTF-16BE",
+            _ => null,
+        };
 }
 
 /// <summary>An input file is invalid. The message has the reason, without the file's name.</summary>

@@ -83,7 +83,7 @@ internal static class PeerReader
                     Reject(value.Line, name, $"{value.Text} is not \"host:port\" with a port from 1 to 65535.");
                     break;
                 default:
-                    Reject(value.Line, name, $"no such key.{SettingsValues.Suggest(value.Key, SettingsSchema.PeerKeys)}");
+                    Reject(value.Line, name, SettingsValues.DescribeUnknownKey(value.Key, SettingsSchema.PeerKeys));
                     break;
             }
         }

@@ -45,6 +45,14 @@ internal sealed class SettingsValues
     internal static string Suggest(string word, IEnumerable<string> candidates) =>
         SpellingSuggestion.Of(word, candidates) is { } nearest ? $" Did you mean '{nearest}'?" : "";
 
+    /// <summary>Names the table that has this key, and a similar one among the keys that are allowed in its place.</summary>
+    internal static string DescribeUnknownKey(string key, IEnumerable<string> allowed)
+    {
+        string[] otherTables = [.. SettingsSchema.All.Where(d => d.Key == key).Select(d => $"[{d.Section}]")];
+        string problem = otherTables.Length > 0 ? $"no such key here. It belongs in {string.Join(" or ", otherTables)}." : "no such key.";
+        return problem + Suggest(key, allowed);
+    }
+
     private void Take(string file, TomlValue value, List<SettingsError> errors)
     {
         string name = value.Section.Length > 0 ? $"{value.Section}.{value.Key}" : value.Key;
@@ -52,8 +60,7 @@ internal sealed class SettingsValues
         {
             if (SettingsSchema.All.Any(d => d.Section == value.Section))
             {
-                IEnumerable<string> keys = SettingsSchema.All.Where(d => d.Section == value.Section).Select(d => d.Key);
-                errors.Add(new SettingsError(file, value.Line, name, $"no such key.{Suggest(value.Key, keys)}"));
+                errors.Add(new SettingsError(file, value.Line, name, DescribeUnknownKey(value)));
             }
             else if (value.Section.Length == 0)
             {
@@ -72,6 +79,11 @@ internal sealed class SettingsValues
             _given[name] = (value.Value!, value.Line);
         }
     }
+
+    private static string DescribeUnknownKey(TomlValue value) =>
+        $"{value.Section}.{value.Key}" == SettingsSchema.Peers
+            ? $"write each peer as a table of its own: a line [[{SettingsSchema.Peers}]], followed by its id and its address."
+            : DescribeUnknownKey(value.Key, SettingsSchema.All.Where(d => d.Section == value.Section).Select(d => d.Key));
 
     private static string? Mistake(SettingDefinition definition, TomlValue value) =>
         (definition.Kind, value.Value) switch

@@ -77,13 +77,18 @@ internal sealed class TomlDocument
             values,
             elements,
             sections,
-            [.. document.Diagnostics.Where(d => d.Kind == DiagnosticMessageKind.Error).Select(d => Mistake(d, sections))]
+            [.. document.Diagnostics.Where(d => d.Kind == DiagnosticMessageKind.Error).Select(d => Mistake(d, text, sections)).Distinct()]
         );
     }
 
-    private static (int Line, string Message) Mistake(DiagnosticMessage mistake, List<(string Section, int Line)> sections)
+    private static (int Line, string Message) Mistake(DiagnosticMessage mistake, string text, List<(string Section, int Line)> sections)
     {
         int line = mistake.Span.Start.Line + 1;
+        if (InvisibleCharacters.Describe(text, mistake.Span.Start.Offset) is { } invisible)
+        {
+            return (line, invisible);
+        }
+
         string? section = sections.Find(s => s.Line == line).Section;
         return sections.Find(s => s.Section == section) is { Section: not null } first && first.Line < line
             ? (line, $"[{section}] already begins in line {first.Line}. Change the keys there, and remove the duplicate table here.")

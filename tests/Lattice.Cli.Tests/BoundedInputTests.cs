@@ -53,6 +53,16 @@ public sealed class BoundedInputTests : IDisposable
         Assert.Contains("Save the file as UTF-8", error.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(false, "UTF-16LE")]
+    [InlineData(true, "UTF-16BE")]
+    public void UTF_16_without_a_byte_order_mark_is_refused_with_the_command_that_converts_it(bool bigEndian, string name)
+    {
+        File.WriteAllText(_file, "[cluster]\n", new UnicodeEncoding(bigEndian, byteOrderMark: false));
+
+        Assert.Contains($"'iconv -f {name} -t UTF-8", Assert.Single(Errors()).Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void A_configuration_that_is_too_long_or_too_deeply_nested_is_refused_in_one_line()
     {

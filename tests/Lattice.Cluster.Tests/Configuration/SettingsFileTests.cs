@@ -223,9 +223,21 @@ public sealed class SettingsFileTests
         "node1.toml:8: membership.connection: is not a connection string of this provider"
     )]
     [InlineData("[cluster]\nname = \"my cluster\"\n", "node1.toml:8: cluster.name: \"my cluster\" is not a valid name")]
+    [InlineData("[cluster]\ndata_dir = \"/data\"\n", "node1.toml:8: cluster.data_dir: no such key here. It belongs in [storage].")]
+    [InlineData("data_dir = \"/data\"\n", "node1.toml:7: cluster.peers.data_dir: no such key here. It belongs in [storage].")]
     public void An_error_is_reported(string text, string expected)
     {
         Assert.Contains(expected, Assert.Single(Errors(Peers + text)), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("[cluster]\npeers = [{ id = 1, address = \"127.0.0.1:5001\" }]\n", "node1.toml:2: cluster.peers: write each peer as")]
+    [InlineData(Peers + "[storage]\nreserve_mb\u00A0= 64\n", "node1.toml:8: column 11 has the invisible character U+00A0.")]
+    [InlineData(Peers + "[storage]\n\u200Breserve_mb = 64\n", "node1.toml:8: column 1 has the invisible character U+200B.")]
+    [InlineData("[[cluster.peers]]\rid = 1\raddress = \"127.0.0.1:5001\"\r", "node1.toml:1: the line ends with CR alone.")]
+    public void A_mistake_that_is_hard_to_see_is_named(string text, string expected)
+    {
+        Assert.Contains(Errors(text), error => error.StartsWith(expected, StringComparison.Ordinal));
     }
 
     [Fact]
