@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text;
 using Lattice.Cli.Output;
-using Lattice.Core.Verification;
 using Lattice.Grains;
 using Lattice.Node.Status;
 
@@ -73,13 +72,9 @@ internal static class StatusText
         {
             IncidentKind.Difference => "differs from the majority",
             _ when incident.Outcome.Length > 0 => "rebuilt after a divergence",
-            _ when IsBack(node, incident.Group) => "recovers from a divergence",
+            _ when node.IsBackIn(incident.Group) => "recovers from a divergence",
             _ => incident.Class.Length > 0 ? $"halted: {incident.Class}" : "halted",
         };
-
-    /// <summary>An incident stays open until the node has agreed with the others again.</summary>
-    private static bool IsBack(NodeView node, uint group) =>
-        node.Status.Reachable && node.Status.Groups.Any(replica => replica.Group == group && replica.State != VerificationState.Diverged);
 
     private static string Sign(NodeCondition condition) =>
         condition switch

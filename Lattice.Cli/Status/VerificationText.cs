@@ -34,7 +34,7 @@ internal static class VerificationText
             );
         }
 
-        AddIncidents(told, view.OpenIncidents);
+        AddIncidents(told, view);
         AddNodes(told, view.Nodes.Where(n => n.Condition == NodeCondition.Differs), "differs from other replicas");
         AddNodes(told, view.Nodes.Where(n => n.Condition == NodeCondition.Unproven), "is not confirmed by another replica yet");
         if (view.Nodes.Where(n => n.IsUnverified).Select(n => n.Status.Node).ToArray() is [_, ..] off)
@@ -85,17 +85,26 @@ internal static class VerificationText
             : "not all have been seen to agree yet";
     }
 
-    private static void AddIncidents(List<string> told, IReadOnlyList<Incident> open)
+    private static void AddIncidents(List<string> told, ClusterView view)
     {
+        IReadOnlyList<Incident> open = view.OpenIncidents;
         if (open.Count > 0)
         {
             string more = open.Count > MaxIncidents ? ", …" : "";
             told.Add(
                 $"{open.Count} open incident{(open.Count == 1 ? "" : "s")}: "
-                    + $"{string.Join(", ", open.Take(MaxIncidents).Select(i => $"{IncidentReport.Summary(i)} (group {i.Group})"))}{more} "
+                    + $"{string.Join(", ", open.Take(MaxIncidents).Select(i => $"{Describe(i, view)} (group {i.Group})"))}{more} "
                     + "('lattice admin incidents')"
             );
         }
+    }
+
+    private static string Describe(Incident incident, ClusterView view)
+    {
+        bool recovers =
+            incident is { Kind: IncidentKind.Halt, Outcome.Length: 0 }
+            && view.Nodes.Any(node => node.Status.Node == incident.Nodes[0] && node.IsBackIn(incident.Group));
+        return recovers ? $"node {incident.Nodes[0]} recovers from a divergence" : IncidentReport.Summary(incident);
     }
 
     private static void AddNodes(List<string> told, IEnumerable<NodeView> nodes, string what)

@@ -95,7 +95,7 @@ internal sealed class NodeProblems(
     /// <summary>
     /// The system group counts first. Until it has a leader, a running node does not answer for a group that is newer than its backup.
     /// </summary>
-    private static IEnumerable<int> FindAwaited(ReplicaStatus[] leaderless) =>
+    internal static IEnumerable<int> FindAwaited(ReplicaStatus[] leaderless) =>
         Array.Find(leaderless, replica => replica.Group == SystemCatalog.Group) is { SilentMembers.Count: > 0 } system
             ? system.SilentMembers
             : leaderless.SelectMany(replica => replica.SilentMembers).Distinct();

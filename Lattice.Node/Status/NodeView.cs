@@ -53,6 +53,10 @@ internal sealed record NodeView(NodeStatus Status, NodeCondition Condition, Node
 
     /// <summary>Whether verification is off: <c>[verification] enabled = false</c>.</summary>
     public bool IsUnverified { get; } = Status.Groups.Any(g => g.State is VerificationState.Off);
+
+    /// <summary>Whether a node that has diverged in a group runs again. Its incident stays open until it agrees with the others.</summary>
+    public bool IsBackIn(uint group) =>
+        Status.Reachable && Status.Groups.Any(replica => replica.Group == group && replica.State != VerificationState.Diverged);
 }
 
 /// <summary>The names are part of <c>lattice status --json</c>.</summary>

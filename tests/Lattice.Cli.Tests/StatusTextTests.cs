@@ -361,8 +361,10 @@ public sealed class StatusTextTests
         ClusterStatus status = Statuses
             .Of(Statuses.Node(1, "Follower"), Statuses.Node(2, "Leader"), Statuses.Node(3, "Follower"))
             .WithVerifiers(Statuses.Verifier(0), Statuses.Verifier(1) with { OpenIncidents = [halt] });
+        string text = StatusText.Render(ClusterView.Of(status));
 
-        Assert.Matches("(?m)^Node 3: .*   recovers from a divergence in group 1$", StatusText.Render(ClusterView.Of(status)));
+        Assert.Matches("(?m)^Node 3: .*   recovers from a divergence in group 1$", text);
+        Assert.Contains("1 open incident: node 3 recovers from a divergence (group 1)", text, StringComparison.Ordinal);
     }
 
     [Fact]
