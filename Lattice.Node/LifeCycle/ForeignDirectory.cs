@@ -12,11 +12,13 @@ internal static class ForeignDirectory
 {
     private const int MostNamesShown = 3;
 
+    private static readonly string[] FilesOfNode = [NodeIdentity.FileName, NodeIdentity.FileName + SmallFiles.Unfinished];
+
     // A data directory that has lost its identity file still has one of these folders.
     private static readonly string[] FoldersOfNode = ["wal", "state", "snapshots", DivergedData.FolderName];
 
     /// <exception cref="RestoreException">The directory has files, and they are not those of a node.</exception>
-    public static void ThrowIfConfigured(NodeSettings settings, IDisk disk)
+    public static void ThrowIfForeign(NodeSettings settings, IDisk disk)
     {
         string data = settings.Storage.DataDirectory;
         if (FindForeignNames(disk, data) is [_, ..] names)
@@ -33,9 +35,7 @@ internal static class ForeignDirectory
     private static string[] FindForeignNames(IDisk disk, string data)
     {
         string[] files = [.. disk.List(data).Where(name => name != DataDirectoryLock.FileName)];
-
-        // While the identity file is written, it has an extension.
-        if (files.Any(name => Path.GetFileNameWithoutExtension(name) == NodeIdentity.FileName))
+        if (files.Intersect(FilesOfNode, StringComparer.Ordinal).Any())
         {
             return [];
         }

@@ -59,7 +59,7 @@ internal sealed class NodeRestore(NodeSettings settings, IDisk disk, RestoreOpti
     {
         if (disk.Directories.Exists(settings.Storage.DataDirectory))
         {
-            ForeignDirectory.ThrowIfConfigured(settings, disk);
+            ForeignDirectory.ThrowIfForeign(settings, disk);
             Lock(disk, settings.Node, settings.Storage.DataDirectory).Dispose();
         }
     }
@@ -92,7 +92,7 @@ internal sealed class NodeRestore(NodeSettings settings, IDisk disk, RestoreOpti
         }
 
         // Before the lock, which leaves a file.
-        ForeignDirectory.ThrowIfConfigured(settings, disk);
+        ForeignDirectory.ThrowIfForeign(settings, disk);
         using IDirectoryLock held = Lock(disk, settings.Node, Data);
         return Replace(progress.Watch(backup), held, now);
     }

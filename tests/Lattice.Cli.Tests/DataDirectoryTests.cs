@@ -20,6 +20,7 @@ public sealed class DataDirectoryTests : IDisposable
     [InlineData("node-1/identity", "node-1")]
     [InlineData("notes.txt", "notes.txt")]
     [InlineData("state.txt", "state.txt")]
+    [InlineData("identity.pem", "identity.pem")]
     public void A_restore_does_not_move_a_folder_aside_that_is_not_the_data_of_a_node(string file, string named)
     {
         Create(file);
