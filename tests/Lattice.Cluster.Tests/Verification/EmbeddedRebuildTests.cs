@@ -1,9 +1,12 @@
 using System.Text;
 using Lattice.Client;
+using Lattice.Cluster.Tests.Archiving;
 using Lattice.Cluster.Tests.Harness;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
+using Lattice.Node.Archiving;
 using Lattice.Node.Status;
+using Lattice.Silo.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -110,12 +113,59 @@ public sealed class EmbeddedRebuildTests
         await load.VerifyAsync();
     }
 
-    private static async Task<InProcessCluster> StartAsync(int replicas = 0)
+    [Fact]
+    public async Task A_node_that_waits_for_its_rebuild_does_not_blame_the_archive()
+    {
+        using var folder = new TestFolder();
+        string target = Directory.CreateDirectory(folder.File("archive")).FullName;
+        string keyFile = folder.File("archive.key");
+        await File.WriteAllTextAsync(keyFile, ArchivedNodes.NewKey());
+        var archive = new ArchiveSettings(target, keyFile, KeepDays: 1, TimeSpan.FromMilliseconds(100), MaxLogBytes: 1L << 30);
+        await using InProcessCluster cluster = await StartAsync(archive: archive);
+        await using LatticeClient client = await cluster.ConnectAsync(3);
+        InProcessNode node = cluster[3];
+        ArchiveState known = node.Services.GetRequiredService<ArchiveState>();
+        await Eventually.HoldsAsync(() => known.NewestMs > 0, Timeout, "node 3 knows of the archive");
+
+        await cluster.StopAsync(2);
+        await cluster.WaitUntilLedAsync();
+        await DivergeAsync(client, node, "disk", 1, load: null);
+        await Eventually.HoldsAsync(() => node.Host.Status().Replicas.Count == 0, Timeout, "the replicas are closed");
+
+        Assert.Null(await ProbeTwiceAsync(node, known.NewestMs, keyFile));
+    }
+
+    /// <summary>Runs a new probe, as a start does, and returns its failure. The node's own has passed, and is not due for long.</summary>
+    private static async Task<string?> ProbeTwiceAsync(InProcessNode node, ulong newestMs, string keyFile)
+    {
+        ArchiveState state = ActivatorUtilities.CreateInstance<ArchiveState>(node.Services);
+        state.NewestMs = newestMs;
+        ArchiveLog log = ActivatorUtilities.CreateInstance<ArchiveLog>(node.Services, state);
+        using TargetProbe probe = ActivatorUtilities.CreateInstance<TargetProbe>(node.Services, state, log);
+        await probe.StartAsync(CancellationToken.None);
+
+        // Each round begins by reading the keys. So two rounds have ended when the third new key is known.
+        for (int added = 1; added <= 3; added++)
+        {
+            await File.AppendAllTextAsync(keyFile, ArchivedNodes.NewKey());
+            await Eventually.HoldsAsync(() => state.KeyIds.Count == 1 + added, Timeout, "the probe reads the keys");
+        }
+
+        await probe.StopAsync(CancellationToken.None);
+        return state.ProbeFailure;
+    }
+
+    private static async Task<InProcessCluster> StartAsync(int replicas = 0, ArchiveSettings? archive = null)
     {
         var cluster = new InProcessCluster
         {
             Configure = settings => settings with { Replicas = replicas },
-            ConfigureNode = node => node with { Verification = node.Verification with { AllowDrills = true, RebuildsOnDivergence = true } },
+            ConfigureNode = node =>
+                node with
+                {
+                    Verification = node.Verification with { AllowDrills = true, RebuildsOnDivergence = true },
+                    Archive = archive ?? node.Archive,
+                },
         };
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
