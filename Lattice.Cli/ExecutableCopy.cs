@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using Lattice.Archive.Targets;
-using Microsoft.Win32.SafeHandles;
+using Lattice.Core.Disk;
 
 namespace Lattice.Cli;
 
@@ -124,9 +124,9 @@ internal static partial class ExecutableCopy
         try
         {
             File.Copy(self, unfinished, overwrite: true);
-            using (SafeFileHandle written = File.OpenHandle(unfinished))
+            using (FileStream written = File.OpenRead(unfinished))
             {
-                RandomAccess.FlushToDisk(written);
+                DiskSync.SyncFile(written);
             }
 
             _ = ExclusiveName.TryGive(unfinished, copy);

@@ -61,13 +61,16 @@ public static class LatticeServer
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Runs the node until SIGTERM, SIGINT, a stop request from another node, or a failure.</summary>
-    /// <remarks>This package has no exporter for Prometheus. To serve <c>/metrics</c>, pass one to the other overload.</remarks>
+    /// <remarks>The node serves <c>/metrics</c> for Prometheus. The other overload takes an exporter of your own.</remarks>
     /// <param name="settings">Settings of the node.</param>
     /// <param name="errors">Receives the reason if the node cannot start.</param>
     /// <param name="cancellation">Requests a graceful stop.</param>
     /// <returns>The exit code.</returns>
-    public static Task<int> RunAsync(NodeSettings settings, TextWriter errors, CancellationToken cancellation) =>
-        RunAsync(settings, errors, MissingExporter.Map, cancellation);
+    public static async Task<int> RunAsync(NodeSettings settings, TextWriter errors, CancellationToken cancellation)
+    {
+        using var metrics = MetricsEndpoint.Of(settings);
+        return await RunAsync(settings, errors, metrics.Map, cancellation).ConfigureAwait(false);
+    }
 
     /// <summary>Runs the node, and lets the caller serve its metrics.</summary>
     /// <param name="settings">Settings of the node.</param>

@@ -22,7 +22,7 @@ internal sealed class PartialFile : IBackupOutput
 
     public Stream Content => _file;
 
-    public void Sync() => _file.Flush(flushToDisk: true);
+    public void Sync() => DiskSync.SyncFile(_file);
 
     public BackupFile Finish()
     {
@@ -34,7 +34,7 @@ internal sealed class PartialFile : IBackupOutput
     {
         _file.Dispose();
         File.Move(PartialPath, _path, overwrite: true);
-        new PhysicalDisk().SyncDirectory(Path.GetDirectoryName(_path)!);
+        DiskSync.SyncDirectory(Path.GetDirectoryName(_path)!);
         _isCommitted = true;
     }
 

@@ -11,7 +11,7 @@ internal sealed class DirectoryTarget(string root) : IArchiveTarget
     private static readonly TimeSpan LongestWrite = TimeSpan.FromDays(1);
 
     public Task<bool> CreateAsync(string name, ArraySegment<byte> content, CancellationToken cancellation) =>
-        RunAsync(() => Create(Path.Combine(root, name), content), cancellation);
+        RunAsync(() => Create(name, content), cancellation);
 
     public Task<byte[]?> ReadAsync(string name, CancellationToken cancellation) =>
         RunAsync(() => IfFound(() => File.ReadAllBytes(Path.Combine(root, name))), cancellation);
@@ -41,8 +41,9 @@ internal sealed class DirectoryTarget(string root) : IArchiveTarget
         }
     }
 
-    private bool Create(string path, ArraySegment<byte> content)
+    private bool Create(string name, ArraySegment<byte> content)
     {
+        string path = Path.Combine(root, name);
         string written = Path.Combine(root, Guid.NewGuid().ToString("N") + Unfinished);
         var options = new FileStreamOptions
         {
@@ -60,22 +61,29 @@ internal sealed class DirectoryTarget(string root) : IArchiveTarget
             using (var file = new FileStream(written, options))
             {
                 file.Write(content);
-                file.Flush(flushToDisk: true);
+                DiskSync.SyncFile(file);
             }
 
             GiveToOwnerOfRoot(written);
             CreateFolders(Path.GetDirectoryName(path)!);
-            if (!ExclusiveName.TryGive(written, path))
-            {
-                return false;
-            }
-
-            Disk.SyncDirectory(Path.GetDirectoryName(path)!);
-            return true;
+            bool isNew = ExclusiveName.TryGive(written, path);
+            SyncFoldersOf(name);
+            return isNew;
         }
         finally
         {
             File.Delete(written);
+        }
+    }
+
+    /// <summary>
+    /// Syncs every folder on the path of an object. An earlier attempt may have created the object or a folder, and failed at its sync.
+    /// </summary>
+    private void SyncFoldersOf(string name)
+    {
+        for (string? folder = Path.GetDirectoryName(name); folder is not null; folder = Path.GetDirectoryName(folder))
+        {
+            DiskSync.SyncDirectory(Path.Combine(root, folder));
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Lattice.Core.Disk;
 
 namespace Lattice.Cli.Certificates;
 
@@ -152,18 +153,27 @@ internal sealed class SetupFolder(string root)
     {
         CreateFolder(Path.GetDirectoryName(path)!);
         string partial = path + ".partial";
-        using (var file = new FileStream(partial, FileMode.Create, FileAccess.Write))
+        try
         {
-            if (!OperatingSystem.IsWindows())
+            using (var file = new FileStream(partial, FileMode.Create, FileAccess.Write))
             {
-                File.SetUnixFileMode(file.SafeFileHandle, mode);
+                if (!OperatingSystem.IsWindows())
+                {
+                    File.SetUnixFileMode(file.SafeFileHandle, mode);
+                }
+
+                file.Write(System.Text.Encoding.UTF8.GetBytes(content));
+                DiskSync.SyncFile(file);
             }
 
-            file.Write(System.Text.Encoding.UTF8.GetBytes(content));
-            file.Flush(flushToDisk: true);
+            File.Move(partial, path, overwrite: true);
+        }
+        finally
+        {
+            File.Delete(partial);
         }
 
-        File.Move(partial, path, overwrite: true);
+        DiskSync.SyncDirectory(Path.GetDirectoryName(path)!);
     }
 
     private IEnumerable<string> FoldersIn(string name)

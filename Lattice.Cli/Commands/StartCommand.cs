@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Runtime.CompilerServices;
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Dev;
-using Lattice.Cli.Monitoring;
 using Lattice.Silo;
 using Lattice.Silo.Configuration;
 
@@ -51,7 +50,6 @@ internal static class StartCommand
     private static async Task<int> RunServerAsync(NodeSettings settings, TextWriter errors, CancellationToken cancellation)
     {
         using var trimmer = MemoryTrimmer.Start(MemoryBudget.Of(settings).Bytes);
-        using var metrics = MetricsEndpoint.Of(settings);
-        return await LatticeServer.RunAsync(settings, errors, metrics.Map, cancellation);
+        return await LatticeServer.RunAsync(settings, errors, cancellation);
     }
 }

@@ -121,5 +121,5 @@ public interface IDiskFile : IDisposable
 /// <summary>Thrown when the volume is full. The write may be retried when there is free space.</summary>
 public sealed class DiskFullException(string message, Exception? inner = null) : IOException(message, inner);
 
-/// <summary>Thrown when the disk failed and its data can no longer be trusted. The node has to stop.</summary>
+/// <summary>Thrown when the disk failed and its data can no longer be trusted. A node whose log is there has to stop.</summary>
 public sealed class DiskFailedException(string message, Exception? inner = null) : IOException(message, inner);

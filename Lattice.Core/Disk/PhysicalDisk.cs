@@ -105,13 +105,7 @@ public sealed class PhysicalDisk : IDisk
     }
 
     /// <inheritdoc/>
-    public void SyncDirectory(string directory)
-    {
-        if (OperatingSystem.IsLinux() || OperatingSystem.IsMacOS())
-        {
-            Posix.SyncDirectory(directory);
-        }
-    }
+    public void SyncDirectory(string directory) => DiskSync.SyncDirectory(directory);
 
     /// <inheritdoc/>
     public long FreeBytes(string path) => new DriveInfo(path).AvailableFreeSpace;

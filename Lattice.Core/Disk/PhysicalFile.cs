@@ -159,23 +159,7 @@ internal sealed class PhysicalFile : IDiskFile
         Guard(_path, () => RandomAccess.SetLength(_handle, length));
     }
 
-    public void Sync()
-    {
-        if (OperatingSystem.IsLinux())
-        {
-            Posix.SyncData(_handle, _path);
-            return;
-        }
-
-        try
-        {
-            RandomAccess.FlushToDisk(_handle);
-        }
-        catch (IOException e)
-        {
-            throw new DiskFailedException(Posix.SyncFailure(_path, e.Message), e);
-        }
-    }
+    public void Sync() => DiskSync.SyncData(_handle, _path);
 
     public void Dispose()
     {

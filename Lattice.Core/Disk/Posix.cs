@@ -49,25 +49,6 @@ internal static partial class Posix
 
     public static string DiskFullMessage(string path) => $"The disk is full: no free space to write {path}.";
 
-    public static string SyncFailure(string path, string reason) =>
-        $"Syncing {path} failed: {reason}. Writes since the last sync may be lost, so the node has to stop. "
-        + "Check the disk and the kernel log, then start the node again.";
-
-    /// <summary>
-    /// Calls <c>fdatasync</c>. Never repeated after a failure: the kernel has dropped the pages by then, and would report success.
-    /// </summary>
-    public static void SyncData(SafeFileHandle handle, string path)
-    {
-        while (FDataSync(handle) != 0)
-        {
-            int error = Marshal.GetLastPInvokeError();
-            if (error != Interrupted)
-            {
-                throw new DiskFailedException(SyncFailure(path, Marshal.GetPInvokeErrorMessage(error)));
-            }
-        }
-    }
-
     /// <summary>Opens an open file again, for direct I/O (<c>O_DIRECT</c>); null if that is not possible.</summary>
     public static SafeFileHandle? OpenDirect(SafeFileHandle file)
     {
@@ -128,8 +109,7 @@ internal static partial class Posix
     /// <summary>Advises the system to drop the clean pages of a file from the page cache. The system may ignore it.</summary>
     public static void ForgetCached(SafeFileHandle handle) => _ = FAdvise(handle, 0, 0, DoNotNeed);
 
-    /// <summary>Calls <c>fsync</c> on a directory.</summary>
-    public static void SyncDirectory(string path)
+    public static SafeFileHandle OpenDirectory(string path)
     {
         int descriptor = OpenPath(path, ReadOnlyFlag);
         if (descriptor < 0)
@@ -139,21 +119,7 @@ internal static partial class Posix
             );
         }
 
-        using var handle = new SafeFileHandle(descriptor, ownsHandle: true);
-        while (FSync(handle) != 0)
-        {
-            int error = Marshal.GetLastPInvokeError();
-            if (error == InvalidArgument)
-            {
-                // Some network file systems cannot sync directories. They make changes durable at once.
-                return;
-            }
-
-            if (error != Interrupted)
-            {
-                throw new DiskFailedException(SyncFailure(path, Marshal.GetPInvokeErrorMessage(error)));
-            }
-        }
+        return new SafeFileHandle(descriptor, ownsHandle: true);
     }
 
     /// <summary>Takes the exclusive <c>flock</c> of an open file; false if it is held elsewhere.</summary>
@@ -251,12 +217,6 @@ internal static partial class Posix
 
     [LibraryImport("libc", EntryPoint = "flock", SetLastError = true)]
     private static partial int FLock(SafeFileHandle handle, int operation);
-
-    [LibraryImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
-    private static partial int FDataSync(SafeFileHandle handle);
-
-    [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
-    private static partial int FSync(SafeFileHandle handle);
 
     [LibraryImport("libc", EntryPoint = "posix_fallocate")]
     private static partial int FAllocate(SafeFileHandle handle, long offset, long length);

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Lattice.Core.Disk;
 using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
 using Lattice.Node.Admission;
@@ -193,9 +194,10 @@ public sealed class TokenFile(string path)
         // A symbolic link is kept, and its target replaced.
         string target = (File.Exists(Path) ? File.ResolveLinkTarget(Path, returnFinalTarget: true)?.FullName : null) ?? Path;
         string next = target + ".new";
+        string folder = System.IO.Path.GetDirectoryName(System.IO.Path.GetFullPath(target))!;
         try
         {
-            Directory.CreateDirectory(System.IO.Path.GetDirectoryName(System.IO.Path.GetFullPath(target))!);
+            Directory.CreateDirectory(folder);
 
             // The exclusive lock also prevents concurrent changes by two commands. Windows renames an open file only with Delete.
             FileShare exclusive = OperatingSystem.IsWindows() ? FileShare.Delete : FileShare.None;
@@ -213,7 +215,7 @@ public sealed class TokenFile(string path)
                     throw new TokenFileException($"The tokens file {Path} would exceed {MaxBytes >> 20} MiB. Nothing was changed.");
                 }
 
-                stream.Flush(flushToDisk: true);
+                DiskSync.SyncFile(stream);
                 if (!OperatingSystem.IsWindows())
                 {
                     File.SetUnixFileMode(next, ReadableByAll);
@@ -234,6 +236,21 @@ public sealed class TokenFile(string path)
         {
             File.Delete(next);
             throw;
+        }
+
+        SyncRename(folder);
+    }
+
+    /// <summary>Without this, a power failure could bring a revoked token back.</summary>
+    private void SyncRename(string folder)
+    {
+        try
+        {
+            DiskSync.SyncDirectory(folder);
+        }
+        catch (IOException e)
+        {
+            throw new TokenFileException($"The tokens file {Path} was changed, but a power failure may undo that. {e.Message}", e);
         }
     }
 }

@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
-using Lattice.Cli.Monitoring;
 using Lattice.Core.Telemetry;
+using Lattice.Silo.Monitoring;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Logging;
 

@@ -19,6 +19,7 @@ public sealed partial class TroubleshootingTests
         "already exists",
         "Remove revoked tokens from it",
         "lists the existing ones",
+        "a power failure may undo that",
     ];
 
     [Fact]

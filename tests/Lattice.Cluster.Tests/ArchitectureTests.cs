@@ -52,8 +52,7 @@ public sealed class ArchitectureTests
         ["Lattice.Orleans"] =
             "Connections Membership Directories Streams Reminders States Indexes Storage Journals Transactions Moves Hosting",
         ["Lattice.Cli"] =
-            "Output Cluster Configuration Certificates Operations Benchmark Applications Import Status Backup Archives Dev "
-            + "Monitoring Commands",
+            "Output Cluster Configuration Certificates Operations Benchmark Applications Import Status Backup Archives Dev " + "Commands",
     };
 
     private static readonly TimeSpan RegexTimeout = TimeSpan.FromSeconds(10);
@@ -170,6 +169,21 @@ public sealed class ArchitectureTests
                     line.Contains(forbidden, StringComparison.Ordinal) && !line.TrimStart().StartsWith("//", StringComparison.Ordinal)
                 )
         );
+    }
+
+    /// <summary>An analyzer forbids the methods of .NET that sync, but it cannot see a new import of a system call.</summary>
+    [Theory]
+    [InlineData("\"fsync\"")]
+    [InlineData("\"fdatasync\"")]
+    [InlineData("FlushFileBuffers")]
+    public void Only_one_class_imports_the_system_calls_that_sync(string call)
+    {
+        IEnumerable<string> importers = Directory
+            .GetDirectories(Repository.Root, "Lattice.*")
+            .SelectMany(Repository.SourcesIn)
+            .Where(file => File.ReadAllText(file).Contains(call, StringComparison.Ordinal));
+
+        Assert.Equal("DiskSync.cs", Path.GetFileName(Assert.Single(importers)));
     }
 
     private static IEnumerable<string> Sources(string project) => Repository.SourcesIn(Path.Combine(Repository.Root, project));

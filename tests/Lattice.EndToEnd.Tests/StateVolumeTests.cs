@@ -3,33 +3,27 @@ using Lattice.EndToEnd.Tests.Harness;
 
 namespace Lattice.EndToEnd.Tests;
 
-/// <summary>
-/// The volume of the state becomes full before that of the log. A preloaded library makes the node's writes fail, which requires
-/// a C compiler.
-/// </summary>
+/// <summary>The volume of the state becomes full before that of the log.</summary>
 [Full(Part.Incidents)]
 public sealed class StateVolumeTests : IDisposable
 {
-    private const int NoSpace = 28;
-    private const int QuotaExceeded = 122;
     private const int MaxWrites = 500;
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     // With such a small log, the state is flushed after a few writes.
     private readonly TestCluster _cluster = new(nodes: 1, extra: "[storage]\nmax_wal_size_mb = 1\n");
     private readonly string _value = new('v', 100_000);
-
-    private string FullMark => Path.Combine(_cluster.Root, "full");
+    private readonly FullVolume _volume = new();
 
     [Fact]
     public void A_node_without_space_for_its_state_refuses_writes_until_there_is_some()
     {
-        using NodeProcess node = Start(NoSpace);
+        using NodeProcess node = Start(FullVolume.NoSpace);
         _cluster.WaitUntilHealthy();
         int acknowledged = WriteUntilRefused();
         Assert.True(node.IsRunning, node.Output);
 
-        File.Delete(FullMark);
+        _volume.Free();
         Eventually.Holds(() => _cluster.Run("put", "last", "value"), r => r.ExitCode == 0, Timeout, () => node.Output);
         Assert.True(node.IsRunning, node.Output);
         AssertHolds(acknowledged);
@@ -39,7 +33,7 @@ public sealed class StateVolumeTests : IDisposable
     public void A_node_over_its_disk_quota_stops_with_advice_and_returns_with_all_data()
     {
         int acknowledged;
-        using (NodeProcess node = Start(QuotaExceeded))
+        using (NodeProcess node = Start(FullVolume.QuotaExceeded))
         {
             _cluster.WaitUntilHealthy();
             acknowledged = WriteUntilRefused();
@@ -48,19 +42,23 @@ public sealed class StateVolumeTests : IDisposable
         }
 
         // The service manager restarts the node, which fails again until there is free space.
-        using (NodeProcess node = Start(QuotaExceeded))
+        using (NodeProcess node = Start(FullVolume.QuotaExceeded))
         {
             Assert.True(node.WaitForExit(Timeout), node.Output);
             AssertAdvises(node);
         }
 
-        File.Delete(FullMark);
-        using NodeProcess last = Start(QuotaExceeded);
+        _volume.Free();
+        using NodeProcess last = Start(FullVolume.QuotaExceeded);
         _cluster.WaitUntilHealthy();
         AssertHolds(acknowledged);
     }
 
-    public void Dispose() => _cluster.Dispose();
+    public void Dispose()
+    {
+        _cluster.Dispose();
+        _volume.Dispose();
+    }
 
     private static void AssertAdvises(NodeProcess node)
     {
@@ -71,41 +69,15 @@ public sealed class StateVolumeTests : IDisposable
 
     private NodeProcess Start(int error)
     {
-        string library = Path.Combine(_cluster.Root, "full-volume.so");
-        if (!File.Exists(library))
-        {
-            ProcessResult
-                .OfTool(
-                    "cc",
-                    "-shared",
-                    "-fPIC",
-                    "-o",
-                    library,
-                    Path.Combine(Repository.Root, "tests/Lattice.EndToEnd.Tests/Harness/full-volume.c"),
-                    "-ldl"
-                )
-                .AssertSucceeded();
-        }
-
-        return new NodeProcess(
-            1,
-            _cluster.ConfigurationOf(1),
-            _cluster.Root,
-            environment: new Dictionary<string, string>(StringComparer.Ordinal)
-            {
-                ["LD_PRELOAD"] = library,
-                ["FULL_FOLDER"] = Path.Combine(_cluster.DataOf(1), "state"),
-                ["FULL_WHILE"] = FullMark,
-                ["FULL_ERROR"] = error.ToString(CultureInfo.InvariantCulture),
-            }
-        );
+        Dictionary<string, string> environment = _volume.Mount(Path.Combine(_cluster.DataOf(1), "state"), FailingCall.Write, error);
+        return new NodeProcess(1, _cluster.ConfigurationOf(1), _cluster.Root, environment: environment);
     }
 
     /// <summary>Fills the volume and writes until the node refuses.</summary>
     /// <returns>The number of acknowledged writes.</returns>
     private int WriteUntilRefused()
     {
-        File.WriteAllText(FullMark, "");
+        _volume.Fill();
         for (int i = 0; i < MaxWrites; i++)
         {
             if (_cluster.Run("put", $"key-{i}", _value, "--timeout", "5").ExitCode != 0)

@@ -18,7 +18,7 @@ public sealed class ServerTests
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public async Task It_reports_liveness_and_readiness_and_stops_on_request()
+    public async Task It_serves_liveness_readiness_and_metrics_and_stops_on_request()
     {
         await using var cluster = new InProcessCluster(nodes: 1);
         NodeSettings settings = cluster.Settings(1);
@@ -39,6 +39,9 @@ public sealed class ServerTests
             Timeout,
             "the node is ready"
         );
+        string metrics = await http.GetStringAsync(new Uri("/metrics", UriKind.Relative));
+        Assert.Contains("\nlattice_errors_divergences", metrics, StringComparison.Ordinal);
+        Assert.Contains("\nprocess_cpu_seconds_total", metrics, StringComparison.Ordinal);
         long asked = Stopwatch.GetTimestamp();
         await stop.CancelAsync();
 

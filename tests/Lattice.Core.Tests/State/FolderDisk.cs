@@ -68,7 +68,7 @@ internal sealed class FolderDisk : IDisk
 
         public void Truncate(long length) => stream.SetLength(length);
 
-        public void Sync() => stream.Flush(flushToDisk: true);
+        public void Sync() => DiskSync.SyncFile(stream);
 
         public void Dispose() => stream.Dispose();
     }

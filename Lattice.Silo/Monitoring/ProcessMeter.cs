@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Lattice.Silo.Connections;
 
-namespace Lattice.Cli.Monitoring;
+namespace Lattice.Silo.Monitoring;
 
 /// <summary>The metrics of the process, with the names that all clients of Prometheus use.</summary>
 internal sealed class ProcessMeter : Meter

@@ -1,6 +1,5 @@
 using Lattice.Core.Telemetry;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Monitoring;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.Configuration;
@@ -10,7 +9,7 @@ using OpenTelemetry.Exporter;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
 
-namespace Lattice.Cli.Monitoring;
+namespace Lattice.Silo.Monitoring;
 
 /// <summary>Serves <c>/metrics</c> with OpenTelemetry's exporter for Prometheus.</summary>
 /// <param name="attributes">Attributes of the process, which become the labels of <c>target_info</c>.</param>

@@ -1,0 +1,107 @@
+using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
+
+namespace Lattice.Core.Disk;
+
+/// <summary>
+/// The only way to sync a file or directory; <c>BannedSymbols.txt</c> forbids the others. On Unix, .NET 10.0.12 reports every failed
+/// sync as a success, and NFS reports a full volume only there.
+/// </summary>
+/// <remarks>Never repeat the failed sync of a file. The kernel has dropped its pages by then, and would report success.</remarks>
+public static partial class DiskSync
+{
+    private const int Succeeded = 0;
+    private const int Interrupted = 4;
+    private const int InvalidArgument = 22;
+    private const int UnknownControl = 25;
+    private const int NotSupportedOnMac = 45;
+    private const int FullSyncOnMac = 51;
+
+    private static readonly Lazy<SyncCall> FSync = new(() => Find("fsync"));
+    private static readonly Lazy<SyncCall> FDataSync = new(() => Find("fdatasync"));
+
+    [UnmanagedFunctionPointer(CallingConvention.Cdecl, SetLastError = true)]
+    private delegate int SyncCall(SafeFileHandle handle);
+
+    private enum Scope
+    {
+        Data,
+        File,
+        Directory,
+    }
+
+    /// <summary>Makes the content and the length of a file durable.</summary>
+    /// <exception cref="DiskFailedException">The sync failed.</exception>
+    public static void SyncData(SafeFileHandle file, string path) => Sync(file, path, Scope.Data);
+
+    /// <summary>Makes a file durable, with the stream's buffer, and with its mode and owner.</summary>
+    /// <exception cref="IOException">The write or the sync failed.</exception>
+    public static void SyncFile(FileStream file)
+    {
+        file.Flush();
+        Sync(file.SafeFileHandle, file.Name, Scope.File);
+    }
+
+    /// <summary>Makes the names in a directory durable. Does nothing on Windows, where .NET cannot open a directory.</summary>
+    /// <exception cref="IOException">The directory cannot be opened, or the sync failed.</exception>
+    public static void SyncDirectory(string path)
+    {
+        if (!OperatingSystem.IsWindows())
+        {
+            using SafeFileHandle directory = Posix.OpenDirectory(path);
+            Sync(directory, path, Scope.Directory);
+        }
+    }
+
+    private static void Sync(SafeFileHandle handle, string path, Scope scope)
+    {
+        int error = OperatingSystem.IsWindows() ? CallWindows(handle) : CallUnix(handle, scope);
+
+        // Some network file systems cannot sync directories. They make changes of names durable at once.
+        bool needsNoSync = scope == Scope.Directory && error == InvalidArgument;
+        if (error != Succeeded && !needsNoSync)
+        {
+            throw new DiskFailedException(
+                $"Syncing {path} failed: {Marshal.GetPInvokeErrorMessage(error).TrimEnd('.')}. What was last written there may be lost. "
+                    + "Check the free space of the volume, the disk and the kernel log."
+            );
+        }
+    }
+
+    private static int CallWindows(SafeFileHandle handle) => FlushFileBuffers(handle) ? Succeeded : Marshal.GetLastPInvokeError();
+
+    private static int CallUnix(SafeFileHandle handle, Scope scope)
+    {
+        int error;
+        do
+        {
+            error = OperatingSystem.IsMacOS() ? CallMac(handle) : CallLinux(handle, scope);
+        } while (error == Interrupted);
+
+        return error;
+    }
+
+    private static int CallLinux(SafeFileHandle handle, Scope scope) =>
+        ErrorOf(scope == Scope.Data ? FDataSync.Value(handle) : FSync.Value(handle));
+
+    /// <summary>On macOS, <c>fsync</c> leaves the data in the drive's cache. Only network volumes offer nothing better.</summary>
+    private static int CallMac(SafeFileHandle handle)
+    {
+        int error = ErrorOf(FControl(handle, FullSyncOnMac));
+        bool lacksFullSync = error is NotSupportedOnMac or UnknownControl or InvalidArgument;
+        return lacksFullSync ? ErrorOf(FSync.Value(handle)) : error;
+    }
+
+    private static int ErrorOf(int result) => result == -1 ? Marshal.GetLastPInvokeError() : Succeeded;
+
+    // Finds a function as a C program does. An import from "libc" would bypass preloaded libraries, which inject faults in tests.
+    private static SyncCall Find(string name) =>
+        Marshal.GetDelegateForFunctionPointer<SyncCall>(NativeLibrary.GetExport(NativeLibrary.GetMainProgramHandle(), name));
+
+    [LibraryImport("libc", EntryPoint = "fcntl", SetLastError = true)]
+    private static partial int FControl(SafeFileHandle handle, int command);
+
+    [LibraryImport("kernel32.dll", SetLastError = true)]
+    [return: MarshalAs(UnmanagedType.Bool)]
+    private static partial bool FlushFileBuffers(SafeFileHandle handle);
+}

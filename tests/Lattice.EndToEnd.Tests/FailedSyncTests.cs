@@ -1,0 +1,115 @@
+using Lattice.EndToEnd.Tests.Harness;
+using static Lattice.EndToEnd.Tests.Archives.ArchiveCommands;
+
+namespace Lattice.EndToEnd.Tests;
+
+/// <summary>A volume reports that it is full only at the sync, as NFS does. Nothing takes that for a success.</summary>
+[Full(Part.Incidents)]
+public sealed class FailedSyncTests : IDisposable
+{
+    private const string Reason = "failed: No space left on device";
+
+    private readonly TestFolder _folder = new();
+    private readonly FullVolume _volume = new();
+
+    public void Dispose()
+    {
+        _volume.Dispose();
+        _folder.Dispose();
+    }
+
+    [Fact]
+    [Promise]
+    public void The_archive_has_no_hole_after_its_volume_dropped_files() => AssertArchiveWaitsForVolume(FailingCall.FileSync);
+
+    [Fact]
+    public void The_archive_counts_no_object_whose_folder_cannot_be_synced() => AssertArchiveWaitsForVolume(FailingCall.FolderSync);
+
+    [Fact]
+    public void A_backup_fails_and_keeps_the_former_file()
+    {
+        using TestCluster cluster = Start(FailingCall.FileSync, "");
+        string backup = _folder.File("backup.tar.gz");
+        cluster.Succeed("backup", "1", backup);
+        byte[] former = File.ReadAllBytes(backup);
+
+        AssertFails(cluster, "backup", "1", backup);
+
+        Assert.Equal([backup], Directory.GetFiles(_folder.Path));
+        Assert.Equal(former, File.ReadAllBytes(backup));
+    }
+
+    [Theory]
+    [InlineData(FailingCall.FileSync, "Nothing was changed")]
+    [InlineData(FailingCall.FolderSync, "a power failure may undo that")]
+    public void A_change_of_the_tokens_file_fails_and_keeps_the_other_tokens(FailingCall call, string consequence)
+    {
+        using TestCluster cluster = Prepare(call, "");
+        string tokens = _folder.File("tokens.json");
+        cluster.Succeed("token", "create", "first", "--role", "admin", "--tokens-file", tokens);
+
+        string errors = AssertFails(cluster, "token", "create", "second", "--role", "read", "--tokens-file", tokens);
+
+        Assert.Contains(consequence, errors, StringComparison.Ordinal);
+        Assert.Contains("first", cluster.Succeed("token", "list", "--tokens-file", tokens), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(FailingCall.FileSync)]
+    [InlineData(FailingCall.FolderSync)]
+    public void A_setup_of_certificates_fails_and_leaves_nothing(FailingCall call)
+    {
+        using TestCluster cluster = Prepare(call, "");
+
+        AssertFails(cluster, "cert", "init", _folder.File("setup"), "--peer", "1=127.0.0.1:5001");
+
+        Assert.Empty(Directory.GetFileSystemEntries(_folder.Path));
+    }
+
+    private void AssertArchiveWaitsForVolume(FailingCall call)
+    {
+        string target = Directory.CreateDirectory(_folder.File("archive")).FullName;
+        using TestCluster cluster = Start(call, Settings(target, WriteKey(_folder.File("key"))));
+        cluster.WaitForArchive(DateTimeOffset.UtcNow);
+
+        _volume.Fill();
+        DateTimeOffset filled = DateTimeOffset.UtcNow;
+        Eventually.Holds(WriteAndCountFailures, failures => failures >= 4, Deadline, cluster.Logs);
+        Assert.InRange(cluster.ArchiveStatus().GetProperty("until").GetDateTimeOffset(), DateTimeOffset.MinValue, filled);
+        Assert.Contains(Reason, cluster[1].Output, StringComparison.Ordinal);
+
+        _volume.Free();
+        cluster.WaitForArchive(DateTimeOffset.UtcNow);
+        cluster.Succeed("archive", "verify");
+
+        long WriteAndCountFailures()
+        {
+            cluster.Succeed("put", "key", "value");
+            return _volume.Failures;
+        }
+    }
+
+    private TestCluster Prepare(FailingCall call, string settings) =>
+        new(nodes: 1, settings) { Variables = _volume.Mount(_folder.Path, call) };
+
+    private TestCluster Start(FailingCall call, string settings)
+    {
+        TestCluster cluster = Prepare(call, settings);
+        cluster.StartAll();
+        cluster.WaitUntilHealthy();
+        return cluster;
+    }
+
+    /// <summary>Runs a command on the full volume, and returns its errors.</summary>
+    private string AssertFails(TestCluster cluster, params string[] command)
+    {
+        _volume.Fill();
+
+        ProcessResult result = cluster.Run(command);
+
+        Assert.True(_volume.Failures > 0 && result.ExitCode != 0, $"{_volume.Failures} syncs failed: {result}");
+        Assert.Contains(Reason, result.Errors, StringComparison.Ordinal);
+        Assert.DoesNotMatch(ProcessResult.StackFrame, result.Errors);
+        return result.Errors;
+    }
+}
