@@ -1,22 +1,51 @@
 #!/usr/bin/env bash
-# Builds a binary for the end-to-end tests unless it is up to date, and prints its path.
+# Builds a binary for the end-to-end tests once for each state of the sources, and prints its path.
 #
 #   test      this version as one file, without ahead-of-time compilation. That saves minutes, and costs half a second at each start
 #   release   this version as it is released
 #   windows   this version for Wine, which cannot run a single file. The samples that the tests run there lie beside it
 #   next      this version with a higher version number and feature level
-#   0.4.0     a former release, from its commit. It is built once, into the user's cache, with a client and an Orleans application
+#   packages  a folder with the packages, after 'dotnet build Lattice.sln -c Release'
+#   0.5.0     a former release, from its commit. It is built once, into the user's cache, with a client and an Orleans application
 set -euo pipefail
 cd "$(dirname "$0")/.."
-kind=${1:?Usage: build-binary.sh test|release|windows|next|VERSION}
+kind=${1:?Usage: build-binary.sh test|release|windows|next|packages|VERSION}
 
-declare -A releases=([0.1.0]=934faa1 [0.2.0]=35f3d2f [0.3.0]=a1c6c58 [0.4.0]=4310e46b)
+declare -A releases=([0.1.0]=934faa1 [0.2.0]=35f3d2f [0.3.0]=a1c6c58 [0.4.0]=4310e46b [0.5.0]=62f36795)
 
 # Settings of a test host or of .ci/run must not affect the build.
 unset "${!MSBUILD@}" "${!MSBuild@}" "${!VSTEST@}" RestoreLockedMode NuGetAudit
 
 # Without node reuse: a node that stays would keep the caller's pipes open.
 publish() { dotnet publish -c Release -clp:ErrorsOnly -nodeReuse:false "$@" >&2; }
+
+# Runs the command that fills $folder, unless it has done so for the present sources, and nothing has been written there since.
+once() {
+    local state
+    state=$(tests/source-state.sh)
+    mkdir -p "$folder"
+    exec 9>"$folder.lock"
+    flock 9
+    [ "$(cat "$folder.built" 2>/dev/null)" != "$state $(describe_folder)" ] || return 0
+    # The compiler's server outlives the build, and must not inherit the lock.
+    "$@" 9>&-
+    echo "$state $(describe_folder)" >"$folder.built"
+}
+
+describe_folder() { find "$folder" -type f -printf '%p %s %T@\n' | sort | cksum; }
+
+publish_for_windows() {
+    local project
+    for project in Lattice.Cli samples/EmbeddedGrains samples/Quickstart tests/Lattice.ConsoleEvent; do
+        publish "$project" -r win-x64 --self-contained -p:PublishSingleFile=false -p:PublishReadyToRun=false -o "$folder/${project##*/}"
+    done
+}
+
+# The tests' cache of NuGet keeps the packages of others, and forgets those of the former build.
+pack() {
+    rm -rf "$folder" "$folder-cache"/latticekv.*
+    dotnet pack Lattice.sln -c Release --no-build -clp:ErrorsOnly -nodeReuse:false -o "$folder" >&2
+}
 
 build_release() {
     local commit=$1 into=$2 options=(-p:RunAnalyzers=false -p:TreatWarningsAsErrors=false -p:SourceRevisionId="$1")
@@ -44,27 +73,31 @@ platform=linux-$([ "$(uname -m)" = aarch64 ] && echo arm64 || echo x64)
 case $kind in
     test)
         folder=$PWD/artifacts/lattice-test
-        publish Lattice.Cli -r "$platform" -o "$folder" -p:PublishReadyToRun=false
+        once publish Lattice.Cli -r "$platform" -o "$folder" -p:PublishReadyToRun=false
         ;;
     release)
         folder=$PWD/artifacts/lattice
-        publish Lattice.Cli -r "$platform" -o "$folder"
+        once publish Lattice.Cli -r "$platform" -o "$folder"
         ;;
     windows)
-        for project in Lattice.Cli samples/EmbeddedGrains samples/Quickstart tests/Lattice.ConsoleEvent; do
-            publish "$project" -r win-x64 --self-contained -p:PublishSingleFile=false -p:PublishReadyToRun=false \
-                -o "$PWD/artifacts/windows/${project##*/}"
-        done
-        echo "$PWD/artifacts/windows/Lattice.Cli/lattice.exe"
+        folder=$PWD/artifacts/windows
+        once publish_for_windows
+        echo "$folder/Lattice.Cli/lattice.exe"
+        exit
+        ;;
+    packages)
+        folder=$PWD/artifacts/test-packages
+        once pack
+        echo "$folder"
         exit
         ;;
     next)
         folder=$PWD/artifacts/lattice-next
-        publish Lattice.Cli -r "$platform" -o "$folder" -p:PublishReadyToRun=false -p:LatticeNext=true \
+        once publish Lattice.Cli -r "$platform" -o "$folder" -p:PublishReadyToRun=false -p:LatticeNext=true \
             --artifacts-path "$folder-build"
         ;;
     *)
-        commit=${releases[$kind]:?is no release. Choose test, release, windows, next or one of ${!releases[*]}}
+        commit=${releases[$kind]:?is no release. Choose test, release, windows, next, packages or one of ${!releases[*]}}
         cached=${XDG_CACHE_HOME:-$HOME/.cache}/lattice-tests/$commit-$(cat tests/Lattice.FormerClient/*.{cs,csproj} | cksum | cut -d' ' -f1)
         [ -d "$cached" ] || build_release "$commit" "$cached"
         folder=$cached/lattice

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json;
 using Lattice.Cli.Commands;
 using Lattice.Silo.Configuration;
 
@@ -11,6 +12,7 @@ public sealed class ReleaseTests
     [InlineData("0.1.0")]
     [InlineData("0.3.0")]
     [InlineData("0.4.0")]
+    [InlineData("0.5.0")]
     public void All_commands_and_options_of_a_release_still_exist(string version)
     {
         var shell = new Shell
@@ -31,6 +33,7 @@ public sealed class ReleaseTests
     [InlineData("0.1.0")]
     [InlineData("0.3.0")]
     [InlineData("0.4.0")]
+    [InlineData("0.5.0")]
     public void All_settings_of_a_release_are_still_read(string version)
     {
         SettingsResult read = SettingsFile.Parse(File.ReadAllText(PathOf($"{version}.toml")), "node1.toml", node: 1, new LatticePaths("/"));
@@ -44,12 +47,42 @@ public sealed class ReleaseTests
     [InlineData("0.1.0")]
     [InlineData("0.3.0")]
     [InlineData("0.4.0")]
+    [InlineData("0.5.0")]
     public void All_metrics_of_a_release_still_exist(string version)
     {
         string document = File.ReadAllText(PathOf("metrics.md"));
 
         Assert.All(Lines($"{version}-metrics.txt"), name => Assert.Contains($"| `{name}", document, StringComparison.Ordinal));
     }
+
+    /// <summary><c>OpenApiTests</c> compare the present description with the routes.</summary>
+    [Theory]
+    [InlineData("0.5.0")]
+    public void All_routes_parameters_and_fields_of_a_release_still_exist(string version)
+    {
+        string[] released = FactsIn(PathOf($"{version}-openapi.json"));
+        string[] present = FactsIn(Path.Combine(Repository.Root, "Lattice.Silo", "HttpApi", "openapi.json"));
+
+        Assert.Contains("paths /v1/records get parameters prefix in query", released);
+        Assert.Empty(released.Except(present));
+    }
+
+    private static string[] FactsIn(string file) => [.. FactsOf(JsonElement.Parse(File.ReadAllText(file)))];
+
+    /// <summary>Lists each value of an OpenAPI document after its path, without the texts for readers.</summary>
+    private static IEnumerable<string> FactsOf(JsonElement element) =>
+        element.ValueKind switch
+        {
+            JsonValueKind.Object => element
+                .EnumerateObject()
+                .Where(field => field.Name is not ("description" or "summary" or "openapi"))
+                .SelectMany(field => FactsOf(field.Value).DefaultIfEmpty().Select(fact => $"{field.Name} {fact}")),
+            JsonValueKind.Array => element.EnumerateArray().SelectMany(item => FactsOf(item).Select(fact => LabelOf(item) + fact)),
+            _ => [element.ToString()],
+        };
+
+    private static string LabelOf(JsonElement item) =>
+        item.ValueKind == JsonValueKind.Object && item.TryGetProperty("name", out JsonElement name) ? $"{name} " : "";
 
     private static bool IsKnown(Command at, string[] path)
     {

@@ -17,17 +17,18 @@ public sealed class UpgradeTests(ITestOutputHelper output)
     [Fact]
     [Promise]
     public Task The_last_release_is_upgraded_while_its_clients_and_applications_work() =>
-        UpgradeAsync(new FormerRelease("0.4.0"), level: 4);
+        UpgradeAsync(new FormerRelease("0.5.0"), level: 5);
 
     [Theory]
     [InlineData("0.1.0", 1)]
     [InlineData("0.2.0", 2)]
     [InlineData("0.3.0", 3)]
+    [InlineData("0.4.0", 4)]
     public Task An_earlier_release_is_upgraded_while_its_clients_work(string version, int level) =>
         UpgradeAsync(new FormerRelease(version), level);
 
     [Fact]
-    public async Task Transfers_between_groups_stay_whole_while_the_last_release_is_upgraded()
+    public async Task Transfers_between_groups_stay_whole_while_an_upgrade_changes_their_commit_protocol()
     {
         var release = new FormerRelease("0.4.0");
         using var cluster = new TestCluster(shards: 2);

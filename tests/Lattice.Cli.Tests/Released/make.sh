@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Writes the commands, settings and metrics of a release, which ReleaseTests expect in every later version.
-# Usage: make.sh VERSION   (tests/build-binary.sh has to know the version, and the checkout has to have its docs/metrics.md)
+# Writes the commands, settings, metrics and routes of a release, which ReleaseTests expect in every later version.
+# Usage: make.sh VERSION   (tests/build-binary.sh has to know the version, and the checkout has to have its metrics.md and openapi.json)
 set -euo pipefail
 cd "$(dirname "$0")"
 version=$1
@@ -26,3 +26,4 @@ LATTICE_ROOT=$folder "$binary" config generate 1 "$folder/node1.toml" >/dev/null
 LATTICE_ROOT=$folder "$binary" config show "$folder/node1.toml" | sed "/^#/d; s,$folder,," >"$version.toml"
 
 sed -nE 's/^\| `(lattice_[a-z0-9_]+).*/\1/p' ../../../docs/metrics.md | sort >"$version-metrics.txt"
+cp ../../../Lattice.Silo/HttpApi/openapi.json "$version-openapi.json"

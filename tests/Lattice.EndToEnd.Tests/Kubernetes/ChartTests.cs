@@ -146,7 +146,7 @@ public sealed class ChartTests
         Assert.Contains("replaced together", server.Run(AddTls).Errors, StringComparison.Ordinal);
         Run($"kubectl delete statefulset lattice; {AddTls}");
 
-        // A subchart of the last release keeps its selector, and a new one gets a selector that its parent's pods do not have.
+        // A subchart of version 0.4.0 keeps its selector, and a new one gets a selector that its parent's pods do not have.
         Run(
             """
             parent=$(mktemp -d)

@@ -17,7 +17,7 @@ public sealed class ReleasedSecuredDataTests : IDisposable
 
     private readonly SecuredNode _node = new(LatticeBinary.Path);
 
-    public static TheoryData<string> Versions => ["0.4.0"];
+    public static TheoryData<string> Versions => ["0.4.0", "0.5.0"];
 
     public void Dispose() => _node.Dispose();
 

@@ -18,6 +18,13 @@ internal sealed class ReleasedApplication(TestCluster cluster) : IAsyncDisposabl
 
     public static readonly string[] Indexes = ["customer", "code", "amount", "time", "guid"];
 
+    public static readonly GrainIndex<Order, string> LocalIndex = new("local", order => order.Code) { IsLocal = true };
+
+    public static readonly GrainIndex<Order, (string, int)> PairIndex = new("pair", order => (order.Customer ?? "", order.Amount))
+    {
+        IsDescending = true,
+    };
+
     public IClusterClient Client => cluster.Client;
 
     public IServiceProvider Services => cluster.GetSiloServiceProvider(cluster.Silos[0].SiloAddress);
@@ -52,7 +59,7 @@ internal sealed class ReleasedApplication(TestCluster cluster) : IAsyncDisposabl
     {
         silo.AddLatticeGrainStorage("orders", ConfigureOrders)
             .AddLatticeGrainStorage("PubSubStore")
-            .AddLatticeStreams("events")
+            .AddLatticeStreams("events", options => options.RelaysOutboxEvents = true)
             .UseLatticeReminderService()
             .AddLatticeLogConsistencyProvider("ledgers", ConfigureLedgers);
         silo.Services.Configure<StreamLifecycleOptions>("events", o => o.StartupState = StreamLifecycleOptions.RunState.AgentsStopped);
@@ -68,11 +75,13 @@ internal sealed class ReleasedApplication(TestCluster cluster) : IAsyncDisposabl
         options.Index<Order>("amount", order => order.Amount);
         options.Index<Order>("time", order => DateTimeOffset.UnixEpoch.AddDays(order.Amount));
         options.Index<Order>("guid", order => new Guid(order.Amount, 0, 0, new byte[8]));
+        options.AddIndex(LocalIndex).AddIndex(PairIndex);
     }
 
     private static void ConfigureLedgers(LatticeLogConsistencyOptions options)
     {
         options.Compress = true;
         options.SnapshotInterval = 5;
+        options.SnapshotVersion = "1";
     }
 }

@@ -1,6 +1,8 @@
+using System.Reflection;
 using System.Text;
 using System.Text.Json;
 using Lattice.Client;
+using Lattice.Orleans.Tests.Consistency;
 
 namespace Lattice.Orleans.Tests.Released;
 
@@ -40,7 +42,7 @@ internal sealed class ReleasedRecords(string version)
         foreach (string text in await File.ReadAllLinesAsync(_file))
         {
             Line line = JsonSerializer.Deserialize<Line>(text)!;
-            await lattice.PutAsync(Encoding.UTF8.GetBytes(line.Key), line.Value);
+            await lattice.PutAsync(Encoding.Latin1.GetBytes(line.Key), line.Value);
         }
     }
 
@@ -50,24 +52,26 @@ internal sealed class ReleasedRecords(string version)
         string present = typeof(LatticeGrainStates).Assembly.GetName().Version!.ToString(3);
         Assert.True(present == version, $"{_file} is missing, and version {present} cannot create it. CONTRIBUTING.md has the steps.");
 
-        var lattice = new InMemoryLatticeClient();
+        ILatticeClient lattice = DispatchProxy.Create<ILatticeClient, UnreliableClient>();
         await using (ReleasedApplication application = await ReleasedApplication.StartAsync(lattice))
         {
             await WaitForIndexesAsync(application);
             await WriteOrdersAsync(application);
+            await LeaveEventBesideStateAsync(application, (UnreliableClient)lattice);
             await WriteJournalAsync(application.Ledger);
         }
 
         List<string> lines = await lattice
             .ScanPrefixAsync($"{ReleasedApplication.Service}/")
-            .Select(found => JsonSerializer.Serialize(new Line(found.KeyText, found.Record.Value)))
+            .Select(found => JsonSerializer.Serialize(new Line(Encoding.Latin1.GetString(found.Key.Span), found.Record.Value)))
             .ToListAsync();
         await File.WriteAllLinesAsync(_file, lines);
     }
 
     private static async Task WaitForIndexesAsync(ReleasedApplication application)
     {
-        foreach (string index in ReleasedApplication.Indexes)
+        string[] indexes = [.. ReleasedApplication.Indexes, ReleasedApplication.LocalIndex.Name, ReleasedApplication.PairIndex.Name];
+        foreach (string index in indexes)
         {
             await Eventually.HoldsAsync(
                 () => application.States.GetIndexStatusAsync<Order>(index),
@@ -87,6 +91,18 @@ internal sealed class ReleasedRecords(string version)
         await application["cleared"].ClearAsync();
     }
 
+    /// <summary>Publishes a second event, which is never relayed to its queue.</summary>
+    private static async Task LeaveEventBesideStateAsync(ReleasedApplication application, UnreliableClient lattice)
+    {
+        await Eventually.HoldsAsync(() => !lattice.Events.IsEmpty, ReleasedApplication.Timeout, "the first event is in its queue");
+        for (int attempt = 0; attempt < 1000; attempt++)
+        {
+            lattice.MoveFaults.Enqueue(WriteFault.Overloaded);
+        }
+
+        await application["plain"].SetAsync(Plain, "relayed");
+    }
+
     /// <summary>Appends the numbers 1 to 7. The snapshot has the first five.</summary>
     private static async Task WriteJournalAsync(ILedgerGrain ledger)
     {
@@ -98,5 +114,6 @@ internal sealed class ReleasedRecords(string version)
         await ledger.AddAsync(new Cart { Reminders = 6 }, new Cart { Reminders = 7, Item = LongText });
     }
 
+    /// <summary>Each character of the key is one byte, because the keys of a descending index are not UTF-8.</summary>
     private sealed record Line(string Key, ReadOnlyMemory<byte> Value);
 }

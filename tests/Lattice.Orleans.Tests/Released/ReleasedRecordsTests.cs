@@ -10,6 +10,7 @@ public sealed class ReleasedRecordsTests
 {
     [Theory]
     [InlineData("0.4.0")]
+    [InlineData("0.5.0")]
     public async Task An_application_continues_with_the_states_indexes_events_and_journals_of_a_release(string version)
     {
         var released = new ReleasedRecords(version);
@@ -25,10 +26,21 @@ public sealed class ReleasedRecordsTests
 
         await AssertStatesAreReadAsync(application);
         await AssertIndexesNeedNoRebuildAsync(application.States);
+        if (version == "0.4.0")
+        {
+            await AssertEventsAreDeliveredAsync(application, "news");
+            await AssertUncheckedSnapshotIsIgnoredAsync(application.Ledger, lattice);
+        }
+        else
+        {
+            await AssertTypedIndexesNeedNoRebuildAsync(application.States);
+            await AssertEventsAreDeliveredAsync(application, "news", "relayed");
+            await AssertSnapshotIsUsedAsync(application.Ledger, lattice);
+        }
+
         await AssertUniqueValueKeepsItsOwnerAsync(application);
-        await AssertEventIsDeliveredAsync(application);
         await AssertReminderIsReadAsync(application);
-        await AssertJournalContinuesAsync(application.Ledger, lattice);
+        await AssertJournalContinuesAsync(application.Ledger);
     }
 
     private static async Task AssertStatesAreReadAsync(ReleasedApplication application)
@@ -50,6 +62,17 @@ public sealed class ReleasedRecordsTests
         }
     }
 
+    private static async Task AssertTypedIndexesNeedNoRebuildAsync(LatticeGrainStates states)
+    {
+        IndexLookup<Order, string> local = states.By(ReleasedApplication.LocalIndex);
+        IndexLookup<Order, (string, int)> pair = states.By(ReleasedApplication.PairIndex);
+
+        Assert.Equal("plain", await OrderApplication.KeysAsync(local.FindAsync(ReleasedRecords.Plain.Code!)));
+        Assert.Equal("compressed plain", await OrderApplication.KeysAsync(pair.FindByFirstAsync("ada")));
+        var unchanged = new IndexStatus(IsComplete: true, States: 0, Obstacle: null);
+        Assert.Equal((unchanged, unchanged), (await local.GetStatusAsync(), await pair.GetStatusAsync()));
+    }
+
     private static async Task AssertUniqueValueKeepsItsOwnerAsync(ReleasedApplication application)
     {
         IOrderGrain owner = application["plain"];
@@ -62,15 +85,21 @@ public sealed class ReleasedRecordsTests
         await other.SetAsync(ReleasedRecords.Plain);
     }
 
-    private static async Task AssertEventIsDeliveredAsync(ReleasedApplication application)
+    private static async Task AssertEventsAreDeliveredAsync(ReleasedApplication application, params string[] streams)
     {
-        var received = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
-        IAsyncStream<string> news = application.Client.GetStreamProvider("events").GetStream<string>("orders", "news");
-        await news.SubscribeAsync((note, _) => Task.FromResult(received.TrySetResult(note)));
+        List<Task<string>> deliveries = [];
+        foreach (string name in streams)
+        {
+            var received = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+            IAsyncStream<string> stream = application.Client.GetStreamProvider("events").GetStream<string>("orders", name);
+            await stream.SubscribeAsync((note, _) => Task.FromResult(received.TrySetResult(note)));
+            deliveries.Add(received.Task);
+        }
 
         await application.StartDeliveryAsync();
 
-        Assert.Equal(ReleasedRecords.Plain.Note, await received.Task.WaitAsync(ReleasedApplication.Timeout));
+        string[] notes = await Task.WhenAll(deliveries).WaitAsync(ReleasedApplication.Timeout);
+        Assert.All(notes, note => Assert.Equal(ReleasedRecords.Plain.Note, note));
     }
 
     private static async Task AssertReminderIsReadAsync(ReleasedApplication application)
@@ -82,7 +111,7 @@ public sealed class ReleasedRecordsTests
         Assert.Equal(TimeSpan.FromHours(1), reminder?.Period);
     }
 
-    private static async Task AssertJournalContinuesAsync(ILedgerGrain ledger, InMemoryLatticeClient lattice)
+    private static async Task AssertUncheckedSnapshotIsIgnoredAsync(ILedgerGrain ledger, InMemoryLatticeClient lattice)
     {
         // The release did not compare its snapshots with their states, so a wrong one must have no effect.
         ScannedRecord snapshot = await lattice
@@ -92,7 +121,21 @@ public sealed class ReleasedRecordsTests
         Assert.NotEqual(snapshot.Record.Text, wrong);
         await lattice.PutAsync(snapshot.KeyText, wrong);
         Assert.Equal((7, 28), await ledger.GetAsync());
+    }
 
+    private static async Task AssertSnapshotIsUsedAsync(ILedgerGrain ledger, InMemoryLatticeClient lattice)
+    {
+        // Without the first event, only the snapshot leads to the state.
+        ScannedRecord first = await lattice
+            .ScanPrefixAsync($"{ReleasedApplication.Service}/journals/")
+            .SingleAsync(found => found.KeyText.EndsWith("/events/0000000001", StringComparison.Ordinal));
+        await lattice.DeleteAsync(first.Key);
+        Assert.Equal((7, 28), await ledger.GetAsync());
+        await lattice.PutAsync(first.Key, first.Record.Value);
+    }
+
+    private static async Task AssertJournalContinuesAsync(ILedgerGrain ledger)
+    {
         await ledger.AddAsync(new Cart { Reminders = 8 });
 
         Assert.Equal(Enumerable.Range(1, 8), await ledger.EventsAsync(0, 8));
