@@ -8,14 +8,6 @@ permissions:
   contents: read
 jobs:
   seeds:
-    strategy:
-      fail-fast: false
-      matrix:
-        include:
-          - project: Lattice.Simulation
-          - project: Lattice.Simulation
-            options: --corrupt
-          - project: Lattice.NodeSimulation
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     steps:
@@ -23,7 +15,10 @@ jobs:
       - uses: actions/setup-dotnet@v4
         with:
           global-json-file: global.json
-      # Each run continues after the seeds of the one before. The output names the command that replays a failed seed.
-      - run: >-
-          dotnet run -c Release --project tests/${{ matrix.project }} --
-          --seeds 5000 --start $((10000000 + GITHUB_RUN_NUMBER * 5000)) --all ${{ matrix.options }}
+      # The output names the command that replays a failed seed.
+      - run: dotnet run -c Release --project tests/Lattice.Exploration -- --minutes 150
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: failed-seeds
+          path: tests/Lattice.Exploration/failed-seeds.txt

@@ -5,8 +5,7 @@ using Lattice.NodeSimulation.Scale;
 using Lattice.Simulation;
 using Lattice.Simulation.CommandLine;
 
-Option<int> seeds = new("--seeds") { Description = "Number of seeds to run.", DefaultValueFactory = _ => 100 };
-Option<ulong> start = new("--start") { Description = "First seed.", DefaultValueFactory = _ => 1 };
+SeedOptions seeds = new();
 Option<string?> breakRule = new("--break") { Description = "Puts a former fault back, to check that the simulation detects it." };
 breakRule.AcceptOnlyFromAmong(FormerFault.Names);
 Option<bool> trace = new("--trace") { Description = "Prints a readable trace. For a single seed." };
@@ -29,8 +28,9 @@ scale.Validators.Add(result =>
 
 RootCommand root = new("Runs one cluster of whole nodes per seed, with an operator who changes, backs up and restores it.")
 {
-    seeds,
-    start,
+    seeds.Count,
+    seeds.Start,
+    seeds.List,
     breakRule,
     trace,
     all,
@@ -50,10 +50,11 @@ root.SetAction(result =>
                 result.GetValue(scale) > 0 ? new ScaleRun(result.GetValue(scale), options).Execute()
                 : result.GetValue(life) ? ArchiveLife.Execute(options)
                 : NodeRun.Execute(options, result.GetValue(archive)),
-            Seeds = result.GetValue(seeds),
-            First = new RunOptions
+            Seeds = seeds.SeedsOf(result),
+            ReportsEachSeed = seeds.ReportsEachSeed(result),
+            Run = new RunOptions
             {
-                Seed = result.GetValue(start),
+                Seed = result.GetValue(seeds.Start),
                 Operations = 0,
                 Break = result.GetValue(breakRule),
                 Trace = result.GetValue(trace) ? Console.Out.WriteLine : null,

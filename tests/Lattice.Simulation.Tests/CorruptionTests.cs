@@ -20,7 +20,7 @@ public sealed class CorruptionTests(ITestOutputHelper output)
 {
     [Fact]
     public void Corruptions_in_a_few_seeds_are_detected_before_they_do_harm() =>
-        Assert.Contains(CorruptionSummary.Of(Run(first: 501, count: 10, corrupts: true)), c => c.Noticed > 0);
+        Assert.Contains(CorruptionSummary.Of(Run(first: 501, count: 10)), c => c.Noticed > 0);
 
     [Theory]
     [InlineData(1)]
@@ -94,7 +94,7 @@ public sealed class CorruptionTests(ITestOutputHelper output)
     [Full(Part.Simulator)]
     public void Every_corruption_is_detected_before_it_does_harm()
     {
-        Coverage coverage = Run(first: 1, count: 120, corrupts: true);
+        Coverage coverage = Run(first: 1, count: 120);
         IReadOnlyList<CorruptionCount> counts = CorruptionSummary.Of(coverage);
         Assert.All(counts, c => Assert.True(c.Injected > 0, c.Kind));
         Assert.All(counts, c => Assert.True(c.IsComplete, $"{c}"));
@@ -109,7 +109,7 @@ public sealed class CorruptionTests(ITestOutputHelper output)
     [Full(Part.Simulator)]
     public void An_applied_index_ahead_of_the_data_is_detected_before_any_read()
     {
-        Coverage coverage = Run(first: 2_001, count: 40, corrupts: true, CorruptionKinds.AppliedIndex);
+        Coverage coverage = Run(first: 2_001, count: 40, CorruptionKinds.AppliedIndex);
         CorruptionCount count = CorruptionSummary.Of(coverage).Single(c => c.Kind == CorruptionKinds.AppliedIndex);
         Assert.True(count.Injected > 10, $"{count}");
 
@@ -122,7 +122,7 @@ public sealed class CorruptionTests(ITestOutputHelper output)
     [Full(Part.Simulator)]
     public void An_entry_corrupted_in_memory_is_detected_before_it_is_written_sent_or_applied()
     {
-        Coverage coverage = Run(first: 4_001, count: 60, corrupts: true, CorruptionKinds.EntryBit);
+        Coverage coverage = Run(first: 4_001, count: 60, CorruptionKinds.EntryBit);
         CorruptionCount count = CorruptionSummary.Of(coverage).Single(c => c.Kind == CorruptionKinds.EntryBit);
         Assert.True(count.Noticed > 5 && count.IsComplete && count.Unnoticed == 0, $"{count}");
         Assert.Equal(count.Noticed, coverage[$"noticed: {CorruptionKinds.EntryBit}, by EntryChecksum in phase Log"]);
@@ -132,7 +132,7 @@ public sealed class CorruptionTests(ITestOutputHelper output)
     [Full(Part.Simulator)]
     public void A_command_with_another_effect_on_one_node_is_detected_by_the_others()
     {
-        Coverage coverage = Run(first: 3_001, count: 40, corrupts: true, CorruptionKinds.Command);
+        Coverage coverage = Run(first: 3_001, count: 40, CorruptionKinds.Command);
         CorruptionCount count = CorruptionSummary.Of(coverage).Single(c => c.Kind == CorruptionKinds.Command);
         Assert.True(count.Noticed > 5, $"{count}");
 
@@ -146,12 +146,7 @@ public sealed class CorruptionTests(ITestOutputHelper output)
         );
     }
 
-    [Fact]
-    [Full(Part.Simulator)]
-    public void There_is_no_false_alarm() =>
-        Assert.All(CorruptionSummary.Of(Run(first: 1_001, count: 100, corrupts: false)), c => Assert.Equal(0, c.Injected + c.Noticed));
-
-    private Coverage Run(ulong first, int count, bool corrupts, string? only = null)
+    private Coverage Run(ulong first, int count, string? only = null)
     {
         ConcurrentBag<RunReport> reports = [];
         Parallel.For(0, count, new ParallelOptions { MaxDegreeOfParallelism = Environment.ProcessorCount }, i => reports.Add(
@@ -159,7 +154,7 @@ public sealed class CorruptionTests(ITestOutputHelper output)
                     new RunOptions
                     {
                         Seed = first + (ulong)i,
-                        Corrupts = corrupts,
+                        Corrupts = true,
                         OnlyCorruption = only,
                     }
                 )
@@ -170,11 +165,7 @@ public sealed class CorruptionTests(ITestOutputHelper output)
             coverage.Add(report.Coverage);
         }
 
-        if (corrupts)
-        {
-            CorruptionSummary.Describe(coverage).ToList().ForEach(output.WriteLine);
-        }
-
+        CorruptionSummary.Describe(coverage).ToList().ForEach(output.WriteLine);
         Assert.Empty(reports.Where(r => r.Failure is not null).OrderBy(r => r.Seed).Select(r => $"seed {r.Seed}: {r.Failure}"));
         return coverage;
     }

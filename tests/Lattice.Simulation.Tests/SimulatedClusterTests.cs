@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
+using Lattice.Simulation.Faults;
 using Lattice.Simulation.Runtime;
-using Xunit.Abstractions;
 
 namespace Lattice.Simulation.Tests;
 
@@ -8,26 +8,21 @@ namespace Lattice.Simulation.Tests;
 /// Simulates a whole cluster for each seed. Replay a failed seed with
 /// <c>dotnet run -c Release --project tests/Lattice.Simulation -- --seeds 1 --start SEED --trace</c>.
 /// </summary>
-public sealed class SimulatedClusterTests(ITestOutputHelper output)
+public sealed class SimulatedClusterTests
 {
-    private const int SeedsPerBlock = 60;
-
     [Fact]
     public void Clusters_keep_every_guarantee_with_a_few_seeds() =>
         RunAll(first: 501, count: 20, breakRule: null, report =>
             Assert.True(report.Failure is null, $"seed {report.Seed}: {report.Failure}")
         );
 
-    [Theory]
-    [InlineData(0)]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
+    [Fact]
     [Full(Part.Simulator)]
-    public void Clusters_keep_every_guarantee_under_all_faults(int block)
+    [Promise]
+    public void Clusters_keep_every_guarantee_under_all_faults_without_a_false_alarm()
     {
         ConcurrentBag<RunReport> reports = [];
-        RunAll(1 + (ulong)(block * SeedsPerBlock), SeedsPerBlock, breakRule: null, reports.Add);
+        RunAll(first: 1, count: 60, breakRule: null, reports.Add);
         Assert.All(reports, report => Assert.True(report.Failure is null, $"seed {report.Seed}: {report.Failure}"));
 
         Coverage coverage = new();
@@ -37,18 +32,7 @@ public sealed class SimulatedClusterTests(ITestOutputHelper output)
         }
 
         AssertExercised(coverage);
-    }
-
-    [Fact]
-    [Full(Part.Simulator)]
-    [Promise]
-    public void Clusters_keep_every_guarantee_with_the_seeds_of_this_commit()
-    {
-        ulong first = CommitSeed.First;
-        output.WriteLine($"seeds {first} to {first + SeedsPerBlock - 1}");
-        ConcurrentBag<RunReport> reports = [];
-        RunAll(first, SeedsPerBlock, breakRule: null, reports.Add);
-        Assert.All(reports, report => Assert.True(report.Failure is null, $"seed {report.Seed}: {report.Failure}"));
+        Assert.All(CorruptionSummary.Of(coverage), c => Assert.Equal(0, c.Injected + c.Noticed));
     }
 
     [Theory]

@@ -4,8 +4,7 @@ using Lattice.Simulation.Breaks;
 using Lattice.Simulation.CommandLine;
 using Lattice.Simulation.Faults;
 
-Option<int> seeds = new("--seeds") { Description = "Number of seeds to run.", DefaultValueFactory = _ => 100 };
-Option<ulong> start = new("--start") { Description = "First seed.", DefaultValueFactory = _ => 1 };
+SeedOptions seeds = new();
 Option<int> operations = new("--operations") { Description = "Commands and queries per seed.", DefaultValueFactory = _ => 2_000 };
 Option<int?> nodes = new("--nodes") { Description = "Nodes per cluster; by default drawn from the seed." };
 Option<string?> breakRule = new("--break")
@@ -28,8 +27,9 @@ Option<int> parallel = new("--parallel") { Description = "Number of seeds to run
 
 RootCommand root = new("Runs one simulated cluster per seed and checks the results of its clients.")
 {
-    seeds,
-    start,
+    seeds.Count,
+    seeds.Start,
+    seeds.List,
     operations,
     nodes,
     breakRule,
@@ -46,10 +46,11 @@ root.SetAction(result =>
     new SeedRunner(
         new SeedRunnerOptions
         {
-            Seeds = result.GetValue(seeds),
-            First = new RunOptions
+            Seeds = seeds.SeedsOf(result),
+            ReportsEachSeed = seeds.ReportsEachSeed(result),
+            Run = new RunOptions
             {
-                Seed = result.GetValue(start),
+                Seed = result.GetValue(seeds.Start),
                 Operations = result.GetValue(operations),
                 Nodes = result.GetValue(nodes),
                 Break = result.GetValue(breakRule),

@@ -7,10 +7,13 @@ namespace Lattice.Simulation.CommandLine;
 
 internal sealed record SeedRunnerOptions
 {
-    public required int Seeds { get; init; }
+    public required IReadOnlyList<ulong> Seeds { get; init; }
 
-    /// <summary>The first run. The others differ in their seeds.</summary>
-    public required RunOptions First { get; init; }
+    /// <summary>Whether each seed gets a line with its fingerprint when it has ended.</summary>
+    public bool ReportsEachSeed { get; init; }
+
+    /// <summary>The options of every run, apart from its seed.</summary>
+    public required RunOptions Run { get; init; }
 
     /// <summary>Whether the first failed seed is reduced to a smaller run.</summary>
     public bool Shrinks { get; init; }
@@ -47,7 +50,7 @@ internal sealed class SeedRunner(SeedRunnerOptions options)
     public int Run()
     {
         List<Thread> threads = [];
-        for (int i = 0; i < Math.Max(1, options.First.Trace is not null ? 1 : options.Parallel); i++)
+        for (int i = 0; i < Math.Max(1, options.Run.Trace is not null ? 1 : options.Parallel); i++)
         {
             threads.Add(Start(Work));
         }
@@ -64,7 +67,7 @@ internal sealed class SeedRunner(SeedRunnerOptions options)
 
     private void Work()
     {
-        while (Interlocked.Increment(ref _next) is var number && number <= options.Seeds)
+        while (Interlocked.Increment(ref _next) is var number && number <= options.Seeds.Count)
         {
             lock (_gate)
             {
@@ -74,7 +77,7 @@ internal sealed class SeedRunner(SeedRunnerOptions options)
                 }
             }
 
-            ulong seed = options.First.Seed + (ulong)(number - 1);
+            ulong seed = options.Seeds[number - 1];
             RunReport report = Execute(RunOf(seed));
             lock (_gate)
             {
@@ -100,7 +103,7 @@ internal sealed class SeedRunner(SeedRunnerOptions options)
         return thread;
     }
 
-    private RunOptions RunOf(ulong seed) => options.First with { Seed = seed };
+    private RunOptions RunOf(ulong seed) => options.Run with { Seed = seed };
 
     private RunReport Execute(RunOptions run)
     {
@@ -128,7 +131,7 @@ internal sealed class SeedRunner(SeedRunnerOptions options)
             Console.WriteLine($"replay: {ReplayCommand(RunOf(report.Seed))}");
         }
 
-        if (options.Seeds == 1)
+        if (options.ReportsEachSeed)
         {
             Console.WriteLine(
                 string.Create(
@@ -145,7 +148,7 @@ internal sealed class SeedRunner(SeedRunnerOptions options)
             Console.WriteLine(
                 string.Create(
                     CultureInfo.InvariantCulture,
-                    $"{_done} of {options.Seeds} seeds, {_failures.Count} failed, {_elapsed.Elapsed.TotalSeconds:F0} s"
+                    $"{_done} of {options.Seeds.Count} seeds, {_failures.Count} failed, {_elapsed.Elapsed.TotalSeconds:F0} s"
                 )
             );
         }
@@ -175,7 +178,7 @@ internal sealed class SeedRunner(SeedRunnerOptions options)
         }
 
         Console.WriteLine();
-        if (options.First.Corrupts)
+        if (options.Run.Corrupts)
         {
             foreach (string line in CorruptionSummary.Describe(_coverage))
             {
