@@ -162,7 +162,7 @@ public sealed class AdminTests(ITestOutputHelper output)
         cluster.WaitUntilHealthy();
         Succeeds(cluster.Run("put", "key", "value"));
         Eventually.Holds(
-            () => cluster.Run("status"),
+            () => cluster.Status(),
             r => r.Output.Split('\n').Count(l => l.Contains(" lag 0 ", StringComparison.Ordinal)) == 3,
             TimeSpan.FromSeconds(30),
             cluster.Logs
@@ -211,7 +211,7 @@ public sealed class AdminTests(ITestOutputHelper output)
         Assert.True(cluster[3].WaitForExit(TimeSpan.FromSeconds(15)), cluster.Logs());
         Assert.Equal(0, cluster[3].ExitCode);
         Eventually.Holds(
-            () => cluster.Run("status"),
+            () => cluster.Status(),
             r =>
                 r.Output.Contains("Healthy", StringComparison.Ordinal)
                 && !r.Output.Contains("Node 3", StringComparison.Ordinal)
@@ -292,7 +292,7 @@ public sealed class AdminTests(ITestOutputHelper output)
             cluster[node].Terminate();
             cluster.Start(node);
             Eventually.Holds(
-                () => cluster.Run("status", $"{node}"),
+                () => cluster.Status($"{node}"),
                 r => r.Output.Contains($"Node {node}: ✅", StringComparison.Ordinal),
                 TimeSpan.FromSeconds(30),
                 cluster.Logs
@@ -361,7 +361,7 @@ public sealed class AdminTests(ITestOutputHelper output)
 
     private static void WaitForVoters(TestCluster cluster, int voters, TimeSpan within) =>
         Eventually.Holds(
-            () => cluster.Run("status").Output,
+            () => cluster.Status().Output,
             o => o.Contains("Healthy", StringComparison.Ordinal) && o.Contains($"Quorum: {voters}/{voters}", StringComparison.Ordinal),
             within,
             cluster.Logs

@@ -1,2 +1,2 @@
-// Many of these tests measure response times, so they run one at a time. .ci/run overrides this for the promises, which measure none.
+// Some of these tests measure times, so one process runs one at a time. .ci/run runs several parts at once, without those tests.
 [assembly: CollectionBehavior(DisableTestParallelization = true)]

@@ -190,7 +190,7 @@ public sealed class ClusterBackupTests
         cluster.Run("restore", "3", abandoned, "--force").AssertSucceeded();
         cluster.Start(3);
         Eventually.Holds(
-            () => cluster.Run("status"),
+            () => cluster.Status(),
             status => status.Output.Contains("Node 3 cannot join", StringComparison.Ordinal),
             TimeSpan.FromSeconds(60),
             cluster.Logs

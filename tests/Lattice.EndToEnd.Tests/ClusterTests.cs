@@ -13,7 +13,12 @@ public sealed class ClusterTests(ThreeNodes shared, ITestOutputHelper output) : 
     {
         TestCluster cluster = shared.StartAll();
 
-        ProcessResult status = cluster.WaitUntilHealthy();
+        ProcessResult status = Eventually.Holds(
+            () => cluster.Run("status"),
+            s => s.Output.Contains("Healthy", StringComparison.Ordinal),
+            TimeSpan.FromSeconds(60),
+            cluster.Logs
+        );
 
         Assert.Equal(0, status.ExitCode);
         Assert.Contains("Quorum: 3/3", status.Output, StringComparison.Ordinal);
@@ -58,6 +63,7 @@ public sealed class ClusterTests(ThreeNodes shared, ITestOutputHelper output) : 
     }
 
     [Fact]
+    [Alone]
     public void The_silo_of_a_killed_node_is_declared_dead_before_the_probe_timeout()
     {
         const long dead = 6;
@@ -94,6 +100,7 @@ public sealed class ClusterTests(ThreeNodes shared, ITestOutputHelper output) : 
     }
 
     [Fact]
+    [Alone]
     public void A_node_transfers_its_leadership_and_stops_within_five_seconds()
     {
         TestCluster cluster = shared.StartAll();
@@ -110,6 +117,7 @@ public sealed class ClusterTests(ThreeNodes shared, ITestOutputHelper output) : 
     }
 
     [Fact]
+    [Alone]
     public void A_node_stops_gracefully_although_another_one_does_not_answer()
     {
         TestCluster cluster = shared.StartAll();
@@ -128,6 +136,7 @@ public sealed class ClusterTests(ThreeNodes shared, ITestOutputHelper output) : 
     }
 
     [Fact]
+    [Alone]
     public void All_nodes_stop_together_within_five_seconds()
     {
         TestCluster cluster = shared.StartAll();

@@ -6,6 +6,7 @@ namespace Lattice.EndToEnd.Tests;
 /// <summary>The first command of the README.</summary>
 [Full(Part.Failover)]
 [Promise]
+[Alone]
 public sealed class DemoTests
 {
     [Fact]

@@ -57,6 +57,7 @@ public sealed class DrillTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Alone]
     public async Task Every_injected_fault_stops_only_its_node_and_loses_no_acknowledged_write()
     {
         using var cluster = new TestCluster(extra: Settings);

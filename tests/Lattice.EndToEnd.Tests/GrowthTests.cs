@@ -15,6 +15,7 @@ public sealed class GrowthTests(ITestOutputHelper output)
 
     [Fact]
     [Full(Part.Growth)]
+    [Alone]
     public async Task A_cluster_grows_to_sixteen_groups_on_six_nodes_and_shrinks_to_three_others_under_load()
     {
         using var cluster = new TestCluster();
@@ -70,7 +71,7 @@ public sealed class GrowthTests(ITestOutputHelper output)
             () => cluster.Nodes.Select(node => StateBytes(cluster, node)).ToArray(),
             all => all.All(size => Math.Abs((size / all.Average()) - 1) < 0.15 && size < 1.15 * Records * values[0].Length / 2),
             Timeout,
-            () => cluster.Run("status", "--verbose").Output
+            () => cluster.Status("--verbose").Output
         );
         output.WriteLine($"MiB in state/: {string.Join(' ', sizes.Select(size => size >> 20))}");
         Assert.All(GroupsOf(cluster), group => Assert.Equal(3, group.Nodes.Select(ZoneOf).Distinct().Count()));
@@ -80,7 +81,7 @@ public sealed class GrowthTests(ITestOutputHelper output)
         WaitFor(cluster, groups => !groups.Any(g => g.Nodes.Contains(lost)));
 
         await Parallel.ForAsync(0, Records, parallel, async (i, _) => Assert.Equal(values[i], await store.GetAsync($"key-{i}")));
-        output.WriteLine(cluster.Run("admin", "operations").Output + cluster.Run("status").Output);
+        output.WriteLine(cluster.Run("admin", "operations").Output + cluster.Status().Output);
     }
 
     [Fact]
@@ -103,7 +104,7 @@ public sealed class GrowthTests(ITestOutputHelper output)
         int to = cluster.Nodes.Except(before).Single();
         int from = before.First(node => ZoneOf(node) != ZoneOf(to));
         Task<ProcessResult> move = Task.Run(() => cluster.Run("admin", "move-group", "1", "--from", $"{from}", "--to", $"{to}"));
-        Eventually.Holds(() => cluster.Run("status").Output, text => text.Contains("Moving: group 1", StringComparison.Ordinal), Timeout);
+        Eventually.Holds(() => cluster.Status().Output, text => text.Contains("Moving: group 1", StringComparison.Ordinal), Timeout);
         (await move).AssertSucceeded();
         Assert.DoesNotContain(from, GroupsOf(cluster)[0].Nodes);
 
@@ -157,7 +158,7 @@ public sealed class GrowthTests(ITestOutputHelper output)
         WaitFor(cluster, groups => groups[0].Bytes > 64 << 20);
         int lost = GroupsOf(cluster)[0].Nodes[^1];
         cluster[lost].Kill();
-        Eventually.Holds(() => cluster.Run("status").Output, text => text.Contains("Degraded", StringComparison.Ordinal), Timeout);
+        Eventually.Holds(() => cluster.Status().Output, text => text.Contains("Degraded", StringComparison.Ordinal), Timeout);
 
         cluster.Run("admin", "resume-balancing").AssertSucceeded();
         WaitFor(cluster, groups => groups.Length > 1);
@@ -179,6 +180,7 @@ public sealed class GrowthTests(ITestOutputHelper output)
 
     [Fact]
     [Full(Part.Scaling)]
+    [Alone]
     public async Task A_group_whose_leader_keeps_a_core_busy_is_split_if_the_operator_allows_splits()
     {
         using var cluster = new TestCluster(nodes: 1, extra: "[performance]\nworker_threads = 2\n");
@@ -245,7 +247,7 @@ public sealed class GrowthTests(ITestOutputHelper output)
         );
 
     private static Group[] GroupsOf(TestCluster cluster) =>
-        JsonSerializer.Deserialize<Status>(cluster.Run("status", "--json").Output, JsonSerializerOptions.Web)!.Placement?.Groups ?? [];
+        JsonSerializer.Deserialize<Status>(cluster.Status("--json").Output, JsonSerializerOptions.Web)!.Placement?.Groups ?? [];
 
     private void Measure(WriteLoad load, string name, Action change)
     {

@@ -10,6 +10,7 @@ namespace Lattice.EndToEnd.Tests;
 public sealed class HangingNodeTests
 {
     [Fact]
+    [Alone]
     public async Task Status_and_incidents_are_available_while_a_node_hangs()
     {
         using var cluster = new TestCluster();

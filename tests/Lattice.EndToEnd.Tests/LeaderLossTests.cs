@@ -38,6 +38,7 @@ public sealed class LeaderLossTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Alone]
     public async Task Acknowledged_writes_survive_ten_kills_of_the_leader_under_load()
     {
         using var cluster = new TestCluster();
@@ -66,6 +67,7 @@ public sealed class LeaderLossTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Alone]
     public async Task Acknowledged_writes_survive_a_leader_that_hangs_for_five_seconds()
     {
         using var cluster = new TestCluster();
@@ -99,6 +101,7 @@ public sealed class LeaderLossTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Alone]
     public async Task Acknowledged_writes_survive_a_kill_of_all_nodes_and_two_of_them_can_serve()
     {
         using var cluster = new TestCluster();
@@ -128,6 +131,7 @@ public sealed class LeaderLossTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Alone]
     public async Task A_client_of_a_killed_gateway_continues_with_another()
     {
         using var cluster = new TestCluster();
@@ -149,6 +153,7 @@ public sealed class LeaderLossTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Alone]
     public async Task A_new_client_with_one_known_node_survives_an_early_kill_of_the_leader()
     {
         var pauses = new List<TimeSpan>();

@@ -117,6 +117,7 @@ public sealed class LockTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Alone]
     public async Task A_lock_is_handed_over_within_50_ms()
     {
         const int WarmUp = 200;

@@ -24,7 +24,7 @@ public sealed class LossTests(ITestOutputHelper output)
         cluster.Start(1);
         cluster.Start(2);
         Eventually.Holds(
-            () => cluster.Run("status", "1"),
+            () => cluster.Status("1"),
             r => r.Output.Contains("Node 1:", StringComparison.Ordinal) && !r.Output.Contains("Unreachable", StringComparison.Ordinal),
             TimeSpan.FromSeconds(120),
             cluster.Logs
@@ -41,7 +41,7 @@ public sealed class LossTests(ITestOutputHelper output)
         Directory.Delete(cluster.DataOf(2), recursive: true);
         cluster.StartAll();
         Eventually.Holds(
-            () => cluster.Run("status"),
+            () => cluster.Status(),
             r => !r.Output.Contains("Unreachable", StringComparison.Ordinal) && r.Output.Contains("Node 3:", StringComparison.Ordinal),
             TimeSpan.FromSeconds(120),
             cluster.Logs
@@ -78,7 +78,7 @@ public sealed class LossTests(ITestOutputHelper output)
 
         // Node 3 may have had more entries than both.
         Eventually.Holds(
-            () => cluster.Run("status"),
+            () => cluster.Status(),
             r => r.Output.Split('\n').Count(l => l.Contains("Unreachable", StringComparison.Ordinal)) == 1,
             TimeSpan.FromSeconds(120),
             cluster.Logs
@@ -121,7 +121,7 @@ public sealed class LossTests(ITestOutputHelper output)
         cluster.Run("put", "key", "abandoned").AssertSucceeded();
         Array.ForEach(absent, node => cluster[node].Kill());
         cluster.Start(1);
-        Eventually.Holds(() => cluster.Run("status").Output, IsAloneWithoutMajority, TimeSpan.FromSeconds(120), cluster.Logs);
+        Eventually.Holds(() => cluster.Status().Output, IsAloneWithoutMajority, TimeSpan.FromSeconds(120), cluster.Logs);
         cluster.Run("admin", "transfer-leadership", "1", "--yes", "--timeout", "60").AssertSucceeded();
         cluster.Run("put", "key", "after the forced election").AssertSucceeded();
 
@@ -167,7 +167,7 @@ public sealed class LossTests(ITestOutputHelper output)
 
     private static void WaitUntilEqual(TestCluster cluster) =>
         Eventually.Holds(
-            () => cluster.Run("status"),
+            () => cluster.Status(),
             r => r.Output.Split('\n').Count(l => l.Contains(" lag 0 ", StringComparison.Ordinal)) == cluster.Nodes.Count,
             TimeSpan.FromSeconds(120),
             cluster.Logs

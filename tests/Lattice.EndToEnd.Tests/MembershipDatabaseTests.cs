@@ -25,7 +25,7 @@ public sealed class MembershipDatabaseTests
         Directory.CreateDirectory(database);
 
         ProcessResult status = Eventually.Holds(
-            () => cluster.Run("status"),
+            () => cluster.Status(),
             r => r.Output.Contains("Membership database: out of reach of node 1, 2, 3", StringComparison.Ordinal),
             Timeout,
             cluster.Logs
@@ -38,7 +38,7 @@ public sealed class MembershipDatabaseTests
         Assert.Contains("Membership database", restart.Output, StringComparison.Ordinal);
 
         cluster[3].Kill();
-        Eventually.Holds(() => cluster.Run("status", "--json"), r => ComparedWithoutNode3(r) == 5, Timeout, cluster.Logs);
+        Eventually.Holds(() => cluster.Status("--json"), r => ComparedWithoutNode3(r) == 5, Timeout, cluster.Logs);
 
         Assert.All((int[])[1, 2], node =>
         {

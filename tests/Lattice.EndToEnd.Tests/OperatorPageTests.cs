@@ -22,6 +22,7 @@ public sealed class OperatorPageTests(ITestOutputHelper output)
     private static readonly TimeSpan Change = TimeSpan.FromSeconds(2);
 
     [Fact]
+    [Alone]
     public async Task The_page_shows_the_cluster_its_load_and_the_loss_of_a_leader_within_two_seconds()
     {
         await using Browser browser = await Browser.StartAsync();

@@ -27,17 +27,21 @@ public sealed class PackageTests : IDisposable
     public void Dispose() => _user.Dispose();
 
     [Fact]
-    public void A_new_application_writes_and_reads_a_record_on_a_node_of_the_installed_tool()
-    {
-        _user.Pack(Repository.Root, "--no-build");
+    public void New_applications_store_records_and_grains_on_a_node_of_the_installed_tool() =>
+        RunNode(gateway =>
+        {
+            WriteAndRead(gateway);
+            StoreGrainState(gateway);
+            KillFirstGrain(gateway);
+        });
 
-        RunNode(WriteAndRead);
-    }
+    [Fact]
+    public void The_hosting_package_brings_a_node_and_the_code_generator_of_Orleans() =>
+        Assert.Contains("Counter 'visits' is 10", RunApplication(Sample("EmbeddedGrains", "LatticeKv.Hosting")), StringComparison.Ordinal);
 
     [Fact]
     public void An_application_of_the_core_client_has_at_most_ten_packages_and_is_published_with_NativeAOT_without_a_warning()
     {
-        _user.Pack(Repository.Root, "--no-build");
         string application = _user.NewApplication("native", Program, "LatticeKv.Client.Core");
         using var assets = JsonDocument.Parse(File.ReadAllText(Path.Combine(application, "obj", "project.assets.json")));
         Assert.InRange(assets.RootElement.GetProperty("libraries").GetPropertyCount(), 1, 10);
@@ -74,25 +78,15 @@ public sealed class PackageTests : IDisposable
     }
 
     [Fact]
-    public void Packages_of_two_clones_have_the_same_assemblies_and_work()
+    public void A_build_in_another_folder_gives_the_same_assemblies()
     {
-        string first = Clone("first");
-        string second = Clone("second");
+        Dictionary<string, byte[]> expected = AssembliesIn(PackageUser.Feed);
 
-        _user.Pack(second);
-        Dictionary<string, byte[]> expected = Assemblies();
-        _user.Pack(first);
+        Dictionary<string, byte[]> packed = AssembliesIn(_user.Pack(CopyCheckout()));
 
-        Dictionary<string, byte[]> packed = Assemblies();
+        Assert.NotEmpty(packed);
         Assert.Equal(expected.Keys.Order(), packed.Keys.Order());
         Assert.Empty(packed.Where(file => !file.Value.SequenceEqual(expected[file.Key])).Select(file => file.Key));
-        RunNode(gateway =>
-        {
-            WriteAndRead(gateway);
-            StoreGrainState(first, gateway);
-            KillFirstGrain(first, gateway);
-        });
-        HostNodeWithGrains(first);
     }
 
     /// <summary>Installs the tool, and runs a cluster with it.</summary>
@@ -117,9 +111,9 @@ public sealed class PackageTests : IDisposable
         Assert.DoesNotContain("Roslynator", packages, StringComparison.Ordinal);
     }
 
-    private void StoreGrainState(string checkout, string gateway)
+    private void StoreGrainState(string gateway)
     {
-        string application = Sample(checkout, "OrleansStorage", "LatticeKv.Orleans", "Microsoft.Orleans.Server");
+        string application = Sample("OrleansStorage", "LatticeKv.Orleans", "Microsoft.Orleans.Server");
         string program = Path.Combine(application, "Program.cs");
         File.WriteAllText(program, File.ReadAllText(program).Replace("127.0.0.1:30001", gateway, StringComparison.Ordinal));
 
@@ -129,9 +123,9 @@ public sealed class PackageTests : IDisposable
     }
 
     /// <summary>Kills the application of the page "First grain", and runs it again.</summary>
-    private void KillFirstGrain(string checkout, string gateway)
+    private void KillFirstGrain(string gateway)
     {
-        string page = File.ReadAllText(Path.Combine(checkout, "docs", "orleans", "first-grain.md"));
+        string page = File.ReadAllText(Path.Combine(Repository.Root, "docs", "orleans", "first-grain.md"));
         Match program = Regex.Match(
             page,
             "```csharp\n(?<code>.*?)```",
@@ -169,19 +163,11 @@ public sealed class PackageTests : IDisposable
             ];
     }
 
-    /// <summary>Runs a node in an application with grains. The package brings the code generator of Orleans.</summary>
-    private void HostNodeWithGrains(string checkout) =>
-        Assert.Contains(
-            "Counter 'visits' is 10",
-            RunApplication(Sample(checkout, "EmbeddedGrains", "LatticeKv.Hosting")),
-            StringComparison.Ordinal
-        );
-
     /// <summary>Creates an application with the sources of a sample.</summary>
-    private string Sample(string checkout, string name, params string[] packages)
+    private string Sample(string name, params string[] packages)
     {
         string application = _user.NewApplication(name, "", packages);
-        foreach (string source in Directory.GetFiles(Path.Combine(checkout, "samples", name), "*.cs"))
+        foreach (string source in Directory.GetFiles(Path.Combine(Repository.Root, "samples", name), "*.cs"))
         {
             File.Copy(source, Path.Combine(application, Path.GetFileName(source)), overwrite: true);
         }
@@ -196,17 +182,21 @@ public sealed class PackageTests : IDisposable
         return result.Output;
     }
 
-    private string Clone(string name)
+    /// <summary>Copies the repository and the sources, with changes that are not committed.</summary>
+    private string CopyCheckout()
     {
-        string folder = _user.Folder(name);
-        ProcessResult.OfTool("git", "clone", "--quiet", $"file://{Repository.Root}", folder).AssertSucceeded();
+        const string Copy = """
+            cd "$0" && git ls-files -z --cached --others --exclude-standard | tar -c --ignore-failed-read --null -T - .git | tar -x -C "$1"
+            """;
+        string folder = _user.Folder("checkout");
+        ProcessResult.OfTool("bash", "-o", "pipefail", "-c", Copy, Repository.Root, folder).AssertSucceeded();
         return folder;
     }
 
-    private Dictionary<string, byte[]> Assemblies()
+    private static Dictionary<string, byte[]> AssembliesIn(string feed)
     {
         var found = new Dictionary<string, byte[]>(StringComparer.Ordinal);
-        foreach (string package in Directory.GetFiles(_user.Feed, "*.nupkg"))
+        foreach (string package in Directory.GetFiles(feed, "*.nupkg"))
         {
             using ZipArchive archive = ZipFile.OpenRead(package);
             foreach (ZipArchiveEntry entry in archive.Entries.Where(e => e.Name.EndsWith(".dll", StringComparison.Ordinal)))

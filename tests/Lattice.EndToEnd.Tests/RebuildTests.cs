@@ -100,7 +100,7 @@ public sealed class RebuildTests : IDisposable
         cluster[1].Terminate();
         cluster.Start(1);
         Eventually.Holds(
-            () => cluster.Run("status").Output,
+            () => cluster.Status().Output,
             status => status.Contains("acknowledge-rebuild 1", StringComparison.Ordinal),
             Timeout,
             cluster.Logs
@@ -152,7 +152,7 @@ public sealed class RebuildTests : IDisposable
 
     private static string WaitUntilRebuilt(TestCluster cluster) =>
         Eventually.Holds(
-            () => cluster.Run("status").Output,
+            () => cluster.Status().Output,
             status => status.Contains(Rebuilt, StringComparison.Ordinal),
             Timeout,
             cluster.Logs,

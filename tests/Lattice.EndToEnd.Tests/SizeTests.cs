@@ -12,6 +12,7 @@ public sealed class SizeTests(ITestOutputHelper output)
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
     [Fact]
+    [Alone]
     public void A_cluster_lives_through_restarts_a_split_and_a_restore_without_errors_or_needless_copies()
     {
         string bench = Path.Combine(Repository.Root, "bench/Lattice.Bench/bin/Release/net10.0/Lattice.Bench.dll");

@@ -10,7 +10,7 @@ public sealed class SplitTests(ITestOutputHelper output)
 {
     private const int Writers = 64;
 
-    // Longest accepted pause of writes, on a machine that other tests may keep busy.
+    // Longest accepted pause of writes.
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
 
     [Fact]
@@ -28,7 +28,7 @@ public sealed class SplitTests(ITestOutputHelper output)
         cluster.Run("admin", "split", "1").AssertSucceeded();
         load.WaitForMore(300);
         Eventually.Holds(
-            () => cluster.Run("status").Output,
+            () => cluster.Status().Output,
             text => text.Contains("leads data group", StringComparison.Ordinal),
             TimeSpan.FromSeconds(60)
         );
@@ -42,6 +42,7 @@ public sealed class SplitTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Alone]
     public async Task A_cluster_grows_from_one_group_to_sixteen_and_back_under_load()
     {
         using var cluster = new TestCluster(shards: 1);

@@ -26,7 +26,6 @@ public sealed partial class TutorialTests : IDisposable
     [Fact]
     public void Every_step_prints_what_the_page_shows_and_the_last_one_gives_the_sample()
     {
-        _user.Pack(Repository.Root, "--no-build");
         string tool = _user.InstallTool("LatticeKv.Tool", "lattice");
         using LongProcess cluster = _user.Start(tool, "dev");
         string gateways = WaitForGateways(cluster);

@@ -126,7 +126,7 @@ public sealed class VerifierTests
     }
 
     private static string StatusThat(TestCluster cluster, int exitCode, Func<string, bool> isWanted) =>
-        Eventually.Holds(() => cluster.Run("status"), s => s.ExitCode == exitCode && isWanted(s.Output), Timeout, cluster.Logs).Output;
+        Eventually.Holds(() => cluster.Status(), s => s.ExitCode == exitCode && isWanted(s.Output), Timeout, cluster.Logs).Output;
 
     private static List<int> NodesInRole(TestCluster cluster, string role)
     {

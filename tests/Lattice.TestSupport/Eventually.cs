@@ -7,7 +7,8 @@ namespace Lattice.TestSupport;
 public static class Eventually
 {
     // The processes under test need the processor.
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan AsyncPause = TimeSpan.FromMilliseconds(20);
 
     public static T Holds<T>(Func<T> read, Func<T, bool> condition, TimeSpan timeout, Func<string>? explain = null, TimeSpan? pause = null)
@@ -22,7 +23,7 @@ public static class Eventually
             }
 
             FailAfter(began, timeout, seen, explain);
-            Thread.Sleep(pause ?? Pause);
+            Thread.Sleep(pause ?? PauseAfter(Stopwatch.GetElapsedTime(began)));
         }
     }
 
@@ -55,6 +56,10 @@ public static class Eventually
 
     public static Task HoldsAsync(Func<bool> condition, TimeSpan timeout, string what) =>
         HoldsAsync(() => Task.FromResult(condition()), value => value, timeout, what);
+
+    /// <summary>A long wait polls less often, and so lasts at most a tenth longer than it has to.</summary>
+    private static TimeSpan PauseAfter(TimeSpan waited) =>
+        TimeSpan.FromTicks(Math.Clamp(waited.Ticks / 10, ShortestPause.Ticks, LongestPause.Ticks));
 
     private static void FailAfter(long began, TimeSpan timeout, object? seen, Func<string>? explain)
     {

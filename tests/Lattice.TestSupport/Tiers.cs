@@ -19,6 +19,19 @@ public sealed class FullAttribute(Part part) : Attribute, ITraitAttribute
 [TraitDiscoverer("Lattice.TestSupport.TierDiscoverer", "Lattice.TestSupport")]
 public sealed class PromiseAttribute : Attribute, ITraitAttribute;
 
+/// <summary>
+/// Runs tests of the full tier while no other part runs, because they measure a time or a load, or use the default ports.
+/// </summary>
+[AttributeUsage(AttributeTargets.Class | AttributeTargets.Method)]
+[TraitDiscoverer("Lattice.TestSupport.AloneDiscoverer", "Lattice.TestSupport")]
+public sealed class AloneAttribute : Attribute, ITraitAttribute;
+
+/// <summary>Turns <see cref="AloneAttribute"/> into the trait <c>Runs=alone</c>.</summary>
+public sealed class AloneDiscoverer : ITraitDiscoverer
+{
+    public IEnumerable<KeyValuePair<string, string>> GetTraits(IAttributeInfo traitAttribute) => [new("Runs", "alone")];
+}
+
 /// <summary>Turns the attributes into traits for <c>--filter</c>: <c>Tier=full</c>, <c>Tier=promise</c>, <c>Part=restore</c>.</summary>
 public sealed class TierDiscoverer : ITraitDiscoverer
 {

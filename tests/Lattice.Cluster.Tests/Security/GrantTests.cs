@@ -56,6 +56,7 @@ public sealed class GrantTests : IAsyncLifetime
     }
 
     [Fact]
+    [Alone]
     public async Task A_removed_grant_ends_its_watch_within_a_second_and_the_other_watches_continue()
     {
         await using LatticeClient shop = await ConnectAsync("shop", "read:shop/a read:shop/c read:shop/e");

@@ -5,6 +5,7 @@ namespace Lattice.EndToEnd.Tests.Applications;
 
 [Full(Part.Applications)]
 [Promise]
+[Alone]
 public sealed class EmbeddingTests
 {
     [Fact]

@@ -38,7 +38,6 @@ public sealed class TwoVersionTests(ITestOutputHelper output) : IDisposable
     [InlineData("10.4.2")]
     public async Task States_events_journals_and_indexes_agree_after_deployments_and_restores(string orleans)
     {
-        _user.Pack(Repository.Root, "--no-build");
         _cluster.StartAll();
         string first = VersionedSilo.Build(_user, orleans, "FIRST_VERSION");
         string second = VersionedSilo.Build(_user, orleans, "SECOND_VERSION");

@@ -19,8 +19,7 @@ internal static class ArchiveCommands
     public static string Text(DateTimeOffset time) => time.ToString("O");
 
     public static JsonElement ArchiveStatus(this TestCluster cluster) =>
-        cluster.Run("status", "--json").Output is ['{', ..] json
-        && JsonElement.Parse(json).TryGetProperty("archive", out JsonElement archive)
+        cluster.Status("--json").Output is ['{', ..] json && JsonElement.Parse(json).TryGetProperty("archive", out JsonElement archive)
             ? archive
             : JsonElement.Parse("{ \"failures\": [] }");
 

@@ -159,6 +159,7 @@ public sealed class PointInTimeTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
+    [Alone]
     public void The_demo_restores_what_was_deleted_within_a_minute()
     {
         ProcessResult demo = ProcessResult.OfTool(LatticeBinary.Path, "dev", "--demo-restore");

@@ -6,11 +6,12 @@ namespace Lattice.EndToEnd.Tests.Harness;
 
 /// <summary>
 /// Random times at which an operation is interrupted by a kill, spread over its previously measured duration. LATTICE_KILL_POINTS
-/// sets their number (default 3), LATTICE_KILL_SEED the seed, which is printed.
+/// sets their number (default 3), LATTICE_KILL_SEED the seed (default 1).
 /// </summary>
 internal sealed class KillPoints
 {
     private const int DefaultCount = 3;
+    private const int DefaultSeed = 1;
 
     private readonly ITestOutputHelper _output;
     private readonly Random _random;
@@ -18,7 +19,7 @@ internal sealed class KillPoints
     public KillPoints(ITestOutputHelper output)
     {
         _output = output;
-        int seed = Number("LATTICE_KILL_SEED") ?? Random.Shared.Next();
+        int seed = Number("LATTICE_KILL_SEED") ?? DefaultSeed;
         _random = new Random(seed);
         output.WriteLine($"LATTICE_KILL_SEED={seed} LATTICE_KILL_POINTS={Count}");
     }

@@ -5,8 +5,6 @@ namespace Lattice.EndToEnd.Tests.Harness;
 /// <summary>The binaries under test. <c>tests/build-binary.sh</c> describes and builds them.</summary>
 internal static class LatticeBinary
 {
-    private static readonly Lock Building = new();
-
     private static readonly Lazy<string> Present = new(() =>
         Environment.GetEnvironmentVariable("LATTICE_BINARY") is { Length: > 0 } given ? given : Build("test")
     );
@@ -23,11 +21,8 @@ internal static class LatticeBinary
     public static string Build(string kind)
     {
         var start = new ProcessStartInfo(System.IO.Path.Combine(Repository.Root, "tests/build-binary.sh"), [kind]);
-        lock (Building)
-        {
-            ProcessResult built = ProcessResult.Of(start, []);
-            built.AssertSucceeded();
-            return built.Output.TrimEnd();
-        }
+        ProcessResult built = ProcessResult.Of(start, []);
+        built.AssertSucceeded();
+        return built.Output.TrimEnd();
     }
 }

@@ -4,17 +4,17 @@ using System.Text.RegularExpressions;
 namespace Lattice.EndToEnd.Tests.Harness;
 
 /// <summary>
-/// A developer who installs the packages of a folder. Everything is in a temporary folder, also the cache of NuGet: it would return
-/// the packages of an earlier build with the same version.
+/// A developer who installs the packages of this checkout in a temporary folder. All tests share these packages and a cache of NuGet.
+/// The user's own cache would return the packages of an earlier build with the same version.
 /// </summary>
 internal sealed class PackageUser : IDisposable
 {
+    private static readonly Lazy<string> Packed = new(() => LatticeBinary.Build("packages"));
+
     private readonly TestFolder _root = new();
 
     public PackageUser()
     {
-        Feed = Folder("feed");
-
         // NuGet adds the sources of the machine.
         File.WriteAllText(
             Path.Combine(_root.Path, "NuGet.config"),
@@ -23,16 +23,21 @@ internal sealed class PackageUser : IDisposable
     }
 
     /// <summary>The folder with the packages.</summary>
-    public string Feed { get; }
+    public static string Feed => Packed.Value;
 
     /// <summary>Creates a folder.</summary>
     public string Folder(string name) => Directory.CreateDirectory(Path.Combine(_root.Path, name)).FullName;
 
-    /// <summary>Creates the packages of a checkout. They replace earlier ones.</summary>
-    public void Pack(string checkout, params string[] options) =>
+    /// <summary>Builds and packs another checkout.</summary>
+    /// <returns>The folder with its packages.</returns>
+    public string Pack(string checkout)
+    {
+        string feed = Folder("feed");
         ProcessResult
-            .Of(Prepare(checkout, "dotnet", ["pack", "-c", "Release", "-o", Feed, "-m:2", "-clp:ErrorsOnly", .. options]), [])
+            .Of(Prepare(checkout, "dotnet", ["pack", "-c", "Release", "-o", feed, "-m:2", "-clp:ErrorsOnly"]), [])
             .AssertSucceeded();
+        return feed;
+    }
 
     /// <summary>Installs a .NET tool.</summary>
     /// <returns>Path of its command.</returns>
@@ -70,7 +75,7 @@ internal sealed class PackageUser : IDisposable
     private ProcessStartInfo AsUser(string file, string[] arguments)
     {
         ProcessStartInfo start = Prepare(_root.Path, file, arguments);
-        start.Environment["NUGET_PACKAGES"] = Path.Combine(_root.Path, "cache");
+        start.Environment["NUGET_PACKAGES"] = Feed + "-cache";
         start.Environment["XDG_CACHE_HOME"] = Path.Combine(_root.Path, "home");
         start.Environment["XDG_RUNTIME_DIR"] = Path.Combine(_root.Path, "home");
         return start;
@@ -80,7 +85,7 @@ internal sealed class PackageUser : IDisposable
     {
         var start = new ProcessStartInfo(file, arguments) { WorkingDirectory = folder };
 
-        // Settings of the test host must not affect the build, and no server process may remain.
+        // Settings of the test host must not affect the build, and no process of MSBuild may remain with the test's pipes.
         var ofHost = new Regex(
             "^(MSBUILD|VSTEST|DOTNET_CLI|NUGETAUDIT|RESTORELOCKEDMODE)",
             RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture,
@@ -92,7 +97,6 @@ internal sealed class PackageUser : IDisposable
         }
 
         start.Environment["MSBUILDDISABLENODEREUSE"] = "1";
-        start.Environment["UseSharedCompilation"] = "false";
         start.Environment["DOTNET_CLI_USE_MSBUILD_SERVER"] = "0";
         start.Environment["DOTNET_CLI_TELEMETRY_OPTOUT"] = "1";
         start.Environment["DOTNET_NOLOGO"] = "1";

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Net;
 using System.Text;
 using System.Text.Json;
 using Lattice.Client;
@@ -13,19 +12,6 @@ internal sealed class TestCluster : IDisposable
 {
     // Generous, because no test measures it.
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan CommandPause = TimeSpan.FromMilliseconds(200);
-
-    // Keeps no connection, because tests count the sockets of nodes.
-    private static readonly HttpClient Probes = new(
-        new SocketsHttpHandler
-        {
-            PooledConnectionLifetime = TimeSpan.Zero,
-            SslOptions = { RemoteCertificateValidationCallback = (_, _, _, _) => true },
-        }
-    )
-    {
-        Timeout = TimeSpan.FromSeconds(2),
-    };
 
     private readonly Dictionary<int, NodeProcess> _running = [];
     private readonly Dictionary<int, (int Silo, int Gateway, int Metrics)> _ports = [];
@@ -176,26 +162,18 @@ internal sealed class TestCluster : IDisposable
         return ProcessResult.Of(start, input);
     }
 
+    /// <summary>Returns the result of <c>lattice status</c> without starting a process. Use it to wait for a state.</summary>
+    public ProcessResult Status(params string[] options) => StatusPoll.Run(Root, options);
+
     /// <summary>Waits until <c>lattice status</c> reports a healthy cluster.</summary>
-    public ProcessResult WaitUntilHealthy(TimeSpan? within = null, params string[] options)
-    {
-        // Each command takes half a second of the processor from the nodes that start.
-        long began = Stopwatch.GetTimestamp();
-        Eventually.Holds(IsStarting, starts => !starts || Stopwatch.GetElapsedTime(began) > Timeout / 4, Timeout, Logs, CommandPause / 2);
-        return Eventually.Holds(
-            () => Run(["status", .. options]),
-            r => r.Output.Contains("Healthy", StringComparison.Ordinal),
-            within ?? Timeout,
-            Logs,
-            CommandPause
-        );
-    }
+    public ProcessResult WaitUntilHealthy(TimeSpan? within = null, params string[] options) =>
+        Eventually.Holds(() => Status(options), r => r.Output.Contains("Healthy", StringComparison.Ordinal), within ?? Timeout, Logs);
 
     /// <summary>Waits until every node has applied all entries, and checks that all have the same records.</summary>
     public async Task AssertStatesAreEqualAsync()
     {
         Eventually.Holds(
-            () => Run("status"),
+            () => Status(),
             r => r.Output.Split('\n').Count(l => l.Contains(" lag 0 ", StringComparison.Ordinal)) == Nodes.Count,
             Timeout,
             Logs
@@ -215,7 +193,7 @@ internal sealed class TestCluster : IDisposable
     /// <summary>The node that the text of <c>lattice status</c> calls the leader; 0: none.</summary>
     public int StatusLeader()
     {
-        string text = Run("status").Output;
+        string text = Status().Output;
         return Nodes.SingleOrDefault(node => text.Contains($"Node {node}: ✅ Leader ", StringComparison.Ordinal));
     }
 
@@ -287,27 +265,8 @@ internal sealed class TestCluster : IDisposable
         return records;
     }
 
-    /// <summary>Whether a running node does not listen yet, or says that it is not ready.</summary>
-    private bool IsStarting() =>
-        Nodes
-            .Where(IsRunning)
-            .Any(node =>
-            {
-                string scheme = _extra.Contains("http = \"tls\"", StringComparison.Ordinal) ? "https" : "http";
-                using var request = new HttpRequestMessage(HttpMethod.Get, $"{scheme}://{MetricsOf(node)}/health/ready");
-                try
-                {
-                    using HttpResponseMessage response = Probes.Send(request);
-                    return response.StatusCode == HttpStatusCode.ServiceUnavailable;
-                }
-                catch (Exception e) when (e is HttpRequestException or TaskCanceledException)
-                {
-                    return true;
-                }
-            });
-
     private (int Node, long Term) Leadership(uint group) =>
-        Eventually.Holds(() => LeaderIn(Run("status", "--json"), group), leader => leader.Node != 0, Timeout, Logs, CommandPause);
+        Eventually.Holds(() => LeaderIn(Status("--json"), group), leader => leader.Node != 0, Timeout, Logs);
 
     private static (int Node, long Term) LeaderIn(ProcessResult status, uint group)
     {

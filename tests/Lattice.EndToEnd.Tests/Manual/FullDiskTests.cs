@@ -3,22 +3,10 @@ using Xunit.Abstractions;
 
 namespace Lattice.EndToEnd.Tests.Manual;
 
-/// <summary>
-/// Nodes on small volumes that fill up under load. There is an early warning, nodes with free space lead, the documented ways to
-/// free space work, and no acknowledged write is lost.
-/// </summary>
+/// <summary>The small volumes of all nodes fill up. <see cref="YearTests"/> has the procedure for one full volume.</summary>
 [Full(Part.Incidents)]
 public sealed class FullDiskTests(ITestOutputHelper output)
 {
-    [Fact]
-    public async Task A_leader_with_a_full_disk_transfers_its_leadership_and_recovers_by_the_manuals_procedure()
-    {
-        await using ManualCluster cluster = await StartOnSmallVolumesAsync(1);
-        cluster.WaitForWrites(3_000);
-        cluster.MakeRoomOnNode1();
-        await cluster.VerifyAsync();
-    }
-
     [Fact]
     public async Task When_all_disks_are_full_writes_are_refused_and_resume_automatically()
     {

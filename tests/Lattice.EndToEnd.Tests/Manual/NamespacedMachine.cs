@@ -105,13 +105,13 @@ internal sealed class NamespacedMachine : IDisposable
             Directory.CreateDirectory(PathOf(folder));
         }
 
-        // The nodes of all tests share one unpacked copy of the binary.
+        // The nodes of all tests share one copy of the binary, which is named after its time and size.
         string cache = Path.Combine(Path.GetTempPath(), "lattice-e2e-unpacked");
         Directory.CreateDirectory(cache);
         string shims = Path.Combine(Repository.Root, "tests/Lattice.EndToEnd.Tests/Manual/Shims");
         Prepare("cp", "-a", "/etc", Root);
         Prepare("cp", "-a", $"{shims}/.", PathOf("var/shims"));
-        Prepare("cp", LatticeBinary.Path, PathOf("usr/local/bin/lattice"));
+        Prepare("cp", "--preserve=timestamps", LatticeBinary.Path, PathOf("usr/local/bin/lattice"));
         Directory.CreateDirectory(PathOf("etc/lattice"));
         File.AppendAllText(
             PathOf("etc/passwd"),

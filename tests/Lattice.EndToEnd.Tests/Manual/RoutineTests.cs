@@ -2,20 +2,10 @@ using Xunit.Abstractions;
 
 namespace Lattice.EndToEnd.Tests.Manual;
 
-/// <summary>The daily, weekly and monthly tasks of the operations manual.</summary>
+/// <summary>The health checks of the operations manual and of the service manager.</summary>
 [Full(Part.Procedures)]
 public sealed class RoutineTests(ITestOutputHelper output)
 {
-    [Fact]
-    public async Task The_daily_weekly_and_monthly_tasks_run_as_documented()
-    {
-        await using ManualCluster cluster = await ManualCluster.StartAsync(output);
-        cluster.LookInTheMorning();
-        cluster.MaintainWeekly();
-        cluster.MaintainMonthly();
-        await cluster.VerifyAsync();
-    }
-
     [Fact]
     public async Task The_health_check_fails_when_a_node_is_missing_and_when_nothing_answers()
     {

@@ -9,7 +9,15 @@ namespace Lattice.EndToEnd.Tests.Manual;
 public sealed class ScriptTests(ITestOutputHelper output)
 {
     private static readonly string Deploy = Path.Combine(Repository.Root, "deploy");
-    private static readonly string[] OtherScripts = [".ci/run", "tests/build-binary.sh", "packaging/notices.sh"];
+    private static readonly string[] OtherScripts =
+    [
+        ".ci/run",
+        ".ci/step",
+        ".ci/install",
+        "tests/source-state.sh",
+        "tests/build-binary.sh",
+        "packaging/notices.sh",
+    ];
 
     [Fact]
     public async Task Maintenance_health_check_and_rolling_restart_work_as_documented()

@@ -4,6 +4,7 @@ namespace Lattice.EndToEnd.Tests.Manual;
 
 /// <summary>Simulates a year of operation with the procedures of the manual only.</summary>
 [Full(Part.Year)]
+[Alone]
 public sealed class YearTests(ITestOutputHelper output)
 {
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(50);

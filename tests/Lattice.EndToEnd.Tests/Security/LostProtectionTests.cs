@@ -179,7 +179,7 @@ public sealed class LostProtectionTests : IDisposable
         }
     }
 
-    private string Status() => _cluster.Run("status", "--json", "--config", _cluster.ConfigurationOf(1)).Output;
+    private string Status() => _cluster.Status("--json", "--config", _cluster.ConfigurationOf(1)).Output;
 
     private static bool NamesFaultyNode(string json)
     {

@@ -4,6 +4,7 @@ namespace Lattice.EndToEnd.Tests.Security;
 
 /// <summary>The demo in a cluster that requires tokens and certificates.</summary>
 [Full(Part.Release)]
+[Alone]
 public sealed class SecuredDemoTests
 {
     [Theory]

@@ -125,6 +125,7 @@ public sealed class OtlpTests
     }
 
     [Fact]
+    [Alone]
     public void A_node_works_and_stops_normally_with_an_unreachable_collector()
     {
         // Nothing listens on this port.

@@ -4,6 +4,7 @@ namespace Lattice.EndToEnd.Tests.Windows;
 
 /// <summary>A developer's first hour on Windows, under Wine.</summary>
 [Full(Part.Windows)]
+[Alone]
 public sealed class WindowsTests(Wine wine) : IClassFixture<Wine>, IDisposable
 {
     private const string StoppedGracefully = "has stopped gracefully";
