@@ -13,7 +13,7 @@ internal sealed class PartialFile : IBackupOutput
     public PartialFile(string path)
     {
         _path = Path.GetFullPath(path);
-        Directory.CreateDirectory(Path.GetDirectoryName(_path)!);
+        DiskSync.CreateDirectory(Path.GetDirectoryName(_path)!);
         _file = PrivateFile.Open(PartialPath);
     }
 
@@ -34,8 +34,15 @@ internal sealed class PartialFile : IBackupOutput
     {
         _file.Dispose();
         File.Move(PartialPath, _path, overwrite: true);
-        DiskSync.SyncDirectory(Path.GetDirectoryName(_path)!);
         _isCommitted = true;
+        try
+        {
+            DiskSync.SyncDirectory(Path.GetDirectoryName(_path)!);
+        }
+        catch (IOException e)
+        {
+            throw new UnsyncedNameException(_path, e);
+        }
     }
 
     /// <summary>The file is also deleted if closing it fails, for example on a full volume.</summary>

@@ -37,21 +37,24 @@ internal sealed class SetupFolder(string root)
     public static void CreateWhole(string path, Action<string> fill)
     {
         string draft = $"{path}.partial-{Environment.ProcessId}";
-        CreateFolder(draft);
         try
         {
+            CreateFolder(draft);
             fill(draft);
             Directory.Move(draft, path);
         }
-        catch
+        catch when (Directory.Exists(draft))
         {
             Directory.Delete(draft, recursive: true);
             throw;
         }
+
+        DiskSync.SyncDirectory(ParentOf(path));
     }
 
     public static void CreateFolder(string path)
     {
+        DiskSync.CreateDirectory(ParentOf(path));
         if (OperatingSystem.IsWindows())
         {
             Directory.CreateDirectory(path);
@@ -60,6 +63,8 @@ internal sealed class SetupFolder(string root)
         {
             Directory.CreateDirectory(path, OwnerOnly | UnixFileMode.UserExecute);
         }
+
+        DiskSync.SyncDirectory(ParentOf(path));
     }
 
     /// <exception cref="CommandFailedException">The file is no certificate.</exception>
@@ -133,6 +138,8 @@ internal sealed class SetupFolder(string root)
         Write(Path.Combine(holder, CertificateFile), issued.Certificate);
     }
 
+    private static string ParentOf(string path) => Path.GetDirectoryName(Path.GetFullPath(path))!;
+
     private static T Parse<T>(string path, Func<T> parse)
     {
         try
@@ -151,7 +158,7 @@ internal sealed class SetupFolder(string root)
 
     private static void Write(string path, string content, UnixFileMode mode)
     {
-        CreateFolder(Path.GetDirectoryName(path)!);
+        CreateFolder(ParentOf(path));
         string partial = path + ".partial";
         try
         {
@@ -173,7 +180,7 @@ internal sealed class SetupFolder(string root)
             File.Delete(partial);
         }
 
-        DiskSync.SyncDirectory(Path.GetDirectoryName(path)!);
+        DiskSync.SyncDirectory(ParentOf(path));
     }
 
     private IEnumerable<string> FoldersIn(string name)

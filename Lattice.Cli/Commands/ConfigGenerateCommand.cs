@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text;
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Configuration;
 using Lattice.Core.Disk;
@@ -72,13 +73,61 @@ internal static class ConfigGenerateCommand
     /// </summary>
     private static FileStreamOptions OptionsFor(string folder, bool force)
     {
-        var options = new FileStreamOptions { Mode = force ? FileMode.Create : FileMode.CreateNew, Access = FileAccess.Write };
+        var options = new FileStreamOptions
+        {
+            Mode = force ? FileMode.Create : FileMode.CreateNew,
+            Access = FileAccess.Write,
+            BufferSize = 0,
+        };
         if (!OperatingSystem.IsWindows() && !File.GetUnixFileMode(folder).HasFlag(UnixFileMode.OtherRead))
         {
             options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
         }
 
         return options;
+    }
+
+    private static FileStream Create(string path, string folder, bool force)
+    {
+        try
+        {
+            return new FileStream(path, OptionsFor(folder, force));
+        }
+        catch (IOException) when (!force && File.Exists(path))
+        {
+            throw new CommandFailedException(
+                ExitCodes.Negative,
+                $"'{path}' exists. Nothing was written. Use --force to replace it, or another path."
+            );
+        }
+    }
+
+    /// <summary>Writes in place, so that a replaced file keeps its owner, mode and links.</summary>
+    private static void Store(FileStream file, string text)
+    {
+        try
+        {
+            file.Write(Encoding.UTF8.GetBytes(text));
+            if (OperatingSystem.IsLinux())
+            {
+                FileOwner.TakeGroupOfFolder(file.Name);
+            }
+
+            // A pipe or a device, such as /dev/stdout, has nothing to sync.
+            if (file.CanSeek && file.Name != "/dev/null")
+            {
+                DiskSync.SyncFile(file);
+                DiskSync.SyncDirectory(Path.GetDirectoryName(file.Name)!);
+            }
+        }
+        catch (IOException e)
+        {
+            throw new CommandFailedException(
+                ExitCodes.Negative,
+                $"{file.Name} may be incomplete: {e.Message.TrimEnd('.')}. Write it again with --force.",
+                e
+            );
+        }
     }
 
     private static MembershipSettings? MembershipOf(string? option)
@@ -131,22 +180,10 @@ internal static class ConfigGenerateCommand
             );
         }
 
-        Directory.CreateDirectory(folder);
-        try
+        DiskSync.CreateDirectory(folder);
+        using (FileStream file = Create(path, folder, force))
         {
-            using var file = new StreamWriter(new FileStream(full, OptionsFor(folder, force)));
-            file.Write(text);
-            if (OperatingSystem.IsLinux())
-            {
-                FileOwner.TakeGroupOfFolder(full);
-            }
-        }
-        catch (IOException) when (!force && File.Exists(full))
-        {
-            throw new CommandFailedException(
-                ExitCodes.Negative,
-                $"'{path}' exists. Nothing was written. Use --force to replace it, or another path."
-            );
+            Store(file, text);
         }
 
         shell.Out.WriteLine(

@@ -53,6 +53,18 @@ public static partial class DiskSync
         }
     }
 
+    /// <summary>Creates a directory and its missing parents with the default mode, and makes their names durable.</summary>
+    /// <exception cref="IOException">A directory cannot be created, or a sync failed.</exception>
+    public static void CreateDirectory(string path)
+    {
+        if (!Directory.Exists(path) && Path.GetDirectoryName(Path.GetFullPath(path)) is { } parent)
+        {
+            CreateDirectory(parent);
+            Directory.CreateDirectory(path);
+            SyncDirectory(parent);
+        }
+    }
+
     private static void Sync(SafeFileHandle handle, string path, Scope scope)
     {
         int error = OperatingSystem.IsWindows() ? CallWindows(handle) : CallUnix(handle, scope);
@@ -62,7 +74,7 @@ public static partial class DiskSync
         if (error != Succeeded && !needsNoSync)
         {
             throw new DiskFailedException(
-                $"Syncing {path} failed: {Marshal.GetPInvokeErrorMessage(error).TrimEnd('.')}. What was last written there may be lost. "
+                $"Syncing {path} failed: {Marshal.GetPInvokeErrorMessage(error).TrimEnd('.')}. The last writes may be lost. "
                     + "Check the free space of the volume, the disk and the kernel log."
             );
         }

@@ -72,7 +72,7 @@ internal sealed class BackupRun(string address, Func<IBackupOutput> createOutput
             sources.Stored();
             return written;
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (e is (IOException and not UnsyncedNameException) or UnauthorizedAccessException)
         {
             throw new IOException($"The backup could not be written to {address}: {e.Message} An earlier backup there is unchanged.", e);
         }

@@ -197,7 +197,7 @@ public sealed class TokenFile(string path)
         string folder = System.IO.Path.GetDirectoryName(System.IO.Path.GetFullPath(target))!;
         try
         {
-            Directory.CreateDirectory(folder);
+            DiskSync.CreateDirectory(folder);
 
             // The exclusive lock also prevents concurrent changes by two commands. Windows renames an open file only with Delete.
             FileShare exclusive = OperatingSystem.IsWindows() ? FileShare.Delete : FileShare.None;
@@ -215,12 +215,12 @@ public sealed class TokenFile(string path)
                     throw new TokenFileException($"The tokens file {Path} would exceed {MaxBytes >> 20} MiB. Nothing was changed.");
                 }
 
-                DiskSync.SyncFile(stream);
                 if (!OperatingSystem.IsWindows())
                 {
                     File.SetUnixFileMode(next, ReadableByAll);
                 }
 
+                DiskSync.SyncFile(stream);
                 File.Move(next, target, overwrite: true);
             }
         }
@@ -250,7 +250,11 @@ public sealed class TokenFile(string path)
         }
         catch (IOException e)
         {
-            throw new TokenFileException($"The tokens file {Path} was changed, but a power failure may undo that. {e.Message}", e);
+            throw new TokenFileException(
+                $"The tokens file {Path} was changed, but a power failure may undo that. {e.Message} "
+                    + "If a token was to get a secret, 'lattice token rotate' creates another one.",
+                e
+            );
         }
     }
 }

@@ -66,6 +66,28 @@ public sealed class FailedSyncTests : IDisposable
         Assert.Empty(Directory.GetFileSystemEntries(_folder.Path));
     }
 
+    [Theory]
+    [InlineData("backup.tar.gz", "was written, but a power failure may undo that")]
+    [InlineData("new-folder/backup.tar.gz", "could not be written")]
+    public void A_backup_whose_folder_cannot_be_synced_fails_and_says_whether_it_exists(string file, string consequence)
+    {
+        using TestCluster cluster = Start(FailingCall.FolderSync, "");
+
+        Assert.Contains(consequence, AssertFails(cluster, "backup", "1", _folder.File(file)), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(FailingCall.FileSync)]
+    [InlineData(FailingCall.FolderSync)]
+    public void A_generated_configuration_is_called_incomplete(FailingCall call)
+    {
+        using TestCluster cluster = Prepare(call, "");
+
+        string errors = AssertFails(cluster, "config", "generate", "1", _folder.File("node1.toml"));
+
+        Assert.Contains("may be incomplete", errors, StringComparison.Ordinal);
+    }
+
     private void AssertArchiveWaitsForVolume(FailingCall call)
     {
         string target = Directory.CreateDirectory(_folder.File("archive")).FullName;
