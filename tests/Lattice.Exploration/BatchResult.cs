@@ -7,9 +7,15 @@ internal sealed record SeedFailure(ulong Seed, string Message, bool IsCrash);
 internal sealed record BatchResult(int Passed, SeedFailure? Failure, string Output)
 {
     /// <summary>Reads the output of a simulator. A seed has passed only if a line says that it has ended.</summary>
+    /// <exception cref="IOException">The simulator has not begun, so no seed is to blame.</exception>
     public static BatchResult Parse(IReadOnlyList<ulong> seeds, int exitCode, string output)
     {
         string[] lines = output.ReplaceLineEndings("\n").Split('\n');
+        if (TextAfter("Seeds to run: ") is null)
+        {
+            throw new IOException($"The simulator did not start:\n{output}");
+        }
+
         for (int passed = 0; passed < seeds.Count; passed++)
         {
             ulong seed = seeds[passed];

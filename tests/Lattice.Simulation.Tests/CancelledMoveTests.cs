@@ -61,6 +61,27 @@ public sealed class CancelledMoveTests
         Assert.Equal(older, cluster.LeaderOf(2, out _)!.Slots);
     }
 
+    [Fact]
+    public void A_target_discards_the_copy_of_a_move_that_is_no_longer_ordered()
+    {
+        SimulatedCluster cluster = QuietCluster.Start(1, _clock, profile => profile with { Shards = 2 });
+        _clock.RunUntil(_clock.Now + (10 * VirtualClock.Second));
+
+        // As if a new leader of the source had begun an attempt while the former one cancelled the move.
+        var receiving = new SlotTable
+        {
+            Version = 1,
+            Owned = SlotSet.Of(slot => cluster.Catalog.GroupOf(slot) == 2),
+            Move = new SlotMove(SlotMoveRole.Target, 1, SlotSet.Of(slot => slot == MovedSlot)),
+        };
+        byte[] batch = WriteBatch.EncodeInternal(new Command([], [Operation.Put(default, receiving.Encode())]));
+        cluster.Do(cluster.LeaderOf(_clock, 2), 2, group => group.Write(batch, _ => { }));
+        Until(() => cluster.LeaderOf(2, out _)?.Slots is { Move: not null }, "the target receives the slot");
+
+        Until(() => cluster.LeaderOf(2, out _)?.Slots is { Move: null, HasLeftovers: false }, "the target has discarded the copy");
+        Assert.Equal(receiving.Owned, cluster.LeaderOf(2, out _)!.Slots!.Owned);
+    }
+
     private void Until(Func<bool> holds, string what) =>
         Assert.True(_clock.RunUntil(_clock.Now + (30 * VirtualClock.Second), holds), $"Not in time: {what}");
 

@@ -55,13 +55,21 @@ public sealed class ExplorationTests : IDisposable
         Assert.Equal(Listed, await File.ReadAllTextAsync(List));
     }
 
+    [Fact]
+    public async Task A_simulator_that_rejects_its_arguments_blames_no_seed()
+    {
+        await Assert.ThrowsAsync<IOException>(() => ExploreAsync(Mode.Core with { Arguments = ["--unknown"], RuleToBreak = null }));
+
+        Assert.Equal(Listed, await File.ReadAllTextAsync(List));
+    }
+
     [Theory]
     [InlineData(0, "", 1)]
     [InlineData(134, "seed 1: fingerprint a\nStack overflow.", 2)]
     [InlineData(134, "seed 1: fingerprint a\nseed 2: fingerprint b\nUnhandled exception.", 2)]
     public void A_simulator_that_ends_without_a_verdict_fails_its_last_seed(int exitCode, string output, ulong seed)
     {
-        SeedFailure? failure = BatchResult.Parse([1, 2], exitCode, output).Failure;
+        SeedFailure? failure = BatchResult.Parse([1, 2], exitCode, $"Seeds to run: 2\n{output}").Failure;
 
         Assert.NotNull(failure);
         Assert.Equal((seed, true), (failure.Seed, failure.IsCrash));

@@ -6,7 +6,7 @@ namespace Lattice.Simulation.Tests;
 public sealed class FailedSeedTests
 {
     // This number may only fall.
-    private const int SeedsWithUnknownScenario = 14;
+    private const int SeedsWithUnknownScenario = 11;
 
     private static readonly IReadOnlyList<FailedSeed> Listed = FailedSeeds.OfCheckout.Read();
 

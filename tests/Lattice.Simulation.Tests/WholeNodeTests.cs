@@ -53,7 +53,7 @@ public sealed class WholeNodeTests
     [Full(Part.Simulator)]
     public async Task Clusters_survive_operations_faults_and_restores()
     {
-        string output = await PassAsync(SeedBatch.OfRange(Mode.Nodes, first: 1, count: 40) with { HeapBytes = HeapBytes });
+        string output = await PassAsync(SeedBatch.OfRange(Mode.Nodes, first: 1, count: 60) with { HeapBytes = HeapBytes });
 
         Assert.All(Exercised, name => Assert.Contains(name, output, StringComparison.Ordinal));
     }

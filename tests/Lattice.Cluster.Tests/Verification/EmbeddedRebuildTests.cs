@@ -1,4 +1,6 @@
 using System.Text;
+using Lattice.Archive.Format;
+using Lattice.Archive.Timelines;
 using Lattice.Client;
 using Lattice.Cluster.Tests.Archiving;
 using Lattice.Cluster.Tests.Harness;
@@ -114,7 +116,7 @@ public sealed class EmbeddedRebuildTests
     }
 
     [Fact]
-    public async Task A_node_that_waits_for_its_rebuild_does_not_blame_the_archive()
+    public async Task A_node_that_waits_for_its_rebuild_neither_blames_the_archive_nor_begins_a_timeline()
     {
         using var folder = new TestFolder();
         string target = Directory.CreateDirectory(folder.File("archive")).FullName;
@@ -133,6 +135,13 @@ public sealed class EmbeddedRebuildTests
         await Eventually.HoldsAsync(() => node.Host.Status().Replicas.Count == 0, Timeout, "the replicas are closed");
 
         Assert.Null(await ProbeTwiceAsync(node, known.NewestMs, keyFile));
+
+        // An archiver that was listing the timelines when its node halted continues with this search. Finding none would begin a new one.
+        List<Timeline> timelines = await ArchivedNodes.RootOf(target, keyFile).ListAsync(damaged: _ => { });
+        ArchiveException refusal = await Assert.ThrowsAsync<ArchiveException>(() =>
+            OwnTimeline.FindAsync(timelines, node.Services.GetRequiredService<ArchivedCluster>())
+        );
+        Assert.Contains("being replaced", refusal.Message, StringComparison.Ordinal);
     }
 
     /// <summary>Runs a new probe, as a start does, and returns its failure. The node's own has passed, and is not due for long.</summary>

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
+using Lattice.Archive.Format;
+using Lattice.Archive.Replay;
 using Lattice.Core.Catalog;
 using Lattice.Core.Commands;
 using Lattice.Core.Consensus;
@@ -11,7 +13,7 @@ using Lattice.Grains.Requests;
 
 namespace Lattice.Core.Tests.State;
 
-/// <summary>Backups taken while slots move from group 1 to group 2.</summary>
+/// <summary>Backups and moments of the archive while slots move from group 1 to group 2.</summary>
 public sealed class SlotCoverageTests : IDisposable
 {
     private static readonly SlotSet Moving = SlotSet.Range(0, 100);
@@ -152,22 +154,72 @@ public sealed class SlotCoverageTests : IDisposable
         Assert.Equal([1U], coverage.Missing);
     }
 
+    [Fact]
+    public void A_replay_keeps_a_source_whose_clock_is_behind_from_overtaking_the_order_of_its_move()
+    {
+        Use(_moving with { Moves = [] });
+        ulong now = _source.Time;
+
+        // A snapshot needs an entry in each group.
+        _source.MoveClock(now);
+        _target.MoveClock(now);
+        var givenUp = new SlotTable { Owned = All.Except(Moving), Move = new SlotMove(SlotMoveRole.Source, 2, Moving) };
+        var order = new Command([], [Operation.Put(StateFixture.B(SystemCatalog.Key), _moving.Encode())]);
+        ArchivedEntry[] entries =
+        [
+            Archived(_system, WriteBatch.Encode([order]), now + 4000),
+            Archived(_source, BatchOf(givenUp), now + 1000),
+        ];
+        using var folder = new TestFolder();
+        using SnapshotFileReader snapshot = WriteSnapshot(folder);
+        using var engine = new MemoryEngine();
+        var replay = new ClusterReplay(engine, snapshot, new ReplayCheckpoint(0, now, 0, 0));
+        replay.Add(
+            new Segment
+            {
+                CompleteMs = now + 4000,
+                Incarnations = [],
+                Ends = ImmutableSortedDictionary<uint, LogPosition>.Empty,
+                Entries = entries,
+            }
+        );
+
+        replay.Advance(untilMs: now + 2000);
+        Assert.Equal(0, replay.Entries);
+
+        replay.Advance(untilMs: now + 4000);
+        Assert.Equal(2, replay.Entries);
+    }
+
+    private static ArchivedEntry Archived(StateFixture group, byte[] batch, ulong timeMs)
+    {
+        group.Time = timeMs;
+        Entry entry = group.NextEntry(batch);
+        return new ArchivedEntry(group.Group, new LogPosition(entry.Index, entry.Term), entry.Kind, entry.Data, timeMs, Digest: null);
+    }
+
+    private static byte[] BatchOf(SlotTable table) => WriteBatch.EncodeInternal(new Command([], [Operation.Put(default, table.Encode())]));
+
     private void Use(SystemCatalog catalog) => _system.Put(SystemCatalog.Key, Encoding.UTF8.GetString(catalog.Encode()));
 
-    private static void Use(StateFixture group, SlotTable table) =>
-        group.WriteRaw(WriteBatch.EncodeInternal(new Command([], [Operation.Put(default, table.Encode())])));
+    private static void Use(StateFixture group, SlotTable table) => group.WriteRaw(BatchOf(table));
 
     private bool IsWhole() => CoverageOf(_system, _source, _target).IsWhole;
 
     private List<string> ValuesInBackup()
     {
         using var folder = new TestFolder();
+        using SnapshotFileReader file = WriteSnapshot(folder);
+        return [.. SlotCoverage.ReadRecords(file, default).Select(found => StateFixture.S(found.Record.Value))];
+    }
+
+    private SnapshotFileReader WriteSnapshot(TestFolder folder)
+    {
         var disk = new FolderDisk();
         List<GroupSnapshot> views = [.. new[] { _system, _source, _target }.Select(group => group.Machine.OpenSnapshot())];
         string path = SnapshotFile.Write(disk, folder.Path, new SnapshotFileInfo(1, 0, 1, 5, "test"), views);
         views.ForEach(view => view.Dispose());
-        using SnapshotFileReader file = SnapshotFile.Open(disk, path);
-        return [.. SlotCoverage.ReadRecords(file, default).Select(found => StateFixture.S(found.Record.Value))];
+        return SnapshotFile.Open(disk, path);
     }
 
     private static SlotCoverage CoverageOf(params StateFixture[] groups)

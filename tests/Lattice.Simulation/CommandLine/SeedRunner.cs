@@ -49,6 +49,7 @@ internal sealed class SeedRunner(SeedRunnerOptions options)
     /// <summary>Returns the exit code: 0 if no seed failed, else 1.</summary>
     public int Run()
     {
+        Console.WriteLine($"Seeds to run: {options.Seeds.Count}");
         List<Thread> threads = [];
         for (int i = 0; i < Math.Max(1, options.Run.Trace is not null ? 1 : options.Parallel); i++)
         {
