@@ -22,7 +22,7 @@ publish() { dotnet publish -c Release -clp:ErrorsOnly -nodeReuse:false "$@" >&2;
 # Runs the command that fills $folder, unless it has done so for the present sources, and nothing has been written there since.
 once() {
     local state
-    state=$(tests/source-state.sh)
+    state=$(tests/source-state.sh)${other_inputs:-}
     mkdir -p "$folder"
     exec 9>"$folder.lock"
     flock 9
@@ -87,6 +87,8 @@ case $kind in
         ;;
     packages)
         folder=$PWD/artifacts/test-packages
+        # They have the assemblies of the last build, which may be older than the sources.
+        other_inputs=$(for project in Lattice.*/; do cat "$project"obj/Release/net10.0/*.dll; done | cksum)
         once pack
         echo "$folder"
         exit

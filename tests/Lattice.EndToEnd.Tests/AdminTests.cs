@@ -118,6 +118,7 @@ public sealed class AdminTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Alone]
     public async Task Leadership_moves_within_a_second_stays_and_can_be_distributed_again()
     {
         using var cluster = new TestCluster(shards: 4);

@@ -36,6 +36,7 @@ public sealed class SlowEngineTests(ITestOutputHelper output)
 
     [Fact]
     [Full(Part.Size)]
+    [Alone]
     public async Task On_a_disk_that_takes_half_a_millisecond_64_cold_readers_get_8_times_the_rate_of_one()
     {
         await using SingleHost node = await StartColdAsync(records: 100_000);

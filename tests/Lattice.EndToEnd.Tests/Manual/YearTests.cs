@@ -7,15 +7,13 @@ namespace Lattice.EndToEnd.Tests.Manual;
 [Alone]
 public sealed class YearTests(ITestOutputHelper output)
 {
-    private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(50);
-
     [Fact]
     public async Task All_procedures_of_the_manual_in_order_lose_nothing_and_planned_ones_are_hardly_noticed()
     {
         await using ManualCluster cluster = await ManualCluster.StartAsync(
             output,
             apart: 3,
-            Pace,
+            pace: TimeSpan.Zero,
             ["verification.allow_drills=true", .. ManualProcedures.ForSmallVolumes]
         );
         cluster.LookInTheMorning();
