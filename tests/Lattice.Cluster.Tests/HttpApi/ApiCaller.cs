@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Net.ServerSentEvents;
+using System.Net.Sockets;
 using System.Text;
 using System.Text.Json.Nodes;
 using Lattice.Silo.Configuration;
@@ -15,7 +16,7 @@ internal sealed class ApiCaller(string address, string? token = null) : IDisposa
 
     private static readonly UriCreationOptions Verbatim = new() { DangerousDisablePathAndQueryCanonicalization = true };
 
-    private readonly HttpClient _http = new()
+    private readonly HttpClient _http = new(new SocketsHttpHandler { ConnectCallback = ConnectAsync })
     {
         Timeout = Timeout,
         DefaultRequestHeaders = { Authorization = token is null ? null : new AuthenticationHeaderValue("Bearer", token) },
@@ -72,6 +73,22 @@ internal sealed class ApiCaller(string address, string? token = null) : IDisposa
     }
 
     public void Dispose() => _http.Dispose();
+
+    /// <summary>Linux may grow the buffer of a reused connection to 32 MB, which would hide a caller that stops reading.</summary>
+    private static async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
+    {
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, ReceiveBufferSize = 128 << 10 };
+        try
+        {
+            await socket.ConnectAsync(context.DnsEndPoint, cancellation);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
 }
 
 internal sealed record Answer(int Status, byte[] Body, IReadOnlyDictionary<string, string> Headers)
