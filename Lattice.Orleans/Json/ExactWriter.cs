@@ -215,16 +215,14 @@ internal sealed class ExactWriter(TypeShapes shapes, EmbeddedStates? embedded)
     private void WriteMembers(object owner, ObjectShape shape)
     {
         bool isWithinHidden = _isHidden;
+        List<JsonMember>? skipped = null;
         foreach (JsonMember member in shape.Members)
         {
-            if (member.IsWritten?.Invoke(owner) == false)
+            bool isWanted = member.IsWritten?.Invoke(owner) != false;
+            object? value = isWanted ? member.GetValue(owner) : null;
+            if (!isWanted || (member.IsView && !IsWorthWriting(owner, member, value)))
             {
-                continue;
-            }
-
-            object? value = member.GetValue(owner);
-            if (member.IsView && !IsWorthWriting(owner, member, value))
-            {
+                (skipped ??= []).Add(member);
                 continue;
             }
 
@@ -241,6 +239,10 @@ internal sealed class ExactWriter(TypeShapes shapes, EmbeddedStates? embedded)
         }
 
         _isHidden = isWithinHidden;
+        if (shape.Ids.Length > 0 && embedded is null)
+        {
+            WriteMetadata(MemberIds.Name, skipped is null ? shape.Ids : MemberIds.Encode(shape.Members.Except(skipped)));
+        }
     }
 
     /// <summary>A computed number or text helps a reader of the JSON. Any other view is written only if it can be restored.</summary>

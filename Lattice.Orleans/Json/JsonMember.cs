@@ -22,6 +22,9 @@ internal sealed class JsonMember
 
     public bool HasId { get; init; }
 
+    /// <inheritdoc cref="StateMember.FindId"/>
+    public string? Id { get; init; }
+
     /// <summary>Whether it has neither <c>[Id]</c> nor a setter. It may still show a part of the state, such as a private list.</summary>
     public bool IsView { get; init; }
 

@@ -17,7 +17,7 @@ internal readonly record struct Metadata(string? Id, string? Reference, string? 
     /// <summary>The id of the root. It marks JSON as exact, because Orleans' JSON serializer numbers all objects.</summary>
     public const string RootId = "exact";
 
-    public static bool IsName(string name) => name is IdName or TypeName or ExactNotes.Name;
+    public static bool IsName(string name) => name is IdName or TypeName or MemberIds.Name or ExactNotes.Name;
 
     /// <summary>The type comes last. A dictionary may continue with a key of the same name.</summary>
     public static Metadata Of(JsonElement json)

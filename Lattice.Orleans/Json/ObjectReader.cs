@@ -13,12 +13,18 @@ internal sealed class ObjectReader
     private readonly List<JsonProperty> _unknown = [];
     private readonly JsonElement?[] _stored;
     private readonly Dictionary<int, object?> _values = [];
+    private readonly Dictionary<int, string>? _formerNames;
     private readonly bool _isDefined;
 
     public ObjectReader(ExactReader reader, ObjectShape shape, JsonElement json, string? path)
     {
         (_reader, _shape, _path) = (reader, shape, path);
         _stored = shape.Match(json, _unknown);
+        foreach ((int index, JsonProperty renamed) in _unknown.Count == 0 ? [] : shape.FindRenamed(json, _stored, _unknown))
+        {
+            (_stored[index], (_formerNames ??= [])[index]) = (renamed.Value, renamed.Name);
+        }
+
         _isDefined = shape.IsDefinedBy(_stored);
     }
 
@@ -91,9 +97,10 @@ internal sealed class ObjectReader
     private object? ValueOf(int index, Initial initial)
     {
         JsonMember member = _shape.Members[index];
+        string name = _formerNames?.GetValueOrDefault(index) ?? member.Name;
         return _values.TryGetValue(index, out object? value)
             ? value
-            : _values[index] = _reader.Read(_stored[index]!.Value, member.Position, initial, ExactNotes.Below(_path, member.Name));
+            : _values[index] = _reader.Read(_stored[index]!.Value, member.Position, initial, ExactNotes.Below(_path, name));
     }
 
     private Initial Construct(object target)

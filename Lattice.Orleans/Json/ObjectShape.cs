@@ -28,6 +28,9 @@ internal sealed class ObjectShape : TypeShape
         }
 
         Members = [.. members];
+
+        // Orleans' JSON serializer would add the ids to the extension data.
+        Ids = contract?.ExtensionDataSetter is null ? MemberIds.Encode(Members) : "";
         IndexNames();
         Constructor = FindConstructor();
         Arguments = [.. Constructor?.GetParameters().Select(FindArgument) ?? []];
@@ -39,6 +42,9 @@ internal sealed class ObjectShape : TypeShape
 
     /// <summary>In the order in which they are written: views after the other visible members, hidden members last.</summary>
     public JsonMember[] Members { get; }
+
+    /// <summary>The <see cref="MemberIds"/> if all members are written; empty if none are stored.</summary>
+    public string Ids { get; }
 
     /// <summary>The one that Orleans' JSON serializer would use; null if there is none.</summary>
     public ConstructorInfo? Constructor { get; }
@@ -84,6 +90,18 @@ internal sealed class ObjectShape : TypeShape
         return values;
     }
 
+    /// <summary>Returns the unknown stored members that have the id of a member without a value.</summary>
+    public IEnumerable<(int Index, System.Text.Json.JsonProperty Stored)> FindRenamed(
+        JsonElement json,
+        JsonElement?[] values,
+        List<System.Text.Json.JsonProperty> unknown
+    ) =>
+        from stored in MemberIds.In(json)
+        where unknown.Exists(other => other.Name == stored.Member.Name)
+        let index = Array.FindIndex(Members, member => member.Id == stored.Id)
+        where index >= 0 && values[index] is null
+        select (index, stored.Member);
+
     /// <summary>Whether the values define every field, so that no code of the application has to run.</summary>
     public bool IsDefinedBy(JsonElement?[] values) =>
         _storesAllFields && !Members.Where((member, i) => member.Field is not null && values[i] is null).Any();
@@ -102,6 +120,7 @@ internal sealed class ObjectShape : TypeShape
             SetValue = member.SetValue,
             Field = member.Field,
             HasId = true,
+            Id = member.FindId(),
         };
     }
 
@@ -125,6 +144,7 @@ internal sealed class ObjectShape : TypeShape
             SetValue = member is null ? setter : member.SetValue,
             Field = member?.Field,
             HasId = member is { HasId: true },
+            Id = member?.FindId(),
             IsView = !isStored,
             IsWritten = property.ShouldSerialize ?? property.GetIsSpecified,
         };

@@ -40,6 +40,16 @@ internal sealed record StateMember(MemberInfo Member, FieldInfo? Field, bool Has
 
     public static bool IsPair(Type type) => type.IsGenericType && type.GetGenericTypeDefinition() == typeof(KeyValuePair<,>);
 
+    /// <summary>Returns the number in its <c>[Id]</c>; null without that attribute. Each derived class has numbers of its own.</summary>
+    public string? FindId()
+    {
+        int depth = WithBaseClasses(Member.DeclaringType!).Count(owner => !IsOfDotNet(owner)) - 1;
+        uint? id = (Member.GetCustomAttribute<IdAttribute>() ?? Field?.GetCustomAttribute<IdAttribute>())?.Id;
+        return id is null ? null
+            : depth == 0 ? $"{id}"
+            : $"{id}@{depth}";
+    }
+
     public object? GetValue(object owner) => Field is null ? ((PropertyInfo)Member).GetValue(owner) : Field.GetValue(owner);
 
     public void SetValue(object owner, object? value)

@@ -88,7 +88,7 @@ public sealed class JournalStateTests(Bank bank) : IClassFixture<Bank>
 
     [Theory]
     [InlineData("Consistency.Account", "Consistency.Paid")]
-    [InlineData("Payments", "Renamed")]
+    [InlineData("\"Payments\":", "\"Payments\":true,\"Former\":")]
     [InlineData("3 ", "")]
     public async Task A_snapshot_that_no_longer_fits_the_class_is_logged_and_replaced(string present, string former)
     {

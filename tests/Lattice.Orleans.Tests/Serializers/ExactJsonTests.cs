@@ -131,7 +131,7 @@ public sealed class ExactJsonTests : IDisposable
 
         Assert.Equal(
             $$$"""{"$id":"exact","$type":"{{{CustomerType}}}","IsActive":false,"Balance":100,"""
-                + $$$""" "Roles":{"$id":"1","$type":"{{{list}}}","$values":["paid"]}}""".TrimStart(),
+                + $$$""" "Roles":{"$id":"1","$type":"{{{list}}}","$values":["paid"]},"$ids":"0,1,2"}""".TrimStart(),
             Write(Customer.Paying())
         );
     }
@@ -142,6 +142,17 @@ public sealed class ExactJsonTests : IDisposable
         BinaryData stored = _silo.Configured.Serialize(Customer.Paying());
 
         Assert.Equal("True 0 trial,paid", $"{_serializer.Deserialize<Customer>(stored)}");
+    }
+
+    [Fact]
+    public void A_member_that_was_renamed_is_found_by_its_id()
+    {
+        var tags = new Box<HashSet<string>> { Value = new(StringComparer.OrdinalIgnoreCase) { "a" } };
+        string customer = Write(Customer.Paying()).Replace("Balance", "Credit", StringComparison.Ordinal);
+
+        Assert.Equal("False 100 paid", $"{Read<Customer>(customer)}");
+        Assert.Equal("False 0 paid", $"{Read<Customer>(customer.Replace("0,1,2", "0,7,2", StringComparison.Ordinal))}");
+        Assert.Contains("A", Read<Box<HashSet<string>>>(Write(tags).Replace("Value", "Tags", StringComparison.Ordinal)).Value!);
     }
 
     [Fact]

@@ -1,0 +1,20 @@
+using System.Text.Json;
+
+namespace Lattice.Orleans.Json;
+
+/// <summary>
+/// The member <c>$ids</c> of an object, such as <c>"0,1,,2"</c>. It has the <c>[Id]</c> of each member before it, so that a renamed one is
+/// still found.
+/// </summary>
+internal static class MemberIds
+{
+    public const string Name = "$ids";
+
+    public static string Encode(IEnumerable<JsonMember> written) => string.Join(',', written.Select(member => member.Id)).TrimEnd(',');
+
+    /// <summary>Returns the stored members with their ids. An empty one is that of a member without the attribute.</summary>
+    public static IEnumerable<(JsonProperty Member, string Id)> In(JsonElement json) =>
+        json.TryGetProperty(Name, out JsonElement ids) && ids.ValueKind == JsonValueKind.String
+            ? json.EnumerateObject().Skip(Metadata.Of(json).Count).Zip(ids.GetString()!.Split(','))
+            : [];
+}
