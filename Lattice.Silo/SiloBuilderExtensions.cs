@@ -4,6 +4,7 @@ using Lattice.Grains;
 using Lattice.Node;
 using Lattice.Node.Hosting;
 using Lattice.Node.LifeCycle;
+using Lattice.Protocol.Applications;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Connections;
 using Lattice.Silo.Embedding;
@@ -100,7 +101,7 @@ public static class SiloBuilderExtensions
     {
         PortGuards.Configure(silo);
         SecurityWiring.Configure(silo, security);
-        silo.Services.AddLatticeNode();
+        silo.Services.AddLatticeNode().AddSingleton<NodeInProcess>();
         silo.AddLatticeGrains();
         PeerWiring.Configure(silo);
         silo.Services.AddSingleton<StartReporter>();
@@ -119,9 +120,6 @@ public static class SiloBuilderExtensions
         silo.Services.AddHostedService<BootstrapSettingsCheck>();
         silo.Services.AddSingleton<FatalReason>();
         silo.Services.AddSingleton<IFatalErrorHandler, SiloFatalErrors>();
-        silo.Services.AddSingleton<ArchiverLifetime>();
-        silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(services => services.GetRequiredService<ArchiverLifetime>());
-        silo.Services.AddSingleton<IHostedService>(services => services.GetRequiredService<ArchiverLifetime>());
         silo.Services.AddSingleton<ReplicaHostLifetime>();
         silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(services => services.GetRequiredService<ReplicaHostLifetime>());
         silo.Services.AddSingleton<IHostedService>(services => services.GetRequiredService<ReplicaHostLifetime>());

@@ -52,13 +52,6 @@ internal sealed partial class ArchiveLog(NodeInfo node, ArchiveState state, ILog
     )]
     public partial void TimesAreUnknown(uint group, int timeline, string end);
 
-    [LoggerMessage(
-        Level = LogLevel.Warning,
-        Message = "The node stops without a confirmation that the archive has the last writes. They are archived as long as the cluster "
-            + "runs, or after its next start"
-    )]
-    public partial void NotFlushed();
-
     private void LogChange(string? before, string? after)
     {
         if (after is not null && before is null)

@@ -4,7 +4,7 @@ namespace Lattice.Node.Archiving;
 
 internal static class ArchivingServices
 {
-    /// <summary>The host starts and stops the <see cref="Archiver"/> itself.</summary>
+    /// <summary>The host starts the <see cref="Archiver"/> itself, and the stop of the node ends it.</summary>
     public static IServiceCollection AddArchiving(this IServiceCollection services) =>
         services
             .AddSingleton<ArchiveSource>()
@@ -13,7 +13,6 @@ internal static class ArchivingServices
             .AddSingleton<ArchiveLog>()
             .AddSingleton<FlushRequests>()
             .AddSingleton<SnapshotRequests>()
-            .AddSingleton<FlushAtStop>()
             .AddSingleton<Archiver>()
             .AddHostedService<TargetProbe>();
 }

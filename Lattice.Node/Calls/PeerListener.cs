@@ -100,7 +100,7 @@ internal sealed partial class PeerListener(
                 CallCodec.Encode(await cluster.GetAsync((int)PeerGreeting.Timeout.TotalMilliseconds / 2).ConfigureAwait(false)),
                 0
             ),
-            PeerRequest.NeedsMajority => stop.Answer(),
+            PeerRequest.NeedsMajority or PeerRequest.WritesStates => stop.Answer(kind),
             _ => Outcome.Failed(OutcomeKind.Malformed),
         };
         return [(byte)outcome.Kind, .. outcome.Result.Span];

@@ -6,5 +6,9 @@ namespace Lattice.Node.LifeCycle;
 internal static class LifeCycleServices
 {
     public static IServiceCollection AddLifeCycle(this IServiceCollection services) =>
-        services.AddSingleton<DivergenceInvestigation>().AddSingleton<DivergenceHalt>().AddHostedService<DivergenceFollowUp>();
+        services
+            .AddSingleton<DivergenceInvestigation>()
+            .AddSingleton<DivergenceHalt>()
+            .AddSingleton<NodeStop>()
+            .AddHostedService<DivergenceFollowUp>();
 }

@@ -5,31 +5,49 @@ using Lattice.Core.Replication;
 
 namespace Lattice.Node.Peers;
 
+/// <summary>How far the stop of an application with a node has come.</summary>
+internal enum StopStage
+{
+    /// <summary>It does not stop, or its silo has ended.</summary>
+    None,
+
+    /// <summary>Its grains are not deactivated yet, or the archive lacks their last writes.</summary>
+    Writing,
+
+    /// <summary>Its silo still has to end.</summary>
+    Leaving,
+}
+
 /// <summary>
 /// Tells nodes in applications which of them still need a majority while they stop. The nodes ask each other directly. Orleans'
 /// membership shows a stop only after the application's other services have ended, and only if the table can be written just then.
 /// </summary>
 internal sealed class JointStop(ReplicaHost host, MemberDirectory members, PeerRoutes routes)
 {
-    private volatile bool _needsMajority;
+    private volatile StopStage _stage;
 
-    /// <summary>True from the beginning of the application's stop until its grains are deactivated.</summary>
-    public bool NeedsMajority
+    public StopStage Stage
     {
-        get => _needsMajority;
-        set => _needsMajority = value;
+        get => _stage;
+        set => _stage = value;
     }
 
-    /// <summary>Answers <see cref="PeerRequest.NeedsMajority"/>.</summary>
-    public Outcome Answer() => new(OutcomeKind.Done, new[] { Convert.ToByte(NeedsMajority) }, 0);
+    /// <summary>Answers <see cref="PeerRequest.NeedsMajority"/> and <see cref="PeerRequest.WritesStates"/>.</summary>
+    public Outcome Answer(PeerRequest question)
+    {
+        bool holds = question == PeerRequest.WritesStates ? Stage == StopStage.Writing : Stage != StopStage.None;
+        return new Outcome(OutcomeKind.Done, new[] { Convert.ToByte(holds) }, 0);
+    }
 
-    /// <summary>Returns the other nodes that need a majority. A node that does not answer is not waited for.</summary>
-    public async Task<int[]> FindStoppingNodesAsync()
+    /// <summary>Returns the answers of the other nodes. One that is silent, or does not know the question, is left out.</summary>
+    public async Task<Dictionary<int, bool>> AskAllAsync(PeerRequest question)
     {
         int[] others = [.. members.Others()];
-        Outcome[] answers = await Task.WhenAll(others.Select(node => routes.AskAsync(node, PeerRequest.NeedsMajority, default)))
-            .ConfigureAwait(false);
-        return [.. others.Where((_, i) => answers[i] is { Kind: OutcomeKind.Done, Result.Span: [1] })];
+        Outcome[] answers = await Task.WhenAll(others.Select(node => routes.AskAsync(node, question, default))).ConfigureAwait(false);
+        return others
+            .Zip(answers)
+            .Where(pair => pair.Second.Kind == OutcomeKind.Done)
+            .ToDictionary(pair => pair.First, pair => pair.Second.Result.Span is [1]);
     }
 
     /// <summary>

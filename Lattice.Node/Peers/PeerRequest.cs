@@ -26,6 +26,9 @@ internal enum PeerRequest : byte
     /// <summary>Asks for the <see cref="Grains.ClusterStatus"/> that the receiver collects, as JSON.</summary>
     ClusterStatus,
 
-    /// <summary>Asks for <see cref="JointStop.NeedsMajority"/>, as one byte.</summary>
+    /// <summary>Asks whether the receiver's application is stopping, as one byte.</summary>
     NeedsMajority,
+
+    /// <summary>Asks whether its stop is at <see cref="StopStage.Writing"/>, as one byte.</summary>
+    WritesStates,
 }

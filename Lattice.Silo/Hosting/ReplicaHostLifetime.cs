@@ -4,17 +4,16 @@ using Lattice.Node.Divergences;
 using Lattice.Node.Hosting;
 using Lattice.Node.LifeCycle;
 using Lattice.Node.Peers;
-using Lattice.Protocol.Threading;
 using Lattice.Silo.Membership;
 using Lattice.Silo.Peers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 
 namespace Lattice.Silo.Hosting;
 
 /// <summary>
-/// Starts Raft before the silo is active, and at a stop flushes the archive and transfers its leaderships first, while everything still
-/// works. In an application, the replicas stop last, because grains write their state when they are deactivated.
+/// Starts Raft before the silo is active, and runs the steps of the <see cref="NodeStop"/> at the right stages of the silo.
 /// Raft starts as soon as the silo listens, because the system group stores Orleans' membership. With a membership database, Raft
 /// starts when the silo's grain services are reachable. Restarting nodes then elect leaders while Orleans still probes their
 /// previous silos.
@@ -26,18 +25,11 @@ internal sealed class ReplicaHostLifetime(
     IHostApplicationLifetime lifetime,
     FatalReason fatal,
     DivergenceHalt divergences,
-    JointStop jointStop
+    NodeStop stop
 ) : ILifecycleParticipant<ISiloLifecycle>, IHostedService
 {
-    // Below the default of a host's ShutdownTimeout, 30 s.
-    private static readonly TimeSpan OtherSilosTimeout = TimeSpan.FromSeconds(20);
-
     // Null: no membership database is configured.
     private readonly MovableMembershipTable? _table = services.GetService<MovableMembershipTable>();
-
-    private bool IsHealthy => lifeCycle.Phase == NodePhase.Serving && fatal.Reason is null;
-
-    private bool StopsLast => fatal.IsInApplication && IsHealthy;
 
     public void Participate(ISiloLifecycle observer)
     {
@@ -48,67 +40,46 @@ internal sealed class ReplicaHostLifetime(
             StartBeforeOrleansAsync
         );
         observer.Subscribe(nameof(ReplicaHostLifetime), ServiceLifecycleStage.RuntimeGrainServices + 1, StartWithOrleans);
-        observer.Subscribe(nameof(ReplicaHostLifetime), ServiceLifecycleStage.RuntimeInitialize, _ => Task.CompletedTask, StopLastAsync);
+        observer.Subscribe(nameof(NodeStop), ServiceLifecycleStage.ApplicationServices, _ => Task.CompletedTask, AfterGrainsAsync);
+        observer.Subscribe(nameof(NodeStop), ServiceLifecycleStage.RuntimeInitialize, _ => Task.CompletedTask, stop.AfterSiloAsync);
     }
 
     /// <inheritdoc/>
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        lifetime.ApplicationStopping.Register(() => jointStop.NeedsMajority = fatal.IsInApplication);
-        return Task.CompletedTask;
+        if (fatal.IsInApplication)
+        {
+            TimeSpan timeout = services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout;
+            lifetime.ApplicationStopping.Register(() => stop.Begin(new HostingApplication(timeout, FindStoppingSilosAsync)));
+        }
+
+        return services.GetRequiredService<Archiver>().StartAsync(cancellationToken);
     }
 
     /// <inheritdoc/>
-    public async Task StopAsync(CancellationToken cancellationToken)
+    public Task StopAsync(CancellationToken cancellationToken) => stop.BeforeGrainsAsync(fatal.Reason is not null, cancellationToken);
+
+    private async Task AfterGrainsAsync(CancellationToken cancellation)
     {
-        await lifeCycle.WaitForRebuildAsync().ConfigureAwait(false);
-        if (IsHealthy)
+        await stop.AfterGrainsAsync(cancellation).ConfigureAwait(false);
+        if (stop.HasGivenUp && Environment.ExitCode == 0)
         {
-            await services.GetRequiredService<FlushAtStop>().RunAsync(cancellationToken).ConfigureAwait(false);
-        }
-
-        await (StopsLast ? host.HandOverAsync(cancellationToken) : host.StopAsync(cancellationToken)).ConfigureAwait(false);
-    }
-
-    private async Task StopLastAsync(CancellationToken cancellation)
-    {
-        jointStop.NeedsMajority = false;
-        await lifeCycle.WaitForRebuildAsync().ConfigureAwait(false);
-        if (StopsLast)
-        {
-            using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-            deadline.CancelAfter(OtherSilosTimeout);
-            await WaitForStoppingSilosAsync(deadline.Token)
-                .WaitAsync(deadline.Token)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
-        await host.StopAsync(cancellation).ConfigureAwait(false);
-    }
-
-    /// <summary>Silos that stop at the same time need a majority until their grains are deactivated.</summary>
-    private async Task WaitForStoppingSilosAsync(CancellationToken cancellation)
-    {
-        var poll = new RetryTimer(TimeProvider.System, Timeout.InfiniteTimeSpan, cancellation);
-        while (true)
-        {
-            int[] stopping = await jointStop.FindStoppingNodesAsync().ConfigureAwait(false);
-            if (stopping.Length == 0 && !await IsOtherSiloShuttingDownAsync(cancellation).ConfigureAwait(false))
-            {
-                return;
-            }
-
-            jointStop.HandOverTo(stopping);
-            await poll.NextAsync().ConfigureAwait(false);
+            // The application's Main returns as after any stop.
+            Environment.ExitCode = LatticeServer.Failed;
         }
     }
 
-    /// <summary>Silos without a node, and nodes of earlier versions, announce their stop only in the membership table.</summary>
-    private async Task<bool> IsOtherSiloShuttingDownAsync(CancellationToken cancellation)
+    private async Task<string[]> FindStoppingSilosAsync(CancellationToken cancellation)
     {
         SiloAddress self = services.GetRequiredService<ILocalSiloDetails>().SiloAddress;
         MembershipTableData table = await services.GetRequiredService<IMembershipTable>().ReadAllAsync(cancellation).ConfigureAwait(false);
-        return table.Members.Any(silo => silo.Item1.Status == SiloStatus.ShuttingDown && !silo.Item1.SiloAddress.Equals(self));
+        return
+        [
+            .. table
+                .Members.Select(silo => silo.Item1)
+                .Where(silo => silo.Status == SiloStatus.ShuttingDown && !silo.SiloAddress.Equals(self))
+                .Select(silo => silo.SiloName),
+        ];
     }
 
     private async Task StartBeforeOrleansAsync(CancellationToken cancellation)

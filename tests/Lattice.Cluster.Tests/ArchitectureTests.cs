@@ -40,7 +40,7 @@ public sealed class ArchitectureTests
         ["Lattice.Archive"] = "Targets Format Timelines Logs Replay Backups",
         ["Lattice.Node"] =
             "Settings Records Hosting Peers Telemetry Routing HomeGroups Verifiers Status Operations Backup Archiving Tokens Usage Calls "
-            + "Admission Divergences LifeCycle",
+            + "Admission Applications Divergences LifeCycle",
         ["Lattice.Grains.Abstractions"] = "Access Connections",
         ["Lattice.Grains"] = "Placement",
         ["Lattice.Etcd"] = "Mvcc Snapshots Storage Keys Sequencing Services Transport Hosting",

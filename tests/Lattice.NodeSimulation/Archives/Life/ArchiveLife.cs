@@ -92,7 +92,8 @@ internal sealed class ArchiveLife
     {
         (string Name, Action Happen)[] events =
         [
-            ("a clean, long stop", StopForLong),
+            ("a clean, long stop", () => StopForLong(isOfApplications: false)),
+            ("a stop of applications", () => StopForLong(isOfApplications: true)),
             ("clocks ahead", () => SetClocksWrong(TimeSpan.FromDays(_random.Pick([0.5, 7, 400])))),
             ("clocks behind", () => SetClocksWrong(TimeSpan.FromDays(_random.Pick([-0.5, -7])))),
             ("an outage of the target", Outage),
@@ -139,10 +140,12 @@ internal sealed class ArchiveLife
         });
     }
 
-    private void Write()
+    private void Write() => Write(_site.Write);
+
+    private void Write(Action<int> write)
     {
         (ulong sentMs, ulong trulySentMs) = (NodesMs, TrueMs);
-        _site.Write(++_writes);
+        write(++_writes);
 
         // A write under clocks that are behind gets its true time if it is collected after their correction.
         _era.Add(sentMs, Math.Max(NodesMs, TrueMs), _writes);
@@ -162,11 +165,18 @@ internal sealed class ArchiveLife
         _era = new Era(number);
     }
 
-    private void StopForLong()
+    private void StopForLong(bool isOfApplications)
     {
-        Write();
-        _site.Flush();
-        _site.Kill();
+        if (isOfApplications)
+        {
+            Write(number => _site.StopApplications(TimeSpan.FromSeconds(_random.Pick([0, 3, 25, 50])), number));
+        }
+        else
+        {
+            Write();
+            _site.Stop();
+        }
+
         Cluster.Await("the last moment", async () =>
         {
             await _checks.AssignTimelinesAsync(_era);

@@ -1,8 +1,8 @@
 using System.Globalization;
 using Lattice.Archive.Format;
 using Lattice.Client;
-using Lattice.Node.Archiving;
 using Lattice.Node.Hosting;
+using Lattice.Node.LifeCycle;
 using Lattice.Node.Status;
 using Lattice.NodeSimulation.Nodes;
 using Lattice.NodeSimulation.Operators;
@@ -56,9 +56,32 @@ internal sealed class Site
         WaitUntilHealthy();
     }
 
-    /// <summary>Does what each node does first at SIGTERM.</summary>
-    public void Flush() =>
-        Cluster.Await("the flush", () => Task.WhenAll(_silos.Running.Select(node => node.Get<FlushAtStop>().RunAsync(default))));
+    /// <summary>Stops all nodes as processes of their own.</summary>
+    public void Stop() => StopAll(node => node.Get<NodeStop>().BeforeGrainsAsync(hasFailed: false, default));
+
+    /// <summary>Stops all nodes as parts of applications. The last one is slow, and its grains write when they are deactivated.</summary>
+    public void StopApplications(TimeSpan delay, int number)
+    {
+        SimulatedNode slow = _silos.Running.Last();
+        foreach (SimulatedNode node in _silos.Running)
+        {
+            node.Get<NodeStop>().Begin(new HostingApplication(TimeSpan.FromSeconds(60), _ => Task.FromResult<string[]>([])));
+        }
+
+        StopAll(async node =>
+        {
+            NodeStop stop = node.Get<NodeStop>();
+            await Task.Delay(node == slow ? delay : TimeSpan.Zero, node.Clock);
+            await stop.BeforeGrainsAsync(hasFailed: false, default);
+            if (node == slow)
+            {
+                await WriteAsync(number);
+            }
+
+            await stop.AfterGrainsAsync(default);
+            await stop.AfterSiloAsync(default);
+        });
+    }
 
     public void Kill()
     {
@@ -96,8 +119,7 @@ internal sealed class Site
             }
         });
 
-    public void Write(int number) =>
-        Cluster.Await("a write", () => Cluster.RetryAsync(() => Client.PutAsync(Key, number.ToString(CultureInfo.InvariantCulture))));
+    public void Write(int number) => Cluster.Await("a write", () => WriteAsync(number));
 
     /// <summary>Writes another record until the status offers a moment. An idle cluster would take a minute.</summary>
     public void WaitForArchive(ulong atMs) => Cluster.Await($"the archive up to {Moment.Text(atMs)}", async () =>
@@ -110,6 +132,22 @@ internal sealed class Site
         });
 
     public void Wait(TimeSpan time) => Cluster.Clock.RunUntil(Cluster.Clock.Now + (long)time.TotalMicroseconds);
+
+    private Task<ulong> WriteAsync(int number) =>
+        Cluster.RetryAsync(() => Client.PutAsync(Key, number.ToString(CultureInfo.InvariantCulture)));
+
+    private void StopAll(Func<SimulatedNode, Task> stop)
+    {
+        Cluster.Machines.ToList().ForEach(machine => machine.KeptDown = true);
+        Cluster.Await("the stop", () => Task.WhenAll(_silos.Running.ToList().Select(StopAsync)));
+        Kill();
+
+        async Task StopAsync(SimulatedNode node)
+        {
+            await stop(node);
+            Cluster.Clock.After(0, () => Cluster.Stopped(node.Process.Machine));
+        }
+    }
 
     private void WaitUntilHealthy() => Cluster.Await("a healthy cluster", () => new Repairs(Cluster, _console).RunAsync());
 
