@@ -18,11 +18,9 @@ public sealed record CopiedStates(long States, long Unknown);
 public sealed class LatticeGrainStates
 {
     private readonly LatticeGrainStorage _storage;
-    private readonly IndexBuilds _indexes;
     private readonly LatticeMove _move;
 
-    internal LatticeGrainStates(LatticeGrainStorage storage, IndexBuilds indexes, LatticeMove move) =>
-        (_storage, _indexes, _move) = (storage, indexes, move);
+    internal LatticeGrainStates(LatticeGrainStorage storage, LatticeMove move) => (_storage, _move) = (storage, move);
 
     private StateRecords States => _storage.States;
 
@@ -51,7 +49,7 @@ public sealed class LatticeGrainStates
     public IndexLookup<TState, TValue> By<TState, TValue>(GrainIndex<TState, TValue> index)
     {
         ArgumentNullException.ThrowIfNull(index);
-        IndexMonitor monitor = _indexes.Find(typeof(TState), index.Name);
+        IndexMonitor monitor = _storage.Indexes.Find(typeof(TState), index.Name);
         monitor.Index.Definition.RequireType(index.Encoding);
         if (monitor.Index.Definition.IsDescending != index.IsDescending)
         {
@@ -69,7 +67,7 @@ public sealed class LatticeGrainStates
     /// <exception cref="IndexIncompleteException">The index is not complete.</exception>
     public IAsyncEnumerable<StoredState<TState>> FindAsync<TState>(string index, IndexValue value, CancellationToken cancellation = default)
     {
-        IndexMonitor monitor = _indexes.Find(typeof(TState), index);
+        IndexMonitor monitor = _storage.Indexes.Find(typeof(TState), index);
         byte[] wanted = IndexLookup<TState, IndexValue>.Require(monitor.Index.Definition.Encode(value));
         return ReadEntriesAsync<TState>(monitor, monitor.Index.EntriesOf(wanted), cancellation);
     }
@@ -88,7 +86,7 @@ public sealed class LatticeGrainStates
         CancellationToken cancellation = default
     )
     {
-        IndexMonitor monitor = _indexes.Find(typeof(TState), index);
+        IndexMonitor monitor = _storage.Indexes.Find(typeof(TState), index);
         IndexDefinition definition = monitor.Index.Definition;
         return ReadEntriesAsync<TState>(
             monitor,
@@ -99,11 +97,11 @@ public sealed class LatticeGrainStates
 
     /// <summary>Returns whether an index is complete, and the progress of its build.</summary>
     public Task<IndexStatus> GetIndexStatusAsync<TState>(string index, CancellationToken cancellation = default) =>
-        _indexes.Find(typeof(TState), index).GetStatusAsync(cancellation);
+        _storage.Indexes.Find(typeof(TState), index).GetStatusAsync(cancellation);
 
     /// <summary>Compares an index with all states and corrects it, while grains write.</summary>
     public Task<IndexCheck> CheckIndexAsync<TState>(string index, CancellationToken cancellation = default) =>
-        _indexes.Find(typeof(TState), index).CheckAsync(cancellation);
+        _storage.Indexes.Find(typeof(TState), index).CheckAsync(cancellation);
 
     /// <summary>Copies all states from the ADO.NET storage of <see cref="LatticeGrainStorageOptions.MoveFrom"/>.</summary>
     /// <param name="database">An open connection to its database, from which the grains' keys are read.</param>

@@ -12,6 +12,8 @@ namespace Lattice.Cli.Applications;
 /// </summary>
 internal sealed class QueuePositions(ILatticeClient client)
 {
+    private const int MaxConflicts = 1000;
+
     private static readonly string[] Counters = ["last", "delivered", "base"];
 
     // The keys are in Latin-1, which has a character for each byte.
@@ -35,7 +37,7 @@ internal sealed class QueuePositions(ILatticeClient client)
     {
         byte[][] keys = [.. Counters.Select(name => Encoding.Latin1.GetBytes(queue + name))];
         var restored = Position.Of([.. Counters.Select(name => _restored.GetValueOrDefault(queue + name))]);
-        while (true)
+        for (int conflicts = 0; conflicts < MaxConflicts; conflicts++)
         {
             LatticeRecord?[] records = await Task.WhenAll(keys.Select(key => client.GetAsync(key)));
             long[] present = [.. records.Select(record => record is null ? 0 : Parse(record.Value.Span))];
@@ -52,6 +54,8 @@ internal sealed class QueuePositions(ILatticeClient client)
                 return;
             }
         }
+
+        throw new LatticeOverloadedException("A stream queue changes too often to be restored. Stop the silos, and repeat the command.");
     }
 
     private sealed record Position(long Last, long Delivered, long Base)

@@ -29,7 +29,10 @@ internal sealed class RunningSilos(ILatticeClient client, TimeProvider time, Tex
         long began = time.GetTimestamp();
         while (await ReadAsync(records, cancellation) is [_, ..] present)
         {
-            if (present.Except(first).Any() || time.GetElapsedTime(began) > 2 * SiloAnnouncement.TimeToLive)
+            if (
+                present.ExceptBy(first.Select(IdentityOf), IdentityOf).Any()
+                || time.GetElapsedTime(began) > 2 * SiloAnnouncement.TimeToLive
+            )
             {
                 string silos = string.Join(", ", present.Select(silo => silo.Address).Distinct());
                 throw new CommandFailedException(
@@ -43,6 +46,8 @@ internal sealed class RunningSilos(ILatticeClient client, TimeProvider time, Tex
             await Task.Delay(Polling, time, cancellation);
         }
     }
+
+    private static (string Address, string Part, ulong Revision) IdentityOf(AnnouncedSilo silo) => (silo.Address, silo.Part, silo.Revision);
 
     private async Task<AnnouncedSilo[]> ReadAsync(LayoutRecords records, CancellationToken cancellation)
     {

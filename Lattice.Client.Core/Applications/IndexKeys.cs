@@ -12,8 +12,8 @@ internal sealed class IndexKeys(byte[] prefix)
 
     public byte[] Prefix => prefix;
 
-    /// <summary>Name of the class of the states.</summary>
-    public string TypeName => Uri.UnescapeDataString(ToString().Split('/')[3]);
+    /// <summary>The <see cref="IndexLayout.Id"/>.</summary>
+    public string Id { get; } = Encoding.UTF8.GetString(prefix).Split('/', 2)[1];
 
     /// <summary>Prefix of the entries. Those from before a change of the index may have another form than the present ones.</summary>
     public byte[] Entries { get; } = [.. prefix, .. "entries/"u8];
@@ -21,8 +21,10 @@ internal sealed class IndexKeys(byte[] prefix)
     /// <summary>Key of the <see cref="IndexProgress"/>.</summary>
     public byte[] Progress { get; } = [.. prefix, .. "progress"u8];
 
-    /// <summary>Prefix of the records <c>CLUSTER/SILO</c>, by which silos announce that they have the index.</summary>
+    /// <summary>Prefix of the records <c>CLUSTER/SILO</c>, by which silos of version 0.5.0 learn who has the index.</summary>
     public byte[] Silos { get; } = [.. prefix, .. "silos/"u8];
+
+    public static IndexKeys Of(string service, string id) => new([.. RecordKey.Prefix(service), .. Encoding.UTF8.GetBytes(id)]);
 
     /// <summary>Finds the indexes that have records, with one request for each.</summary>
     /// <param name="lattice">The client.</param>

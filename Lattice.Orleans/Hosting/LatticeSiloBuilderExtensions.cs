@@ -2,6 +2,7 @@ using Lattice.Orleans;
 using Lattice.Orleans.Connections;
 using Lattice.Orleans.Directories;
 using Lattice.Orleans.Hosting;
+using Lattice.Orleans.Indexes;
 using Lattice.Orleans.Journals;
 using Lattice.Orleans.Membership;
 using Lattice.Orleans.Reminders;
@@ -9,11 +10,13 @@ using Lattice.Orleans.Serializers;
 using Lattice.Orleans.States;
 using Lattice.Orleans.Storage;
 using Lattice.Orleans.Transactions;
+using Lattice.Protocol.Applications;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Orleans.EventSourcing;
 using Orleans.GrainDirectory;
+using Orleans.Metadata;
 using Orleans.Providers;
 using Orleans.Runtime.Hosting;
 using Orleans.Storage;
@@ -206,7 +209,7 @@ public static class LatticeSiloBuilderExtensions
     private static void AddGrainStates(this IServiceCollection services, string name)
     {
         // A storage may be added twice, by the configuration and by code.
-        if (services.Any(service => service.ServiceType == typeof(IndexBuilds) && name.Equals(service.ServiceKey)))
+        if (services.Any(service => service.ServiceType == typeof(StorageIndexes) && name.Equals(service.ServiceKey)))
         {
             return;
         }
@@ -216,14 +219,11 @@ public static class LatticeSiloBuilderExtensions
         services.TryAddSingleton(provided => new LatticeMove(provided));
         services.TryAddScoped(typeof(StateOutbox<>));
         services.TryAddEnumerable(ServiceDescriptor.Singleton<IIncomingGrainCallFilter, OutboxCallFilter>());
-        services.AddKeyedSingleton(name, (provided, _) => new IndexBuilds(StorageOf(provided), provided));
-        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provided => provided.GetRequiredKeyedService<IndexBuilds>(name));
+        services.AddKeyedSingleton(name, (provided, _) => StorageOf(provided).Indexes);
+        services.AddSingleton<IGrainPropertiesProvider>(provided => new AnnouncedKinds(name, provided.GetService<NodeInProcess>()));
+        services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provided => provided.GetRequiredKeyedService<StorageIndexes>(name));
         services.AddKeyedSingleton(name, (provided, _) =>
-            new LatticeGrainStates(
-                StorageOf(provided),
-                provided.GetRequiredKeyedService<IndexBuilds>(name),
-                provided.GetRequiredService<LatticeMove>()
-            )
+            new LatticeGrainStates(StorageOf(provided), provided.GetRequiredService<LatticeMove>())
         );
         if (name == ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME)
         {

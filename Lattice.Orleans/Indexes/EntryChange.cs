@@ -9,15 +9,20 @@ namespace Lattice.Orleans.Indexes;
 /// </summary>
 internal sealed class EntryChange
 {
-    private readonly StateIndex _index;
     private readonly StateId _id;
-    private readonly byte[] _entry;
 
     private EntryChange(StateIndex index, StateId id, byte[] entry, bool isNew, Operation operation)
     {
-        (_index, _id, _entry, Operation) = (index, id, entry, operation);
+        (Index, _id, Entry, Operation) = (index, id, entry, operation);
+        TakesUniqueValue = isNew && index.Definition.IsUnique;
         Conditions = !index.Definition.IsUnique ? [] : [isNew ? Condition.IsAbsent(entry) : Condition.HasValue(entry, id.Encode())];
     }
+
+    public StateIndex Index { get; }
+
+    public byte[] Entry { get; }
+
+    public bool TakesUniqueValue { get; }
 
     public Condition[] Conditions { get; private set; }
 
@@ -56,6 +61,6 @@ internal sealed class EntryChange
             return;
         }
 
-        Conditions = await _index.ClaimAsync(_entry, present, _id, cancellation).ConfigureAwait(false);
+        Conditions = await Index.ClaimAsync(Entry, present, _id, cancellation).ConfigureAwait(false);
     }
 }

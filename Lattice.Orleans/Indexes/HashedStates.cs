@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Lattice.Client;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.States;
@@ -12,28 +13,26 @@ internal sealed class HashedStates(StateIndex index)
 {
     private readonly byte[] _prefix = RecordKey.Prefix(index.States.Service, Folders.States);
 
-    /// <summary>Returns the key of such a state that belongs in the index and has no entry; null if there is none.</summary>
-    public async Task<string?> FindMissingAsync(CancellationToken cancellation)
+    /// <summary>Returns those that belong in the index and have no entry.</summary>
+    public async IAsyncEnumerable<(string Key, byte[] Entry)> FindMissingAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
         ILatticeClient lattice = await index.States.ConnectAsync().ConfigureAwait(false);
         KeyRange rest = KeyRange.Prefix(_prefix);
         while ((await lattice.ScanPageAsync(rest, 1, cancellation: cancellation).ConfigureAwait(false)).Records is [var first])
         {
             int slash = first.Key.Span[_prefix.Length..].IndexOf((byte)'/');
-            if (slash < 0 && await LacksEntryAsync(lattice, first.Key.ToArray(), cancellation).ConfigureAwait(false))
+            if (slash < 0 && await FindMissingEntryAsync(lattice, first.Key.ToArray(), cancellation).ConfigureAwait(false) is { } entry)
             {
-                return first.KeyText;
+                yield return (first.KeyText, entry);
             }
 
             // All other states with one name are skipped at once.
             KeyRange skipped = slash < 0 ? KeyRange.Key(first.Key) : KeyRange.Prefix(first.Key[..(_prefix.Length + slash + 1)]);
             rest = new KeyRange(skipped.To, rest.To);
         }
-
-        return null;
     }
 
-    private async Task<bool> LacksEntryAsync(ILatticeClient lattice, byte[] key, CancellationToken cancellation)
+    private async Task<byte[]?> FindMissingEntryAsync(ILatticeClient lattice, byte[] key, CancellationToken cancellation)
     {
         (LatticeRecord? record, ReadOnlyMemory<byte>? bytes) = await index
             .States.Parts.ReadAsync(lattice, key, cancellation)
@@ -46,16 +45,18 @@ internal sealed class HashedStates(StateIndex index)
         catch (InvalidOperationException)
         {
             // The state has another type.
-            return false;
+            return null;
         }
 
         if (entry is null)
         {
-            return false;
+            return null;
         }
 
         // Only an entry of a unique index has no grain in its key, so the grain's own write may have added it.
         LatticeRecord? present = await lattice.GetAsync(entry, cancellation: cancellation).ConfigureAwait(false);
-        return present is null || StateId.Parse(present.Text) is not { } owner || !index.States.KeyOf(owner).AsSpan().SequenceEqual(key);
+        bool isOwn =
+            present is not null && StateId.Parse(present.Text) is { } owner && index.States.KeyOf(owner).AsSpan().SequenceEqual(key);
+        return isOwn ? null : entry;
     }
 }

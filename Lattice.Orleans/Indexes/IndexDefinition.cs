@@ -23,12 +23,15 @@ internal sealed record IndexDefinition(
     /// <summary>Names of the encodings of its values. An untyped function may have several, or none that can be seen.</summary>
     public required string[] ValueTypes { get; init; }
 
-    /// <summary>The application's name for the version of the function, or the hash of its code.</summary>
-    public required string Version { get; init; }
+    /// <summary>The hash of the function's code.</summary>
+    public required string Code { get; init; }
+
+    /// <summary>The application's name for the version of the function; null: its code counts.</summary>
+    public string? Version { get; init; }
 
     /// <summary>Silos with the same text write the same entries.</summary>
     public string Function =>
-        $"{Version} {string.Join('|', ValueTypes)} {(IsDescending ? "descending" : "ascending")}{(IsLocal ? " local" : "")}";
+        $"{Version ?? Code} {string.Join('|', ValueTypes)} {(IsDescending ? "descending" : "ascending")}{(IsLocal ? " local" : "")}";
 
     public static IndexDefinition Of<TState>(string name, Func<TState, IndexValue> value, bool unique)
     {
@@ -37,7 +40,7 @@ internal sealed record IndexDefinition(
         {
             IsUnique = unique,
             ValueTypes = [.. code.ConvertedTypes.Select(type => IndexEncoding.Of(type).Name).Distinct().Order(StringComparer.Ordinal)],
-            Version = code.Hash,
+            Code = code.Hash,
         };
     }
 
@@ -48,7 +51,8 @@ internal sealed record IndexDefinition(
             IsDescending = index.IsDescending,
             IsLocal = index.IsLocal,
             ValueTypes = [index.Encoding.Name],
-            Version = index.Version ?? new FunctionCode(index.Value).Hash,
+            Code = new FunctionCode(index.Value).Hash,
+            Version = index.Version,
         };
 
     /// <summary>Encodes the value of an untyped lookup.</summary>

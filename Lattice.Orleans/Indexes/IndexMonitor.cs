@@ -1,4 +1,3 @@
-using Lattice.Client;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.States;
 using Lattice.Protocol.Applications;
@@ -6,50 +5,68 @@ using Lattice.Protocol.Applications;
 namespace Lattice.Orleans.Indexes;
 
 /// <summary>The result of an inspection.</summary>
-/// <param name="Progress">The progress of the index. An obstacle that every silo can see for itself is not stored.</param>
+/// <param name="Progress">The progress of the index, with the obstacle that keeps it from being built.</param>
 /// <param name="Stored">Its record.</param>
 /// <param name="Builds">Whether this silo is the one that builds the index, and may do so now.</param>
-internal sealed record IndexView(IndexProgress Progress, LatticeRecord? Stored, bool Builds = false);
+internal sealed record IndexView(IndexProgress Progress, LatticeRecord? Stored, bool Builds = false)
+{
+    /// <summary>The membership before the inspection.</summary>
+    public MembershipVersion Membership { get; init; }
+
+    /// <summary>Whether the index is complete, and stays so while its record and the membership are unchanged.</summary>
+    public bool IsSettled { get; init; }
+}
 
 /// <summary>
-/// Decides whether an index is complete. A silo in Orleans' membership that hosts its grains without the index, or with another function,
-/// may have written states without their entries. So the index is built again after that silo's end.
+/// Decides whether an index is complete, and keeps its phase in the layout. It reads the progress before the silos. A silo without the
+/// index announces itself before it resets the progress. So a build either sees that silo, or fails to store its next progress.
 /// </summary>
-/// <param name="index">The index.</param>
-/// <param name="silos">The silos of the application.</param>
-/// <param name="isMoving">Returns whether a former storage may have states that are not in Lattice.</param>
-internal sealed class IndexMonitor(StateIndex index, IndexSilos silos, Func<CancellationToken, Task<bool>> isMoving)
+internal sealed class IndexMonitor
 {
     private const string OtherFunction = "The silos that host its grains have another function for it.";
 
-    private readonly IndexRepair _repair = new(index);
-    private readonly IndexSample _sample = new(index);
-    private volatile Completion? _completion;
+    private readonly StorageLayout _layout;
+    private readonly Func<CancellationToken, Task<bool>> _isMoving;
+    private readonly IndexSample _sample;
+    private volatile IndexView? _settled;
 
-    public StateIndex Index => index;
+    /// <param name="index">The index.</param>
+    /// <param name="layout">The layout of its storage.</param>
+    /// <param name="silos">The silos of the application.</param>
+    /// <param name="isMoving">Returns whether a former storage may have states that are not in Lattice.</param>
+    public IndexMonitor(StateIndex index, StorageLayout layout, IndexSilos silos, Func<CancellationToken, Task<bool>> isMoving)
+    {
+        (Index, _layout, Silos, _isMoving) = (index, layout, silos, isMoving);
+        (_sample, Claims) = (new IndexSample(index), new UniqueClaims(this));
+    }
 
-    public IndexSilos Silos => silos;
+    public StateIndex Index { get; }
+
+    public IndexSilos Silos { get; }
+
+    public UniqueClaims Claims { get; }
 
     /// <summary>Whether the last inspection found the index complete, and the membership is still the same.</summary>
-    public bool WasComplete => _completion?.Membership == silos.Version;
+    public bool WasComplete => _settled?.Membership == Silos.Version;
 
-    /// <summary>Reads only the progress, if that and the membership are unchanged. A restore may reset it at any time.</summary>
+    public ProgressRecord Record => new(Index.States, Index.Keys);
+
+    /// <summary>Reads only the record, if that and the membership are as when the index was found complete.</summary>
+    public async Task<IndexProgress> ReadAsync(CancellationToken cancellation) =>
+        await Record.ReadAsync(cancellation).ConfigureAwait(false) is { } stored
+        && _settled is { } known
+        && (known.Membership, known.Stored!.Revision) == (Silos.Version, stored.Revision)
+            ? known.Progress
+            : (await InspectAsync(cancellation).ConfigureAwait(false)).Progress;
+
     /// <exception cref="IndexIncompleteException">The index is not complete.</exception>
     public async ValueTask RequireCompleteAsync(CancellationToken cancellation)
     {
-        if (
-            await ReadAsync(cancellation).ConfigureAwait(false) is { } stored
-            && _completion == new Completion(silos.Version, stored.Revision)
-        )
-        {
-            return;
-        }
-
-        if (await GetStatusAsync(cancellation).ConfigureAwait(false) is { IsComplete: false } status)
+        if (await ReadAsync(cancellation).ConfigureAwait(false) is { IsComplete: false } progress)
         {
             throw new IndexIncompleteException(
-                $"The index {index} is not complete, so the lookup could miss states. "
-                    + (status.Obstacle ?? $"Its build has read {status.States} states. Repeat the lookup later.")
+                $"The index {Index} is not complete, so the lookup could miss states. "
+                    + (progress.Obstacle ?? $"Its build has read {progress.States} states. Repeat the lookup later.")
             );
         }
     }
@@ -64,7 +81,7 @@ internal sealed class IndexMonitor(StateIndex index, IndexSilos silos, Func<Canc
     public async Task<IndexCheck> CheckAsync(CancellationToken cancellation)
     {
         IndexView view = await InspectAsync(cancellation).ConfigureAwait(false);
-        if (!silos.Own.WritesStates && !view.Progress.IsComplete)
+        if (Index.LocalKinds.Length == 0 && !view.Progress.IsComplete)
         {
             // With another function, this silo would replace the entries of those that host the grains.
             await RequireCompleteAsync(cancellation).ConfigureAwait(false);
@@ -72,211 +89,148 @@ internal sealed class IndexMonitor(StateIndex index, IndexSilos silos, Func<Canc
 
         try
         {
-            IndexCheck check = await _repair.CheckAsync(cancellation).ConfigureAwait(false);
+            IndexCheck check = await new IndexRepair(Index).CheckAsync(cancellation).ConfigureAwait(false);
             if (check.Duplicates > 0)
             {
-                await ResetIfCompleteAsync(cancellation).ConfigureAwait(false);
+                await ResetIfCompleteAsync().ConfigureAwait(false);
             }
 
             return check;
         }
         catch (Exception e) when (IndexRepair.IsCausedByState(e))
         {
-            await ResetIfCompleteAsync(cancellation).ConfigureAwait(false);
+            await ResetIfCompleteAsync().ConfigureAwait(false);
             throw;
         }
+
+        Task ResetIfCompleteAsync() => Record.ResetAsync(Index.Layout!, progress => progress.IsComplete, cancellation);
     }
 
     /// <summary>Reads the progress, and resets it if the index may lack entries.</summary>
     public async Task<IndexView> InspectAsync(CancellationToken cancellation)
     {
-        while (true)
+        await _layout.RequireAnnouncedAsync(cancellation).ConfigureAwait(false);
+        for (int conflicts = 0; conflicts < ProgressRecord.MaxConflicts; conflicts++)
         {
-            MembershipVersion version = silos.Version;
-            LatticeRecord? stored = await ReadAsync(cancellation).ConfigureAwait(false);
-            IndexSilo[] members = await silos.ReadAsync(cancellation).ConfigureAwait(false);
-            IndexProgress before = IndexProgress.Decode(stored);
-            if (ObstacleOf(before, members) is { } foreign)
+            MembershipVersion version = Silos.Version;
+            if (await TryInspectAsync(cancellation).ConfigureAwait(false) is { } view)
             {
-                _completion = null;
-                return new IndexView(IndexProgress.None with { Obstacle = foreign }, stored);
+                view = view with { Membership = version };
+                _settled = view.IsSettled ? view : null;
+                return view;
             }
-
-            (IndexProgress progress, string? obstacle) = await UpdateAsync(before, members, cancellation).ConfigureAwait(false);
-            if (progress.IsComplete && !await _sample.PassesAsync(stored!.Revision, cancellation).ConfigureAwait(false))
-            {
-                if (!silos.Own.WritesStates)
-                {
-                    return new IndexView(IndexProgress.None with { Obstacle = OtherFunction }, stored);
-                }
-
-                await RejectBuildAsync(stored, members, cancellation).ConfigureAwait(false);
-                continue;
-            }
-
-            if (progress != before && (stored = await StoreAsync(stored, progress, cancellation).ConfigureAwait(false)) is null)
-            {
-                continue;
-            }
-
-            bool isSettled = progress.IsComplete && !members.Any(silo => silo.IsJoining && LacksIndex(silo));
-            _completion = isSettled ? new Completion(version, stored!.Revision) : null;
-
-            // A complete index of an unknown function is checked when all silos announce theirs.
-            bool builds = silos.Self.Equals(BuilderOf(members)) && !(progress.IsComplete && HasUnknownFunction(members));
-            return obstacle is null
-                ? new IndexView(progress, stored, builds)
-                : new IndexView(progress with { Obstacle = obstacle }, stored);
         }
+
+        throw Record.TooManyConflicts();
     }
 
-    /// <summary>Returns the new record; null if another silo or program has changed it.</summary>
-    public async Task<LatticeRecord?> StoreAsync(LatticeRecord? stored, IndexProgress progress, CancellationToken cancellation)
+    private static IndexView Blocked(string? obstacle) => new(IndexProgress.None with { Obstacle = obstacle }, Stored: null);
+
+    /// <summary>Returns the progress that is true after this survey, if no running silo is an obstacle.</summary>
+    private static IndexProgress Update(IndexProgress progress, IndexLayout index, IndexSurvey survey)
     {
-        byte[] value = progress.Encode();
-        if (stored?.Value.Span.SequenceEqual(value) == true)
+        ClusterMember[] strangers = Array.FindAll(survey.Strangers, silo => !IndexSilos.IsJoining(silo));
+        ClusterMember[] unknown = Array.FindAll(strangers, silo => !progress.Outlived.Contains(silo.SiloAddress.ToParsableString()));
+        if (
+            index.Kinds.Except(progress.Kinds).Any()
+            || (progress.Function ?? index.Function) != index.Function
+            || Array.Exists(unknown, silo => silo.Status == SiloStatus.Dead)
+        )
         {
-            return stored;
-        }
-
-        ILatticeClient lattice = await index.States.ConnectAsync().ConfigureAwait(false);
-        var write = new Command([StateETag.Of(stored).Matches(index.Keys.Progress)], [Operation.Put(index.Keys.Progress, value)]);
-        CommandResult result = await lattice.ExecuteAsync(write, cancellation).ConfigureAwait(false);
-        return result.Status == CommandStatus.Done ? new LatticeRecord(value, result.Revision, ExpiresAt: null) : null;
-    }
-
-    /// <summary>Returns why this silo can neither use the index nor change its progress; null if it can.</summary>
-    private string? ObstacleOf(IndexProgress progress, IndexSilo[] members)
-    {
-        if (progress.IsSuspended)
-        {
-            return progress.Obstacle;
-        }
-
-        if (progress.Kinds.Length == 0 && HostedKinds(members).Length == 0)
-        {
-            return $"No silo with the index has a grain class with a state of the type {index.Definition.State} in this storage. "
-                + StateKind.Requirements;
-        }
-
-        return !silos.Own.WritesStates && HasOtherFunction(progress) ? OtherFunction : null;
-    }
-
-    /// <summary>Returns the progress that is true with these members, and what keeps the index from being built.</summary>
-    private async Task<(IndexProgress Progress, string? Obstacle)> UpdateAsync(
-        IndexProgress progress,
-        IndexSilo[] members,
-        CancellationToken cancellation
-    )
-    {
-        string[] hosted = HostedKinds(members);
-        bool isOfOtherVersion = hosted.Except(progress.Kinds).Any() || HasOtherFunction(progress);
-        string[] kinds = isOfOtherVersion ? KindsOfNewBuild(progress, members) : progress.Kinds;
-        index.Cover(kinds);
-
-        IndexSilo[] without = [.. members.Where(silo => LacksIndex(silo) && !silo.IsJoining)];
-        IndexSilo[] unknown = [.. without.Where(silo => isOfOtherVersion || !progress.Outlived.Contains(silo.Name))];
-        var restart = new IndexProgress(kinds, Outlived: []) { Function = HasUnknownFunction(members) ? null : index.Definition.Function };
-        string? obstacle = FindDisagreement(members) ?? await FindRunningWriterAsync(unknown, kinds, cancellation).ConfigureAwait(false);
-        if (obstacle is not null)
-        {
-            // Silos with different functions would otherwise replace each other's record all the time.
-            return (progress.HasAdvanced ? restart : progress, obstacle);
-        }
-
-        string[] outlived = [.. without.Select(silo => silo.Name)];
-        if (isOfOtherVersion || unknown.Any(silo => !silo.IsRunning))
-        {
-            return (restart with { Outlived = outlived }, null);
-        }
-
-        if (HasUnknownFunction(members))
-        {
-            progress = progress with { Function = null };
+            (progress, unknown) = (ProgressRecord.StartOf(index), strangers);
         }
 
         // Orleans forgets the classes of a silo when it ends, so the record has to say that it hosted none of the grains.
-        return (unknown.Length == 0 ? progress : progress with { Outlived = outlived }, null);
+        return progress with
+        {
+            Function = survey.HasUnknownFunction ? null : progress.Function,
+            Outlived = unknown is [] ? progress.Outlived : [.. strangers.Select(silo => silo.SiloAddress.ToParsableString())],
+        };
     }
 
-    /// <summary>Describes a source of states without entries; null if there is none.</summary>
-    private async Task<string?> FindRunningWriterAsync(IndexSilo[] without, string[] kinds, CancellationToken cancellation)
+    /// <summary>Returns null after a change, which has to be inspected again.</summary>
+    private async Task<IndexView?> TryInspectAsync(CancellationToken cancellation)
     {
-        foreach (IndexSilo silo in without.Where(silo => silo.IsRunning))
+        ProgressRecord record = Record;
+        LatticeRecord? stored = await record.ReadAsync(cancellation).ConfigureAwait(false);
+        var before = IndexProgress.Decode(stored);
+        IndexLayout[] all = await _layout.ReadAsync(cancellation).ConfigureAwait(false);
+        IndexLayout? index = Array.Find(all, known => known.Id == record.Keys.Id && known.Phase != IndexPhase.Dropped);
+        if (
+            index is null
+            || Index.Layout is not { } followed
+            || index.Kinds.Except(followed.Kinds).Any()
+            || index.Function != followed.Function
+        )
         {
-            if (silo.Announced is not null)
-            {
-                return $"The silo {silo.Address} has another function for it. It is built when all silos have the same. "
-                    + "To change an index while lookups continue, add one with another name first.";
-            }
-
-            if (!await silos.HostsNoneAsync(silo, kinds, cancellation).ConfigureAwait(false))
-            {
-                return $"The silo {silo.Address} runs a version without it. It is built after that silo's end.";
-            }
+            await _layout.RefreshAsync(cancellation).ConfigureAwait(false);
+            return Index.Layout is null ? Blocked(WhyNotFollowed(all)) : null;
         }
 
-        return await isMoving(cancellation).ConfigureAwait(false)
+        if (before.IsSuspended)
+        {
+            return Blocked(before.Obstacle);
+        }
+
+        IndexSurvey survey = await Silos.SurveyAsync(index, cancellation).ConfigureAwait(false);
+        string? obstacle = survey.Obstacle ?? await FindMoveAsync(cancellation).ConfigureAwait(false);
+        await SetPhaseAsync(index, obstacle, survey, cancellation).ConfigureAwait(false);
+        if (obstacle is not null)
+        {
+            await record.ResetAsync(index, progress => progress.HasAdvanced, cancellation).ConfigureAwait(false);
+            return Blocked(obstacle);
+        }
+
+        if (Update(before, index, survey) is var progress && progress != before)
+        {
+            await record.StoreAsync(stored, progress, cancellation).ConfigureAwait(false);
+            return null;
+        }
+
+        if (progress.IsComplete && !await _sample.PassesAsync(stored!.Revision, cancellation).ConfigureAwait(false))
+        {
+            return Index.LocalKinds is [] ? Blocked(OtherFunction) : await RejectBuildAsync(index, stored, survey).ConfigureAwait(false);
+        }
+
+        // A complete index of an unknown function is checked when all silos name theirs.
+        bool builds = survey.Builder == Silos.Self && !(progress.IsComplete && survey.HasUnknownFunction);
+        bool isSettled = progress.IsComplete && !Array.Exists(survey.Strangers, IndexSilos.IsJoining);
+        return new IndexView(progress, stored, builds) { IsSettled = isSettled };
+    }
+
+    private string WhyNotFollowed(IndexLayout[] all) =>
+        Array.Exists(all, known => known.Names.Contains(Index.DeclaredName))
+            ? OtherFunction
+            : $"No silo with the index has a grain class with a state of the type {Index.Definition.State} in this storage. "
+                + StateKind.Requirements;
+
+    private async Task<string?> FindMoveAsync(CancellationToken cancellation) =>
+        await _isMoving(cancellation).ConfigureAwait(false)
             ? "The storage has MoveFrom. The index is built when all states have been copied, or MoveFrom is removed."
             : null;
+
+    private async Task SetPhaseAsync(IndexLayout index, string? obstacle, IndexSurvey survey, CancellationToken cancellation)
+    {
+        IndexPhase phase = obstacle is null ? IndexPhase.Maintained : IndexPhase.Proposed;
+        if (survey.Builder == Silos.Self && (index.Phase, index.Obstacle) != (phase, obstacle))
+        {
+            await _layout.UpdateAsync(layout => layout.With(index.Id, Change), cancellation).ConfigureAwait(false);
+        }
+
+        IndexLayout Change(IndexLayout known) =>
+            known.Phase == IndexPhase.Dropped ? known : known with { Phase = phase, Obstacle = obstacle };
     }
 
     /// <summary>Resets an index that has failed the sample. If that does not help, the silos have to stop building it.</summary>
-    private async Task RejectBuildAsync(LatticeRecord stored, IndexSilo[] members, CancellationToken cancellation)
+    private async Task<IndexView?> RejectBuildAsync(IndexLayout index, LatticeRecord stored, IndexSurvey survey)
     {
         if (_sample.KeepsFailing)
         {
-            silos.DisagreesWith = BuilderOf(members)?.ToParsableString();
-            await silos.AnnounceAsync(cancellation).ConfigureAwait(false);
+            Index.DisagreesWith = survey.Builder;
+            await _layout.RefreshAsync(CancellationToken.None).ConfigureAwait(false);
         }
 
-        await StoreAsync(stored, IndexProgress.None, cancellation).ConfigureAwait(false);
+        await Record.StoreAsync(stored, ProgressRecord.StartOf(index), CancellationToken.None).ConfigureAwait(false);
+        return null;
     }
-
-    private async Task ResetIfCompleteAsync(CancellationToken cancellation)
-    {
-        while (await ReadAsync(cancellation).ConfigureAwait(false) is { } stored && IndexProgress.Decode(stored).IsComplete)
-        {
-            await StoreAsync(stored, IndexProgress.None, cancellation).ConfigureAwait(false);
-        }
-    }
-
-    private async Task<LatticeRecord?> ReadAsync(CancellationToken cancellation)
-    {
-        ILatticeClient lattice = await index.States.ConnectAsync().ConfigureAwait(false);
-        return await lattice.GetAsync(index.Keys.Progress, cancellation: cancellation).ConfigureAwait(false);
-    }
-
-    private string[] HostedKinds(IndexSilo[] members) =>
-        [.. members.Where(silo => silo.IsRunning).SelectMany(silo => silo.Announced?.Kinds ?? []).Union(silos.Own.Kinds!)];
-
-    private bool HasOtherFunction(IndexProgress progress) => progress.Function is { } function && function != index.Definition.Function;
-
-    private bool LacksIndex(IndexSilo silo) => silo.Announced is null || silo.Announced.ConflictsWith(index.Definition.Function);
-
-    /// <summary>Includes the states of silos that have stopped, and of those that do not announce theirs.</summary>
-    private string[] KindsOfNewBuild(IndexProgress progress, IndexSilo[] members) =>
-        [
-            .. HostedKinds(members)
-                .Union(members.SelectMany(silo => silo.Announced is { } announced ? announced.Kinds ?? progress.Kinds : [])),
-        ];
-
-    /// <summary>Whether a silo of version 0.4.0 maintains the index.</summary>
-    private static bool HasUnknownFunction(IndexSilo[] members) =>
-        members.Any(silo => silo is { IsRunning: true, Announced.Function: null });
-
-    private static string? FindDisagreement(IndexSilo[] members) =>
-        (
-            from silo in members
-            from other in members
-            where silo.IsRunning && other.IsRunning && silo.Announced?.DisagreesWith == other.Name
-            select $"Its function gives other values on the silo {silo.Address} than in the build by {other.Address}. "
-                + "Let it depend only on the state, or restart the silos with the same settings."
-        ).FirstOrDefault();
-
-    private static SiloAddress? BuilderOf(IndexSilo[] members) =>
-        members.Where(silo => silo is { Status: SiloStatus.Active, Announced.WritesStates: true }).Min(silo => silo.Address);
-
-    /// <summary>The membership and the revision of the progress with which the index was found complete.</summary>
-    private sealed record Completion(MembershipVersion Membership, ulong Revision);
 }

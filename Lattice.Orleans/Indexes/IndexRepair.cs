@@ -4,6 +4,9 @@ using Lattice.Orleans.States;
 
 namespace Lattice.Orleans.Indexes;
 
+/// <summary>A state's entry in a unique index, which belongs to another grain.</summary>
+internal sealed record Duplicate(GrainId Owner, byte[] Entry);
+
 /// <summary>Compares an index with the states while grains write. Each correction requires that its state is unchanged.</summary>
 internal sealed class IndexRepair(StateIndex index)
 {
@@ -16,19 +19,23 @@ internal sealed class IndexRepair(StateIndex index)
 
     /// <summary>Adds the entry of a state if it is missing.</summary>
     /// <returns>Whether it was missing; or why it cannot be added.</returns>
-    public async Task<(bool WasMissing, UniqueIndexException? Duplicate)> AddAsync(ReadState state, CancellationToken cancellation)
+    public async Task<(bool WasMissing, Duplicate? Duplicate)> AddAsync(ReadState state, CancellationToken cancellation)
     {
         ILatticeClient lattice = await index.States.ConnectAsync().ConfigureAwait(false);
-        while (index.EntryOf(state) is { } entry)
+        for (int conflicts = 0; index.EntryOf(state) is { } entry; conflicts++)
         {
+            if (conflicts == ProgressRecord.MaxConflicts)
+            {
+                throw new LatticeOverloadedException($"The grain {state.Id.Grain} writes too often for its state to be indexed now.");
+            }
+
             LatticeRecord? present = await lattice.GetAsync(entry, cancellation: cancellation).ConfigureAwait(false);
             if (present?.Value.Span.SequenceEqual(state.Id.Encode()) == true)
             {
                 break;
             }
 
-            (Condition[] free, UniqueIndexException? duplicate) = await TryClaimAsync(entry, present, state.Id, cancellation)
-                .ConfigureAwait(false);
+            (Condition[] free, Duplicate? duplicate) = await TryClaimAsync(entry, present, state.Id, cancellation).ConfigureAwait(false);
             TimeSpan? left = state.Record!.ExpiresAt - DateTimeOffset.UtcNow;
 
             // By this machine's clock, which may be wrong. An entry that outlives its state does no harm.
@@ -89,7 +96,7 @@ internal sealed class IndexRepair(StateIndex index)
         return new IndexCheck(states, missing, stale, duplicates);
     }
 
-    private async Task<(Condition[] Free, UniqueIndexException? Duplicate)> TryClaimAsync(
+    private async Task<(Condition[] Free, Duplicate? Duplicate)> TryClaimAsync(
         byte[] entry,
         LatticeRecord? present,
         StateId id,
@@ -102,7 +109,7 @@ internal sealed class IndexRepair(StateIndex index)
         }
         catch (UniqueIndexException e)
         {
-            return ([Condition.HasRevision(entry, present!.Revision)], e);
+            return ([Condition.HasRevision(entry, present!.Revision)], new Duplicate(e.Owner, entry));
         }
     }
 

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Lattice.Client;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.States;
@@ -11,20 +10,31 @@ internal sealed class IndexSample(StateIndex index)
     private const int SampleSize = 64;
     private const int MaxFailures = 3;
 
-    private readonly ConcurrentDictionary<ulong, bool> _failed = new();
-    private volatile bool _hasPassed;
+    private readonly Lock _gate = new();
+    private (ulong Revision, int Failures) _last;
 
     /// <summary>Whether new builds have not helped, so the silo that builds gets other values than this one.</summary>
-    public bool KeepsFailing => _failed.Count >= MaxFailures;
+    public bool KeepsFailing => Last.Failures >= MaxFailures;
 
-    /// <summary>Whether the first states have their entries. Changes nothing, and reads nothing after it has passed once.</summary>
+    private (ulong Revision, int Failures) Last
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _last;
+            }
+        }
+    }
+
+    /// <summary>Whether the first states have their entries. Changes nothing, and tries each build once.</summary>
     /// <param name="revision">Revision of the progress of a complete index.</param>
     /// <param name="cancellation">Ends the reads.</param>
     public async Task<bool> PassesAsync(ulong revision, CancellationToken cancellation)
     {
-        if (_hasPassed)
+        if (Last is var last && last.Revision == revision)
         {
-            return true;
+            return last.Failures == 0;
         }
 
         ILatticeClient lattice = await index.States.ConnectAsync().ConfigureAwait(false);
@@ -41,14 +51,13 @@ internal sealed class IndexSample(StateIndex index)
             // A damaged state says nothing about the function. It only makes the sample smaller.
         }
 
-        if ((await Task.WhenAll(lacking).ConfigureAwait(false)).Contains(true))
+        bool passes = !(await Task.WhenAll(lacking).ConfigureAwait(false)).Contains(true);
+        lock (_gate)
         {
-            _failed[revision] = true;
-            return false;
+            _last = _last.Revision == revision ? _last : (revision, passes ? 0 : _last.Failures + 1);
         }
 
-        _hasPassed = true;
-        return true;
+        return passes;
     }
 
     private async Task<bool> LacksEntryAsync(ILatticeClient lattice, ReadState state, CancellationToken cancellation)

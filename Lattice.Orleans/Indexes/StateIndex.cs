@@ -1,3 +1,4 @@
+using System.Text;
 using Lattice.Client;
 using Lattice.Client.Applications;
 using Lattice.Grains.Requests;
@@ -8,42 +9,56 @@ using Lattice.Protocol.Applications;
 namespace Lattice.Orleans.Indexes;
 
 /// <summary>
-/// The records of an index, below <c>SERVICE/indexes/STORAGE/TYPE/NAME/</c>. An entry has the key <c>entries/{VALUE}STATE/GRAIN</c>, or
+/// The records of an index, below its <see cref="IndexKeys"/>. An entry has the key <c>entries/{VALUE}STATE/GRAIN</c>, or
 /// only <c>entries/{VALUE}</c> in a unique index, and the value <c>STATE/GRAIN</c>. So the entries of one value share a slot.
 /// In a local index, the key is <c>entries/=VALUE}STATE/GRAIN</c>, a zero byte, and the tag of the state's slot.
 /// </summary>
 internal sealed class StateIndex
 {
     private readonly Lazy<StateSet[]> _localKinds;
-    private volatile StateSet[]? _covered;
+    private volatile Place _place;
 
-    public StateIndex(IndexDefinition definition, string service, string storage, StateRecords states)
+    public StateIndex(IndexDefinition definition, string storage, StateRecords states)
     {
         (Definition, States) = (definition, states);
-        string folder = definition.IsUnique ? Folders.UniqueIndexes : Folders.Indexes;
-        Keys = new IndexKeys(RecordKey.Prefix(service, folder, storage, definition.State.Name, definition.Name));
-        Entries = [.. Keys.Entries, definition.IsLocal ? (byte)'=' : (byte)'{'];
+        Folder = $"{(definition.IsUnique ? Folders.UniqueIndexes : Folders.Indexes)}/";
+        DeclaredName = Encoding.UTF8.GetString(RecordKey.Prefix(storage, definition.State.Name, definition.Name));
         _localKinds = new(() => [.. states.Kinds.Where(kind => kind.State == definition.State).Select(kind => kind.Set)]);
+        _place = PlaceOf(Folder + DeclaredName, layout: null);
     }
 
     public IndexDefinition Definition { get; }
 
     public StateRecords States { get; }
 
-    public IndexKeys Keys { get; }
+    /// <summary>The beginning of the ids that it can have.</summary>
+    public string Folder { get; }
+
+    /// <summary>Its name as in <see cref="IndexLayout.Names"/>.</summary>
+    public string DeclaredName { get; }
+
+    /// <summary>The index of the layout that this silo follows; null if it has found none.</summary>
+    public IndexLayout? Layout => _place.Layout;
+
+    public IndexKeys Keys => _place.Keys;
 
     /// <summary>Prefix of the entries of this definition.</summary>
-    public byte[] Entries { get; }
+    public byte[] Entries => _place.Entries;
 
     /// <summary>The indexed states of this silo's grain classes.</summary>
     public StateSet[] LocalKinds => _localKinds.Value;
 
-    /// <summary>Sets the kinds of states in the index. Some may be hosted only by other silos.</summary>
-    public void Cover(string[] kinds) =>
-        _covered = [.. LocalKinds, .. kinds.Except(LocalKinds.Select(kind => kind.ToString())).Select(StateSet.Parse)];
+    /// <inheritdoc cref="AnnouncedIndex.DisagreesWith"/>
+    public string? DisagreesWith { get; set; }
 
-    public IAsyncEnumerable<ReadState> ScanStatesAsync(string? after, CancellationToken cancellation) =>
-        States.ScanAsync(_covered ?? LocalKinds, after, cancellation);
+    public void Follow(IndexLayout? layout) => _place = PlaceOf(layout?.Id ?? Folder + DeclaredName, layout);
+
+    /// <summary>Reads the states in the index. Some kinds of them may be hosted only by other silos.</summary>
+    public IAsyncEnumerable<ReadState> ScanStatesAsync(string? after, CancellationToken cancellation)
+    {
+        IEnumerable<string> others = (Layout?.Kinds ?? []).Except(LocalKinds.Select(kind => kind.ToString()));
+        return States.ScanAsync([.. LocalKinds, .. others.Select(StateSet.Parse)], after, cancellation);
+    }
 
     public KeyRange EntriesOf(byte[] value) => KeyRange.Prefix((byte[])[.. StartOf(value), (byte)'}']);
 
@@ -125,6 +140,12 @@ internal sealed class StateIndex
             ? [.. text.SelectMany(next => next is (byte)'z' or (byte)'{' ? [(byte)'z', (byte)(next - 'z' + 1)] : new[] { next })]
             : text;
 
+    private Place PlaceOf(string id, IndexLayout? layout)
+    {
+        var keys = IndexKeys.Of(States.Service, id);
+        return new Place(layout, keys, [.. keys.Entries, Definition.IsLocal ? (byte)'=' : (byte)'{']);
+    }
+
     private byte[] StartOf(byte[] value)
     {
         // Scans only go forward, so a descending index inverts the bytes.
@@ -153,4 +174,6 @@ internal sealed class StateIndex
             );
         }
     }
+
+    private sealed record Place(IndexLayout? Layout, IndexKeys Keys, byte[] Entries);
 }

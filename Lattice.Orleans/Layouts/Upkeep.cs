@@ -21,9 +21,11 @@ internal abstract partial class Upkeep(string subject, ILogger logger) : ILifecy
     private readonly CancellationTokenSource _stop = new();
     private Task? _running;
 
+    protected virtual int StartStage => Stage;
+
     public virtual void Participate(ISiloLifecycle observer)
     {
-        observer.Subscribe(subject, Stage, Start, StopAsync);
+        observer.Subscribe(subject, StartStage, Start, StopAsync);
 
         // At this stage of a stop, the grains have written their states.
         observer.Subscribe(subject, ServiceLifecycleStage.RuntimeStorageServices, _ => Task.CompletedTask, TryWithdrawAsync);
@@ -35,7 +37,7 @@ internal abstract partial class Upkeep(string subject, ILogger logger) : ILifecy
     /// <returns>The pause before the next step.</returns>
     protected abstract Task<TimeSpan> StepAsync(CancellationToken cancellation);
 
-    protected abstract Task WithdrawAsync(CancellationToken cancellation);
+    protected virtual Task WithdrawAsync(CancellationToken cancellation) => Task.CompletedTask;
 
     private Task Start(CancellationToken cancellation)
     {
@@ -84,6 +86,6 @@ internal abstract partial class Upkeep(string subject, ILogger logger) : ILifecy
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "The silo cannot update the layout of {Subject}, and keeps trying. {Reason}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The silo cannot look after {Subject}, and keeps trying. {Reason}")]
     private partial void LogFailed(string subject, string reason);
 }

@@ -28,13 +28,15 @@ internal sealed record StateKind(string Storage, string Name, Type State, GrainT
                 from grain in services.GetRequiredService<IOptions<GrainTypeOptions>>().Value.Classes
                 where !grain.ContainsGenericParameters
                 from state in StatesOf(grain)
-                let storage = string.IsNullOrWhiteSpace(state.Storage) ? ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME : state.Storage
-                select new StateKind(storage, state.Name, state.Type, types.GetGrainType(grain), grain)
+                select new StateKind(StorageNamed(state.Storage), state.Name, state.Type, types.GetGrainType(grain), grain)
             )
                 .Distinct()
                 .OrderBy(kind => $"{kind}/", StringComparer.Ordinal),
         ];
     }
+
+    public static string StorageNamed(string? declared) =>
+        string.IsNullOrWhiteSpace(declared) ? ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME : declared;
 
     public override string ToString() => Set.ToString();
 

@@ -28,7 +28,7 @@ internal sealed class FormerStorage(
     Lazy<IGrainStorage> provider,
     LatticeGrainStorageOptions options,
     StateRecords states,
-    IEnumerable<StateIndex> indexes,
+    StorageIndexes indexes,
     IActivatorProvider activators
 )
 {
@@ -118,7 +118,8 @@ internal sealed class FormerStorage(
         byte[] key = states.KeyOf(id);
         Operation receipt = Receipts.Put(id, new CopyReceipt(id.Name, id.Grain.ToString(), former.ETag, IsSame(former.State, bytes)));
         var copy = new Command([Condition.IsAbsent(key)], [.. states.Parts.Write(key, bytes, options.Compress).Writes, receipt]);
-        StateIndex[] own = [.. indexes.Where(index => index.Definition.State == typeof(T))];
+        StateIndex[] own = indexes.Of(typeof(T));
+        await indexes.Layout.RequireAnnouncedAsync(cancellation).ConfigureAwait(false);
         ILatticeClient lattice = await states.ConnectAsync().ConfigureAwait(false);
         try
         {

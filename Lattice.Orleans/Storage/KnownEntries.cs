@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Lattice.Client;
 using Lattice.Orleans.Indexes;
 using Lattice.Orleans.States;
@@ -6,22 +5,19 @@ using Lattice.Protocol.Applications;
 
 namespace Lattice.Orleans.Storage;
 
-/// <summary>Remembers the index entries of the states that activations have, so that a write needs no read to replace them.</summary>
-internal sealed class KnownEntries(StateRecords states)
+/// <summary>Remembers the index entries of the state that an activation has, so that a write needs no read to replace them.</summary>
+internal sealed class KnownEntries
 {
-    // Ends with the activation that has the state.
-    private readonly ConditionalWeakTable<object, Known> _known = [];
+    private volatile Known? _known;
 
-    /// <param name="grainState">The grain's state object.</param>
     /// <param name="revision">Revision of the stored state.</param>
     /// <param name="entries">Its entry in each index of its type; null: none.</param>
     /// <param name="expires">Whether they may have a time to live.</param>
-    public void Note(object grainState, ulong? revision, byte[]?[] entries, bool expires) =>
-        _known.AddOrUpdate(grainState, new Known(revision, entries, expires));
+    public void Note(ulong? revision, byte[]?[] entries, bool expires) => _known = new Known(revision, entries, expires);
 
     /// <summary>Returns the changes for a write. They are wrong if the state has another revision, but then the write fails.</summary>
     public async ValueTask<EntryChange[]> ChangesAsync(
-        object grainState,
+        StateRecords states,
         StateId id,
         ulong? revision,
         (StateIndex Index, byte[]? Entry)[] after,
@@ -29,7 +25,7 @@ internal sealed class KnownEntries(StateRecords states)
         CancellationToken cancellation
     )
     {
-        if (!_known.TryGetValue(grainState, out Known? before) || before.Revision != revision)
+        if (_known is not { } before || before.Revision != revision)
         {
             // The grain has come from another silo, or an earlier write was applied late.
             ReadState stored = await states.ReadAsync(id, cancellation).ConfigureAwait(false);
@@ -41,7 +37,7 @@ internal sealed class KnownEntries(StateRecords states)
             // A state from before the index may have a value that is too long for a key. Deleting that key would fail the write.
             if (
                 before.Entries[i] is { Length: > RecordKey.MaxBytes } entry
-                && !await ExistsAsync(entry, cancellation).ConfigureAwait(false)
+                && !await ExistsAsync(states, entry, cancellation).ConfigureAwait(false)
             )
             {
                 before.Entries[i] = null;
@@ -52,7 +48,7 @@ internal sealed class KnownEntries(StateRecords states)
         return [.. after.SelectMany((next, i) => EntryChange.Between(next.Index, id, before.Entries[i], next.Entry, timeToLive, renews))];
     }
 
-    private async Task<bool> ExistsAsync(byte[] entry, CancellationToken cancellation)
+    private static async Task<bool> ExistsAsync(StateRecords states, byte[] entry, CancellationToken cancellation)
     {
         ILatticeClient lattice = await states.ConnectAsync().ConfigureAwait(false);
         try

@@ -5,7 +5,6 @@ using Lattice.Orleans.Connections;
 using Lattice.Orleans.Indexes;
 using Lattice.Orleans.Serializers;
 using Lattice.Orleans.States;
-using Lattice.Orleans.Streams;
 using Lattice.Protocol.Applications;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -26,15 +25,11 @@ internal partial class LatticeGrainStorage : IGrainStorage
     // Orleans skips a first tick that is past when it has stored the reminder.
     private static readonly TimeSpan ShortestDueTime = TimeSpan.FromSeconds(1);
 
-    private readonly UnconfirmedWrites _unconfirmed = new();
     private readonly LatticeGrainStorageOptions _options;
     private readonly IActivatorProvider _activators;
     private readonly IGrainContextAccessor _contexts;
     private readonly ILogger _logger;
-    private readonly KnownEntries _entries;
-    private readonly RelayedEvents _relayed;
-    private readonly SameClusterCheck _sameCluster;
-    private readonly Dictionary<Type, StateIndex[]> _indexes;
+    private readonly StateWriter _writer;
 
     public LatticeGrainStorage(string name, IServiceProvider services)
     {
@@ -50,12 +45,8 @@ internal partial class LatticeGrainStorage : IGrainStorage
         Lazy<StateKind[]> kinds = new(() => Array.FindAll(services.GetRequiredService<StateKind[]>(), kind => kind.Storage == name));
         var serializer = new StateSerializer(services, _options.GrainStorageSerializer, _options.AllowLossyWrites);
         States = new StateRecords(service, () => clients.GetAsync(_options), serializer, kinds);
-        _sameCluster = new SameClusterCheck(service, _options, clients);
-        _entries = new KnownEntries(States);
-        _relayed = new RelayedEvents(States);
-        _indexes = _options
-            .Indexes.GroupBy(index => index.State, index => new StateIndex(index, service, name, States))
-            .ToDictionary(same => same.Key, same => same.ToArray());
+        Indexes = new StorageIndexes(name, States, _options.Indexes, IsMovingAsync, services);
+        _writer = new StateWriter(States, Indexes, _options, new SameClusterCheck(service, _options, clients), _logger);
         if (_options.MoveFrom is { } former)
         {
             Lazy<IGrainStorage> provider = new(() => services.GetRequiredKeyedService<IGrainStorage>(former));
@@ -67,7 +58,7 @@ internal partial class LatticeGrainStorage : IGrainStorage
 
     public StateRecords States { get; }
 
-    public IEnumerable<StateIndex> Indexes => _indexes.Values.SelectMany(indexes => indexes);
+    public StorageIndexes Indexes { get; }
 
     /// <summary>Null without <see cref="LatticeGrainStorageOptions.MoveFrom"/>.</summary>
     public FormerStorage? Former { get; }
@@ -112,6 +103,12 @@ internal partial class LatticeGrainStorage : IGrainStorage
 
     private async Task LoadAsync<T>(StateId id, IGrainState<T> grainState, OutboxItems? outbox, CancellationToken cancellation)
     {
+        StateIndex[] indexes = Indexes.Of(typeof(T));
+        if (indexes.Length > 0)
+        {
+            await Indexes.Layout.RequireFollowedAsync(cancellation).ConfigureAwait(outbox is not null);
+        }
+
         Task<ReadState> reading = Former?.ReadOrCopyAsync<T>(id, cancellation) ?? States.ReadAsync(id, cancellation);
         (_, LatticeRecord? record, ReadOnlyMemory<byte>? stored) = await reading.ConfigureAwait(outbox is not null);
         T? state = stored is { } bytes ? States.Deserialize<T>(bytes) : NewState<T>();
@@ -121,13 +118,13 @@ internal partial class LatticeGrainStorage : IGrainStorage
         if (outbox?.Discard() == true)
         {
             // If one of those writes is still applied, its events are published. The next write must not replace its state.
-            _unconfirmed.Clear(grainState);
+            _writer.ForgetUnconfirmed(grainState);
         }
 
-        if (_indexes.TryGetValue(typeof(T), out StateIndex[]? indexes))
+        if (indexes.Length > 0)
         {
             byte[]?[] entries = [.. indexes.Select(index => index.StoredEntryOf(id, stored is null ? null : state))];
-            _entries.Note(grainState, record?.Revision, entries, expires: record?.ExpiresAt is not null);
+            _writer.NoteEntries(grainState, record, entries);
         }
     }
 
@@ -171,7 +168,7 @@ internal partial class LatticeGrainStorage : IGrainStorage
     private async Task StoreAsync<T>(StateId id, IGrainState<T> grainState, OutboxItem[] items, CancellationToken cancellation)
     {
         BinaryData state = States.Serializer.SerializeChecked(grainState.State, id.Grain);
-        StateIndex[] indexes = _indexes.GetValueOrDefault(typeof(T), []);
+        StateIndex[] indexes = Indexes.Of(typeof(T));
         object? indexed = indexes.Length == 0 ? null : ReadBackForIndexes(id, grainState.State, state, indexes);
         (IReadOnlyList<Operation> writes, int parts) = States.Parts.Write(
             States.KeyOf(id),
@@ -182,7 +179,7 @@ internal partial class LatticeGrainStorage : IGrainStorage
         ulong revision;
         try
         {
-            revision = await CommitAsync(id, grainState, indexed, writes, items, cancellation).ConfigureAwait(false);
+            revision = await _writer.CommitAsync(id, grainState, indexed, writes, items, cancellation).ConfigureAwait(false);
         }
         catch (LatticeRequestException e) when (e.Reason == RefusalReason.KeyTooLarge && indexes.Length > 0)
         {
@@ -232,7 +229,7 @@ internal partial class LatticeGrainStorage : IGrainStorage
         Operation clear = deletes
             ? Operation.Delete(States.KeyOf(id))
             : Operation.Put(States.KeyOf(id), StateValue.Cleared(), _options.TimeToLiveOf(typeof(T)));
-        ulong revision = await CommitAsync(id, grainState, stored: null, [clear], items, cancellation).ConfigureAwait(false);
+        ulong revision = await _writer.CommitAsync(id, grainState, stored: null, [clear], items, cancellation).ConfigureAwait(false);
         grainState.ETag = deletes ? null : new StateETag(revision, Parts: 0).ToString();
         grainState.RecordExists = false;
     }
@@ -241,32 +238,6 @@ internal partial class LatticeGrainStorage : IGrainStorage
 
     private OutboxItems? OutboxOf<T>(GrainId grain) =>
         _contexts.GrainContext is { } context && context.GrainId == grain ? context.GetComponent<GrainOutboxes>()?.Find(typeof(T)) : null;
-
-    /// <summary>Computes the entries before the first await, so they belong to the state that was serialized.</summary>
-    /// <returns>The new revision.</returns>
-    private Task<ulong> CommitAsync<T>(
-        StateId id,
-        IGrainState<T> grainState,
-        object? stored,
-        IReadOnlyList<Operation> writes,
-        OutboxItem[] items,
-        CancellationToken cancellation
-    )
-    {
-        StateIndex[] indexes = _indexes.GetValueOrDefault(typeof(T), []);
-        if (indexes.Length > 0 && StateSet.Decode(indexes[0].LocalKinds, id.Encode()) is null)
-        {
-            throw new InvalidOperationException(
-                $"The state '{id.Name}' of the grain {id.Grain} has an indexed type, but its class is generic, or does not declare it with "
-                    + "[PersistentState] or Grain<T>. The index could not be built for it. Nothing was written."
-            );
-        }
-
-        (StateIndex, byte[]?)[] entries = indexes.Length == 0 ? [] : [.. indexes.Select(index => (index, index.EntryOf(id, stored)))];
-        return items is [] ? Write() : EventRoutes.WriteAsync(items, Write, cancellation);
-
-        Task<ulong> Write() => WriteAsync(id, grainState, writes, entries, items, cancellation);
-    }
 
     /// <summary>Runs in the grain's context.</summary>
     private async Task StartRemindersAsync(OutboxItem[] items)
@@ -294,113 +265,6 @@ internal partial class LatticeGrainStorage : IGrainStorage
             }
         }
     }
-
-    /// <summary>Writes the state's records if the first one is as the grain knows it.</summary>
-    /// <returns>The new revision.</returns>
-    /// <exception cref="InconsistentStateException">Another activation has changed the record.</exception>
-    private async Task<ulong> WriteAsync<T>(
-        StateId id,
-        IGrainState<T> state,
-        IReadOnlyList<Operation> writes,
-        (StateIndex Index, byte[]? Entry)[] entries,
-        OutboxItem[] items,
-        CancellationToken cancellation
-    )
-    {
-        foreach (OutboxItem item in items)
-        {
-            await _sameCluster.RequireAsync(item.Provider, cancellation).ConfigureAwait(false);
-        }
-
-        OutboxItem[] unstored = items;
-        ILatticeClient lattice = await States.ConnectAsync().ConfigureAwait(false);
-        (Operation write, TimeSpan? timeToLive) = (writes[0], _options.TimeToLiveOf(typeof(T)));
-        var known = StateETag.Parse(state.ETag);
-        while (true)
-        {
-            Condition unchanged = known.Matches(write.Key);
-            IEnumerable<Operation> deletes = Enumerable
-                .Range(writes.Count, Math.Max(0, known.Parts + 1 - writes.Count))
-                .Select(part => Operation.Delete(States.Parts.KeyOf(write.Key.ToArray(), part)));
-            (OutboxRelay Relay, SavedEvent[] Events)[] saved = await _relayed
-                .PrepareAsync(state, write.Key, known.Revision, items, unstored, cancellation)
-                .ConfigureAwait(false);
-            IEnumerable<Operation> events = saved.SelectMany(queue => queue.Events).Select(e => Operation.Put(e.Key, e.Value));
-            var command = new Command([unchanged], [.. writes, .. deletes, .. events]);
-            EntryChange[] changes =
-                entries.Length == 0
-                    ? []
-                    : await _entries.ChangesAsync(state, id, known.Revision, entries, timeToLive, cancellation).ConfigureAwait(false);
-            CommandResult result;
-            try
-            {
-                result = await (
-                    changes.Length + unstored.Length == 0
-                        ? lattice.ExecuteAsync(command, cancellation)
-                        : StateCommit.ExecuteAsync(lattice, command, changes, unstored, cancellation)
-                ).ConfigureAwait(false);
-            }
-            catch (Exception e) when (UnconfirmedWrites.IsUnconfirmed(e))
-            {
-                _unconfirmed.Add(state, write);
-
-                // Also for the items of an earlier attempt: this write may have replaced the id which showed that they are stored.
-                Array.ForEach(items, item => item.Attempts.Add(StateValue.IdOf(write.Value)));
-                LogUnconfirmed(id.Name, id.Grain, e.Message);
-                throw;
-            }
-
-            if (result.Status == CommandStatus.Done)
-            {
-                // Earlier writes can no longer be applied, unless the record did not exist and still does not.
-                if (write.Kind == OperationKind.Put || unchanged.Kind == ConditionKind.RevisionEquals)
-                {
-                    _unconfirmed.Clear(state);
-                }
-
-                ulong? stored = write.Kind == OperationKind.Put ? result.Revision : null;
-                _relayed.Relay(state, known.Revision, stored, saved);
-                if (entries.Length > 0)
-                {
-                    _entries.Note(state, stored, [.. entries.Select(entry => entry.Entry)], expires: timeToLive is not null);
-                }
-
-                return result.Revision;
-            }
-
-            LatticeRecord? present = result.Records[0];
-            if (!_unconfirmed.Explain(state, present))
-            {
-                throw new InconsistentStateException(
-                    $"The state '{id.Name}' of the grain {id.Grain} "
-                        + (
-                            present is null && timeToLive is not null
-                                ? "has expired, or was deleted."
-                                : "was changed by another activation, an overlapping write or a restore."
-                        )
-                        + " Nothing was written.",
-                    StateETag.Of(present).ToString(),
-                    known.ToString()
-                );
-            }
-
-            LogExplained(id.Name, id.Grain);
-            known = StateETag.Of(present);
-            unstored = Array.FindAll(unstored, item => !item.Attempts.Contains(present is null ? null : StateValue.IdOf(present.Value)));
-        }
-    }
-
-    [LoggerMessage(
-        Level = LogLevel.Warning,
-        Message = "The outcome of a write to the state '{State}' of the grain {Grain} is unknown. The grain can repeat it. {Reason}"
-    )]
-    private partial void LogUnconfirmed(string state, GrainId grain, string reason);
-
-    [LoggerMessage(
-        Level = LogLevel.Information,
-        Message = "An earlier write to the state '{State}' of the grain {Grain} was applied after all. The next write replaces it"
-    )]
-    private partial void LogExplained(string state, GrainId grain);
 
     [LoggerMessage(
         Level = LogLevel.Warning,

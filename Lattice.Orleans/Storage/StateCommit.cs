@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Lattice.Client;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.Indexes;
@@ -8,6 +9,8 @@ namespace Lattice.Orleans.Storage;
 /// <summary>Executes the write of a state together with its index entries, its reminders, and the events that have no relay.</summary>
 internal static class StateCommit
 {
+    private static readonly TimeSpan MaxConflictTime = TimeSpan.FromSeconds(15);
+
     /// <summary>Repeats the command until it is done, or the condition of the state fails. That is the first one of the result.</summary>
     /// <exception cref="UniqueIndexException">Another state has one of the values.</exception>
     public static async Task<CommandResult> ExecuteAsync(
@@ -22,6 +25,7 @@ internal static class StateCommit
         [
             .. items.OfType<OutboxEvent>().Where(e => e.Relay is null).GroupBy(e => e.Writer, e => e.Value),
         ];
+        long began = Stopwatch.GetTimestamp();
         while (true)
         {
             List<Condition> conditions = [.. state.Conditions, .. entries.SelectMany(entry => entry.Conditions)];
@@ -49,6 +53,13 @@ internal static class StateCommit
             if (result.Status == CommandStatus.Done || !result.Held[0])
             {
                 return result;
+            }
+
+            if (Stopwatch.GetElapsedTime(began) > MaxConflictTime)
+            {
+                throw new LatticeOverloadedException(
+                    "Other writes keep changing the index entries or stream queues of this one. Nothing was written. Try again."
+                );
             }
 
             int at = state.Conditions.Count;

@@ -1,4 +1,4 @@
-using System.Runtime.CompilerServices;
+using System.Collections.Immutable;
 using Lattice.Client;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Applications;
@@ -23,44 +23,22 @@ internal sealed class UnconfirmedWrites
 
     private const string Deleted = "";
 
-    // Ends with the activation that has the state.
-    private readonly ConditionalWeakTable<object, Queue<string>> _writes = [];
+    private ImmutableArray<string> _writes = [];
 
     /// <summary>Whether a write that failed with this exception may be applied.</summary>
     public static bool IsUnconfirmed(Exception exception) =>
         exception is LatticeTimeoutException or OperationCanceledException || exception.GetType() == typeof(LatticeException);
 
-    /// <summary>Remembers a write.</summary>
-    /// <param name="state">The grain's state object.</param>
-    /// <param name="write">The write.</param>
-    public void Add(object state, Operation write)
+    public void Add(Operation write)
     {
-        Queue<string> writes = _writes.GetOrCreateValue(state);
-        lock (writes)
-        {
-            writes.Enqueue(write.Kind == OperationKind.Delete ? Deleted : StateValue.IdOf(write.Value)!);
-            if (writes.Count > MaxWrites)
-            {
-                writes.Dequeue();
-            }
-        }
+        string id = write.Kind == OperationKind.Delete ? Deleted : StateValue.IdOf(write.Value)!;
+        ImmutableInterlocked.Update(ref _writes, earlier => [.. earlier.TakeLast(MaxWrites - 1), id]);
     }
 
     /// <summary>Whether one of the remembered writes was the last one to the record.</summary>
-    public bool Explain(object state, LatticeRecord? present)
-    {
-        if (!_writes.TryGetValue(state, out Queue<string>? writes))
-        {
-            return false;
-        }
+    public bool Explain(LatticeRecord? present) =>
+        (present is null ? Deleted : StateValue.IdOf(present.Value)) is { } id && _writes.Contains(id);
 
-        string? id = present is null ? Deleted : StateValue.IdOf(present.Value);
-        lock (writes)
-        {
-            return id is not null && writes.Contains(id);
-        }
-    }
-
-    /// <summary>Forgets the writes to a state, after a later one has succeeded.</summary>
-    public void Clear(object state) => _writes.Remove(state);
+    /// <summary>Forgets the writes, after a later one has succeeded.</summary>
+    public void Clear() => _writes = [];
 }

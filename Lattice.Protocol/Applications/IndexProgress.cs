@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Lattice.Grains.Requests;
@@ -33,11 +34,17 @@ internal sealed record IndexProgress(
     /// <summary>Whether the build has deleted the stale entries, which is its first step.</summary>
     public bool IsSwept { get; init; }
 
+    /// <summary>
+    /// Set when the build of a unique index has read all states, but has met obstacles. It has a hash of each entry that the build could
+    /// not add. All other values have their entries, so grains can take them and thus correct their states.
+    /// </summary>
+    public string[]? Contested { get; init; }
+
     /// <summary>Whether a program is writing states without their entries. It renews the record, which expires after its end.</summary>
     public bool IsSuspended { get; init; }
 
     [JsonIgnore]
-    public bool HasAdvanced => IsComplete || IsSwept || After is not null;
+    public bool HasAdvanced => IsComplete || IsSwept || After is not null || Contested is not null;
 
     public static IndexProgress Suspended(string reason) => None with { IsSuspended = true, Obstacle = reason, Format = SuspendedFormat };
 
@@ -47,6 +54,11 @@ internal sealed record IndexProgress(
         RecordFormat.Check(progress.Format, "The index", newest: SuspendedFormat);
         return progress;
     }
+
+    public static string HashOf(byte[] entry) => Convert.ToHexStringLower(SHA256.HashData(entry), 0, 8);
+
+    /// <summary>Whether the entry of a unique index shows reliably who has its value.</summary>
+    public bool Decides(byte[] entry) => IsComplete || Contested?.Contains(HashOf(entry)) == false;
 
     public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, IndexJson.Default.IndexProgress);
 }

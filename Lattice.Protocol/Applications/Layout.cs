@@ -9,16 +9,18 @@ namespace Lattice.Protocol.Applications;
 /// <param name="Version">Number of its changes.</param>
 /// <param name="Owner">The application that has started last with Orleans' default service id; null for other service ids.</param>
 /// <param name="States">The states that grain classes have declared.</param>
+/// <param name="Indexes">The indexes of all storages.</param>
 /// <param name="Streams">The stream providers, by their names.</param>
 internal sealed record Layout(
     int Format,
     long Version,
     string? Owner,
     DeclaredState[] States,
+    IndexLayout[] Indexes,
     IReadOnlyDictionary<string, StreamLayout> Streams
 )
 {
-    public static Layout None { get; } = new(RecordFormat.Current, Version: 0, Owner: null, [], new Dictionary<string, StreamLayout>());
+    public static Layout None { get; } = new(RecordFormat.Current, Version: 0, Owner: null, [], [], new Dictionary<string, StreamLayout>());
 
     /// <summary>The members that a later release has added. A change keeps them.</summary>
     [JsonExtensionData]
@@ -52,6 +54,13 @@ internal sealed record Layout(
             Streams = new Dictionary<string, StreamLayout>(Streams, StringComparer.Ordinal) { [provider] = streams },
         };
 
+    /// <summary>Returns the same object if there is no such index, or the change returns an equal one.</summary>
+    public Layout With(string index, Func<IndexLayout, IndexLayout> change)
+    {
+        IndexLayout[] changed = Array.ConvertAll(Indexes, known => known.Id == index ? change(known) : known);
+        return changed.SequenceEqual(Indexes) ? this : this with { Indexes = changed };
+    }
+
     public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, LayoutJson.Default.Layout);
 }
 
@@ -61,4 +70,5 @@ internal sealed record DeclaredState(string Storage, string Name, string Grain);
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
 [JsonSerializable(typeof(Layout))]
 [JsonSerializable(typeof(SiloAnnouncement))]
+[JsonSerializable(typeof(DeliveryError))]
 internal sealed partial class LayoutJson : JsonSerializerContext;

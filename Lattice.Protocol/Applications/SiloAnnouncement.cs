@@ -6,7 +6,7 @@ namespace Lattice.Protocol.Applications;
 
 /// <summary>
 /// The record <c>SERVICE/silos/CLUSTER/ADDRESS/PART</c>, by which a silo says that it runs. It expires unless the silo renews it. A silo
-/// has one for its states, and one for each stream provider.
+/// has one for its states, one for each grain storage, and one for each stream provider.
 /// </summary>
 /// <param name="Format">Version of the format.</param>
 /// <param name="Application">Name of the silo's program.</param>
@@ -16,8 +16,21 @@ internal sealed record SiloAnnouncement(int Format, string Application, QueuePla
 {
     public static readonly TimeSpan TimeToLive = TimeSpan.FromSeconds(30);
 
+    /// <summary>Null in the other announcements of the silo.</summary>
+    public AnnouncedStorage? Storage { get; init; }
+
     public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, LayoutJson.Default.SiloAnnouncement);
 }
+
+/// <summary>What a silo does with a grain storage.</summary>
+/// <param name="Kinds">The names and grain types of the states that it writes.</param>
+/// <param name="Indexes">The indexes that it has acknowledged.</param>
+internal sealed record AnnouncedStorage(string[] Kinds, AnnouncedIndex[] Indexes);
+
+/// <summary>An index that a silo maintains.</summary>
+/// <param name="Id">Its <see cref="IndexLayout.Id"/>.</param>
+/// <param name="DisagreesWith">A silo that gets other values from the same function; null if none is known.</param>
+internal sealed record AnnouncedIndex(string Id, string? DisagreesWith);
 
 /// <summary>A <see cref="SiloAnnouncement"/> as it is stored.</summary>
 internal sealed record AnnouncedSilo(string Cluster, string Address, string Part, SiloAnnouncement Announcement, ulong Revision)

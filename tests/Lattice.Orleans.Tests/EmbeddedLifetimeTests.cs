@@ -48,9 +48,9 @@ public sealed class EmbeddedLifetimeTests
         {
             int[] counts = new int[nodes * Grains];
             IHost[] silos = [.. cluster.Nodes.Select(node => Build(cluster, node, node == nodes ? configureLast : null))];
+            await Task.WhenAll(silos.Select(silo => silo.StartAsync()));
             try
             {
-                await Task.WhenAll(silos.Select(silo => silo.StartAsync()));
                 await Eventually.HoldsAsync(
                     () =>
                         silos.All(silo =>
@@ -84,7 +84,7 @@ public sealed class EmbeddedLifetimeTests
         builder.Services.Configure<HostOptions>(o => o.ShutdownTimeout = TimeSpan.FromSeconds(60));
         builder.UseOrleans(silo =>
         {
-            silo.AddLattice(cluster.Settings(node)).AddLatticeGrainStorage("late");
+            silo.AddLattice(cluster.Settings(node)).AddLatticeGrainStorage("late", o => o.Index<int>("count", count => count));
             silo.Services.AddLatticeClient(o => o.RequestTimeout = TimeSpan.FromSeconds(30));
             silo.AddStartupTask(
                 (services, cancellation) => services.GetRequiredService<LatticeClient>().PutAsync("started", "", cancellation: cancellation)

@@ -1,4 +1,6 @@
 using Lattice.Client;
+using Lattice.Core.Upgrade;
+using Lattice.Grains;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -31,6 +33,26 @@ public sealed class LatticeFixture : IAsyncLifetime, IAsyncDisposable
     {
         await Client.DisposeAsync();
         await _cluster.DisposeAsync();
+    }
+
+    public async Task OperateAsync(OperationKind kind, uint group, uint into = 0)
+    {
+        await Eventually.HoldsAsync(() => Nodes[1].Host.Level == FeatureLevels.Newest, OrderApplication.Timeout, "groups can be split");
+        var request = new OperationRequest
+        {
+            Id = Guid.NewGuid(),
+            Kind = kind,
+            Group = group,
+            Into = into,
+            Who = "test",
+        };
+        Assert.Null((await Client.Administration.StartOperationAsync(request)).Refusal);
+        await Eventually.HoldsAsync(
+            () => Client.Administration.FindOperationAsync(request.Id),
+            report => report?.State == OperationState.Done,
+            OrderApplication.Timeout,
+            $"{kind} is done"
+        );
     }
 
     /// <summary>Builds a silo with Lattice clustering. Its providers work without a start.</summary>

@@ -1,5 +1,4 @@
 using Lattice.Client;
-using Lattice.Core.Upgrade;
 using Lattice.Grains;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -20,7 +19,6 @@ public sealed class PairTests
     {
         await using var lattice = new LatticeFixture();
         await lattice.InitializeAsync();
-        await Eventually.HoldsAsync(() => lattice.Nodes[1].Host.Level == FeatureLevels.Newest, Timeout, "groups can be split");
         using IHost silo = lattice.BuildSilo(silo =>
             silo.AddLatticeGrainStorage("carts")
                 .UseLatticeReminderService()
@@ -41,9 +39,9 @@ public sealed class PairTests
         int rounds = 0;
 
         await UseAllAsync();
-        await OperateAsync(OperationKind.SplitGroup, 1);
+        await lattice.OperateAsync(OperationKind.SplitGroup, 1);
         await UseAllAsync();
-        await OperateAsync(OperationKind.MergeGroups, 2, into: 3);
+        await lattice.OperateAsync(OperationKind.MergeGroups, 2, into: 3);
         await UseAllAsync();
         await lattice.Nodes.StopAsync(1);
         await lattice.Nodes.StartAsync(1);
@@ -97,25 +95,6 @@ public sealed class PairTests
                 read => read.Any(batch => batch.GetEvents<int>().Single().Item1 == -rounds),
                 Timeout,
                 "the event is read"
-            );
-        }
-
-        async Task OperateAsync(OperationKind kind, uint group, uint into = 0)
-        {
-            var request = new OperationRequest
-            {
-                Id = Guid.NewGuid(),
-                Kind = kind,
-                Group = group,
-                Into = into,
-                Who = "test",
-            };
-            Assert.Null((await lattice.Client.Administration.StartOperationAsync(request)).Refusal);
-            await Eventually.HoldsAsync(
-                () => lattice.Client.Administration.FindOperationAsync(request.Id),
-                report => report?.State == OperationState.Done,
-                Timeout,
-                $"{kind} is done"
             );
         }
     }

@@ -100,11 +100,11 @@ public sealed class IndexDeploymentTests
         await using OrderApplication green = await StartWithOrderAsync(ByCode);
         await using (OrderApplication blue = await StartAsync(_lattice, _ => { }, service: green.Service))
         {
-            await green.StatusAsync("code", status => !status.IsComplete);
             await blue["second"].SetAsync(new Order { Code = "b" });
             await Assert.ThrowsAsync<IndexIncompleteException>(() => KeysAsync(green.States.FindAsync<Order>("code", "b")));
         }
 
+        // Its silo is killed, so its announcement has to expire.
         _time.Pass(TimeSpan.FromMinutes(1));
 
         Assert.Equal("second", await green.FindAsync("code", "b"));
@@ -122,16 +122,17 @@ public sealed class IndexDeploymentTests
     }
 
     [Fact]
-    public async Task A_cluster_without_the_index_notices_it_at_the_latest_when_it_stops()
+    public async Task An_index_that_another_Orleans_cluster_adds_is_built_only_when_this_one_has_stopped()
     {
         await using OrderApplication blue = await StartAsync(_lattice, _ => { });
+        await blue["early"].SetAsync(new Order { Code = "a" });
         await using OrderApplication green = await StartAsync(_lattice, ByCode, service: blue.Service);
-        await green.StatusAsync("code", status => status.IsComplete || status.Obstacle is not null);
-        await blue["late"].SetAsync(new Order { Code = "b" });
 
+        await Assert.ThrowsAsync<IndexIncompleteException>(() => KeysAsync(green.States.FindAsync<Order>("code", "a")));
+        await blue["late"].SetAsync(new Order { Code = "b" });
         await blue.Cluster.StopAllSilosAsync();
 
-        await Assert.ThrowsAsync<IndexIncompleteException>(() => KeysAsync(green.States.FindAsync<Order>("code", "b")));
+        Assert.Equal("late", await green.FindAsync("code", "b"));
     }
 
     [Fact]

@@ -64,8 +64,13 @@ public sealed class LocalIndexTests
         Assert.Matches("has another function", (await shop.States.GetIndexStatusAsync<Order>("code")).Obstacle);
         await shop.StopOldestSiloAsync();
         Assert.Equal("first", await shop.FindAsync("code", "a"));
-        ScannedRecord entry = Assert.Single(await EntriesAsync(shop));
-        Assert.Equal(becomesLocal, entry.Key.Span.IndexOf("/entries/="u8) >= 0);
+        List<ScannedRecord> entries = await Eventually.HoldsAsync(
+            () => EntriesAsync(shop).AsTask(),
+            left => left.Count == 1,
+            OrderApplication.Timeout,
+            "the former entry is deleted"
+        );
+        Assert.Equal(becomesLocal, entries[0].Key.Span.IndexOf("/entries/="u8) >= 0);
 
         static GrainIndex<Order, string> ByCode(bool isLocal) => new("code", order => order.Code) { IsLocal = isLocal };
     }
@@ -89,5 +94,8 @@ public sealed class LocalIndexTests
     }
 
     private ValueTask<List<ScannedRecord>> EntriesAsync(OrderApplication shop) =>
-        ((ILatticeClient)_lattice).ScanPrefixAsync($"{shop.Service}/indexes/orders/Order/code/entries/").ToListAsync();
+        ((ILatticeClient)_lattice)
+            .ScanPrefixAsync($"{shop.Service}/indexes/orders/Order/code")
+            .Where(found => found.KeyText.Contains("/entries/", StringComparison.Ordinal))
+            .ToListAsync();
 }

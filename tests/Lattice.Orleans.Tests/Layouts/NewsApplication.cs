@@ -5,15 +5,20 @@ using Lattice.Protocol.Applications;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Configuration;
+using Orleans.Metadata;
+using Orleans.Runtime.Placement;
 using Orleans.Streams;
 using Orleans.TestingHost;
 
 namespace Lattice.Orleans.Tests.Layouts;
 
 /// <summary>The configuration of a silo.</summary>
-internal sealed record NewsVersion(int Queues, bool Relays = false, bool HasBilling = true, bool HasMail = true);
+internal sealed record NewsVersion(int Queues, bool Relays = false, bool HasBilling = true, bool HasMail = true)
+{
+    public LoginIndex Logins { get; init; } = new(Name: null);
+}
 
-/// <summary>Silos with two subscriber classes, and a client whose <c>QueueCount</c> no silo has.</summary>
+/// <summary>Silos with two subscriber classes and an index of logins, and a client whose <c>QueueCount</c> no silo has.</summary>
 internal sealed class NewsApplication : IAsyncDisposable
 {
     public const string Service = "news";
@@ -24,7 +29,7 @@ internal sealed class NewsApplication : IAsyncDisposable
     private readonly int[] _acknowledged = new int[Streams];
     private NewsVersion _next = null!;
 
-    public InMemoryLatticeClient Lattice { get; } = new();
+    public required ILatticeClient Lattice { get; init; }
 
     public RecordedLog Log { get; } = new();
 
@@ -34,9 +39,9 @@ internal sealed class NewsApplication : IAsyncDisposable
 
     public LayoutRecords Records => new(Lattice, Service);
 
-    public static async Task<NewsApplication> StartAsync(NewsVersion version)
+    public static async Task<NewsApplication> StartAsync(NewsVersion version, ILatticeClient? lattice = null)
     {
-        var news = new NewsApplication { _next = version };
+        var news = new NewsApplication { _next = version, Lattice = lattice ?? new InMemoryLatticeClient() };
         news.Cluster = await TestSilos.StartAsync(news.Lattice, Service, news.Configure, ConfigureClient);
         await news.AwaitLayoutAsync(layout => layout.Subscribers is not [], "the first silo has stored the layout");
         return news;
@@ -46,6 +51,21 @@ internal sealed class NewsApplication : IAsyncDisposable
     {
         _next = version;
         return Cluster.StartAdditionalSiloAsync();
+    }
+
+    public LatticeGrainStates StatesOf(SiloHandle silo) =>
+        Cluster.GetSiloServiceProvider(silo.SiloAddress).GetRequiredService<LatticeGrainStates>();
+
+    /// <inheritdoc cref="ILoginGrain.TakeAsync"/>
+    /// <param name="grain">Key of the grain.</param>
+    /// <param name="login">The value.</param>
+    /// <param name="silo">Activates the grain if it is not active; null: the newest silo.</param>
+    public async Task<string?> TakeAsync(string grain, string login, SiloHandle? silo = null)
+    {
+        SiloAddress address = (silo ?? Cluster.Silos[^1]).SiloAddress;
+        RequestContext.Set(IPlacementDirector.PlacementHintKey, address);
+        IGrainFactory grains = Cluster.GetSiloServiceProvider(address).GetRequiredService<IGrainFactory>();
+        return await grains.GetGrain<ILoginGrain>(LoginIndex.IdOf(grain)).TakeAsync(login);
     }
 
     public async Task<StreamLayout> AwaitLayoutAsync(Func<StreamLayout, bool> holds, string what) =>
@@ -139,12 +159,15 @@ internal sealed class NewsApplication : IAsyncDisposable
     {
         NewsVersion version = _next;
         silo.ConfigureLogging(logging => logging.AddProvider(Log))
-            .AddLatticeGrainStorageAsDefault()
+            .AddLatticeGrainStorageAsDefault(version.Logins.AddTo)
             .AddLatticeStreams("events", o => (o.QueueCount, o.RelaysOutboxEvents) = (version.Queues, version.Relays), ConfigureStreams)
             .Services.AddSingleton(Received)
+            .AddSingleton<IGrainTypeProvider, LoginGrainType>()
             .PostConfigure<GrainTypeOptions>(o =>
                 o.Classes.RemoveWhere(type =>
-                    (type == typeof(BillingGrain) && !version.HasBilling) || (type == typeof(MailGrain) && !version.HasMail)
+                    type == version.Logins.UnusedGrain
+                    || (type == typeof(BillingGrain) && !version.HasBilling)
+                    || (type == typeof(MailGrain) && !version.HasMail)
                 )
             );
 

@@ -50,13 +50,16 @@ public sealed class StateLayoutTests : IDisposable
 
         Layout layout = await Eventually.HoldsAsync(
             () => other.ReadAsync(default),
-            read => read.Version > 0,
+            read => read.States is not [],
             OrderApplication.Timeout,
             "a layout"
         );
 
         Assert.Equal([new DeclaredState("published", "document", "document")], layout.States);
-        Assert.Equal(silos.Silos[0].SiloAddress.ToParsableString(), Assert.Single(await other.ReadSilosAsync(default)).Address);
+        Assert.Equal(
+            silos.Silos[0].SiloAddress.ToParsableString(),
+            Assert.Single((await other.ReadSilosAsync(default)).DistinctBy(silo => silo.Address)).Address
+        );
         await silos.StopSiloAsync(silos.Silos[0]);
         Assert.Empty(await other.ReadSilosAsync(default));
     }

@@ -259,6 +259,8 @@ public sealed class MoveStorageTests(LatticeFixture lattice) : IAsyncLifetime
 
         Assert.Equal(["milk", "milk", ""], await ItemsAsync("ann", "bob", "joe"));
         await StatusAsync(status => status.Obstacle?.Contains("MoveFrom", StringComparison.Ordinal) == true);
+        Exception undecided = await Assert.ThrowsAsync<OrleansException>(() => Cart("kim").PutAsync("tofu"));
+        Assert.IsType<IndexIncompleteException>(undecided.InnerException);
         await Move.CopyAsync(_former.Store());
         await StatusAsync(status => status.Obstacle?.Contains("the same value", StringComparison.Ordinal) == true);
         await Task.WhenAll(Cart("bob").PutAsync("salt"), Cart("joe").PutAsync("rice"));
