@@ -10,6 +10,7 @@ using Lattice.Cli.Commands;
 using Lattice.Cli.Commands.Admin;
 using Lattice.Cli.Import;
 using Lattice.Cli.Operations;
+using Lattice.Node.Applications;
 using Lattice.Node.Records;
 using Lattice.Node.Status;
 

@@ -1,5 +1,6 @@
 using Lattice.Core.Threading;
 using Lattice.Node.Admission;
+using Lattice.Node.Applications;
 using Lattice.Node.Archiving;
 using Lattice.Node.Backup;
 using Lattice.Node.Calls;
@@ -40,5 +41,6 @@ internal static class NodeServices
             .AddUsage()
             .AddCalls()
             .AddAdmission()
+            .AddApplications()
             .AddLifeCycle();
 }

@@ -5,6 +5,7 @@ using Lattice.Cli.Applications;
 using Lattice.Cli.Operations;
 using Lattice.Client.Applications;
 using Lattice.Grains;
+using Lattice.Node.Applications;
 using Lattice.Node.Records;
 using Lattice.Protocol.Applications;
 
@@ -14,12 +15,17 @@ namespace Lattice.Cli.Commands;
 internal sealed class ApplicationsCommand(Shell shell)
 {
     private readonly Argument<string> _service = new("SERVICE") { Description = "Service id of the application" };
+    private readonly Argument<string?> _anyService = new("SERVICE")
+    {
+        Description = "Service id of the application",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
     private readonly Argument<string> _provider = new("PROVIDER") { Description = "Name of the stream provider" };
     private readonly Argument<string> _class = new("CLASS") { Description = "Grain type, as 'applications show' prints it" };
     private readonly Option<bool> _yes = new("--yes") { Description = "Do not ask for confirmation" };
 
     public static Command Create(Shell shell) =>
-        new("applications", "Shows the silos and stream queues of Orleans applications, and handles their dead letters.")
+        new("applications", "Shows what Orleans applications store, and handles their dead letters.")
         {
             new ApplicationsCommand(shell).Show(),
             new ApplicationsCommand(shell).Redeliver(),
@@ -33,8 +39,8 @@ internal sealed class ApplicationsCommand(Shell shell)
         DataCommand.Create(
             shell,
             "show",
-            "Prints the running silos, the states, the subscriber classes, and the queues with their dead letters.",
-            [_service],
+            "Prints silos, states, indexes, stream queues, dead letters and reminders. Without SERVICE: those of all applications.",
+            [_anyService],
             ShowAsync,
             DataOptions.Json
         );
@@ -75,17 +81,24 @@ internal sealed class ApplicationsCommand(Shell shell)
 
     private async Task<int> ShowAsync(DataInvocation call, CancellationToken cancellation)
     {
-        Layout layout = await ReadLayoutAsync(call, cancellation);
-        var report = await ApplicationReport.ReadAsync(call.Client, call.Parsed.GetRequiredValue(_service), layout, cancellation);
-        IEnumerable<string> lines = call.Json
-            ? [JsonSerializer.Serialize(report, CliJson.Lines.ApplicationReport)]
-            : report.Lines().Select(columns => string.Join('\t', columns.Select(Escape)));
-        foreach (string line in lines)
+        List<string> services = call.Parsed.GetValue(_anyService) is { } only
+            ? [only]
+            : await ApplicationSearch.FindAllAsync(call.Client, cancellation).ToListAsync(cancellation);
+        foreach (string service in services)
         {
-            await shell.Out.WriteLineAsync(line);
+            Layout layout = await ReadLayoutAsync(call, service, cancellation);
+            var census = await ApplicationCensus.TakeAsync(call.Client, service, cancellation);
+            ApplicationReport report = await new ApplicationReader(call.Client, service, cancellation).ReadAsync(layout, census);
+            IEnumerable<string> lines = call.Json
+                ? [JsonSerializer.Serialize(report, CliJson.Lines.ApplicationReport)]
+                : ApplicationText.LinesOf(report).Select(columns => string.Join('\t', columns.Select(Escape)));
+            foreach (string line in lines)
+            {
+                await shell.Out.WriteLineAsync(line);
+            }
         }
 
-        return ExitCodes.Success;
+        return services.Count > 0 ? ExitCodes.Success : throw NotFound("No Orleans application has stored a layout.");
     }
 
     private async Task<int> ForEachQueueAsync(
@@ -109,7 +122,7 @@ internal sealed class ApplicationsCommand(Shell shell)
     {
         (string provider, string name) = (call.Parsed.GetRequiredValue(_provider), call.Parsed.GetRequiredValue(_class));
         QueueStatus[] queues = await SurveyAsync(call, cancellation);
-        StreamLayout present = (await ReadLayoutAsync(call, cancellation)).Streams[provider];
+        StreamLayout present = (await ReadLayoutAsync(call, call.Parsed.GetRequiredValue(_service), cancellation)).Streams[provider];
         if (!present.Subscribers.Select(known => known.Class).Concat(queues.SelectMany(queue => queue.Behind)).Contains(name))
         {
             throw NotFound($"The stream provider has no subscriber class '{Escape(name)}'. 'lattice applications show' lists them.");
@@ -124,16 +137,16 @@ internal sealed class ApplicationsCommand(Shell shell)
     private async Task<QueueStatus[]> SurveyAsync(DataInvocation call, CancellationToken cancellation)
     {
         string provider = call.Parsed.GetRequiredValue(_provider);
-        return (await ReadLayoutAsync(call, cancellation)).Streams.ContainsKey(provider)
+        return (await ReadLayoutAsync(call, call.Parsed.GetRequiredValue(_service), cancellation)).Streams.ContainsKey(provider)
             ? await new QueueSurvey(call.Client, call.Parsed.GetRequiredValue(_service), provider).ReadAsync(first: 0, cancellation)
             : throw NotFound($"The application has no stream provider '{Escape(provider)}'. 'lattice applications show' lists them.");
     }
 
-    private async Task<Layout> ReadLayoutAsync(DataInvocation call, CancellationToken cancellation)
+    private static async Task<Layout> ReadLayoutAsync(DataInvocation call, string service, CancellationToken cancellation)
     {
         try
         {
-            return await RecordsOf(call).ReadAsync(cancellation) is { Version: > 0 } layout
+            return await new LayoutRecords(call.Client, service).ReadAsync(cancellation) is { Version: > 0 } layout
                 ? layout
                 : throw NotFound("No silo with this ServiceId and the providers of version 0.6.0 or later has stored a layout.");
         }

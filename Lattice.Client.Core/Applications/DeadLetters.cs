@@ -17,13 +17,13 @@ internal sealed class DeadLetters(ILatticeClient lattice, StreamQueue queue)
     public Task<int> RedeliverAsync(CancellationToken cancellation) => ForEachAsync(key => RedeliverAsync(key, cancellation), cancellation);
 
     /// <summary>Deletes the present dead letters, and returns their number.</summary>
-    public Task<int> DiscardAsync(CancellationToken cancellation) =>
-        ForEachAsync(key => lattice.DeleteAsync(key, cancellation), cancellation);
+    public Task<int> DiscardAsync(CancellationToken cancellation) => ForEachAsync(key => DiscardAsync(key, cancellation), cancellation);
 
     /// <summary>Returns false if another process has moved or deleted the dead letter.</summary>
     public async Task<bool> RedeliverAsync(ReadOnlyMemory<byte> key, CancellationToken cancellation) =>
         await lattice.GetAsync(key, cancellation: cancellation).ConfigureAwait(false) is { } letter
-        && await MoveToEndAsync(key, letter, next => [Operation.Put(queue.KeyOf(next), letter.Value)], cancellation).ConfigureAwait(false);
+        && await MoveToEndAsync(key, letter, next => [Operation.Put(queue.KeyOf(next), letter.Value), DeleteError(key)], cancellation)
+            .ConfigureAwait(false);
 
     /// <summary>Deletes a record, and gives its event the next number of the queue. Returns false if the record has changed.</summary>
     /// <param name="key">Key of the record.</param>
@@ -55,6 +55,14 @@ internal sealed class DeadLetters(ILatticeClient lattice, StreamQueue queue)
         }
 
         throw new LatticeOverloadedException($"Publishers keep the stream queue '{queue.Name}' too busy to move an event. Try again.");
+    }
+
+    private Operation DeleteError(ReadOnlyMemory<byte> letter) => Operation.Delete(queue.ErrorOf(letter.Span));
+
+    private async Task<bool> DiscardAsync(ReadOnlyMemory<byte> key, CancellationToken cancellation)
+    {
+        var discard = new Command([Condition.Exists(key)], [Operation.Delete(key), DeleteError(key)]);
+        return (await lattice.ExecuteAsync(discard, cancellation).ConfigureAwait(false)).Status == CommandStatus.Done;
     }
 
     /// <summary>The keys are listed first, so that an event that fails again meanwhile is not handled twice.</summary>

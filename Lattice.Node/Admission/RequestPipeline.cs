@@ -28,6 +28,9 @@ internal sealed class RequestPipeline(
     RequestGate? gate = null
 )
 {
+    /// <summary>False for the node's own reads, which would show as load of clients.</summary>
+    public bool CountsReads { get; init; } = true;
+
     /// <summary>Answers the first request of a connection, with the topology or a rejection.</summary>
     /// <param name="bearer">The client's token; null if it is unknown, or if clients need none.</param>
     public ReplyFrame Greet(Requester client, RequestFrame greeting, out TokenRecord? bearer) =>
@@ -89,7 +92,7 @@ internal sealed class RequestPipeline(
         (IsWrite: request.Kind == RequestKind.Write, client.FollowsSlots) switch
         {
             (IsWrite: true, FollowsSlots: true) => router.WriteAsync(request.Group, batch, request.Caller, () => IsAdministrator(client)),
-            (IsWrite: false, FollowsSlots: true) => new(router.QueryAsync(request.Group, batch, request.Caller)),
+            (IsWrite: false, FollowsSlots: true) => new(router.QueryAsync(request.Group, batch, request.Caller, CountsReads)),
             (IsWrite: true, FollowsSlots: false) => homes.WriteAsync(request.Group, batch, request.Caller),
             (IsWrite: false, FollowsSlots: false) => new(homes.QueryAsync(request.Group, batch, request.Caller)),
         };

@@ -32,6 +32,10 @@ internal sealed class TokenAuthorizer(TokenStore tokens, AccessLog log, RefusalA
         : client.Certificate is { } name ? tokens.FindByCertificate(name)
         : null;
 
+    /// <summary>Returns whether a call would be authorized. Logs nothing.</summary>
+    public bool Permits(ClientIdentity client, Demand demand) =>
+        Find(client) is { } bearer && RefusalOf(bearer, demand) is null && demand.Keys?.Invoke(Permissions.Of(bearer)) is null;
+
     /// <summary>Authorizes a call, and logs a rejection.</summary>
     /// <param name="client">The client.</param>
     /// <param name="demand">The call.</param>

@@ -88,7 +88,8 @@ internal sealed class ShardRouter(ReplicaHost host, LeaderRouter leaders, Reques
     /// <param name="group">Group id.</param>
     /// <param name="request">The batch.</param>
     /// <param name="caller">Trace context of the caller; the default value for the current activity.</param>
-    public async Task<ShardReply> QueryAsync(uint group, ShardRequest request, ActivityContext caller = default)
+    /// <param name="isCounted">Whether the metrics and traces of clients' requests include it.</param>
+    public async Task<ShardReply> QueryAsync(uint group, ShardRequest request, ActivityContext caller = default, bool isCounted = true)
     {
         if (group == SystemCatalog.Group)
         {
@@ -107,7 +108,7 @@ internal sealed class ShardRouter(ReplicaHost host, LeaderRouter leaders, Reques
         }
 
         // The wait of a watch is no latency.
-        bool isMeasured = !RequestCount.IsLongPoll(request.Payload.Span);
+        bool isMeasured = isCounted && !RequestCount.IsLongPoll(request.Payload.Span);
         using Activity? activity = isMeasured ? Begin("lattice.shard.read", group, caller) : null;
         RetryTimer retry = TimerOf(request);
         int requests = isMeasured ? RequestCount.OfQueries(request.Payload.Span) : 0;

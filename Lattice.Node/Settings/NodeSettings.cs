@@ -142,8 +142,8 @@ public sealed record NodeSettings
                     "metrics",
                     "show_tokens",
                     true,
-                    "Show each token's name, the size of its records and its number of requests in /metrics. Anyone who reaches "
-                        + "/metrics can read them, because that path needs no token."
+                    "Show each token's name, the size of its records and its number of requests in /metrics, and the figures "
+                        + "of Orleans applications. Anyone who reaches /metrics can read them, because that path needs no token."
                 )
                 .In("ShowsTokens"),
             new(

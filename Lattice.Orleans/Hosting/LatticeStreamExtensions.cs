@@ -2,6 +2,7 @@ using Lattice.Orleans;
 using Lattice.Orleans.Connections;
 using Lattice.Orleans.Streams;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Orleans.Streams;
 
 namespace Orleans.Hosting;
@@ -29,6 +30,7 @@ public static class LatticeStreamExtensions
         var streams = new SiloPersistentStreamConfigurator(name, change => change(silo.Services), LatticeStreamAdapter.Create);
         configureStreams?.Invoke(streams);
         silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(services => new OutboxRelayStop(name, services));
+        silo.Services.TryAddEnumerable(ServiceDescriptor.Singleton<IOutgoingGrainCallFilter, DeliveryErrorFilter>());
         if (silo.Services.AddDataProvider<LatticeStreamOptions>(name))
         {
             silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(services =>

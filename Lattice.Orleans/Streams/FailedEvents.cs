@@ -30,10 +30,13 @@ internal sealed partial class FailedEvents(StreamQueue queue, LatticeStreamOptio
         long attempts = StreamQueue.NumberOf(await lattice.GetAsync(counter).ConfigureAwait(false)) + 1;
         if (failed.IsUnreadable || attempts >= options.MaxDeliveryAttempts)
         {
+            byte[] letter = queue.DeadLetterOf(failed.Token, failed.IsUnreadable);
+            DeliveryError error = failed.Error ?? new DeliveryError(DateTimeOffset.UtcNow, failed.Stream.ToString(), null, null);
             var bury = new Command(
                 [Condition.HasRevision(key, record.Revision)],
                 [
-                    Operation.Put(queue.DeadLetterOf(failed.Token, failed.IsUnreadable), record.Value),
+                    Operation.Put(letter, record.Value),
+                    Operation.Put(queue.ErrorOf(letter), error.Encode()),
                     Operation.Delete(key),
                     Operation.Delete(counter),
                 ]

@@ -1,3 +1,5 @@
+using Lattice.Protocol.Applications;
+
 namespace Lattice.Orleans.Streams;
 
 /// <summary>An event that a reader has taken from its queue.</summary>
@@ -9,6 +11,12 @@ namespace Lattice.Orleans.Streams;
 internal sealed record ReadEvent(long Number, long Token, ulong Revision, int Bytes, bool IsUnreadable = false)
 {
     public StreamId Stream { get; init; }
+
+    /// <summary>The events while they are in Orleans' cache.</summary>
+    public StreamEvents? Offered { get; set; }
+
+    /// <summary>Why it has failed; null: unknown.</summary>
+    public DeliveryError? Error { get; init; }
 
     /// <summary>Whether it was kept for a subscriber class after the others had received it.</summary>
     public bool IsReplayed { get; init; }

@@ -15,6 +15,9 @@ internal sealed class StreamEvents : IBatchContainer
     [NonSerialized]
     private readonly IServiceProvider? _services;
 
+    [NonSerialized]
+    private DeliveryError? _error;
+
     /// <param name="services">Services of the process that has deserialized the events.</param>
     [GeneratedActivatorConstructor]
     public StreamEvents(IServiceProvider? services) => _services = services;
@@ -36,6 +39,13 @@ internal sealed class StreamEvents : IBatchContainer
     [Id(4)]
     public string[]? OnlyFor { get; set; }
 
+    /// <summary>Why the last delivery has failed. Only the silo that reads the queue knows it.</summary>
+    public DeliveryError? Error
+    {
+        get => _error;
+        set => _error = value;
+    }
+
     /// <summary>Orleans asks for the events in the context of the subscriber, and for its filters in that of the queue's agent.</summary>
     private bool IsForCaller =>
         OnlyFor is null
@@ -43,12 +53,13 @@ internal sealed class StreamEvents : IBatchContainer
         || caller.IsSystemTarget()
         || OnlyFor.Contains(caller.Type.ToString());
 
-    /// <summary>Encodes the events: the version of the format, one byte, and what Orleans' serializer writes.</summary>
+    /// <summary>Encodes the events: one byte for the format, what Orleans' serializer writes, and the <see cref="EventTime"/>.</summary>
     public ReadOnlyMemory<byte> Encode(Serializer<StreamEvents> serializer)
     {
         var value = new ArrayBufferWriter<byte>();
         value.Write<byte>([RecordFormat.Current]);
         serializer.Serialize(this, value);
+        EventTime.Append(value, DateTimeOffset.UtcNow);
         return value.WrittenMemory;
     }
 

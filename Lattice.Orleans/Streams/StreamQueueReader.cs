@@ -197,7 +197,7 @@ internal partial class StreamQueueReader(
         }
 
         events.OnlyFor = recipients?.Any(Subscriber.IsAnyClass) == true ? null : recipients;
-        offered.Add(events);
+        offered.Add(read.Offered = events);
         _cached.Enqueue(read);
         _cachedBytes += read.Bytes;
     }
@@ -330,12 +330,12 @@ internal partial class StreamQueueReader(
         }
         catch (Exception e)
         {
+            // It must not block the queue. Failed events are moved before the record 'delivered' passes them.
             LogUnreadable(_lastRead, queue.Name, e);
+            var unreadable = new ReadEvent(_lastRead, token, record.Revision, record.Value.Length, IsUnreadable: true);
+            _failed.Enqueue(unreadable with { Error = DeliveryError.Of(e, stream: null, subscriber: null) });
+            return null;
         }
-
-        // It must not block the queue. Failed events are moved before the record 'delivered' passes them.
-        _failed.Enqueue(new ReadEvent(_lastRead, token, record.Revision, record.Value.Length, IsUnreadable: true));
-        return null;
     }
 
     private void Drop(IList<IBatchContainer> delivered)
@@ -344,6 +344,8 @@ internal partial class StreamQueueReader(
         while (_cached.Count > cache.Size)
         {
             ReadEvent dropped = _cached.Dequeue();
+            DeliveryError? error = dropped.Offered!.Error;
+            dropped.Offered = null;
             _cachedBytes -= dropped.Bytes;
             if (tokens.Contains(dropped.Token))
             {
@@ -351,7 +353,7 @@ internal partial class StreamQueueReader(
             }
             else
             {
-                _failed.Enqueue(dropped);
+                _failed.Enqueue(dropped with { Error = error });
             }
         }
     }

@@ -75,6 +75,9 @@ internal sealed class StreamQueue
     public byte[] DeadLetterOf(long token, bool isUnreadable) =>
         [.. isUnreadable ? Unreadable : DeadLetters, .. Encoding.ASCII.GetBytes(token.ToString("D19", CultureInfo.InvariantCulture))];
 
+    /// <summary>Key of the <see cref="DeliveryError"/> of a dead letter.</summary>
+    public byte[] ErrorOf(ReadOnlySpan<byte> deadLetter) => [.. _prefix, .. "errors/"u8, .. deadLetter[DeadLetters.Length..]];
+
     public byte[] CursorOf(string subscriber) => [.. Cursors, .. RecordKey.Prefix(subscriber)[..^1]];
 
     /// <summary>Reverses <see cref="CursorOf"/>.</summary>

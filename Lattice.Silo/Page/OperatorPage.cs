@@ -13,8 +13,8 @@ namespace Lattice.Silo.Page;
 
 /// <summary>
 /// Serves the status page: <c>/</c> at <c>[metrics] address</c>, its files below <c>/page/</c>, and its data at
-/// <c>/api/cluster</c> and <c>/api/data</c>. The page is read-only. All files are embedded in the assembly, and the content security
-/// policy forbids other sources.
+/// <c>/api/cluster</c>, <c>/api/applications</c> and <c>/api/data</c>. The page is read-only. All files are embedded in the assembly, and
+/// the content security policy forbids other sources.
 /// </summary>
 internal static class OperatorPage
 {
@@ -38,6 +38,7 @@ internal static class OperatorPage
         }
 
         app.MapGet("/api/cluster", context => SendClusterAsync(context, app.Services.GetRequiredService<ClusterPoller>()));
+        app.MapGet("/api/applications", context => SendApplicationsAsync(context, settings));
         app.MapGet("/api/data", context => SendDataAsync(context, settings));
     }
 
@@ -82,6 +83,17 @@ internal static class OperatorPage
                 )
                 .ConfigureAwait(false);
         }
+    }
+
+    private static async Task SendApplicationsAsync(HttpContext context, NodeSettings settings)
+    {
+        Protect(context.Response.Headers);
+        context.Response.Headers.CacheControl = "no-store";
+        await (
+            await ApplicationsRoute.ReadAsync(context, settings).ConfigureAwait(false) is { } report
+                ? context.Response.WriteAsJsonAsync(report, PageJson.Default.ApplicationsReport, cancellationToken: context.RequestAborted)
+                : TellAsync(context, StatusCodes.Status503ServiceUnavailable, "The applications cannot be read at present. See the status.")
+        ).ConfigureAwait(false);
     }
 
     private static async Task SendDataAsync(HttpContext context, NodeSettings settings)

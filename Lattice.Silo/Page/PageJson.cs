@@ -9,4 +9,5 @@ namespace Lattice.Silo.Page;
 )]
 [JsonSerializable(typeof(PageReport))]
 [JsonSerializable(typeof(DataReport))]
+[JsonSerializable(typeof(ApplicationsReport))]
 internal sealed partial class PageJson : JsonSerializerContext;

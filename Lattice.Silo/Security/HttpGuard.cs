@@ -80,7 +80,8 @@ internal sealed class HttpGuard(TokenAuthorizer authorizer)
     }
 
     // The files of the page contain no data, and the records are checked by their keys.
-    private static bool IsForEveryToken(string path) => path is "/" or "/api/data" || path.StartsWith("/page/", StringComparison.Ordinal);
+    private static bool IsForEveryToken(string path) =>
+        path is "/" or "/api/data" or "/api/applications" || path.StartsWith("/page/", StringComparison.Ordinal);
 
     private static string Shortened(string path) => path.Length <= LongestPath ? path : string.Concat(path.AsSpan(0, LongestPath), "…");
 

@@ -205,3 +205,23 @@ groups:
         annotations:
           summary: "A quota rejects requests of the token {{ $labels.token }}"
           runbook_url: docs/operations/alerts.md#latticequotarejects
+
+      - alert: LatticeDeadLetters
+        expr: max by (service_id, provider) (lattice_orleans_dead_letters) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The stream provider {{ $labels.provider }} of {{ $labels.service_id }} has {{ $value }} dead letters"
+          runbook_url: docs/operations/alerts.md#latticedeadletters
+
+      - alert: LatticeApplicationStalled
+        expr: >-
+          max by (service_id, provider) (lattice_orleans_oldest_event_age_seconds) > 300
+          or max by (service_id, index) (lattice_orleans_index_complete) == 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "In {{ $labels.service_id }}, {{ with $labels.index }}the index {{ . }} is incomplete{{ else }}events of {{ $labels.provider }} are not delivered{{ end }}"
+          runbook_url: docs/operations/alerts.md#latticeapplicationstalled

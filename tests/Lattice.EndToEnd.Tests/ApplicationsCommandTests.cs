@@ -1,37 +1,53 @@
+using System.Buffers;
 using System.Text.Json;
 using Lattice.Client;
 using Lattice.EndToEnd.Tests.Harness;
+using Lattice.Protocol.Applications;
 
 namespace Lattice.EndToEnd.Tests;
 
-/// <summary><c>lattice applications</c> and <c>restore prefix</c>, on records in the format that Orleans applications store.</summary>
-[Full(Part.Commands)]
+/// <summary>
+/// <c>lattice applications</c>, page, metrics and <c>restore prefix</c>, on records in the format that Orleans applications store.
+/// </summary>
+[Full(Part.Monitoring)]
 public sealed class ApplicationsCommandTests
 {
     private const string Silo = "shop/silos/blue/10.0.0.1:11111@5/states-0";
     private const string Announcement = """{"format":1,"application":"Shop"}""";
     private const string Layout = """
         {"format":1,"version":3,"states":[{"storage":"Default","name":"items","grain":"cart"}],
+         "indexes":[{"id":"unique-indexes/Default/Cart/code/","names":["Default/Cart/code/","Default/Basket/coupon/"],
+           "kinds":["items/cart"],"phase":"Proposed","obstacle":"A silo lacks it."}],
          "streams":{"events":{"plan":{"queues":2},"subscribers":[{"class":"mail","pattern":"namespace:news"}],"strays":[]}}}
         """;
+
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     [Fact]
     public async Task An_operator_sees_and_handles_dead_letters_and_absent_subscribers()
     {
         using var cluster = new TestCluster(nodes: 1, shards: 2);
         await using LatticeClient client = await StartAsync(cluster);
-        await client.PutAsync("shop/streams/{events/1}/last", "7");
-        await client.PutAsync("shop/streams/{events/1}/delivered", "4");
-        await client.PutAsync("shop/streams/{events/1}/behind/mail", "2");
-        await client.PutAsync("shop/streams/{events/1}/dead/0000000000000000001", "first");
+        await StoreProvidersRecordsAsync(client);
 
         Assert.Equal(
-            "silo\t10.0.0.1:11111@5\tblue\tShop\nstate\titems\tcart\tDefault\nstreams\tevents\t2 queues\tstable\n"
-                + "subscriber\tevents\tmail\tbehind\nqueue\tevents/1\t3 events\t1 dead letters\n",
-            Run("show", "shop")
+            """
+            application | shop
+            silo | 10.0.0.1:11111@5 | blue | Shop
+            state | items | cart | Default | 1 records
+            unique index | coupon | Basket | Default | proposed | A silo lacks it.
+            streams | events | 2 queues | stable
+            subscriber | events | mail | behind
+            queue | events/1 | 3 events | 1 dead letters | oldest event 2026-01-01 00:00:00Z
+            dead letter | shop/streams/{events/1}/dead/0000000000000000001 | 2026-01-02 00:00:00Z | news/1 | mail/1 | <b>No paper</b>
+            reminders | daily | cart | 1
+
+            """,
+            Run("show").Replace("\t", " | ", StringComparison.Ordinal)
         );
         Assert.Equal("redelivered 1 dead letter\n", Run("redeliver", "shop", "events"));
         Assert.Equal("first", (await client.GetAsync("shop/streams/{events/1}/events/8"))?.Text);
+        Assert.Null(await client.GetAsync("shop/streams/{events/1}/errors/0000000000000000001"));
         await client.PutAsync("shop/streams/{events/1}/dead/0000000000000000002", "second");
         string[][] refused =
         [
@@ -45,7 +61,10 @@ public sealed class ApplicationsCommandTests
         Run("forget-subscriber", "shop", "events", "mail", "--yes");
         JsonElement streams = JsonElement.Parse(Run("show", "shop", "--json")).GetProperty("streams")[0];
         Assert.Equal(0, streams.GetProperty("subscribers").GetArrayLength());
-        Assert.Equal("""[{"number":1,"length":4,"deadLetters":0,"behind":["mail"]}]""", streams.GetProperty("queues").GetRawText());
+        Assert.Equal(
+            """[{"number":1,"length":4,"deadLetters":0,"behind":["mail"],"oldestEvent":"2026-01-01T00:00:00+00:00"}]""",
+            streams.GetProperty("queues").GetRawText()
+        );
 
         string Run(params string[] arguments)
         {
@@ -53,6 +72,45 @@ public sealed class ApplicationsCommandTests
             result.AssertSucceeded();
             return result.Output;
         }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_page_and_the_metrics_show_the_application_and_errors_only_where_data_is_shown(bool showsData)
+    {
+        await using Browser browser = await Browser.StartAsync();
+        using var cluster = new TestCluster(nodes: 1, extra: showsData ? "show_data = true" : "", shards: 2);
+        await using LatticeClient client = await StartAsync(cluster);
+        await StoreProvidersRecordsAsync(client);
+        await Task.WhenAll(Enumerable.Range(0, 1000).Select(i => client.PutAsync(i % 2 == 0 ? $"flat{i}" : $"other/{i}", "")));
+        BrowserPage page = await browser.OpenAsync(1280, 800, isDark: false);
+
+        await page.GoToAsync($"{cluster.PageOf(1)}page/applications.html");
+
+        const string Text = "document.getElementById('applications')?.innerText";
+        await page.WaitForAsync($@"/coupon\tBasket\tDefault\tyes\tproposed/.test({Text}) && /cart\tDefault\t1/.test({Text})", Timeout);
+        await page.WaitForAsync($"{Text}.includes('<b>No paper</b>') === {(showsData ? "true" : "false")}", Timeout);
+        Assert.Empty(page.Errors);
+        string metrics = await Eventually.HoldsAsync(
+            () => cluster.MetricsOfAsync(1),
+            text => text.Contains("lattice_orleans_reminders", StringComparison.Ordinal),
+            Timeout,
+            "the application is counted"
+        );
+        string[] expected =
+        [
+            "silos 1",
+            "states 1",
+            "reminders 1",
+            "index_complete 0",
+            "waiting_events 3",
+            "dead_letters 1",
+            @"oldest_event_age_seconds \d{8}",
+        ];
+        Assert.All(expected.Select(line => line.Split(' ')), metric =>
+            Assert.Matches($@"lattice_orleans_{metric[0]}\{{.*service_id=""shop"".*\}} {metric[1]}\b", metrics)
+        );
     }
 
     [Fact]
@@ -88,6 +146,24 @@ public sealed class ApplicationsCommandTests
             await client.PutAsync(Silo, Announcement);
             return refused.IsCompleted;
         }
+    }
+
+    private static async Task StoreProvidersRecordsAsync(LatticeClient client)
+    {
+        var kept = new ArrayBufferWriter<byte>();
+        kept.Write("event"u8);
+        EventTime.Append(kept, new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero));
+        await client.PutAsync("shop/streams/{events/1}/events/3"u8.ToArray(), kept.WrittenMemory);
+        await client.PutAsync("shop/streams/{events/1}/last", "7");
+        await client.PutAsync("shop/streams/{events/1}/delivered", "4");
+        await client.PutAsync("shop/streams/{events/1}/behind/mail", "2");
+        await client.PutAsync("shop/streams/{events/1}/dead/0000000000000000001", "first");
+        await client.PutAsync(
+            "shop/streams/{events/1}/errors/0000000000000000001",
+            """{"at":"2026-01-02T00:00:00Z","stream":"news/1","subscriber":"mail/1","error":"<b>No paper</b>"}"""
+        );
+        await client.PutAsync("shop/state/items/cart/ann", "{}");
+        await client.PutAsync("shop/reminders/0000abcd/daily/cart/ann", "{}");
     }
 
     private static async Task<LatticeClient> StartAsync(TestCluster cluster)

@@ -16,8 +16,8 @@ internal sealed class ApplicationProcesses : IAsyncDisposable
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
-    // In its own output folder. The copy beside the tests lacks the libraries that they take from ASP.NET.
-    private static readonly string Present = Path.Combine(
+    /// <summary>In its own output folder. The copy beside the tests lacks the libraries that they take from ASP.NET.</summary>
+    public static readonly string Present = Path.Combine(
         AppContext.BaseDirectory.Replace("/Lattice.EndToEnd.Tests/", "/Lattice.TestApplication/", StringComparison.Ordinal),
         "Lattice.TestApplication.dll"
     );
@@ -56,13 +56,13 @@ internal sealed class ApplicationProcesses : IAsyncDisposable
         await WaitForSilosAsync(Silos);
     }
 
-    public void Start(int silo)
+    public void Start(int silo, string? program = null)
     {
         (int port, int gateway) = _ports[silo];
         _running[silo] = NodeProcess.OfProgram(
             "dotnet",
             [
-                _program,
+                program ?? _program,
                 string.Create(CultureInfo.InvariantCulture, $"--SiloPort={port}"),
                 string.Create(CultureInfo.InvariantCulture, $"--GatewayPort={gateway}"),
                 $"--Local={IsLocal}",
@@ -89,14 +89,14 @@ internal sealed class ApplicationProcesses : IAsyncDisposable
             address.Endpoint.Port == _ports[silo].Silo
         );
 
-    public void Kill(int silo)
-    {
-        NodeProcess killed = _running[silo]!;
-        killed.Kill();
-        _outputs.Add(killed.Output);
-        killed.Dispose();
-        _running[silo] = null;
-    }
+    public void Kill(int silo) => End(silo, process => process.Kill());
+
+    /// <summary>Orleans may use its whole timeout of 30 s, if calls are under way.</summary>
+    public void Terminate(int silo) => End(silo, process =>
+        {
+            process.RequestShutdown();
+            Assert.True(process.WaitForExit(Timeout), process.Output);
+        });
 
     public async Task WaitForSilosAsync(int count)
     {
@@ -143,6 +143,15 @@ internal sealed class ApplicationProcesses : IAsyncDisposable
         }
 
         Array.Clear(_running);
+    }
+
+    private void End(int silo, Action<NodeProcess> signal)
+    {
+        NodeProcess ended = _running[silo]!;
+        signal(ended);
+        _outputs.Add(ended.Output);
+        ended.Dispose();
+        _running[silo] = null;
     }
 
     private async Task ConnectAsync()

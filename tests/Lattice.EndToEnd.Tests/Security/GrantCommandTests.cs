@@ -76,6 +76,16 @@ public sealed class GrantCommandTests(GrantCommandTests.SharedNode node) : IClas
         string listed = await page.GetStringAsync($"api/data?prefix={Hex("shown/")}&from={Hex("hidden/")}");
         Assert.Contains(Hex("shown/a"), listed, StringComparison.OrdinalIgnoreCase);
         Assert.DoesNotContain(Hex("hidden/a"), listed, StringComparison.OrdinalIgnoreCase);
+
+        const string Layout = """{"format":1,"version":1,"states":[],"indexes":[],"streams":{}}""";
+        Assert.All((string[])["hidden", "shown"], service => Cluster.Run("put", $"{service}/layout", Layout).AssertSucceeded());
+        string applications = await Eventually.HoldsAsync(
+            () => page.GetStringAsync("api/applications"),
+            text => text.Contains("\"shown\"", StringComparison.Ordinal),
+            Timeout,
+            "the application is found"
+        );
+        Assert.DoesNotContain("\"service\":\"hidden\"", applications, StringComparison.Ordinal);
     }
 
     [Fact]

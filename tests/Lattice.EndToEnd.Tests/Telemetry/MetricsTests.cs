@@ -33,6 +33,13 @@ public sealed class MetricsTests(MeasuredCluster measured) : IClassFixture<Measu
         "lattice_etcd_size_bytes gauge",
         "lattice_etcd_watchers gauge",
         "lattice_membership_database_up gauge",
+        "lattice_orleans_dead_letters gauge",
+        "lattice_orleans_index_complete gauge",
+        "lattice_orleans_oldest_event_age_seconds gauge",
+        "lattice_orleans_reminders gauge",
+        "lattice_orleans_silos gauge",
+        "lattice_orleans_states gauge",
+        "lattice_orleans_waiting_events gauge",
     ];
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);

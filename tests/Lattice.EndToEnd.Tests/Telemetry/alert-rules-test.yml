@@ -539,3 +539,42 @@ tests:
             exp_annotations:
               summary: 'A quota rejects requests of the token shop'
               runbook_url: docs/operations/alerts.md#latticequotarejects
+
+  # One application has dead letters, an old event and an incomplete index. Another one is well.
+  - interval: 1m
+    input_series:
+      - series: 'lattice_orleans_dead_letters{instance="n1", job="lattice", service_id="shop", provider="events"}'
+        values: '3x20'
+      - series: 'lattice_orleans_dead_letters{instance="n1", job="lattice", service_id="bank", provider="events"}'
+        values: '0x20'
+      - series: 'lattice_orleans_oldest_event_age_seconds{instance="n1", job="lattice", service_id="shop", provider="events"}'
+        values: '400+60x20'
+      - series: 'lattice_orleans_oldest_event_age_seconds{instance="n1", job="lattice", service_id="bank", provider="events"}'
+        values: '20x20'
+      - series: 'lattice_orleans_index_complete{instance="n1", job="lattice", service_id="shop", index="Default/Order/code"}'
+        values: '0x20'
+      - series: 'lattice_orleans_index_complete{instance="n1", job="lattice", service_id="bank", index="Default/Account/name"}'
+        values: '0x5 1x15'
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: LatticeDeadLetters
+      - eval_time: 6m
+        alertname: LatticeDeadLetters
+        exp_alerts:
+          - exp_labels: {service_id: "shop", provider: "events", severity: "warning"}
+            exp_annotations:
+              summary: 'The stream provider events of shop has 3 dead letters'
+              runbook_url: docs/operations/alerts.md#latticedeadletters
+      - eval_time: 9m
+        alertname: LatticeApplicationStalled
+      - eval_time: 11m
+        alertname: LatticeApplicationStalled
+        exp_alerts:
+          - exp_labels: {service_id: "shop", provider: "events", severity: "warning"}
+            exp_annotations:
+              summary: 'In shop, events of events are not delivered'
+              runbook_url: docs/operations/alerts.md#latticeapplicationstalled
+          - exp_labels: {service_id: "shop", index: "Default/Order/code", severity: "warning"}
+            exp_annotations:
+              summary: 'In shop, the index Default/Order/code is incomplete'
+              runbook_url: docs/operations/alerts.md#latticeapplicationstalled
