@@ -158,9 +158,13 @@ internal sealed partial class NodeStop(
         }
 
         // Without a majority, the membership cannot be read, and no grain can write.
+        if (!archive.SeemsToHaveMajority)
+        {
+            return [];
+        }
+
         Task<string[]> listed = _application!.FindStoppingSilosAsync(cancellation);
-        bool isRead =
-            archive.SeemsToHaveMajority && await listed.WaitAtMostAsync(_left.Left, time, CancellationToken.None).ConfigureAwait(false);
+        bool isRead = await listed.WaitAtMostAsync(_left.Left, time, CancellationToken.None).ConfigureAwait(false);
         return isRead ? [.. (await listed.ConfigureAwait(false)).Except(writes.Keys.Select(NodeInfo.SiloName))] : [];
     }
 

@@ -1,4 +1,3 @@
-using Lattice.Orleans.States;
 using Lattice.Protocol.Applications;
 
 namespace Lattice.Orleans.Indexes;
@@ -46,10 +45,7 @@ internal sealed class IndexBinding
         known.Phase != IndexPhase.Dropped
         && known.Id.StartsWith(index.Folder, StringComparison.Ordinal)
         && (known.Function is null || known.Function == index.Definition.Function)
-        && !index.States.Kinds.Any(HasOtherClass(known, index));
-
-    private static Func<StateKind, bool> HasOtherClass(IndexLayout known, StateIndex index) =>
-        kind => kind.State != index.Definition.State && known.Kinds.Contains(kind.ToString());
+        && !known.Kinds.Intersect(index.OtherKinds).Any();
 
     private static string[] With(string[] known, string[] own) => own.Except(known).Any() ? [.. known.Union(own)] : known;
 

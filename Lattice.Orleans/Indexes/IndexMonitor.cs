@@ -109,7 +109,7 @@ internal sealed class IndexMonitor
     /// <summary>Reads the progress, and resets it if the index may lack entries.</summary>
     public async Task<IndexView> InspectAsync(CancellationToken cancellation)
     {
-        await _layout.RequireAnnouncedAsync(cancellation).ConfigureAwait(false);
+        await _layout.RequireFollowedAsync(cancellation).ConfigureAwait(false);
         for (int conflicts = 0; conflicts < ProgressRecord.MaxConflicts; conflicts++)
         {
             MembershipVersion version = Silos.Version;

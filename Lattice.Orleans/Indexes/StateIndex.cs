@@ -16,11 +16,12 @@ namespace Lattice.Orleans.Indexes;
 internal sealed class StateIndex
 {
     private readonly Lazy<StateSet[]> _localKinds;
+    private readonly Func<StateKind[]> _kindsOfSilo;
     private volatile Place _place;
 
-    public StateIndex(IndexDefinition definition, string storage, StateRecords states)
+    public StateIndex(IndexDefinition definition, string storage, StateRecords states, Func<StateKind[]> kindsOfSilo)
     {
-        (Definition, States) = (definition, states);
+        (Definition, States, _kindsOfSilo) = (definition, states, kindsOfSilo);
         Folder = $"{(definition.IsUnique ? Folders.UniqueIndexes : Folders.Indexes)}/";
         DeclaredName = Encoding.UTF8.GetString(RecordKey.Prefix(storage, definition.State.Name, definition.Name));
         _localKinds = new(() => [.. states.Kinds.Where(kind => kind.State == definition.State).Select(kind => kind.Set)]);
@@ -47,6 +48,9 @@ internal sealed class StateIndex
 
     /// <summary>The indexed states of this silo's grain classes.</summary>
     public StateSet[] LocalKinds => _localKinds.Value;
+
+    /// <summary>The states that this silo has with another class, or in another storage.</summary>
+    public IEnumerable<string> OtherKinds => _kindsOfSilo().Select(kind => kind.Set).Except(LocalKinds).Select(kind => kind.ToString());
 
     /// <inheritdoc cref="AnnouncedIndex.DisagreesWith"/>
     public string? DisagreesWith { get; set; }

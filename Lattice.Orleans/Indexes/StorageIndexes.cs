@@ -3,6 +3,8 @@ using Lattice.Orleans.States;
 using Lattice.Protocol.Applications;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
 
 namespace Lattice.Orleans.Indexes;
 
@@ -27,8 +29,12 @@ internal sealed class StorageIndexes : ILifecycleParticipant<ISiloLifecycle>, ID
         IServiceProvider services
     )
     {
-        StateIndex[] indexes = [.. definitions.Select(definition => new StateIndex(definition, storage, states))];
+        StateIndex[] indexes =
+        [
+            .. definitions.Select(definition => new StateIndex(definition, storage, states, services.GetRequiredService<StateKind[]>)),
+        ];
         ILogger logger = services.GetRequiredService<ILogger<IndexBuild>>();
+        UncoveredStates.Report(storage, indexes, services.GetRequiredService<IOptions<GrainTypeOptions>>().Value.Classes, logger);
         FormerSilos former = ActivatorUtilities.CreateInstance<FormerSilos>(services, storage, states);
         IndexSilos silos = ActivatorUtilities.CreateInstance<IndexSilos>(services, states, former);
         Layout = new StorageLayout(storage, states, indexes, former, new Announcer($"storage-{storage}", services), logger);

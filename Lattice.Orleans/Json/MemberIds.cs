@@ -2,6 +2,12 @@ using System.Text.Json;
 
 namespace Lattice.Orleans.Json;
 
+/// <summary>A stored member whose id belongs to the member at <paramref name="Index"/> now.</summary>
+/// <param name="Stored">The stored member.</param>
+/// <param name="Index">An index of <see cref="ObjectShape.Members"/>.</param>
+/// <param name="IsNameInUse">Whether another member with an id has its name. It may have been renumbered instead of renamed.</param>
+internal sealed record MovedMember(JsonProperty Stored, int Index, bool IsNameInUse);
+
 /// <summary>
 /// The member <c>$ids</c> of an object, such as <c>"0,1,,2"</c>. It has the <c>[Id]</c> of each member before it, so that a renamed one is
 /// still found.

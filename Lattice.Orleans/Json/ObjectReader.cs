@@ -20,9 +20,16 @@ internal sealed class ObjectReader
     {
         (_reader, _shape, _path) = (reader, shape, path);
         _stored = shape.Match(json, _unknown);
-        foreach ((int index, JsonProperty renamed) in _unknown.Count == 0 ? [] : shape.FindRenamed(json, _stored, _unknown))
+        foreach (MovedMember moved in shape.Ids is "" ? [] : shape.FindMoved(json))
         {
-            (_stored[index], (_formerNames ??= [])[index]) = (renamed.Value, renamed.Name);
+            if (moved.IsNameInUse)
+            {
+                reader.Shapes.ReportAmbiguous(shape.Type, moved.Stored.Name, shape.Members[moved.Index].Name);
+            }
+            else if (_stored[moved.Index] is null)
+            {
+                (_stored[moved.Index], (_formerNames ??= [])[moved.Index]) = (moved.Stored.Value, moved.Stored.Name);
+            }
         }
 
         _isDefined = shape.IsDefinedBy(_stored);

@@ -11,6 +11,7 @@ internal sealed class ObjectShape : TypeShape
 {
     private readonly Dictionary<string, int> _byName = new(StringComparer.Ordinal);
     private readonly Dictionary<string, int> _bySimilarName = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Dictionary<string, int> _byId = new(StringComparer.Ordinal);
     private readonly bool _storesAllFields;
 
     /// <param name="type">The type.</param>
@@ -90,17 +91,14 @@ internal sealed class ObjectShape : TypeShape
         return values;
     }
 
-    /// <summary>Returns the unknown stored members that have the id of a member without a value.</summary>
-    public IEnumerable<(int Index, System.Text.Json.JsonProperty Stored)> FindRenamed(
-        JsonElement json,
-        JsonElement?[] values,
-        List<System.Text.Json.JsonProperty> unknown
-    ) =>
+    /// <summary>Returns the stored members whose ids belong to members with other names now.</summary>
+    public IEnumerable<MovedMember> FindMoved(JsonElement json) =>
         from stored in MemberIds.In(json)
-        where unknown.Exists(other => other.Name == stored.Member.Name)
-        let index = Array.FindIndex(Members, member => member.Id == stored.Id)
-        where index >= 0 && values[index] is null
-        select (index, stored.Member);
+        let index = _byId.GetValueOrDefault(stored.Id, -1)
+        where index >= 0 && !stored.Member.NameEquals(Members[index].Name)
+        let named = _byName.GetValueOrDefault(stored.Member.Name, _bySimilarName.GetValueOrDefault(Simplify(stored.Member.Name), -1))
+        where index != named
+        select new MovedMember(stored.Member, index, IsNameInUse: named >= 0 && Members[named].HasId);
 
     /// <summary>Whether the values define every field, so that no code of the application has to run.</summary>
     public bool IsDefinedBy(JsonElement?[] values) =>
@@ -108,7 +106,7 @@ internal sealed class ObjectShape : TypeShape
 
     private static string Simplify(string name) => name.TrimStart(JsonMember.HiddenMark, '_');
 
-    private static JsonMember DescribeHidden(StateMember member, List<JsonMember> others)
+    private JsonMember DescribeHidden(StateMember member, List<JsonMember> others)
     {
         string name = member.Member.Name;
         bool isTaken = others.Exists(other => other.Name.TrimStart(JsonMember.HiddenMark) == name);
@@ -120,7 +118,7 @@ internal sealed class ObjectShape : TypeShape
             SetValue = member.SetValue,
             Field = member.Field,
             HasId = true,
-            Id = member.FindId(),
+            Id = member.FindId(Type),
         };
     }
 
@@ -144,7 +142,7 @@ internal sealed class ObjectShape : TypeShape
             SetValue = member is null ? setter : member.SetValue,
             Field = member?.Field,
             HasId = member is { HasId: true },
-            Id = member?.FindId(),
+            Id = member?.FindId(Type),
             IsView = !isStored,
             IsWritten = property.ShouldSerialize ?? property.GetIsSpecified,
         };
@@ -157,6 +155,10 @@ internal sealed class ObjectShape : TypeShape
             _byName[member.Name] = index;
             _byName.TryAdd(JsonMember.HiddenMark + member.Name, index);
             _bySimilarName.TryAdd(Simplify(member.Name), index);
+            if (member.Id is not null)
+            {
+                _byId[member.Id] = index;
+            }
         }
     }
 

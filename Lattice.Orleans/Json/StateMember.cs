@@ -40,14 +40,19 @@ internal sealed record StateMember(MemberInfo Member, FieldInfo? Field, bool Has
 
     public static bool IsPair(Type type) => type.IsGenericType && type.GetGenericTypeDefinition() == typeof(KeyValuePair<,>);
 
-    /// <summary>Returns the number in its <c>[Id]</c>; null without that attribute. Each derived class has numbers of its own.</summary>
-    public string? FindId()
+    /// <summary>
+    /// Returns the number in its <c>[Id]</c>, or <c>p</c> and its position among the parameters of a record; null if it has neither.
+    /// </summary>
+    /// <param name="owner">The class of the object. Each of its base classes has numbers of its own.</param>
+    public string? FindId(Type owner)
     {
-        int depth = WithBaseClasses(Member.DeclaringType!).Count(owner => !IsOfDotNet(owner)) - 1;
-        uint? id = (Member.GetCustomAttribute<IdAttribute>() ?? Field?.GetCustomAttribute<IdAttribute>())?.Id;
-        return id is null ? null
-            : depth == 0 ? $"{id}"
-            : $"{id}@{depth}";
+        uint? number = (Member.GetCustomAttribute<IdAttribute>() ?? Field?.GetCustomAttribute<IdAttribute>())?.Id;
+        string? id =
+            number is not null ? $"{number}"
+            : HasId && PositionOf(Member) is { } position ? $"p{position}"
+            : null;
+        int above = WithBaseClasses(owner).Count() - WithBaseClasses(Member.DeclaringType!).Count();
+        return id is null || above == 0 ? id : $"{id}@{above}";
     }
 
     public object? GetValue(object owner) => Field is null ? ((PropertyInfo)Member).GetValue(owner) : Field.GetValue(owner);
@@ -119,14 +124,18 @@ internal sealed record StateMember(MemberInfo Member, FieldInfo? Field, bool Has
             return false;
         }
 
-        // A record with parameters has this method, with the same parameters.
-        bool isParameter = owner
-            .GetMethods(Declared)
-            .Where(method => method.Name == "Deconstruct" && method.IsDefined(typeof(CompilerGeneratedAttribute)))
-            .Any(method => method.GetParameters().Any(parameter => parameter.Name == property.Name));
         bool isNumbered = generated.GenerateFieldIds == GenerateFieldIds.PublicProperties && property.GetMethod!.IsPublic;
-        return isNumbered || (isParameter && !ExcludesParameters(owner));
+        return isNumbered || (PositionOf(property) is not null && !ExcludesParameters(owner));
     }
+
+    /// <summary>A record with parameters has a method <c>Deconstruct</c> with the same ones.</summary>
+    private static int? PositionOf(MemberInfo member) =>
+        member
+            .DeclaringType!.GetMethods(Declared)
+            .Where(method => method.Name == "Deconstruct" && method.IsDefined(typeof(CompilerGeneratedAttribute)))
+            .SelectMany(method => method.GetParameters())
+            .FirstOrDefault(parameter => parameter.Name == member.Name)
+            ?.Position;
 
     /// <summary>The attribute's property is also false if it is not set, which includes the parameters of a record.</summary>
     private static bool ExcludesParameters(Type owner) =>

@@ -1,5 +1,6 @@
 using Lattice.Orleans.Json;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Newtonsoft.Json;
 using Orleans.Serialization;
@@ -27,7 +28,11 @@ internal sealed class DefaultSerializer
             standard.Converters = configured.Converters;
         }
 
-        Exact = new ExactJson(hasStandardFormat ? configured : standard, services.GetRequiredService<TypeConverter>());
+        Exact = new ExactJson(
+            hasStandardFormat ? configured : standard,
+            services.GetRequiredService<TypeConverter>(),
+            services.GetRequiredService<ILogger<ExactJson>>()
+        );
         ServiceDescriptor? registered = registrations.LastOrDefault(service =>
             !service.IsKeyedService && service.ServiceType == typeof(IGrainStorageSerializer)
         );

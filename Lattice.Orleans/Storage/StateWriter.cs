@@ -42,7 +42,7 @@ internal sealed partial class StateWriter(
     )
     {
         StateIndex[] own = indexes.Of(typeof(T));
-        if (own.Length > 0 && StateSet.Decode(own[0].LocalKinds, id.Encode()) is null)
+        if (stored is not null && StateSet.Decode(own[0].LocalKinds, id.Encode()) is null)
         {
             throw new InvalidOperationException(
                 $"The state '{id.Name}' of the grain {id.Grain} has an indexed type, but its class is generic, or does not declare it with "

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Serialization;
 
 namespace Lattice.Protocol.Applications;
@@ -36,6 +37,10 @@ internal sealed record IndexLayout(
     string? Obstacle = null
 )
 {
+    /// <inheritdoc cref="Layout.Unknown"/>
+    [JsonExtensionData]
+    public Dictionary<string, JsonElement>? Unknown { get; set; }
+
     [JsonIgnore]
     public bool IsUnique => Id.StartsWith($"{Folders.UniqueIndexes}/", StringComparison.Ordinal);
 

@@ -6,6 +6,9 @@ namespace Lattice.EndToEnd.Tests.Harness;
 /// <summary>Replaces the binary of a running cluster node by node, returns to the older one, replaces it again and finalizes.</summary>
 internal sealed class RollingUpgrade(TestCluster cluster, string older, string newer, ITestOutputHelper output)
 {
+    // A former release is not compiled ahead of time. Under load on a busy machine, its start has taken a minute.
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(3);
+
     private const int UnusableData = 65;
 
     public string OlderVersion { get; } = VersionOf(older);
@@ -81,7 +84,7 @@ internal sealed class RollingUpgrade(TestCluster cluster, string older, string n
     private List<(string Version, int Level, int NewestLevel)> Nodes() =>
         [
             .. JsonElement
-                .Parse(cluster.WaitUntilHealthy(options: "--json").Output)
+                .Parse(cluster.WaitUntilHealthy(StartTimeout, "--json").Output)
                 .GetProperty("nodes")
                 .EnumerateArray()
                 .Select(n =>

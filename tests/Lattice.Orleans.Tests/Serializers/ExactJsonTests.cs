@@ -23,6 +23,22 @@ public sealed class Box<T>
     public T? Value { get; set; }
 }
 
+[GenerateSerializer, Alias("test.audited")]
+public abstract record Audited
+{
+    [Id(0)]
+    public int Changes { get; init; }
+}
+
+[GenerateSerializer, Alias("test.full-name")]
+public sealed record FullName(string Given, string Family) : Audited
+{
+    [Id(0)]
+    public int Years { get; init; }
+
+    public string Last => Family;
+}
+
 [GenerateSerializer, Alias("test.customer")]
 public sealed class Customer
 {
@@ -153,6 +169,21 @@ public sealed class ExactJsonTests : IDisposable
         Assert.Equal("False 100 paid", $"{Read<Customer>(customer)}");
         Assert.Equal("False 0 paid", $"{Read<Customer>(customer.Replace("0,1,2", "0,7,2", StringComparison.Ordinal))}");
         Assert.Contains("A", Read<Box<HashSet<string>>>(Write(tags).Replace("Value", "Tags", StringComparison.Ordinal)).Value!);
+    }
+
+    [Fact]
+    public void A_parameter_of_a_record_is_found_although_a_getter_has_its_former_name_and_a_base_class_is_new()
+    {
+        const string Former = """{"$id":"exact","First":"Ada","Last":"Lovelace","Age":36,"$ids":"p0,p1,0"}""";
+
+        Assert.Equal(new FullName("Ada", "Lovelace") { Years = 36 }, Read<FullName>(Former));
+    }
+
+    [Fact]
+    public void Members_that_have_exchanged_their_ids_keep_their_values_and_are_logged()
+    {
+        Assert.Equal("False 100 paid", $"{Read<Customer>(Write(Customer.Paying()).Replace("0,1,2", "1,0,2", StringComparison.Ordinal))}");
+        Assert.Contains(_silo.Log.Entries, entry => entry.Contains("stored with the id that Balance has", StringComparison.Ordinal));
     }
 
     [Fact]
