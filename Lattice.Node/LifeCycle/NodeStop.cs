@@ -8,7 +8,7 @@ namespace Lattice.Node.LifeCycle;
 
 /// <summary>What a stop needs to know about the application that hosts the node.</summary>
 /// <param name="ShutdownTimeout">The time that its host allows for the whole stop; may be infinite.</param>
-/// <param name="FindStoppingSilosAsync">Returns the names of the other silos that Orleans lists as shutting down.</param>
+/// <param name="FindStoppingSilosAsync">Returns the names of the other silos that stop, as far as Orleans can tell.</param>
 internal sealed record HostingApplication(TimeSpan ShutdownTimeout, Func<CancellationToken, Task<string[]>> FindStoppingSilosAsync);
 
 /// <summary>
@@ -136,19 +136,28 @@ internal sealed partial class NodeStop(
     )
     {
         var pace = new RetryTimer(time, Timeout.InfiniteTimeSpan, CancellationToken.None);
-        for (bool hasWaited = false; ; hasWaited = true)
+        string[] before = [];
+        while (true)
         {
             string[] silos = IsServing ? await find(cancellation).ConfigureAwait(false) : [];
-            if (silos.Length == 0 || _left.IsOver || cancellation.IsCancellationRequested)
+
+            // The end of the time may have cut this search short.
+            if (_left.IsOver || cancellation.IsCancellationRequested)
             {
-                return (hasWaited, silos);
+                return (HasWaited: before.Length > 0, silos.Length > 0 ? silos : before);
             }
 
+            if (silos.Length == 0)
+            {
+                return (HasWaited: before.Length > 0, []);
+            }
+
+            before = silos;
             await pace.NextAsync().ConfigureAwait(false);
         }
     }
 
-    /// <summary>Silos without a node, and nodes of earlier versions, show their stop only in Orleans' membership.</summary>
+    /// <summary>Silos without a node, and nodes of earlier versions, show their stop only through Orleans.</summary>
     private async Task<string[]> FindWritingSilosAsync(CancellationToken cancellation)
     {
         Dictionary<int, bool> writes = await peers.AskAllAsync(PeerRequest.WritesStates).ConfigureAwait(false);

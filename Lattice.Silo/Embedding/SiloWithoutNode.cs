@@ -1,3 +1,4 @@
+using Lattice.Grains;
 using Lattice.Node.Routing;
 using Lattice.Protocol.Streams;
 using Lattice.Silo.Configuration;
@@ -29,6 +30,7 @@ internal static class SiloWithoutNode
             services.AddSingleton<IConfigurationValidator, NoGatewayValidator>();
         }
 
+        silo.AddGrainService<StopService>();
         ConnectionGuards.AddTo(services, settings.Security);
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, SecurityFilesStartCheck>();
         services.AddSingleton<FrameConnector>();

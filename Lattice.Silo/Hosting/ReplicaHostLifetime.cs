@@ -50,7 +50,7 @@ internal sealed class ReplicaHostLifetime(
         if (fatal.IsInApplication)
         {
             TimeSpan timeout = services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout;
-            lifetime.ApplicationStopping.Register(() => stop.Begin(new HostingApplication(timeout, FindStoppingSilosAsync)));
+            lifetime.ApplicationStopping.Register(() => stop.Begin(new HostingApplication(timeout, new StoppingSilos(services).FindAsync)));
         }
 
         return services.GetRequiredService<Archiver>().StartAsync(cancellationToken);
@@ -67,19 +67,6 @@ internal sealed class ReplicaHostLifetime(
             // The application's Main returns as after any stop.
             Environment.ExitCode = LatticeServer.Failed;
         }
-    }
-
-    private async Task<string[]> FindStoppingSilosAsync(CancellationToken cancellation)
-    {
-        SiloAddress self = services.GetRequiredService<ILocalSiloDetails>().SiloAddress;
-        MembershipTableData table = await services.GetRequiredService<IMembershipTable>().ReadAllAsync(cancellation).ConfigureAwait(false);
-        return
-        [
-            .. table
-                .Members.Select(silo => silo.Item1)
-                .Where(silo => silo.Status == SiloStatus.ShuttingDown && !silo.SiloAddress.Equals(self))
-                .Select(silo => silo.SiloName),
-        ];
     }
 
     private async Task StartBeforeOrleansAsync(CancellationToken cancellation)

@@ -1,3 +1,4 @@
+using System.Net;
 using Lattice.Archive.Timelines;
 using Lattice.Client;
 using Lattice.Cluster.Tests.Archiving;
@@ -5,15 +6,17 @@ using Lattice.Node.Hosting;
 using Lattice.Node.LifeCycle;
 using Lattice.Node.Peers;
 using Lattice.Node.Status;
+using Lattice.Silo;
 using Lattice.Silo.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Orleans.Configuration;
 using Orleans.Runtime.Placement;
 
 namespace Lattice.Cluster.Tests.Embedding;
 
-/// <summary>Three applications with nodes stop together, and the third is slow.</summary>
+/// <summary>Applications stop together, and one of them is slow.</summary>
 [Full(Part.Applications)]
 public sealed class JointStopTests
 {
@@ -58,6 +61,36 @@ public sealed class JointStopTests
         (int exitCode, Environment.ExitCode) = (Environment.ExitCode, 0);
         Assert.Contains(log.Entries, entry => entry.Contains("are still stopping: node-3", StringComparison.Ordinal));
         Assert.Equal(70, exitCode);
+    }
+
+    [Fact]
+    public async Task A_node_waits_for_a_silo_without_a_node_that_is_still_active()
+    {
+        using var log = new RecordedLog();
+        var slow = new SlowService();
+        await using var cluster = new InProcessCluster(nodes: 1);
+        await StartAsync(cluster, slow, TimeSpan.FromSeconds(6), log);
+        NodeSettings node = cluster.Settings(1);
+        Application joined = await Application.StartAsync(silo =>
+        {
+            silo.JoinLattice(o =>
+            {
+                o.ClusterName = node.Cluster.Name;
+                o.Peers.Add(1, node.Self.Address);
+            });
+            silo.ConfigureEndpoints(IPAddress.Loopback, Ports.Free(), gatewayPort: 0);
+            silo.Configure<ClusterOptions>(o => o.ClusterId = o.ServiceId = node.Cluster.Name);
+            silo.Configure<SiloOptions>(o => o.SiloName = "web");
+            silo.Configure<HostOptions>(o => o.ShutdownTimeout = TimeSpan.FromSeconds(10)).Services.AddSingleton<IHostedService>(slow);
+        });
+
+        Task stopping = joined.DisposeAsync().AsTask();
+        await cluster.StopAsync(1);
+        slow.End.SetResult();
+        await Record.ExceptionAsync(() => stopping);
+
+        Environment.ExitCode = 0;
+        Assert.Contains(log.Entries, entry => entry.Contains("are still stopping: web", StringComparison.Ordinal));
     }
 
     private static T[] All<T>(InProcessCluster cluster)
