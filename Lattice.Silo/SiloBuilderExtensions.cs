@@ -120,6 +120,7 @@ public static class SiloBuilderExtensions
         silo.Services.AddHostedService<BootstrapSettingsCheck>();
         silo.Services.AddSingleton<FatalReason>();
         silo.Services.AddSingleton<IFatalErrorHandler, SiloFatalErrors>();
+        silo.Services.AddHostedService<DeactivationTime>();
         silo.Services.AddSingleton<ReplicaHostLifetime>();
         silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(services => services.GetRequiredService<ReplicaHostLifetime>());
         silo.Services.AddSingleton<IHostedService>(services => services.GetRequiredService<ReplicaHostLifetime>());

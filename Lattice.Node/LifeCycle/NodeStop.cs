@@ -173,8 +173,13 @@ internal sealed partial class NodeStop(
         }
 
         Task<string[]> listed = _application!.FindStoppingSilosAsync(cancellation);
-        bool isRead = await listed.WaitAtMostAsync(_left.Left, time, CancellationToken.None).ConfigureAwait(false);
-        return isRead ? [.. (await listed.ConfigureAwait(false)).Except(writes.Keys.Select(NodeInfo.SiloName))] : [];
+        if (await listed.WaitAtMostAsync(_left.Left, time, CancellationToken.None).ConfigureAwait(false))
+        {
+            return [.. (await listed.ConfigureAwait(false)).Except(writes.Keys.Select(NodeInfo.SiloName))];
+        }
+
+        LogMembershipUnread();
+        return [];
     }
 
     private async Task<string[]> HandOverToLeavingAsync(CancellationToken cancellation)
@@ -191,6 +196,12 @@ internal sealed partial class NodeStop(
             + "runs, or after its next start"
     )]
     private partial void LogNotFlushed();
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "The node cannot read Orleans' membership, so it stops without waiting for silos that have no node"
+    )]
+    private partial void LogMembershipUnread();
 
     [LoggerMessage(
         Level = LogLevel.Error,

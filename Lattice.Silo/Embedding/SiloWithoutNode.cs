@@ -31,6 +31,7 @@ internal static class SiloWithoutNode
         }
 
         silo.AddGrainService<StopService>();
+        services.AddHostedService<DeactivationTime>();
         ConnectionGuards.AddTo(services, settings.Security);
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, SecurityFilesStartCheck>();
         services.AddSingleton<FrameConnector>();

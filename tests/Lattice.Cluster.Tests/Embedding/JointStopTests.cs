@@ -11,6 +11,7 @@ using Lattice.Silo.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Runtime.Placement;
 
@@ -91,6 +92,19 @@ public sealed class JointStopTests
 
         Environment.ExitCode = 0;
         Assert.Contains(log.Entries, entry => entry.Contains("are still stopping: web", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Grains_have_the_whole_time_of_the_stop()
+    {
+        await using var cluster = new InProcessCluster(nodes: 1);
+        await StartAsync(cluster, new SlowService(), TimeSpan.FromSeconds(90));
+        GrainCollectionOptions grains = All<IOptions<GrainCollectionOptions>>(cluster)[0].Value;
+        Assert.Equal(TimeSpan.FromSeconds(30), grains.DeactivationTimeout);
+
+        await cluster.StopAsync(1);
+
+        Assert.Equal(TimeSpan.FromSeconds(90), grains.DeactivationTimeout);
     }
 
     private static T[] All<T>(InProcessCluster cluster)
