@@ -61,6 +61,9 @@ internal abstract class ApplicationLoad(int writers) : IAsyncDisposable
         _stop.Dispose();
     }
 
+    /// <summary>Whether the caller has to repeat its call after an exception that would otherwise show a fault.</summary>
+    protected virtual bool IsExpected(Exception failure) => false;
+
     /// <summary>Makes a call.</summary>
     protected abstract Task CallAsync(int writer, long number);
 
@@ -96,7 +99,7 @@ internal abstract class ApplicationLoad(int writers) : IAsyncDisposable
             await CallAsync(writer, number);
             return true;
         }
-        catch (Exception e) when (e is InvalidOperationException or InconsistentStateException)
+        catch (Exception e) when (e is InvalidOperationException or InconsistentStateException && !IsExpected(e))
         {
             // Lost state, or a conflict that the grain did not cause.
             _failures.Enqueue(e);

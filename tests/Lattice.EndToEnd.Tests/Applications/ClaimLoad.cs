@@ -16,6 +16,12 @@ internal sealed class ClaimLoad(ApplicationProcesses application, int writers) :
     private readonly ConcurrentDictionary<(int Writer, long Number), bool> _answers = [];
     private Dictionary<long, Claim>? _states;
 
+    /// <summary>
+    /// Whether silos stop gracefully. Orleans then moves their activations to another silo, also one whose write has just been rejected.
+    /// Its next call fails, and asks to be repeated.
+    /// </summary>
+    public bool MigratesGrains { get; init; }
+
     private IClusterClient Client => application.Client;
 
     private IClaimGrain Reader => Client.GetGrain<IClaimGrain>(0);
@@ -33,6 +39,9 @@ internal sealed class ClaimLoad(ApplicationProcesses application, int writers) :
     /// <summary>Shows that the silos relay their events.</summary>
     public Task WaitForSavedEventsAsync() =>
         Eventually.HoldsAsync(CountSavedEventsAsync, count => count > 0, Timeout, "an event is saved beside its state");
+
+    protected override bool IsExpected(Exception failure) =>
+        MigratesGrains && failure.Message.Contains("unsaved changes that were rejected", StringComparison.Ordinal);
 
     protected override async Task CallAsync(int writer, long number) =>
         _answers[(writer, number)] = await Client

@@ -22,7 +22,7 @@ public sealed class FormerProvidersTests(ITestOutputHelper output)
         cluster.WaitUntilHealthy();
         await using var application = new ApplicationProcesses(cluster.ClientOptions(), former) { IsLocal = isLocal };
         await application.StartAsync();
-        await using var claims = new ClaimLoad(application, writers: 8);
+        await using var claims = new ClaimLoad(application, writers: 8) { MigratesGrains = true };
         await using var transactions = new TransactionLoad(application.Client, writers: 2);
         ApplicationLoad[] loads = [claims, transactions];
         await claims.WaitForIndexesAsync();
