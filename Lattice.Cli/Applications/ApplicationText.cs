@@ -14,6 +14,7 @@ internal static class ApplicationText
     public static IEnumerable<string[]> LinesOf(ApplicationReport report) =>
         [
             ["application", report.Service],
+            .. report.Warnings.Select(warning => (string[])["warning", warning]),
             .. report.Silos.Select(silo => (string[])["silo", silo.Address, silo.Cluster, silo.Application]),
             .. report.States.Select(state => (string[])["state", state.Name, state.Grain, state.Storage, $"{state.Records} records"]),
             .. report.Indexes.Select(LineOf),

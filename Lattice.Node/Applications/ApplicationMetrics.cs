@@ -36,6 +36,9 @@ internal sealed class ApplicationMetrics(NodeInfo node, ReplicaHost host, Applic
     private void AddGauges()
     {
         Add("lattice_orleans_silos", "{silo}", "Running silos of the application.", report => [(report.Silos.Length, [])]);
+        Add("lattice_orleans_warnings", "{warning}", "Warnings of running silos about classes that may lose data.", report =>
+            [(report.Warnings.Length, [])]
+        );
         Add("lattice_orleans_states", "{record}", "Stored states of one name and grain type.", report =>
             from states in report.States.DistinctBy(states => (states.Name, states.Grain))
             where states.Records is not null

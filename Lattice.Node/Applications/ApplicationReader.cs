@@ -22,7 +22,8 @@ internal sealed class ApplicationReader(ILatticeClient client, string service, C
             [.. layout.States.Select(state => new StatesReport(state.Storage, state.Name, state.Grain, RecordsOf(state)))],
             await Task.WhenAll(layout.Indexes.Select(ReadIndexAsync)),
             await Task.WhenAll(providers.Select(pair => ReadStreamsAsync(pair.Key, pair.Value))),
-            census?.Reminders
+            census?.Reminders,
+            [.. silos.SelectMany(silo => silo.Announcement.Warnings ?? []).Distinct()]
         );
 
         long? RecordsOf(DeclaredState state) => census is not null && census.States.TryGetValue(state, out long records) ? records : null;

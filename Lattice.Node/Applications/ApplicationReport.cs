@@ -2,19 +2,22 @@ namespace Lattice.Node.Applications;
 
 /// <summary>What the Orleans providers of one application do. Its JSON is documented in <c>docs/cli.md</c>.</summary>
 /// <param name="Reminders">Null while they are not counted yet.</param>
+/// <param name="Warnings">What running silos have noticed about their classes that may cost data.</param>
 internal sealed record ApplicationReport(
     string Service,
     SiloReport[] Silos,
     StatesReport[] States,
     IndexReport[] Indexes,
     StreamsReport[] Streams,
-    RemindersReport[]? Reminders
+    RemindersReport[]? Reminders,
+    string[] Warnings
 )
 {
     /// <summary>Leaves out the texts that may contain keys of grains or values.</summary>
     public ApplicationReport WithoutData() =>
         this with
         {
+            Warnings = [.. Warnings.Select(_ => "")],
             Indexes = [.. Indexes.Select(index => index with { Obstacle = null })],
             Streams = [.. Streams.Select(streams => streams with { DeadLetters = [] })],
             Reminders = Reminders

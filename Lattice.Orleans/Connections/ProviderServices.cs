@@ -26,6 +26,7 @@ internal static class ProviderServices
         }
 
         services.TryAddSingleton<ProviderClients>();
+        services.TryAddSingleton<SiloWarnings>();
         services.AddTransient<IConfigurationValidator>(provided => new ProviderOptionsValidator(
             provided.GetRequiredService<ProviderClients>(),
             provided.GetProviderOptions<TOptions>(name),

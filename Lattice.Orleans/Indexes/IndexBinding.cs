@@ -1,3 +1,4 @@
+using Lattice.Orleans.States;
 using Lattice.Protocol.Applications;
 
 namespace Lattice.Orleans.Indexes;
@@ -10,7 +11,8 @@ internal sealed class IndexBinding
 
     /// <param name="stored">The indexes of the layout.</param>
     /// <param name="declared">The indexes of one storage of this silo.</param>
-    public IndexBinding(IEnumerable<IndexLayout> stored, StateIndex[] declared)
+    /// <param name="states">The states that the layout has for that storage.</param>
+    public IndexBinding(IEnumerable<IndexLayout> stored, StateIndex[] declared, IEnumerable<DeclaredState> states)
     {
         _stored = [.. stored];
 
@@ -24,7 +26,7 @@ internal sealed class IndexBinding
         {
             if (!TryFollow(index, known => WasRenamed(known, index)) && index.LocalKinds.Length > 0)
             {
-                Propose(index);
+                Propose(index, [.. KindsOf(index).Union(KindsOfOtherSilos(index, states))]);
             }
         }
     }
@@ -36,6 +38,13 @@ internal sealed class IndexBinding
     public IndexLayout? Of(StateIndex index) => _ids.TryGetValue(index, out string? id) ? _stored.Find(known => known.Id == id) : null;
 
     private static string[] KindsOf(StateIndex index) => [.. index.LocalKinds.Select(kind => kind.ToString())];
+
+    /// <summary>Stored states keep their unique values while no silo with their grain class runs.</summary>
+    private static IEnumerable<string> KindsOfOtherSilos(StateIndex index, IEnumerable<DeclaredState> states) =>
+        states
+            .Where(state => index.Definition.IsUnique && state.Class == $"{index.Definition.State}")
+            .Select(state => new StateSet(state.Name, GrainType.Create(state.Grain)).ToString())
+            .Except(index.OtherKinds);
 
     /// <summary>Different functions often have the same version, such as "1". So only the same code shows a new name.</summary>
     private static bool WasRenamed(IndexLayout known, StateIndex index) =>
@@ -76,7 +85,7 @@ internal sealed class IndexBinding
         return true;
     }
 
-    private void Propose(StateIndex index)
+    private void Propose(StateIndex index, string[] kinds)
     {
         string first = index.Folder + index.DeclaredName;
         string id = Enumerable
@@ -85,7 +94,7 @@ internal sealed class IndexBinding
             .First(candidate => !_stored.Exists(known => known.Id == candidate));
         _ids[index] = id;
         _stored.Add(
-            new IndexLayout(id, [index.DeclaredName], index.Definition.Function, index.Definition.Code, KindsOf(index), IndexPhase.Proposed)
+            new IndexLayout(id, [index.DeclaredName], index.Definition.Function, index.Definition.Code, kinds, IndexPhase.Proposed)
         );
     }
 }

@@ -1,3 +1,4 @@
+using Lattice.Orleans.Connections;
 using Lattice.Orleans.Layouts;
 using Lattice.Orleans.States;
 using Lattice.Protocol.Applications;
@@ -34,7 +35,8 @@ internal sealed class StorageIndexes : ILifecycleParticipant<ISiloLifecycle>, ID
             .. definitions.Select(definition => new StateIndex(definition, storage, states, services.GetRequiredService<StateKind[]>)),
         ];
         ILogger logger = services.GetRequiredService<ILogger<IndexBuild>>();
-        UncoveredStates.Report(storage, indexes, services.GetRequiredService<IOptions<GrainTypeOptions>>().Value.Classes, logger);
+        Uncovered = new UncoveredStates(indexes, services.GetRequiredService<SiloWarnings>());
+        Uncovered.CheckDeclared(storage, services.GetRequiredService<IOptions<GrainTypeOptions>>().Value.Classes);
         FormerSilos former = ActivatorUtilities.CreateInstance<FormerSilos>(services, storage, states);
         IndexSilos silos = ActivatorUtilities.CreateInstance<IndexSilos>(services, states, former);
         Layout = new StorageLayout(storage, states, indexes, former, new Announcer($"storage-{storage}", services), logger);
@@ -45,6 +47,8 @@ internal sealed class StorageIndexes : ILifecycleParticipant<ISiloLifecycle>, ID
     }
 
     public StorageLayout Layout { get; }
+
+    public UncoveredStates Uncovered { get; }
 
     public StateIndex[] Of(Type state) => _byState.GetValueOrDefault(state, []);
 

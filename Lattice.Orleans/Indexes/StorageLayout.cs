@@ -125,7 +125,11 @@ internal sealed partial class StorageLayout(
 
         Layout Bind(Layout layout)
         {
-            binding = new IndexBinding(FormerSilos.Adopt(layout.Indexes, found), declared);
+            binding = new IndexBinding(
+                FormerSilos.Adopt(layout.Indexes, found),
+                declared,
+                layout.States.Where(state => state.Storage == storage)
+            );
             return binding.Indexes.SequenceEqual(layout.Indexes) ? layout : layout with { Indexes = [.. binding.Indexes] };
         }
     }

@@ -1,12 +1,13 @@
+using Lattice.Orleans.Connections;
 using Lattice.Orleans.States;
-using Microsoft.Extensions.Logging;
 
 namespace Lattice.Orleans.Indexes;
 
-/// <summary>Warns of grain classes whose states one would expect in an index, but which it leaves out.</summary>
-internal static partial class UncoveredStates
+/// <summary>Warns of states that one would expect in an index, but which it leaves out.</summary>
+internal sealed class UncoveredStates(StateIndex[] indexes, SiloWarnings warnings)
 {
-    public static void Report(string storage, StateIndex[] indexes, IEnumerable<Type> grains, ILogger logger)
+    /// <summary>Looks at the states that the grain classes declare in a storage.</summary>
+    public void CheckDeclared(string storage, IEnumerable<Type> grains)
     {
         foreach (
             (StateIndex index, Type grain, Type state) in from index in indexes
@@ -17,14 +18,27 @@ internal static partial class UncoveredStates
             select (index, grain, declared.Type)
         )
         {
-            LogUncovered(logger, index, grain, state.Name, index.Definition.State.Name);
+            Warn(index, $"{grain}", state);
         }
     }
 
-    [LoggerMessage(
-        Level = LogLevel.Warning,
-        Message = "The index {Index} leaves out the states of {Grain}, which have the class {State}. Lookups miss them, and their values "
-            + "count as free. It covers only states that a grain class without type parameters declares as exactly {Indexed}"
-    )]
-    private static partial void LogUncovered(ILogger logger, StateIndex index, Type grain, string state, string indexed);
+    /// <summary>Looks at a state that a grain reads. Only this shows those of <see cref="IPersistentStateFactory"/>.</summary>
+    public void CheckRead(StateId id, Type state)
+    {
+        foreach (StateIndex index in indexes)
+        {
+            if (state.IsAssignableTo(index.Definition.State) && !index.LocalKinds.Contains(new StateSet(id.Name, id.Grain.Type)))
+            {
+                Warn(index, $"the grain type {id.Grain.Type}", state);
+            }
+        }
+    }
+
+    private void Warn(StateIndex index, string grain, Type state) =>
+        warnings.Add(
+            $"{index.DeclaredName}{state}",
+            $"The index {index} leaves out the states of {grain}, which have the class {state.Name}. Lookups miss them, and their values "
+                + "count as free. It covers only states that a grain class without type parameters declares as exactly "
+                + index.Definition.State.Name
+        );
 }

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Microsoft.Extensions.Logging;
+using Lattice.Orleans.Connections;
 using Newtonsoft.Json;
 using Orleans.Serialization.TypeSystem;
 using Orleans.Storage;
@@ -12,8 +12,8 @@ namespace Lattice.Orleans.Json;
 /// </summary>
 /// <param name="settings">The settings of Orleans' JSON serializer, with the application's converters.</param>
 /// <param name="types">Has the aliases of types.</param>
-/// <param name="logger">Gets the changes of a class that can be read in two ways.</param>
-internal sealed class ExactJson(JsonSerializerSettings settings, TypeConverter types, ILogger logger)
+/// <param name="warnings">Gets the changes of a class that can be read in two ways.</param>
+internal sealed class ExactJson(JsonSerializerSettings settings, TypeConverter types, SiloWarnings warnings)
 {
     /// <summary>Greatest number of objects within each other. Each needs space on the stack.</summary>
     public const int MaxDepth = 500;
@@ -21,7 +21,7 @@ internal sealed class ExactJson(JsonSerializerSettings settings, TypeConverter t
     // A list is an array within an object, and converters add their own levels.
     public static readonly JsonDocumentOptions Limits = new() { MaxDepth = 3 * MaxDepth };
 
-    private readonly TypeShapes _shapes = new(settings, new TypeNames(settings.SerializationBinder!, types), logger);
+    private readonly TypeShapes _shapes = new(settings, new TypeNames(settings.SerializationBinder!, types), warnings);
 
     /// <summary>Whether the bytes have this format. They may be indented, and <see cref="Wrap"/> may have wrapped them.</summary>
     public static bool IsExact(ReadOnlySpan<byte> bytes)

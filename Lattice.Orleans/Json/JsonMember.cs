@@ -32,4 +32,7 @@ internal sealed class JsonMember
     public Predicate<object>? IsWritten { get; init; }
 
     public bool IsHidden => Name.StartsWith(HiddenMark);
+
+    /// <summary>Returns the name that a member keeps when it becomes a private field, apart from its case.</summary>
+    public static string Simplify(string name) => name.TrimStart(HiddenMark, '_');
 }

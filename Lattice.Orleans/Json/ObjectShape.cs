@@ -78,7 +78,7 @@ internal sealed class ObjectShape : TypeShape
             {
                 values[index] = stored.Value;
             }
-            else if (_bySimilarName.TryGetValue(Simplify(name), out index))
+            else if (_bySimilarName.TryGetValue(JsonMember.Simplify(name), out index))
             {
                 values[index] ??= stored.Value;
             }
@@ -96,15 +96,16 @@ internal sealed class ObjectShape : TypeShape
         from stored in MemberIds.In(json)
         let index = _byId.GetValueOrDefault(stored.Id, -1)
         where index >= 0 && !stored.Member.NameEquals(Members[index].Name)
-        let named = _byName.GetValueOrDefault(stored.Member.Name, _bySimilarName.GetValueOrDefault(Simplify(stored.Member.Name), -1))
+        let named = _byName.GetValueOrDefault(
+            stored.Member.Name,
+            _bySimilarName.GetValueOrDefault(JsonMember.Simplify(stored.Member.Name), -1)
+        )
         where index != named
         select new MovedMember(stored.Member, index, IsNameInUse: named >= 0 && Members[named].HasId);
 
     /// <summary>Whether the values define every field, so that no code of the application has to run.</summary>
     public bool IsDefinedBy(JsonElement?[] values) =>
         _storesAllFields && !Members.Where((member, i) => member.Field is not null && values[i] is null).Any();
-
-    private static string Simplify(string name) => name.TrimStart(JsonMember.HiddenMark, '_');
 
     private JsonMember DescribeHidden(StateMember member, List<JsonMember> others)
     {
@@ -154,7 +155,7 @@ internal sealed class ObjectShape : TypeShape
         {
             _byName[member.Name] = index;
             _byName.TryAdd(JsonMember.HiddenMark + member.Name, index);
-            _bySimilarName.TryAdd(Simplify(member.Name), index);
+            _bySimilarName.TryAdd(JsonMember.Simplify(member.Name), index);
             if (member.Id is not null)
             {
                 _byId[member.Id] = index;
@@ -172,6 +173,6 @@ internal sealed class ObjectShape : TypeShape
     private int FindArgument(ParameterInfo parameter)
     {
         string name = Contract!.CreatorParameters[parameter.Position].PropertyName!;
-        return _byName.TryGetValue(name, out int index) ? index : _bySimilarName.GetValueOrDefault(Simplify(name), -1);
+        return _byName.TryGetValue(name, out int index) ? index : _bySimilarName.GetValueOrDefault(JsonMember.Simplify(name), -1);
     }
 }

@@ -51,8 +51,11 @@ internal sealed record StateMember(MemberInfo Member, FieldInfo? Field, bool Has
             number is not null ? $"{number}"
             : HasId && PositionOf(Member) is { } position ? $"p{position}"
             : null;
+
+        // The number of levels keeps a class that is inserted between two others from getting the values of either.
+        int levels = WithBaseClasses(owner).Count(level => !IsOfDotNet(level));
         int above = WithBaseClasses(owner).Count() - WithBaseClasses(Member.DeclaringType!).Count();
-        return id is null || above == 0 ? id : $"{id}@{above}";
+        return id is null || above == 0 ? id : $"{id}@{above}/{levels}";
     }
 
     public object? GetValue(object owner) => Field is null ? ((PropertyInfo)Member).GetValue(owner) : Field.GetValue(owner);

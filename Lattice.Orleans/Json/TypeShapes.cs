@@ -1,6 +1,6 @@
 using System.Collections;
 using System.Collections.Concurrent;
-using Microsoft.Extensions.Logging;
+using Lattice.Orleans.Connections;
 using Newtonsoft.Json;
 using Newtonsoft.Json.Serialization;
 
@@ -10,11 +10,10 @@ namespace Lattice.Orleans.Json;
 /// Finds the shapes of types. They follow the contracts of Orleans' JSON serializer, so that its attributes and converters apply, and it
 /// can read the result.
 /// </summary>
-internal sealed partial class TypeShapes(JsonSerializerSettings settings, TypeNames names, ILogger logger)
+internal sealed class TypeShapes(JsonSerializerSettings settings, TypeNames names, SiloWarnings warnings)
 {
     private readonly IContractResolver _contracts = JsonSerializer.Create(settings).ContractResolver;
     private readonly ConcurrentDictionary<Type, TypeShape> _shapes = new();
-    private readonly ConcurrentDictionary<(Type, string), bool> _reported = new();
 
     public TypeNames Names => names;
 
@@ -25,13 +24,12 @@ internal sealed partial class TypeShapes(JsonSerializerSettings settings, TypeNa
     /// <summary>Creates Orleans' JSON serializer, for the values of a <see cref="ValueShape"/>.</summary>
     public JsonSerializer CreateSerializer() => JsonSerializer.Create(settings);
 
-    public void ReportAmbiguous(Type type, string stored, string sameId)
-    {
-        if (_reported.TryAdd((type, stored), true))
-        {
-            LogAmbiguous(type, stored, sameId);
-        }
-    }
+    public void ReportAmbiguous(Type type, string stored, string sameId) =>
+        warnings.Add(
+            $"id of {type}.{stored}",
+            $"The member {stored} of {type} was stored with the id that {sameId} has now. Its value is read by its name. That is right "
+                + "if the members were renumbered. If they were renamed, roll back, and give each a name that the class has never had"
+        );
 
     private TypeShape Create(Type type)
     {
@@ -76,11 +74,4 @@ internal sealed partial class TypeShapes(JsonSerializerSettings settings, TypeNa
         // A query, or the result of a collection expression. Its class is a detail of .NET or of the compiler.
         return Of(type.BaseType!.IsAssignableTo(typeof(IEnumerable)) ? type.BaseType : CollectionFactory.PlainTypeOf(type, key, value));
     }
-
-    [LoggerMessage(
-        Level = LogLevel.Warning,
-        Message = "The member {Name} of {Type} was stored with the id that {SameId} has now. Its value is read by its name. That is right "
-            + "if the members were renumbered. If they were renamed, roll back, and give each a name that the class has never had"
-    )]
-    private partial void LogAmbiguous(Type type, string name, string sameId);
 }

@@ -1,6 +1,6 @@
+using Lattice.Orleans.Connections;
 using Lattice.Orleans.Json;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Newtonsoft.Json;
 using Orleans.Serialization;
@@ -31,7 +31,7 @@ internal sealed class DefaultSerializer
         Exact = new ExactJson(
             hasStandardFormat ? configured : standard,
             services.GetRequiredService<TypeConverter>(),
-            services.GetRequiredService<ILogger<ExactJson>>()
+            services.GetRequiredService<SiloWarnings>()
         );
         ServiceDescriptor? registered = registrations.LastOrDefault(service =>
             !service.IsKeyedService && service.ServiceType == typeof(IGrainStorageSerializer)

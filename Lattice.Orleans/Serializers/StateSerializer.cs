@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using System.Text.Json;
 using Lattice.Orleans.Connections;
 using Lattice.Orleans.Json;
 using Microsoft.Extensions.DependencyInjection;
@@ -10,16 +11,16 @@ using Orleans.Storage;
 namespace Lattice.Orleans.Serializers;
 
 /// <summary>Serializes the states and events of one provider, and checks that they come back as they were.</summary>
-internal sealed partial class StateSerializer : IGrainStorageSerializer
+internal sealed class StateSerializer : IGrainStorageSerializer
 {
     private readonly IGrainStorageSerializer _configured;
     private readonly ExactJson _exact;
     private readonly OrleansData _orleansData;
     private readonly bool _isDefault;
     private readonly bool _allowsLoss;
-    private readonly ILogger _logger;
+    private readonly SiloWarnings _warnings;
     private readonly ConcurrentDictionary<Type, CheckSchedule> _schedules = new();
-    private readonly ConcurrentDictionary<string, bool> _loggedMembers = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<Type, CheckSchedule> _readSchedules = new();
 
     /// <param name="services">Services of the silo.</param>
     /// <param name="configured">The serializer in the provider's options.</param>
@@ -30,14 +31,92 @@ internal sealed partial class StateSerializer : IGrainStorageSerializer
         (_configured, _allowsLoss) = (configured, allowsLoss);
         (_exact, _isDefault) = (standard.Exact, standard.Replaces(configured));
         _orleansData = new OrleansData(_exact, configured);
-        _logger = services.GetRequiredService<ILogger<StateSerializer>>();
+        _warnings = services.GetRequiredService<SiloWarnings>();
     }
 
     /// <summary>Serializes without a check, for callers that read the result back themselves.</summary>
     public BinaryData Serialize<T>(T? input) => Serialize(input, out _);
 
-    /// <summary>Reads the exact format whatever serializer is configured, because an application may have chosen one later.</summary>
+    /// <summary>Reads a stored state. If the <see cref="CheckSchedule"/> says so, it warns of values that the class drops.</summary>
     public T Deserialize<T>(BinaryData input)
+    {
+        T state = Read<T>(input);
+        CheckSchedule schedule = _readSchedules.GetOrAdd(typeof(T), static _ => new CheckSchedule());
+        if (schedule.IsDue)
+        {
+            long began = Stopwatch.GetTimestamp();
+            WarnOfDroppedMember<T>(input);
+            schedule.NotePassed(began);
+        }
+
+        return state;
+    }
+
+    /// <summary>Serializes a state that is to be stored, and reads it back if the <see cref="CheckSchedule"/> says so.</summary>
+    /// <exception cref="InvalidOperationException">It must not be stored.</exception>
+    public BinaryData SerializeChecked<T>(T state, GrainId grain)
+    {
+        BinaryData bytes = Serialize(state, out bool isDoubtful);
+        CheckSchedule schedule = ScheduleOf<T>();
+        if (isDoubtful || schedule.IsDue)
+        {
+            long began = Stopwatch.GetTimestamp();
+            RequireSame(state, ReadBack<T>(bytes), grain);
+            schedule.NotePassed(began);
+        }
+
+        return bytes;
+    }
+
+    /// <exception cref="InvalidOperationException">The state must not be stored.</exception>
+    public T ReadBack<T>(BinaryData bytes)
+    {
+        try
+        {
+            return Read<T>(bytes);
+        }
+        catch (Exception e)
+        {
+            Count<T>(isRejected: true);
+            throw new InvalidOperationException(
+                $"The state type {typeof(T)} could not be read again, so nothing was written. Add [GenerateSerializer] to it and to the "
+                    + $"types in it, or set another GrainStorageSerializer. {e.Message}",
+                e
+            );
+        }
+    }
+
+    /// <exception cref="InvalidOperationException">The state must not be stored.</exception>
+    public void RequireSame<T>(T written, T read, GrainId grain)
+    {
+        if (StateComparison.Find(written, read) is not { } difference)
+        {
+            return;
+        }
+
+        bool isRejected = difference.HasId && !_allowsLoss;
+        Count<T>(isRejected);
+        string serializer = _isDefault ? "The default serializer" : _configured.GetType().Name;
+        string remedy = _isDefault
+            ? "Give the member a type that has [GenerateSerializer] or a JSON converter"
+            : "Change the member, or use the default serializer, which stores states exactly";
+        _warnings.Add(
+            $"write of {difference.Member}",
+            $"{serializer} does not give {difference.Member} of the grain {grain} back as it is. Such writes are "
+                + $"{(isRejected ? "rejected" : "stored with that loss")}, and not logged again. {remedy}",
+            difference.HasId ? LogLevel.Error : LogLevel.Warning
+        );
+        if (isRejected)
+        {
+            throw new InvalidOperationException(
+                $"{serializer} does not give {difference.Member} of the grain {grain} back as it is, so nothing was written. {remedy}. "
+                    + "To accept the loss, set the provider's option AllowLossyWrites."
+            );
+        }
+    }
+
+    /// <summary>Reads the exact format whatever serializer is configured, because an application may have chosen one later.</summary>
+    private T Read<T>(BinaryData input)
     {
         if (ExactJson.IsExact(input))
         {
@@ -69,67 +148,42 @@ internal sealed partial class StateSerializer : IGrainStorageSerializer
         }
     }
 
-    /// <summary>Serializes a state that is to be stored, and reads it back if the <see cref="CheckSchedule"/> says so.</summary>
-    /// <exception cref="InvalidOperationException">It must not be stored.</exception>
-    public BinaryData SerializeChecked<T>(T state, GrainId grain)
+    private void WarnOfDroppedMember<T>(BinaryData input)
     {
-        BinaryData bytes = Serialize(state, out bool isDoubtful);
-        CheckSchedule schedule = ScheduleOf<T>();
-        if (isDoubtful || schedule.IsDue)
+        if (FindDroppedMember<T>(input) is { } path)
         {
-            long began = Stopwatch.GetTimestamp();
-            RequireSame(state, ReadBack<T>(bytes), grain);
-            schedule.NotePassed(began);
+            _warnings.Add(
+                $"read of {typeof(T)}{path}",
+                $"A stored state has a value for {typeof(T).Name}{path}, but its class has no such member, so the value is dropped. "
+                    + "That is right if the member was removed. If it was renamed, roll back, and keep its stored name with an attribute"
+            );
         }
-
-        return bytes;
     }
 
-    /// <exception cref="InvalidOperationException">The state must not be stored.</exception>
-    public T ReadBack<T>(BinaryData bytes)
+    private string? FindDroppedMember<T>(BinaryData input)
     {
         try
         {
-            return Deserialize<T>(bytes);
+            var stored = JsonElement.Parse(input.ToMemory().Span, ExactJson.Limits);
+            return DroppedMembers.Find(stored, JsonElement.Parse(Rewrite<T>(input).ToMemory().Span, ExactJson.Limits));
         }
-        catch (Exception e)
+        catch (Exception e) when (e is not OutOfMemoryException)
         {
-            Count<T>(isRejected: true);
-            throw new InvalidOperationException(
-                $"The state type {typeof(T)} could not be read again, so nothing was written. Add [GenerateSerializer] to it and to the "
-                    + $"types in it, or set another GrainStorageSerializer. {e.Message}",
-                e
-            );
+            // The format is no JSON, or the state cannot be serialized. A write of it then fails with the reason, and drops nothing.
+            return null;
         }
     }
 
-    /// <exception cref="InvalidOperationException">The state must not be stored.</exception>
-    public void RequireSame<T>(T written, T read, GrainId grain)
+    /// <summary>Serializes a copy in the stored format. The application's callbacks must not change the grain's state.</summary>
+    private BinaryData Rewrite<T>(BinaryData input)
     {
-        if (StateComparison.Find(written, read) is not { } difference)
+        T copy = Read<T>(input);
+        if (!ExactJson.IsExact(input))
         {
-            return;
+            return _configured.Serialize(copy);
         }
 
-        bool isRejected = difference.HasId && !_allowsLoss;
-        Count<T>(isRejected);
-        string serializer = _isDefault ? "The default serializer" : _configured.GetType().Name;
-        string remedy = _isDefault
-            ? "Give the member a type that has [GenerateSerializer] or a JSON converter"
-            : "Change the member, or use the default serializer, which stores states exactly";
-        if (_loggedMembers.TryAdd(difference.Member, true))
-        {
-            LogLevel level = difference.HasId ? LogLevel.Error : LogLevel.Warning;
-            LogChanged(level, serializer, difference.Member, grain, isRejected ? "rejected" : "stored with that loss", remedy);
-        }
-
-        if (isRejected)
-        {
-            throw new InvalidOperationException(
-                $"{serializer} does not give {difference.Member} of the grain {grain} back as it is, so nothing was written. {remedy}. "
-                    + "To accept the loss, set the provider's option AllowLossyWrites."
-            );
-        }
+        return !_isDefault && OrleansData.Includes<T>() ? _exact.SerializeAround(copy, _configured) : _exact.Serialize(copy, out _);
     }
 
     private BinaryData Serialize<T>(T state, out bool isDoubtful)
@@ -153,10 +207,4 @@ internal sealed partial class StateSerializer : IGrainStorageSerializer
             ScheduleOf<T>().NoteFailed();
         }
     }
-
-    [LoggerMessage(
-        Message = "{Serializer} does not give {Member} of the grain {Grain} back as it is. Such writes are {Outcome}, and not logged "
-            + "again. {Remedy}"
-    )]
-    private partial void LogChanged(LogLevel level, string serializer, string member, GrainId grain, string outcome, string remedy);
 }

@@ -103,6 +103,7 @@ internal partial class LatticeGrainStorage : IGrainStorage
 
     private async Task LoadAsync<T>(StateId id, IGrainState<T> grainState, OutboxItems? outbox, CancellationToken cancellation)
     {
+        Indexes.Uncovered.CheckRead(id, typeof(T));
         StateIndex[] indexes = Indexes.Of(typeof(T));
         if (indexes.Length > 0)
         {

@@ -22,12 +22,14 @@ internal sealed partial class StateUpkeep : Upkeep
     private readonly ProviderClients _clients;
     private readonly ClusterOptions _cluster;
     private readonly ILogger _logger;
+    private readonly SiloWarnings _warnings;
     private readonly List<Target> _targets = [];
 
     public StateUpkeep(IServiceProvider services, ILogger<StateUpkeep> logger)
         : base("its states", logger)
     {
         (_clients, _logger) = (services.GetRequiredService<ProviderClients>(), logger);
+        _warnings = services.GetRequiredService<SiloWarnings>();
         _cluster = services.GetRequiredService<IOptions<ClusterOptions>>().Value;
         foreach (DataProvider provider in services.GetServices<DataProvider>())
         {
@@ -40,7 +42,7 @@ internal sealed partial class StateUpkeep : Upkeep
             if (provider.Options is LatticeGrainStorageOptions)
             {
                 IEnumerable<StateKind> kinds = services.GetRequiredService<StateKind[]>().Where(kind => kind.Storage == provider.Name);
-                target.States.UnionWith(kinds.Select(kind => new DeclaredState(kind.Storage, kind.Name, kind.Grain.ToString()!)));
+                target.States.UnionWith(kinds.Select(kind => new DeclaredState(kind.Storage, kind.Name, $"{kind.Grain}", $"{kind.State}")));
             }
         }
     }
@@ -62,7 +64,8 @@ internal sealed partial class StateUpkeep : Upkeep
     private async Task StepAsync(Target target, CancellationToken cancellation)
     {
         ILatticeClient lattice = await _clients.GetAsync(target.Options).AsTask().WaitAsync(cancellation).ConfigureAwait(false);
-        await target.Announcer.AnnounceAsync(lattice, target.Announcer.Plain, cancellation).ConfigureAwait(false);
+        SiloAnnouncement announcement = target.Announcer.Plain with { Warnings = _warnings.Texts };
+        await target.Announcer.AnnounceAsync(lattice, announcement, cancellation).ConfigureAwait(false);
         await new LayoutRecords(lattice, _cluster.ServiceId)
             .UpdateAsync(layout => Complete(layout, target), cancellation)
             .ConfigureAwait(false);
@@ -71,9 +74,12 @@ internal sealed partial class StateUpkeep : Upkeep
 
     private Layout Complete(Layout layout, Target target)
     {
-        if (!target.States.IsSubsetOf(layout.States))
+        // Only a starting silo changes the class of known states. Two versions would otherwise keep replacing it.
+        DeclaredState[] known = layout.States;
+        DeclaredState[] added = [.. target.States.Except(known).Where(own => !target.HasClaimed || !Array.Exists(known, own.IsSameKind))];
+        if (added.Length > 0)
         {
-            layout = layout with { States = [.. layout.States.Union(target.States)] };
+            layout = layout with { States = [.. known.Where(state => !Array.Exists(added, state.IsSameKind)), .. added] };
         }
 
         string self = $"'{target.Announcer.Plain.Application}' with the ClusterId '{_cluster.ClusterId}'";

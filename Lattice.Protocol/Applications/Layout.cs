@@ -65,7 +65,14 @@ internal sealed record Layout(
 }
 
 /// <summary>The states of one name that the grains of one type have.</summary>
-internal sealed record DeclaredState(string Storage, string Name, string Grain);
+/// <param name="Storage">Name of their storage.</param>
+/// <param name="Name">Name of the states.</param>
+/// <param name="Grain">The grain type.</param>
+/// <param name="Class">Their class on the silo that has started last.</param>
+internal sealed record DeclaredState(string Storage, string Name, string Grain, string? Class)
+{
+    public bool IsSameKind(DeclaredState other) => (Storage, Name, Grain) == (other.Storage, other.Name, other.Grain);
+}
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
 [JsonSerializable(typeof(Layout))]

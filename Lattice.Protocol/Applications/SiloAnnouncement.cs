@@ -19,6 +19,9 @@ internal sealed record SiloAnnouncement(int Format, string Application, QueuePla
     /// <summary>Null in the other announcements of the silo.</summary>
     public AnnouncedStorage? Storage { get; init; }
 
+    /// <summary>What the silo has noticed about its classes that may cost data. Only the announcement for its states has any.</summary>
+    public string[]? Warnings { get; init; }
+
     public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, LayoutJson.Default.SiloAnnouncement);
 }
 

@@ -13,7 +13,7 @@ namespace Lattice.EndToEnd.Tests;
 public sealed class ApplicationsCommandTests
 {
     private const string Silo = "shop/silos/blue/10.0.0.1:11111@5/states-0";
-    private const string Announcement = """{"format":1,"application":"Shop"}""";
+    private const string Announcement = """{"format":1,"application":"Shop","warnings":["Cart has no Tip."]}""";
     private const string Layout = """
         {"format":1,"version":3,"states":[{"storage":"Default","name":"items","grain":"cart"}],
          "indexes":[{"id":"unique-indexes/Default/Cart/code/","names":["Default/Cart/code/","Default/Basket/coupon/"],
@@ -33,6 +33,7 @@ public sealed class ApplicationsCommandTests
         Assert.Equal(
             """
             application | shop
+            warning | Cart has no Tip.
             silo | 10.0.0.1:11111@5 | blue | Shop
             state | items | cart | Default | 1 records
             unique index | coupon | Basket | Default | proposed | A silo lacks it.
@@ -91,6 +92,7 @@ public sealed class ApplicationsCommandTests
         const string Text = "document.getElementById('applications')?.innerText";
         await page.WaitForAsync($@"/coupon\tBasket\tDefault\tyes\tproposed/.test({Text}) && /cart\tDefault\t1/.test({Text})", Timeout);
         await page.WaitForAsync($"{Text}.includes('<b>No paper</b>') === {(showsData ? "true" : "false")}", Timeout);
+        await page.WaitForAsync($"{Text}.includes('{(showsData ? "Cart has no Tip." : "A silo has logged a warning")}')", Timeout);
         Assert.Empty(page.Errors);
         string metrics = await Eventually.HoldsAsync(
             () => cluster.MetricsOfAsync(1),
@@ -101,6 +103,7 @@ public sealed class ApplicationsCommandTests
         string[] expected =
         [
             "silos 1",
+            "warnings 1",
             "states 1",
             "reminders 1",
             "index_complete 0",

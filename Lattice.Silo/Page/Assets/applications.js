@@ -43,12 +43,13 @@ function showReport({ applications, problems, isComplete, hidden }) {
     applications.map(application),
     !isComplete && note("The search for applications has not passed all keys."),
     isComplete && applications.length === 0 && note("No Orleans application has stored its layout here."),
-    hidden && applications.length > 0 && note(`Errors of dead letters, obstacles of indexes and names of reminders are left out. ${hidden}`));
+    hidden && applications.length > 0 && note(`Texts of warnings, errors of dead letters, obstacles of indexes and names of reminders are left out. ${hidden}`));
 }
 
-function application({ service, silos, states, indexes, streams, reminders }) {
+function application({ service, silos, states, indexes, streams, reminders, warnings }) {
   return el("section", { "data-service": service },
     el("h2", null, service),
+    warnings.map(text => notice(text || "A silo has logged a warning about a class that may lose data.")),
     silos.length === 0 && note("No silo is running."),
     table("Silos", ["Address", "Cluster", "Program"], silos.map(silo => [silo.address, silo.cluster, silo.application])),
     table("States", ["State", "Grain type", "Storage", "#Records"],

@@ -40,6 +40,7 @@ public sealed class MetricsTests(MeasuredCluster measured) : IClassFixture<Measu
         "lattice_orleans_silos gauge",
         "lattice_orleans_states gauge",
         "lattice_orleans_waiting_events gauge",
+        "lattice_orleans_warnings gauge",
     ];
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);

@@ -1,12 +1,16 @@
+using Lattice.Orleans.Connections;
 using Lattice.Orleans.Indexes;
 using Lattice.Orleans.States;
 using Lattice.Protocol.Applications;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Lattice.Orleans.Tests.Indexes;
 
 public sealed class IndexBindingTests
 {
     private static readonly IndexDefinition Code = IndexDefinition.Of<Order>("code", order => order.Code, unique: true);
+
+    private readonly SiloWarnings _warnings = new(NullLogger<SiloWarnings>.Instance);
 
     [Fact]
     public void A_renamed_storage_keeps_its_index()
@@ -29,14 +33,35 @@ public sealed class IndexBindingTests
     }
 
     [Fact]
+    public void A_new_unique_index_covers_the_states_of_an_absent_grain_class()
+    {
+        DeclaredState[] known = [new("orders", "order", "absent", typeof(Order).FullName), new("orders", "order", "other", "Other")];
+
+        IndexLayout index = Assert.Single(new IndexBinding([], [IndexOf("orders", KindOf("orders", "a"))], known).Indexes);
+
+        Assert.Equal(["order/a", "order/absent"], index.Kinds);
+    }
+
+    [Fact]
     public void States_of_a_derived_class_are_reported()
     {
-        using var log = new RecordedLog();
         var index = new StateIndex(IndexDefinition.Of<object>("any", _ => 1, unique: true), "orders", StatesOf([]), () => []);
 
-        UncoveredStates.Report("orders", [index], [typeof(OrderGrain)], log.CreateLogger(""));
+        new UncoveredStates([index], _warnings).CheckDeclared("orders", [typeof(OrderGrain)]);
 
-        Assert.Contains("OrderGrain, which have the class Order", Assert.Single(log.Entries), StringComparison.Ordinal);
+        Assert.Contains("OrderGrain, which have the class Order", Assert.Single(_warnings.Texts!), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_state_that_no_class_declares_is_reported_when_it_is_read()
+    {
+        var uncovered = new UncoveredStates([IndexOf("orders", KindOf("orders", "a"))], _warnings);
+
+        uncovered.CheckRead(new StateId("order", GrainId.Create("a", "1")), typeof(Order));
+        uncovered.CheckRead(new StateId("order", GrainId.Create("b", "1")), typeof(Cart));
+        uncovered.CheckRead(new StateId("order", GrainId.Create("c", "1")), typeof(Order));
+
+        Assert.Contains("leaves out the states of the grain type c,", Assert.Single(_warnings.Texts!), StringComparison.Ordinal);
     }
 
     private static StateKind KindOf(string storage, string grain) =>
@@ -44,9 +69,9 @@ public sealed class IndexBindingTests
 
     private static StateRecords StatesOf(StateKind[] kinds) => new("shop", connect: null!, serializer: null!, new Lazy<StateKind[]>(kinds));
 
-    private static IndexLayout[] Bind(IndexLayout[] stored, string storage, params StateKind[] kinds)
-    {
-        var index = new StateIndex(Code, storage, StatesOf(Array.FindAll(kinds, kind => kind.Storage == storage)), () => kinds);
-        return [.. new IndexBinding(stored, [index]).Indexes];
-    }
+    private static StateIndex IndexOf(string storage, params StateKind[] kinds) =>
+        new(Code, storage, StatesOf(Array.FindAll(kinds, kind => kind.Storage == storage)), () => kinds);
+
+    private static IndexLayout[] Bind(IndexLayout[] stored, string storage, params StateKind[] kinds) =>
+        [.. new IndexBinding(stored, [IndexOf(storage, kinds)], states: []).Indexes];
 }

@@ -55,13 +55,30 @@ public sealed class StateLayoutTests : IDisposable
             "a layout"
         );
 
-        Assert.Equal([new DeclaredState("published", "document", "document")], layout.States);
+        Assert.Equal([new DeclaredState("published", "document", "document", typeof(Cart).FullName)], layout.States);
         Assert.Equal(
             silos.Silos[0].SiloAddress.ToParsableString(),
             Assert.Single((await other.ReadSilosAsync(default)).DistinctBy(silo => silo.Address)).Address
         );
         await silos.StopSiloAsync(silos.Silos[0]);
         Assert.Empty(await other.ReadSilosAsync(default));
+    }
+
+    [Fact]
+    public async Task The_warnings_of_a_silo_are_in_its_announcement()
+    {
+        await using TestCluster silos = await TestSilos.StartAsync(_lattice, "wiki", silo =>
+            silo.AddLatticeGrainStorageAsDefault(o => o.Index<object>("any", _ => 1))
+        );
+
+        await Eventually.HoldsAsync(
+            () => new LayoutRecords(_lattice, "wiki").ReadSilosAsync(default).AsTask(),
+            read =>
+                read.SelectMany(silo => silo.Announcement.Warnings ?? [])
+                    .Any(text => text.Contains("leaves out", StringComparison.Ordinal)),
+            OrderApplication.Timeout,
+            "the warning is announced"
+        );
     }
 
     [Fact]

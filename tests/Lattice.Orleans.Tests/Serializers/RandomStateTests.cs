@@ -28,6 +28,8 @@ public sealed class RandomStateTests : IDisposable
     public void The_default_serializer_gives_every_state_back()
     {
         ForAllStates(new ComesBack(_silo.CreateSerializer()));
+
+        Assert.DoesNotContain(_silo.Log.Entries, entry => entry.Contains("has no such member", StringComparison.Ordinal));
     }
 
     [Fact]
