@@ -80,11 +80,11 @@ internal sealed record SiloTable
         return this with { Id = NewId(), Version = version, Silos = [.. Silos, row with { Changed = version }] };
     }
 
-    /// <summary>Removes the silos that are not active and gave no sign of life since the given time.</summary>
+    /// <summary>Removes the dead silos whose rows have not changed since the given time.</summary>
     public SiloTable WithoutDefunct(DateTimeOffset before) =>
         this with
         {
-            Silos = [.. Silos.Where(row => row.Status == SiloStatus.Active || row.LastSign >= before.UtcDateTime)],
+            Silos = [.. Silos.Where(row => row.Status != SiloStatus.Dead || row.LastUpdate >= before.UtcDateTime)],
         };
 
     public MembershipTableData ToData(IEnumerable<SiloRow> rows) =>
@@ -112,9 +112,9 @@ internal sealed record SiloRow(
     int Changed
 )
 {
-    /// <summary>Time of the last heartbeat, or of the start if there was none.</summary>
+    /// <summary>Time of the start, the last heartbeat or the last vote against the silo, whichever is latest.</summary>
     [JsonIgnore]
-    public DateTime LastSign => IAmAlive > Started ? IAmAlive : Started;
+    public DateTime LastUpdate => Suspicions.Select(vote => vote.At).Append(Started).Append(IAmAlive).Max();
 
     public static SiloRow Of(MembershipEntry entry, int changed) =>
         new(

@@ -102,7 +102,7 @@ public sealed class MembershipTableTests : IDisposable
     }
 
     [Fact]
-    public async Task The_cleanup_removes_every_old_silo_that_is_not_active()
+    public async Task The_cleanup_removes_only_dead_silos_without_a_recent_heartbeat_or_vote()
     {
         int silo = 0;
         foreach (SiloStatus status in Enum.GetValues<SiloStatus>())
@@ -113,11 +113,14 @@ public sealed class MembershipTableTests : IDisposable
         MembershipEntry recent = Entry(++silo, SiloStatus.Dead);
         recent.IAmAliveTime = Start.AddDays(3);
         Assert.True(await InsertAsync(recent));
+        MembershipEntry justDeclaredDead = Entry(++silo, SiloStatus.Dead);
+        justDeclaredDead.SuspectTimes = [Tuple.Create(recent.SiloAddress, Start.AddDays(3))];
+        Assert.True(await InsertAsync(justDeclaredDead));
 
         await _table.CleanupDefunctSiloEntriesAsync(new DateTimeOffset(Start.AddDays(1)));
 
         Assert.Equal(
-            [SiloStatus.Active, SiloStatus.Dead],
+            Enum.GetValues<SiloStatus>().Append(SiloStatus.Dead).Order(),
             (await _table.ReadAllAsync()).Members.Select(member => member.Item1.Status).Order()
         );
     }
