@@ -18,7 +18,7 @@ image: lattice
 imagePullPolicy: ""
 imagePullSecrets: []
 
-# Added to the pods of the nodes.
+# Added to the pods of the nodes. The job that verifies the archive gets the labels too.
 podLabels: {}
 podAnnotations: {}
 

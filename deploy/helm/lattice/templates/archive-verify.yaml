@@ -15,7 +15,8 @@ spec:
       template:
         metadata:
           # Not those of the nodes: the service and the disruption budget must not count this pod.
-          labels: { lattice-verify: {{ include "lattice.name" . | quote }} }
+          labels:
+            {{- merge (dict "lattice-verify" (include "lattice.name" .)) (.Values.podLabels | default dict) | toYaml | nindent 12 }}
         spec:
           restartPolicy: Never
           {{- include "lattice.pod" . | nindent 10 }}
