@@ -34,7 +34,7 @@ internal sealed class FeatureLevelController(NodeCoreOptions options, TimeProvid
     private readonly ConcurrentDictionary<int, LevelRange> _heard = new();
     private int _ticks;
     private bool _inFlight;
-    private bool _isRecovered;
+    private long _recoveredAtMs;
 
     /// <summary>Records the levels that a peer's frame contains.</summary>
     public void Heard(int node, LevelRange levels)
@@ -50,7 +50,7 @@ internal sealed class FeatureLevelController(NodeCoreOptions options, TimeProvid
         options.Levels.Newest >= level && nodes.All(node => _heard.TryGetValue(node, out LevelRange levels) && levels.Newest >= level);
 
     /// <summary>The system group was recovered: the cluster was restored from a backup, or has lost a part of its log.</summary>
-    public void Recovered() => Volatile.Write(ref _isRecovered, true);
+    public void Recovered() => Volatile.Write(ref _recoveredAtMs, time.GetUtcNow().ToUnixTimeMilliseconds());
 
     /// <summary>Called in the system group's loop.</summary>
     public void Tick(ReplicaLoop system, ClusterLevel now)
@@ -101,11 +101,17 @@ internal sealed class FeatureLevelController(NodeCoreOptions options, TimeProvid
     /// <summary>The record to write if all members support levels up to <paramref name="reach"/>.</summary>
     internal ClusterLevel Due(ClusterLevel now, int reach)
     {
-        if (now.Level == 0 || (Volatile.Read(ref _isRecovered) && reach > now.Level))
+        if (now.Level == 0)
         {
-            // A new cluster has no older version to return to. A recovered one cannot return: older versions cannot read the
-            // recovery entry.
+            // A new cluster has no older version to return to.
             return new ClusterLevel { Level = reach };
+        }
+
+        long recoveredAtMs = Volatile.Read(ref _recoveredAtMs);
+        if (recoveredAtMs != 0 && now.Level < FeatureLevels.UniqueRevisions && reach >= FeatureLevels.UniqueRevisions)
+        {
+            // Versions that know only the first level cannot read the entry of the recovery.
+            return new ClusterLevel { Level = FeatureLevels.UniqueRevisions };
         }
 
         if (reach <= now.Level)
@@ -115,9 +121,9 @@ internal sealed class FeatureLevelController(NodeCoreOptions options, TimeProvid
         }
 
         long ms = time.GetUtcNow().ToUnixTimeMilliseconds();
-        if (now.Next != reach || now.NextSinceMs > ms)
+        if (now.Next != reach || now.NextSinceMs > ms || (now.NextSinceMs < recoveredAtMs && recoveredAtMs <= ms))
         {
-            // A time in the future was written by a clock that was ahead.
+            // A time in the future was written by a clock that was ahead. One before a recovery is as old as the backup.
             return now with { Next = reach, NextSinceMs = ms };
         }
 

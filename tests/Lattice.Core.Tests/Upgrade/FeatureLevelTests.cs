@@ -57,11 +57,28 @@ public sealed class FeatureLevelTests
     }
 
     [Fact]
-    public void A_recovered_cluster_uses_the_highest_common_level_at_once()
+    public void A_restored_cluster_keeps_the_level_of_its_backup_for_the_whole_delay()
+    {
+        ClusterLevel inBackup = Keeper().Due(new ClusterLevel { Level = 4 }, reach: 5);
+        _clock.Now += TimeSpan.FromDays(7);
+        FeatureLevelController keeper = Keeper();
+
+        keeper.Recovered();
+
+        ClusterLevel restored = keeper.Due(inBackup, reach: 5);
+        Assert.Equal(4, restored.Level);
+        _clock.Now += TimeSpan.FromHours(23);
+        Assert.Equal(restored, keeper.Due(restored, reach: 5));
+        _clock.Now += TimeSpan.FromHours(1);
+        Assert.Equal(5, keeper.Due(restored, reach: 5).Level);
+    }
+
+    [Fact]
+    public void A_recovered_cluster_leaves_only_the_first_level_at_once()
     {
         FeatureLevelController keeper = Keeper();
         keeper.Recovered();
-        Assert.Equal(new ClusterLevel { Level = 2 }, keeper.Due(new ClusterLevel { Level = 1 }, reach: 2));
+        Assert.Equal(new ClusterLevel { Level = 2 }, keeper.Due(new ClusterLevel { Level = 1 }, reach: 5));
         Assert.Equal(new ClusterLevel { Level = 2 }, keeper.Due(new ClusterLevel { Level = 2 }, reach: 1));
     }
 
