@@ -34,13 +34,13 @@ internal static class ForeignDirectory
     /// <summary>Returns no name for the directory of a node, and for an empty one.</summary>
     private static string[] FindForeignNames(IDisk disk, string data)
     {
-        string[] files = [.. disk.List(data).Where(name => name != DataDirectoryLock.FileName)];
-        if (files.Intersect(FilesOfNode, StringComparer.Ordinal).Any())
+        string[] files = [.. disk.List(data).Where(name => !VolumeSwap.Stays(name))];
+        if (files.Intersect(FilesOfNode, StringComparer.Ordinal).Any() || new VolumeSwap(disk, data).IsUnfinished)
         {
             return [];
         }
 
-        string[] folders = [.. disk.Directories.List(data)];
+        string[] folders = [.. disk.Directories.List(data).Where(name => !VolumeSwap.Stays(name))];
         string[] otherNodes = [.. folders.Where(name => disk.Exists(Path.Combine(data, name, NodeIdentity.FileName)))];
         if (otherNodes.Length > 0)
         {

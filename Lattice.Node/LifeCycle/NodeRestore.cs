@@ -78,15 +78,6 @@ internal sealed class NodeRestore(NodeSettings settings, IDisk disk, RestoreOpti
             );
         }
 
-        if (disk.Directories.IsMountPoint(Data))
-        {
-            throw new RestoreException(
-                $"{Data} is the mount point of a volume, so it cannot be replaced by the restored directory. "
-                    + $"Set [storage] data_dir to a directory on that volume in {settings.File}, for example {Data}/data, and "
-                    + "repeat the command. The present data stays where it is. Nothing was changed."
-            );
-        }
-
         if (!disk.Directories.Exists(Data))
         {
             return CreateAndReplace(progress.Watch(backup), now);
@@ -182,6 +173,8 @@ internal sealed class NodeRestore(NodeSettings settings, IDisk disk, RestoreOpti
         failure switch
         {
             BackupDamagedException => $"{failure.Message} Nothing was changed.",
+            _ when _staging.IsHalfSwapped => $"Node {settings.Node} was not restored, and does not start until you repeat the command. "
+                + $"A part of its former data is in {_staging.FormerPrefix}*: {failure.Message}",
             DiskFullException => $"Node {settings.Node} was not restored. Its data in {Data} is unchanged: The volume is full. "
                 + "Free disk space, or move the old data to another volume.",
             _ => $"Node {settings.Node} was not restored. Its data in {Data} is unchanged: {failure.Message}",
@@ -242,7 +235,7 @@ internal sealed class NodeRestore(NodeSettings settings, IDisk disk, RestoreOpti
         if (new DivergenceMark(settings, disk).Read() is { } report)
         {
             // The name of the former data is not known yet.
-            string kept = Path.Combine($"{Data}.before-restore-*", DivergenceReportFile.FileName);
+            string kept = Path.Combine($"{_staging.FormerPrefix}*", DivergenceReportFile.FileName);
             (ClearedDivergence.Of(settings, report, options.Who, now) with { Report = kept }).Write(disk, _staging.Prepared);
         }
     }
