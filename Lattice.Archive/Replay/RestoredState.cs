@@ -35,20 +35,8 @@ internal sealed class RestoredState(SnapshotFileInfo info, IReadOnlyList<GroupSn
         }
     }
 
-    /// <summary>
-    /// Returns the records of applications with a prefix, as a cluster would have them after it has finished the committed transactions.
-    /// Those with a lease are left out, because they would outlive it.
-    /// </summary>
-    public IEnumerable<SnapshotRecord> Records(byte[] prefix)
-    {
-        var intents = new CommittedIntents([.. Stored(SystemKind.Transaction), .. Stored(SystemKind.Intent)]);
-        ILookup<byte[], ulong> attached = intents
-            .ApplyTo(Stored(SystemKind.Attachment), SystemKeys.Start(SystemKind.Attachment))
-            .ToLookup(found => SystemKeys.AttachedKey(found.Key.Span).ToArray(), found => found.Record.Revision, ByteKeyComparer.Instance);
-        return intents
-            .ApplyTo(Stored(prefix, SystemKind.None), prefix)
-            .Where(found => !SystemKeys.IsReserved(found.Key.Span) && !attached[found.Key.ToArray()].Contains(found.Record.Revision));
-    }
+    /// <inheritdoc cref="RestorableRecords.Read"/>
+    public IEnumerable<SnapshotRecord> Records(byte[] prefix) => RestorableRecords.Read(Stored, prefix);
 
     public void Dispose()
     {
@@ -60,9 +48,7 @@ internal sealed class RestoredState(SnapshotFileInfo info, IReadOnlyList<GroupSn
         engine.Dispose();
     }
 
-    private IEnumerable<SnapshotRecord> Stored(SystemKind kind) => Stored(SystemKeys.Start(kind), kind);
-
-    private IEnumerable<SnapshotRecord> Stored(byte[] prefix, SystemKind kind)
+    private IEnumerable<SnapshotRecord> Stored(byte[] prefix)
     {
         SlotCoverage coverage = SlotCoverage.Of(groups);
         foreach (GroupSnapshot group in groups.Where(group => group.Group != 0))
@@ -72,7 +58,7 @@ internal sealed class RestoredState(SnapshotFileInfo info, IReadOnlyList<GroupSn
             while (cursor.Next() && cursor.Key[StateKeys.PrefixSize..].StartsWith(prefix))
             {
                 byte[] key = cursor.Key[StateKeys.PrefixSize..].ToArray();
-                if (key.Length > 0 && SystemKeys.KindOf(key) == kind && held?.Contains(SlotHash.SlotOf(key)) != false)
+                if (key.Length > 0 && held?.Contains(SlotHash.SlotOf(key)) != false)
                 {
                     yield return StateRecord.IsSound(group.Group, key, cursor.Value)
                         ? new SnapshotRecord(key, new StateRecord(cursor.Value.ToArray()))

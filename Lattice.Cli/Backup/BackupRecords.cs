@@ -44,10 +44,19 @@ internal sealed class BackupRecords : IDisposable
 
     /// <summary>Reads the records with a prefix, with the writes of all committed transactions. Skips expired records.</summary>
     /// <exception cref="CommandFailedException">The backup is damaged.</exception>
-    public IEnumerable<ScannedRecord> Read(byte[] prefix, DateTimeOffset now)
+    public IEnumerable<ScannedRecord> Read(byte[] prefix, DateTimeOffset now) => Visible(SlotCoverage.ReadRecords(_snapshot, prefix), now);
+
+    /// <summary>Like <see cref="Read"/>, but only the <see cref="RestorableRecords"/>.</summary>
+    public IEnumerable<ScannedRecord> ReadRestorable(byte[] prefix, DateTimeOffset now) =>
+        Visible(RestorableRecords.Read(start => SlotCoverage.ReadStored(_snapshot, start), prefix), now);
+
+    /// <inheritdoc/>
+    public void Dispose() => _snapshot.Dispose();
+
+    private IEnumerable<ScannedRecord> Visible(IEnumerable<SnapshotRecord> all, DateTimeOffset now)
     {
         ulong clock = (ulong)now.ToUnixTimeMilliseconds();
-        using IEnumerator<SnapshotRecord> records = SlotCoverage.ReadRecords(_snapshot, prefix).GetEnumerator();
+        using IEnumerator<SnapshotRecord> records = all.GetEnumerator();
         while (MoveNext(records))
         {
             (ReadOnlyMemory<byte> key, StateRecord record) = records.Current;
@@ -57,9 +66,6 @@ internal sealed class BackupRecords : IDisposable
             }
         }
     }
-
-    /// <inheritdoc/>
-    public void Dispose() => _snapshot.Dispose();
 
     private static DateTimeOffset? ExpiryOf(StateRecord record) =>
         record.ExpiryMs switch

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
+using Lattice.Archive.Backups;
 using Lattice.Archive.Replay;
 using Lattice.Cli.Applications;
 using Lattice.Cli.Archives;
@@ -24,6 +25,7 @@ internal static class RestorePrefixCommand
         var dryRun = new Option<bool>("--dry-run") { Description = "Only count the differences" };
         var exact = new Option<bool>("--exact") { Description = "Also delete the records that did not exist then" };
         var force = new Option<bool>("--force") { Description = "Restore the data of an Orleans application although its silos run" };
+        var partial = new Option<bool>("--allow-partial") { Description = "Accept a backup that may have only a part of a transaction" };
         var grain = new Option<string?>("--grain")
         {
             Description = "Only the states, journal and reminders of this Orleans grain. PREFIX is SERVICE/",
@@ -34,7 +36,7 @@ internal static class RestorePrefixCommand
             shell,
             "prefix",
             "Writes the records with a prefix from a backup, or from a moment of the archive, into the running cluster.",
-            [prefix, file, yes, dryRun, exact, force, grain, archive.At, .. archive.All],
+            [prefix, file, yes, dryRun, exact, force, partial, grain, archive.At, .. archive.All],
             async (call, cancellation) =>
             {
                 byte[] wanted = call.Key(call.Parsed.GetRequiredValue(prefix));
@@ -56,8 +58,13 @@ internal static class RestorePrefixCommand
                         );
                     }
 
+                    if (!run.IsDry && !call.Parsed.GetValue(partial))
+                    {
+                        RequireWholeTransactions(backup.Manifest);
+                    }
+
                     return await run.RestoreAsync(
-                        now => backup.Read(wanted, now),
+                        now => backup.ReadRestorable(wanted, now),
                         backup.Manifest.Cluster,
                         backup.Manifest.TakenAt,
                         replay: null,
@@ -74,6 +81,18 @@ internal static class RestorePrefixCommand
         );
         archive.RequireOneSource(command, file);
         return command;
+    }
+
+    private static void RequireWholeTransactions(BackupManifest backup)
+    {
+        if (backup.PartialNotice is not null || backup.MayHavePartialTransactions)
+        {
+            throw new CommandFailedException(
+                ExitCodes.Negative,
+                "This backup may have only a part of a transaction, or of a grain's write. Use a backup of the cluster or the archive, or "
+                    + "add --allow-partial. Nothing was changed."
+            );
+        }
     }
 
     private sealed record Run(DataInvocation Call, byte[] Prefix, bool IsDry, bool IsAgreed)
@@ -141,7 +160,7 @@ internal static class RestorePrefixCommand
             else
             {
                 await Call.Shell.Error.WriteLineAsync(
-                    $"lattice: The {source} has no records {Selection}; nothing was changed. Expired records do not count."
+                    $"lattice: The {source} has no records {Selection}; nothing was changed. Expired and leased records do not count."
                 );
             }
 

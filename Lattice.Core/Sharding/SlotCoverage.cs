@@ -61,27 +61,29 @@ public sealed class SlotCoverage
     /// <exception cref="SnapshotCorruptException">A block is damaged.</exception>
     public static IEnumerable<SnapshotRecord> ReadRecords(SnapshotFileReader file, ReadOnlyMemory<byte> prefix)
     {
-        var coverage = new SlotCoverage(file.Sections.ToDictionary(section => section.Group, LayoutOf));
-        var intents = new CommittedIntents(Stored(SystemKeys.Prefix.ToArray()));
-        foreach (SnapshotRecord found in intents.ApplyTo(Stored(prefix), prefix))
+        var intents = new CommittedIntents(ReadStored(file, SystemKeys.Prefix.ToArray()));
+        foreach (SnapshotRecord found in intents.ApplyTo(ReadStored(file, prefix), prefix))
         {
             if (!found.Key.IsEmpty && !SystemKeys.IsSystem(found.Key.Span))
             {
                 yield return found;
             }
         }
+    }
 
-        IEnumerable<SnapshotRecord> Stored(ReadOnlyMemory<byte> start)
+    /// <summary>Reads the records with a prefix as they are stored, each from the group that holds its slot.</summary>
+    /// <exception cref="SnapshotCorruptException">A block is damaged.</exception>
+    internal static IEnumerable<SnapshotRecord> ReadStored(SnapshotFileReader file, ReadOnlyMemory<byte> prefix)
+    {
+        var coverage = new SlotCoverage(file.Sections.ToDictionary(section => section.Group, LayoutOf));
+        foreach (SnapshotSection section in file.Sections.Where(section => section.Group != SystemCatalog.Group))
         {
-            foreach (SnapshotSection section in file.Sections.Where(section => section.Group != SystemCatalog.Group))
+            SlotSet? held = coverage.HeldBy(section.Group);
+            foreach (SnapshotRecord found in file.ReadRecords(section, prefix))
             {
-                SlotSet? held = coverage.HeldBy(section.Group);
-                foreach (SnapshotRecord found in file.ReadRecords(section, start))
+                if (held?.Contains(SlotHash.SlotOf(found.Key.Span)) != false)
                 {
-                    if (held?.Contains(SlotHash.SlotOf(found.Key.Span)) != false)
-                    {
-                        yield return found;
-                    }
+                    yield return found;
                 }
             }
         }
