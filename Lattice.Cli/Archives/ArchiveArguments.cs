@@ -66,6 +66,7 @@ internal sealed class ArchiveArguments
 
         return new OpenArchive(shell, address, parsed.GetValue(KeyFile) ?? configured.KeyFile, cancellation)
         {
+            IsConfigured = address.TrimEnd('/') == configured.Target.TrimEnd('/'),
             OnlyTimeline = parsed.GetValue(Timeline),
             ScratchParent = parsed.GetValue(Scratch) ?? scratch ?? Path.GetTempPath(),
             IsResumable = parsed.GetValue(Scratch) is not null,

@@ -17,7 +17,10 @@ internal sealed class ArchiveVerification(Shell shell, OpenArchive source, Func<
     /// <summary>Whether to read the objects again that an earlier verification has read.</summary>
     public bool ReadsAll { get; init; }
 
-    /// <summary>Returns whether everything is intact.</summary>
+    /// <summary>The id of the running cluster that has this target; null: unknown.</summary>
+    public ulong? ClusterId { get; init; }
+
+    /// <summary>Returns whether everything is intact, and the cluster still writes to the archive.</summary>
     /// <exception cref="ArchiveException">The newest moment cannot be restored.</exception>
     public async Task<bool> RunAsync()
     {
@@ -37,6 +40,16 @@ internal sealed class ArchiveVerification(Shell shell, OpenArchive source, Func<
         if (_hasUnreadableObjects && ReadsAll)
         {
             await WithdrawRecordsAsync();
+        }
+
+        if (
+            source.OnlyTimeline is null
+            && ArchiveCurrency.FindProblem(current.Select(range => (range.Timeline.Header.ClusterId, range.ToMs)), ClusterId, beganMs)
+                is { } problem
+        )
+        {
+            await shell.Error.WriteLineAsync($"lattice: {problem}");
+            return false;
         }
 
         TimelineRange[] allCurrent = TimelineSelection.Current(await source.ListAllAsync());

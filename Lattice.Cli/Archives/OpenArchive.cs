@@ -38,6 +38,9 @@ internal sealed class OpenArchive : IDisposable
 
     public ArchiveRoot Root { get; }
 
+    /// <summary>Whether it is the target in the configuration of a cluster.</summary>
+    public bool IsConfigured { get; init; }
+
     /// <summary>Null: any.</summary>
     public int? OnlyTimeline { get; init; }
 

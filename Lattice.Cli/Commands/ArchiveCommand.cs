@@ -8,6 +8,8 @@ using Lattice.Cli.Archives;
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Operations;
 using Lattice.Cli.Output;
+using Lattice.Cli.Status;
+using Lattice.Client;
 using Lattice.Grains;
 
 namespace Lattice.Cli.Commands;
@@ -15,6 +17,8 @@ namespace Lattice.Cli.Commands;
 /// <summary><c>lattice archive</c>: reads the continuous archive. Only <c>snapshot</c> needs a cluster.</summary>
 internal static class ArchiveCommand
 {
+    private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(5);
+
     public static Command Create(Shell shell) =>
         new("archive", "Lists, checks and reads the continuous archive. 'lattice restore' restores from it.")
         {
@@ -95,6 +99,7 @@ internal static class ArchiveCommand
                     var verification = new ArchiveVerification(shell, source, report => PrintAsync(shell, report, json))
                     {
                         ReadsAll = parsed.GetValue(all),
+                        ClusterId = source is { IsConfigured: true, OnlyTimeline: null } ? await AskClusterIdAsync(shell, parsed) : null,
                     };
                     return await verification.RunAsync() ? ExitCodes.Success : ExitCodes.Negative;
                 }
@@ -111,6 +116,27 @@ internal static class ArchiveCommand
                 return source.HasWarned ? ExitCodes.Negative : ExitCodes.Success;
             }
         );
+    }
+
+    /// <summary>An archive has to be verifiable without its cluster, so this never fails.</summary>
+    private static async Task<ulong?> AskClusterIdAsync(Shell shell, ParseResult parsed)
+    {
+        string reason = "No node has answered.";
+        try
+        {
+            ClusterLocation location = ClusterLocator.Of(shell).Locate(parsed.GetValue<string?>("--config"));
+            if (await StatusQuery.AskAsync(location, StatusTimeout, CancellationToken.None) is { ClusterId: not 0 and var id })
+            {
+                return id;
+            }
+        }
+        catch (Exception e) when (e is CommandFailedException or LatticeAccessException)
+        {
+            reason = e.Message;
+        }
+
+        await shell.Error.WriteLineAsync($"lattice: It is not checked whether the archive is that of the running cluster. {reason}");
+        return null;
     }
 
     private static Command CreateSnapshot(Shell shell) =>
