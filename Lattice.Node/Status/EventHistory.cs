@@ -14,7 +14,7 @@ namespace Lattice.Node.Status;
 internal sealed record ClusterEvent(long At, string Text);
 
 /// <summary>The latest elections, joins, moves and failures that this node has seen since its start. It looks once a second.</summary>
-internal sealed class EventHistory(
+internal sealed partial class EventHistory(
     ReplicaHost host,
     MemberDirectory members,
     PeerLinks links,
@@ -26,6 +26,8 @@ internal sealed class EventHistory(
     private const int MaxListedGroups = 5;
 
     private readonly TimeProvider _time = time;
+    private readonly ILogger _logger = logger;
+    private readonly Dictionary<int, ulong> _incarnations = [];
     private readonly Dictionary<uint, ulong> _terms = [];
     private readonly Dictionary<int, bool> _isAlive = [];
     private SystemCatalog _catalog = SystemCatalog.Empty;
@@ -36,7 +38,7 @@ internal sealed class EventHistory(
 
     protected override Task RunOnceAsync(CancellationToken stopping)
     {
-        foreach (string text in Failures().Concat(Joins()).Concat(Moves()).Concat(Elections()))
+        foreach (string text in Failures().Concat(LostData()).Concat(Joins()).Concat(Moves()).Concat(Elections()))
         {
             Latest = [new ClusterEvent(_time.GetUtcNow().ToUnixTimeMilliseconds(), text), .. Latest.Take(Capacity - 1)];
         }
@@ -64,6 +66,31 @@ internal sealed class EventHistory(
             {
                 _isAlive[node] = isAlive;
             }
+        }
+    }
+
+    /// <summary>A member gets another incarnation only if it has lost its log.</summary>
+    private IEnumerable<string> LostData()
+    {
+        if (host.StatusOf(SystemCatalog.Group)?.Configuration is not { } configuration)
+        {
+            yield break;
+        }
+
+        foreach (int removed in configuration.Removed)
+        {
+            _incarnations.Remove(removed);
+        }
+
+        foreach ((int node, ulong incarnation) in configuration.Incarnations.Where(member => member.Value != 0))
+        {
+            if (_incarnations.GetValueOrDefault(node, incarnation) != incarnation)
+            {
+                LogLostData(node);
+                yield return $"Node {node} came back without its data.";
+            }
+
+            _incarnations[node] = incarnation;
         }
     }
 
@@ -109,4 +136,11 @@ internal sealed class EventHistory(
         Array.ForEach(elected, replica => _terms[replica.Group] = replica.Term);
         return elected.GroupBy(r => r.Leader, r => r.Group).Select(led => $"Node {led.Key} became the leader of {Name([.. led])}.");
     }
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Node {Node} came back without its data. That is expected after a restore or a repair. Otherwise check that the volume "
+            + "of its data directory is mounted"
+    )]
+    private partial void LogLostData(int node);
 }
