@@ -58,9 +58,9 @@ internal static class StatusText
             );
         }
 
-        foreach (string problem in view.Problems)
+        foreach (string line in view.Problems.Select(problem => $"Problem: {problem}").Concat(StatusAdvice.Of(view).Select(a => $"Advice: {a}")))
         {
-            text.Append("Problem: ").Append(problem.ReplaceLineEndings(" ").Replace(". ", ".\n  ", StringComparison.Ordinal)).Append('\n');
+            text.Append(line.ReplaceLineEndings(" ").Replace(". ", ".\n  ", StringComparison.Ordinal)).Append('\n');
         }
 
         text.Append(PlacementText.Of(view.Placement)).Append(ArchiveText.Of(view.Archive));
@@ -111,6 +111,11 @@ internal static class StatusText
         }
     }
 
+    private static string WhyNoRoom(NodeStatus node) =>
+        StatusAdvice.IsFullDespiteFreeSpace(node)
+            ? $"writes fail although {HumanText.Bytes(node.FreeBytes)} are free"
+            : $"{HumanText.Bytes(node.FreeBytes)} free, writes refused";
+
     private static string Led(IReadOnlyList<uint> groups) =>
         groups.Count switch
         {
@@ -137,7 +142,7 @@ internal static class StatusText
         }
 
         line = node.Status.Zone.Length > 0 ? $"{line}   zone {node.Status.Zone}" : line;
-        line = node.Status.HasNoRoom ? $"{line}   no room: {HumanText.Bytes(node.Status.FreeBytes)} free, writes refused" : line;
+        line = node.Status.HasNoRoom ? $"{line}   no room: {WhyNoRoom(node.Status)}" : line;
         if (view.OpenIncidents.FirstOrDefault(i => i.Kind != IncidentKind.NoMajority && i.Nodes.Contains(node.Status.Node)) is { } incident)
         {
             return $"{line.TrimEnd()}   {What(incident, node)} in group {incident.Group}";
