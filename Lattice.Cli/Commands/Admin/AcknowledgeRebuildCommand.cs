@@ -1,5 +1,7 @@
 using System.CommandLine;
 using Lattice.Cli.Cluster;
+using Lattice.Cli.Status;
+using Lattice.Node.Status;
 
 namespace Lattice.Cli.Commands.Admin;
 
@@ -24,6 +26,7 @@ internal static class AcknowledgeRebuildCommand
                 var within = TimeSpan.FromSeconds(parsed.GetValue(timeout));
                 await using ClusterConnection connection = await ClusterConnection.OpenAsync(location, within, cancellation);
                 int id = parsed.GetValue(node);
+                RequireCaughtUp(await StatusQuery.AskAsync(connection.Administration, cancellation), id);
                 await shell.Out.WriteLineAsync(
                     await connection.Administration.AcknowledgeRebuildAsync(id, Shell.Operator, cancellation) switch
                     {
@@ -39,5 +42,23 @@ internal static class AcknowledgeRebuildCommand
             }
         );
         return command;
+    }
+
+    /// <summary>The acknowledgement ends the alert, which has to last as long as the cluster lacks this copy.</summary>
+    internal static void RequireCaughtUp(ClusterView view, int node)
+    {
+        NodeCondition? condition = view.Nodes.FirstOrDefault(known => known.Status.Node == node)?.Condition;
+        if (condition is NodeCondition.CatchingUp or NodeCondition.Unproven or NodeCondition.Differs)
+        {
+            throw new CommandFailedException(
+                ExitCodes.Negative,
+                $"Node {node} has not caught up with the others yet. Repeat the command when 'lattice status' shows it with ✅."
+            );
+        }
+
+        if (condition is NodeCondition.Unreachable)
+        {
+            throw new CommandFailedException(ExitCodes.Unavailable, $"Node {node} does not respond: see 'lattice status {node}'.");
+        }
     }
 }
