@@ -48,7 +48,7 @@ internal sealed class ClusterSetup(SetupFolder folder, LatticePaths paths, int d
 
     /// <summary>Creates the folder of a further host. Its peers are those of the newest configuration that has the most.</summary>
     /// <returns>The peer with the same id that the new one replaces; null if the id is new.</returns>
-    public PeerSettings? AddHost(PeerSettings peer)
+    public PeerSettings? AddHost(PeerSettings peer, bool mayReplace)
     {
         using Authority authority = folder.ReadAuthority();
         NodeSettings? existing = folder
@@ -66,12 +66,18 @@ internal sealed class ClusterSetup(SetupFolder folder, LatticePaths paths, int d
             throw Rejected($"'{folder.FolderOfHost(HostOf(peer))}' exists. 'lattice cert renew' replaces its certificate.");
         }
 
+        PeerSettings? former = existing.Cluster.Peers.FirstOrDefault(other => other.Id == peer.Id);
+        if (former is not null && !mayReplace)
+        {
+            throw Rejected($"Node {peer.Id} is at {former.Address}. Choose a new id, or add --replace to move the node to this host.");
+        }
+
         PeerSettings[] peers = [.. existing.Cluster.Peers.Where(other => other.Id != peer.Id).Append(peer).OrderBy(other => other.Id)];
         string model = Path.GetDirectoryName(existing.File)!;
         using X509Certificate2 ofModel = SetupFolder.ReadCertificate(model);
         var holder = CertificateHolder.OfHost(HostOf(peer), [.. CertificateHolder.Of(ofModel).Aliases, .. aliases]);
         SetupFolder.CreateWhole(folder.FolderOfHost(holder.Name), draft => WriteHost(draft, authority, holder, peers, sharedFrom: model));
-        return existing.Cluster.Peers.FirstOrDefault(other => other.Id == peer.Id);
+        return former;
     }
 
     private static CommandFailedException Rejected(string why) => new(ExitCodes.Negative, $"{why} Nothing was written.");

@@ -41,13 +41,14 @@ internal static class CertCommand
         var peer = new Argument<string>("PEER") { Description = "The node on the new host, as ID=HOST:PORT" };
         Option<string[]> aliases = CertOptions.Aliases();
         Option<int> days = CertOptions.Days();
-        var command = new Command("add-host", "Creates the files of a host that joins the cluster later.") { root, peer, aliases, days };
+        var replace = new Option<bool>("--replace") { Description = "Give the host the id of an existing node" };
+        var command = new Command("add-host", "Creates the files of a host that joins the cluster later.") { root, peer, aliases, days, replace };
         command.SetAction(parsed =>
         {
             var folder = new SetupFolder(parsed.GetRequiredValue(root));
             PeerSettings node = CertOptions.ParsePeer(parsed.GetRequiredValue(peer));
             var setup = new ClusterSetup(folder, shell.Paths, parsed.GetValue(days), parsed.GetValue(aliases) ?? []);
-            if (setup.AddHost(node) is { } former)
+            if (setup.AddHost(node, parsed.GetValue(replace)) is { } former)
             {
                 shell.Out.WriteLine(
                     $"Node {node.Id} was at {former.Address}. Remove it from the cluster first, with 'lattice admin remove-node {node.Id}'."

@@ -48,6 +48,18 @@ public sealed class CredentialCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task A_later_host_takes_the_id_of_a_node_only_on_request()
+    {
+        await _shell.RunAsync("cert", "init", Setup, "--peer", "1=node1:5001");
+
+        await _shell.RunAsync("cert", "add-host", Setup, "1=node2:5001");
+        Assert.False(Directory.Exists(Path.Combine(Setup, "hosts", "node2")));
+
+        await _shell.RunAsync("cert", "add-host", Setup, "1=node2:5001", "--replace");
+        Assert.True(Directory.Exists(Path.Combine(Setup, "hosts", "node2")));
+    }
+
+    [Fact]
     public async Task A_later_host_gets_the_aliases_of_the_others()
     {
         await _shell.RunAsync("cert", "init", Setup, "--peer", "1=node1:5001", "--alias", "state.example.com");
