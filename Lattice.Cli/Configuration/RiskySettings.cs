@@ -1,3 +1,4 @@
+using Lattice.Protocol.Streams;
 using Lattice.Silo.Configuration;
 
 namespace Lattice.Cli.Configuration;
@@ -25,6 +26,16 @@ internal static class RiskySettings
         if (settings.Verification.RebuildsOnDivergence && settings.Cluster.Peers.Count < 3)
         {
             yield return "verification.on_divergence: \"rebuild\" has no effect with fewer than three nodes. A diverged node stops.";
+        }
+
+        var ephemeral = EphemeralPorts.OfThisMachine();
+        foreach ((string key, string address) in new[] { ("address", settings.Self.Address), ("gateway", settings.Self.Gateway) })
+        {
+            if (ephemeral.Contain(NetworkAddress.Parse(address).Port))
+            {
+                yield return $"cluster.peers.{key}: {address} has one of this machine's ephemeral ports, {ephemeral}. An outgoing "
+                    + $"connection can hold it, and the node then cannot start. Give {key} a port outside of that range.";
+            }
         }
     }
 }
