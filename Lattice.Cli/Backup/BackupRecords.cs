@@ -46,9 +46,9 @@ internal sealed class BackupRecords : IDisposable
     /// <exception cref="CommandFailedException">The backup is damaged.</exception>
     public IEnumerable<ScannedRecord> Read(byte[] prefix, DateTimeOffset now) => Visible(SlotCoverage.ReadRecords(_snapshot, prefix), now);
 
-    /// <summary>Like <see cref="Read"/>, but only the <see cref="RestorableRecords"/>.</summary>
+    /// <summary>Like <see cref="Read"/>, but without the records that have a lease.</summary>
     public IEnumerable<ScannedRecord> ReadRestorable(byte[] prefix, DateTimeOffset now) =>
-        Visible(RestorableRecords.Read(start => SlotCoverage.ReadStored(_snapshot, start), prefix), now);
+        Visible(SlotCoverage.ReadRestorable(_snapshot, prefix), now);
 
     /// <inheritdoc/>
     public void Dispose() => _snapshot.Dispose();

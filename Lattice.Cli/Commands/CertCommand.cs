@@ -42,7 +42,14 @@ internal static class CertCommand
         Option<string[]> aliases = CertOptions.Aliases();
         Option<int> days = CertOptions.Days();
         var replace = new Option<bool>("--replace") { Description = "Give the host the id of an existing node" };
-        var command = new Command("add-host", "Creates the files of a host that joins the cluster later.") { root, peer, aliases, days, replace };
+        var command = new Command("add-host", "Creates the files of a host that joins the cluster later.")
+        {
+            root,
+            peer,
+            aliases,
+            days,
+            replace,
+        };
         command.SetAction(parsed =>
         {
             var folder = new SetupFolder(parsed.GetRequiredValue(root));

@@ -85,7 +85,7 @@ internal static class RestorePrefixCommand
 
     private static void RequireWholeTransactions(BackupManifest backup)
     {
-        if (backup.PartialNotice is not null || backup.MayHavePartialTransactions)
+        if (backup.PartialNotice is not null || backup.MayHavePartialTransactions == true)
         {
             throw new CommandFailedException(
                 ExitCodes.Negative,

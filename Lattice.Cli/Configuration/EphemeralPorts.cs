@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Lattice.Cli.Configuration;
 
-/// <summary>The ports that the system gives to outgoing connections. One of these may hold a port when a node wants to listen on it.</summary>
+/// <summary>The ports that the system gives to outgoing connections. Such a connection may hold the port of a starting node.</summary>
 /// <param name="range">The first and the last one, as Linux shows them.</param>
 /// <param name="reserved">The exceptions, such as <c>8080,9000-9010</c>.</param>
 internal sealed class EphemeralPorts(string range, string reserved)
@@ -22,5 +22,8 @@ internal sealed class EphemeralPorts(string range, string reserved)
     private static bool IsIn(string bounds, int port) => NumbersOf(bounds) is [var first, ..] all && first <= port && port <= all[^1];
 
     private static int[] NumbersOf(string text) =>
-        [.. text.Split(['-', ' ', '\t', '\n'], StringSplitOptions.RemoveEmptyEntries).Select(n => int.Parse(n, CultureInfo.InvariantCulture))];
+        [
+            .. text.Split(['-', ' ', '\t', '\n'], StringSplitOptions.RemoveEmptyEntries)
+                .Select(n => int.Parse(n, CultureInfo.InvariantCulture)),
+        ];
 }

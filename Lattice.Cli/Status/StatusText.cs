@@ -58,7 +58,9 @@ internal static class StatusText
             );
         }
 
-        foreach (string line in view.Problems.Select(problem => $"Problem: {problem}").Concat(StatusAdvice.Of(view).Select(a => $"Advice: {a}")))
+        foreach (
+            string line in view.Problems.Select(problem => $"Problem: {problem}").Concat(StatusAdvice.Of(view).Select(a => $"Advice: {a}"))
+        )
         {
             text.Append(line.ReplaceLineEndings(" ").Replace(". ", ".\n  ", StringComparison.Ordinal)).Append('\n');
         }

@@ -11,8 +11,7 @@ internal static class RestorableRecords
     /// Returns the records of applications with a prefix, as a cluster would have them after it has finished the committed transactions.
     /// Those with a lease are left out, because they would outlive it.
     /// </summary>
-    /// <param name="stored">Returns the records with a prefix, each from the group that holds its slot.</param>
-    /// <param name="prefix">The prefix.</param>
+    /// <remarks>The stored records come from the group that holds their slot.</remarks>
     public static IEnumerable<SnapshotRecord> Read(Func<byte[], IEnumerable<SnapshotRecord>> stored, byte[] prefix)
     {
         var intents = new CommittedIntents([.. OfKind(SystemKind.Transaction), .. OfKind(SystemKind.Intent)]);
@@ -21,7 +20,11 @@ internal static class RestorableRecords
             .ToLookup(found => SystemKeys.AttachedKey(found.Key.Span).ToArray(), found => found.Record.Revision, ByteKeyComparer.Instance);
         foreach (SnapshotRecord found in intents.ApplyTo(stored(prefix), prefix))
         {
-            if (!found.Key.IsEmpty && !SystemKeys.IsReserved(found.Key.Span) && !attached[found.Key.ToArray()].Contains(found.Record.Revision))
+            if (
+                !found.Key.IsEmpty
+                && !SystemKeys.IsReserved(found.Key.Span)
+                && !attached[found.Key.ToArray()].Contains(found.Record.Revision)
+            )
             {
                 yield return found;
             }

@@ -71,9 +71,13 @@ public sealed class SlotCoverage
         }
     }
 
+    /// <inheritdoc cref="RestorableRecords.Read"/>
+    public static IEnumerable<SnapshotRecord> ReadRestorable(SnapshotFileReader file, byte[] prefix) =>
+        RestorableRecords.Read(start => ReadStored(file, start), prefix);
+
     /// <summary>Reads the records with a prefix as they are stored, each from the group that holds its slot.</summary>
     /// <exception cref="SnapshotCorruptException">A block is damaged.</exception>
-    internal static IEnumerable<SnapshotRecord> ReadStored(SnapshotFileReader file, ReadOnlyMemory<byte> prefix)
+    private static IEnumerable<SnapshotRecord> ReadStored(SnapshotFileReader file, ReadOnlyMemory<byte> prefix)
     {
         var coverage = new SlotCoverage(file.Sections.ToDictionary(section => section.Group, LayoutOf));
         foreach (SnapshotSection section in file.Sections.Where(section => section.Group != SystemCatalog.Group))

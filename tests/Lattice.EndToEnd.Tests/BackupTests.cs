@@ -39,6 +39,11 @@ public sealed class BackupTests(ITestOutputHelper output)
         await cluster.AssertStatesAreEqualAsync();
         Assert.NotEqual(0, whileRunning.ExitCode);
         Assert.Contains("is running", whileRunning.Errors, StringComparison.Ordinal);
+        Eventually.Holds(
+            cluster.Logs,
+            logs => logs.Contains($"Node {node} came back without its data", StringComparison.Ordinal),
+            TimeSpan.FromSeconds(60)
+        );
         output.WriteLine($"longest pause {load.LongestGap.TotalMilliseconds:0} ms");
     }
 
@@ -215,6 +220,54 @@ public sealed class BackupTests(ITestOutputHelper output)
         cluster.Start(2);
         cluster.WaitUntilHealthy();
         Assert.Equal("value", cluster.Run("get", "key").Output);
+    }
+
+    [Fact]
+    public void A_node_with_a_volume_of_its_own_is_restored_twice_and_keeps_its_former_data_there()
+    {
+        using var cluster = new TestCluster(nodes: 1);
+        string data = Directory.CreateDirectory(cluster.DataOf(1)).FullName;
+        ProcessResult.OfTool("mount", "-t", "tmpfs", "-o", "size=2g", "none", data).AssertSucceeded();
+        try
+        {
+            Directory.CreateDirectory(Path.Combine(data, "lost+found"));
+            cluster.StartAll();
+            cluster.WaitUntilHealthy();
+            cluster.Run("put", "order", "paid").AssertSucceeded();
+            cluster.Run("backup", "1", FileOf(cluster, 1)).AssertSucceeded();
+            cluster.Run("delete", "order").AssertSucceeded();
+            cluster[1].Terminate();
+
+            cluster.Run("restore", "1", FileOf(cluster, 1)).AssertSucceeded();
+            cluster.Run("restore", "1", FileOf(cluster, 1)).AssertSucceeded();
+
+            cluster.Start(1);
+            cluster.WaitUntilHealthy();
+            Assert.Equal("paid", cluster.Run("get", "order").Output.Trim());
+            Assert.Single(Directory.GetDirectories(data, "before-restore-*"), kept => File.Exists(Path.Combine(kept, "identity")));
+        }
+        finally
+        {
+            ProcessResult.OfTool("umount", "--lazy", data);
+        }
+    }
+
+    [Fact]
+    public void A_leased_record_is_listed_in_a_backup_but_not_restored_into_a_running_cluster()
+    {
+        using var cluster = new TestCluster(nodes: 1);
+        cluster.StartAll();
+        cluster.WaitUntilHealthy();
+        string lease = cluster.Run("lease", "grant", "600").Output.Trim();
+        cluster.Run("put", "services/web", "10.0.0.1", "--lease", lease).AssertSucceeded();
+        cluster.Run("put", "services/settings", "x").AssertSucceeded();
+        cluster.Run("backup", "1", FileOf(cluster, 1)).AssertSucceeded();
+        cluster.Run("lease", "revoke", lease).AssertSucceeded();
+
+        ProcessResult restored = cluster.Run("restore", "prefix", "services/", FileOf(cluster, 1), "--yes");
+
+        Assert.Equal(("restored 1 record\n", 1), (restored.Output, cluster.Run("get", "services/web").ExitCode));
+        Assert.Contains("services/web", cluster.Run("backup", "list", FileOf(cluster, 1)).Output, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -105,6 +105,7 @@ public sealed class RebuildTests : IDisposable
             Timeout,
             cluster.Logs
         );
+        WaitUntilRebuilt(cluster);
         cluster.Run("admin", "acknowledge-rebuild", "1").AssertSucceeded();
         cluster.WaitUntilHealthy(Timeout);
         Assert.Equal("value", cluster.Run("get", "key").Output.Trim());

@@ -44,7 +44,9 @@ public sealed class VolumeSwapTests
             bool isSwapped = disk.ReadText($"{Data}/snapshots/latest.snap", 10) == "new";
             Assert.True(isSwapped || hasFailed);
             Assert.Equal(!isSwapped, disk.Exists($"{Data}/identity"));
-            Assert.All(FormerFiles, name => Assert.Equal("former", disk.ReadText(isSwapped ? $"{Data}/{Former}/{name}" : $"{Data}/{name}", 10)));
+            Assert.All(FormerFiles, name =>
+                Assert.Equal("former", disk.ReadText(isSwapped ? $"{Data}/{Former}/{name}" : $"{Data}/{name}", 10))
+            );
             if (!hasFailed)
             {
                 break;

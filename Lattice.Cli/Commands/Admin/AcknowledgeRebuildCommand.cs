@@ -26,7 +26,7 @@ internal static class AcknowledgeRebuildCommand
                 var within = TimeSpan.FromSeconds(parsed.GetValue(timeout));
                 await using ClusterConnection connection = await ClusterConnection.OpenAsync(location, within, cancellation);
                 int id = parsed.GetValue(node);
-                RequireCaughtUp(await StatusQuery.AskAsync(connection.Administration, cancellation), id);
+                RequireCaughtUp(await StatusQuery.AskAsync(location, within, cancellation), id);
                 await shell.Out.WriteLineAsync(
                     await connection.Administration.AcknowledgeRebuildAsync(id, Shell.Operator, cancellation) switch
                     {

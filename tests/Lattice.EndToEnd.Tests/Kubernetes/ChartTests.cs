@@ -127,6 +127,7 @@ public sealed class ChartTests
         pod["spec"]!["volumes"]!.AsArray().Add(JsonNode.Parse("""{"name":"data","persistentVolumeClaim":{"claimName":"data-state-0"}}"""));
         Run($"kubectl -n strict create -f - <<'END'\n{pod}\nEND");
         JsonNode job = JsonNode.Parse(Run("kubectl -n strict get cronjob state-verify -o jsonpath={.spec.jobTemplate.spec.template}"))!;
+        Assert.Equal("shop", (string?)job["metadata"]!["labels"]!["team"]);
         (job["apiVersion"], job["kind"], job["metadata"]!["name"]) = ("v1", "Pod", "state-verify");
         Run($"kubectl -n strict create -f - <<'END'\n{job}\nEND");
         Run("kubectl -n strict get prometheusrule -l release=main -o 'jsonpath={.items[0].spec}' | promtool check rules /dev/stdin");
