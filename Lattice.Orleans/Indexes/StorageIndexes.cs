@@ -14,6 +14,7 @@ internal sealed class StorageIndexes : ILifecycleParticipant<ISiloLifecycle>, ID
 {
     private readonly IndexMonitor[] _monitors;
     private readonly Dictionary<Type, StateIndex[]> _byState;
+    private readonly Dictionary<StateIndex, UniqueClaims> _claims;
     private readonly Upkeep[] _work;
     private readonly bool _announcesBeforeJoining;
 
@@ -41,6 +42,7 @@ internal sealed class StorageIndexes : ILifecycleParticipant<ISiloLifecycle>, ID
         IndexSilos silos = ActivatorUtilities.CreateInstance<IndexSilos>(services, states, former);
         Layout = new StorageLayout(storage, states, indexes, former, new Announcer($"storage-{storage}", services), logger);
         _monitors = [.. indexes.Select(index => new IndexMonitor(index, Layout, silos, isMoving))];
+        _claims = _monitors.ToDictionary(monitor => monitor.Index, monitor => monitor.Claims);
         _announcesBeforeJoining = indexes.Length > 0 && services.GetService<NodeInProcess>() is null;
         _byState = indexes.GroupBy(index => index.Definition.State).ToDictionary(same => same.Key, same => same.ToArray());
         _work = [Layout, new IndexCleanup(Layout, states, silos, logger), .. _monitors.Select(monitor => new IndexBuild(monitor, logger))];
@@ -64,10 +66,12 @@ internal sealed class StorageIndexes : ILifecycleParticipant<ISiloLifecycle>, ID
     /// <exception cref="IndexIncompleteException">One cannot.</exception>
     public async ValueTask RequireDecidedAsync(EntryChange[] changes, CancellationToken cancellation)
     {
-        foreach (EntryChange change in changes.Where(change => change.TakesUniqueValue))
+        foreach (EntryChange change in changes)
         {
-            IndexMonitor monitor = Array.Find(_monitors, monitor => monitor.Index == change.Index)!;
-            await monitor.Claims.RequireDecidedAsync(change.Entry, cancellation).ConfigureAwait(false);
+            if (change.TakesUniqueValue)
+            {
+                await _claims[change.Index].RequireDecidedAsync(change.Entry, cancellation).ConfigureAwait(false);
+            }
         }
     }
 

@@ -33,13 +33,16 @@ internal sealed partial class StorageLayout(
     /// <summary>Whether the storage has no indexes, and cannot use the layout.</summary>
     public bool IsExempt => _isExempt;
 
+    /// <summary>Whether <see cref="RequireAnnouncedAsync"/> has nothing to do.</summary>
+    public bool AllowsWrites => IsAnnounced || !HasWork;
+
     private bool IsAnnounced => Volatile.Read(ref _announcedAt) is not 0 and var at && Stopwatch.GetElapsedTime(at) < Lease;
 
     private bool HasWork => !_isExempt && (declared.Length > 0 || states.Kinds.Any());
 
     /// <summary>Call it before each write of a state.</summary>
     public ValueTask RequireAnnouncedAsync(CancellationToken cancellation) =>
-        IsAnnounced || !HasWork ? ValueTask.CompletedTask : new ValueTask(RefreshAsync(cancellation));
+        AllowsWrites ? ValueTask.CompletedTask : new ValueTask(RefreshAsync(cancellation));
 
     /// <summary>Call it before entries are computed. Their keys come from the layout.</summary>
     public ValueTask RequireFollowedAsync(CancellationToken cancellation) =>

@@ -19,8 +19,9 @@ internal sealed class ObjectReader
     public ObjectReader(ExactReader reader, ObjectShape shape, JsonElement json, string? path)
     {
         (_reader, _shape, _path) = (reader, shape, path);
-        _stored = shape.Match(json, _unknown);
-        foreach (MovedMember moved in shape.Ids is "" ? [] : shape.FindMoved(json))
+        JsonElement?[]? unchanged = shape.TryMatchUnchanged(json);
+        _stored = unchanged ?? shape.Match(json, _unknown);
+        foreach (MovedMember moved in unchanged is not null || shape.Ids is "" ? [] : shape.FindMoved(json))
         {
             if (moved.IsNameInUse)
             {
@@ -60,8 +61,9 @@ internal sealed class ObjectReader
     public void SetMembers(Initial owner)
     {
         bool hasRunSetter = false;
-        foreach ((int index, JsonMember member) in _shape.Members.Index())
+        for (int index = 0; index < _stored.Length; index++)
         {
+            JsonMember member = _shape.Members[index];
             if (_stored[index] is null || !IsNeeded(index, member))
             {
                 continue;

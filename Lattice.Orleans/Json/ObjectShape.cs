@@ -65,6 +65,35 @@ internal sealed class ObjectShape : TypeShape
         }
     }
 
+    /// <summary>Returns the stored value of each member if this very class has written all of them; otherwise null.</summary>
+    public JsonElement?[]? TryMatchUnchanged(JsonElement json)
+    {
+        var values = new JsonElement?[Members.Length];
+        int index = -Metadata.Of(json).Count;
+        foreach (System.Text.Json.JsonProperty stored in json.EnumerateObject())
+        {
+            if (index == Members.Length)
+            {
+                bool hasSameIds = stored.NameEquals(MemberIds.Name) && stored.Value.ValueKind == JsonValueKind.String;
+                return hasSameIds && stored.Value.ValueEquals(Ids) ? values : null;
+            }
+
+            if (index >= 0)
+            {
+                if (!stored.NameEquals(Members[index].Name))
+                {
+                    return null;
+                }
+
+                values[index] = stored.Value;
+            }
+
+            index++;
+        }
+
+        return null;
+    }
+
     /// <summary>Returns the stored value of each member. A member is also found after it has become private, or changed its case.</summary>
     /// <param name="json">The stored object.</param>
     /// <param name="unknown">Gets the stored members that the type does not have.</param>
@@ -104,8 +133,18 @@ internal sealed class ObjectShape : TypeShape
         select new MovedMember(stored.Member, index, IsNameInUse: named >= 0 && Members[named].HasId);
 
     /// <summary>Whether the values define every field, so that no code of the application has to run.</summary>
-    public bool IsDefinedBy(JsonElement?[] values) =>
-        _storesAllFields && !Members.Where((member, i) => member.Field is not null && values[i] is null).Any();
+    public bool IsDefinedBy(JsonElement?[] values)
+    {
+        for (int i = 0; i < Members.Length; i++)
+        {
+            if (Members[i].Field is not null && values[i] is null)
+            {
+                return false;
+            }
+        }
+
+        return _storesAllFields;
+    }
 
     private JsonMember DescribeHidden(StateMember member, List<JsonMember> others)
     {

@@ -79,7 +79,10 @@ internal partial class LatticeGrainStorage : IGrainStorage
         GrainId grainId,
         IGrainState<T> grainState,
         CancellationToken cancellationToken
-    ) => InTurnAsync<T>(grainId, outbox => SaveAsync(new StateId(stateName, grainId), grainState, outbox, cancellationToken));
+    ) =>
+        OutboxOf<T>(grainId) is { } outbox
+            ? outbox.InTurnAsync(() => StoreWithItemsAsync(new StateId(stateName, grainId), grainState, outbox, cancellationToken))
+            : StoreAsync(new StateId(stateName, grainId), grainState, items: [], cancellationToken);
 
     public virtual Task ClearStateAsync<T>(
         string stateName,
@@ -129,14 +132,8 @@ internal partial class LatticeGrainStorage : IGrainStorage
         }
     }
 
-    private async Task SaveAsync<T>(StateId id, IGrainState<T> grainState, OutboxItems? outbox, CancellationToken cancellation)
+    private async Task StoreWithItemsAsync<T>(StateId id, IGrainState<T> grainState, OutboxItems outbox, CancellationToken cancellation)
     {
-        if (outbox is null)
-        {
-            await StoreAsync(id, grainState, items: [], cancellation).ConfigureAwait(false);
-            return;
-        }
-
         OutboxItem[] stored = await outbox.CommitAsync(items => StoreAsync(id, grainState, items, cancellation)).ConfigureAwait(true);
         await StartRemindersAsync(stored).ConfigureAwait(true);
     }

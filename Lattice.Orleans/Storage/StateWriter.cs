@@ -32,7 +32,19 @@ internal sealed partial class StateWriter(
 
     /// <summary>Computes the entries from <paramref name="stored"/>, a copy of the state that was serialized.</summary>
     /// <returns>The new revision.</returns>
-    public async Task<ulong> CommitAsync<T>(
+    public Task<ulong> CommitAsync<T>(
+        StateId id,
+        IGrainState<T> grainState,
+        object? stored,
+        IReadOnlyList<Operation> writes,
+        OutboxItem[] items,
+        CancellationToken cancellation
+    ) =>
+        items is [] && indexes.Layout.AllowsWrites && indexes.Of(typeof(T)) is []
+            ? WriteAsync(id, grainState, writes, entries: [], items, cancellation)
+            : PrepareAndWriteAsync(id, grainState, stored, writes, items, cancellation);
+
+    private async Task<ulong> PrepareAndWriteAsync<T>(
         StateId id,
         IGrainState<T> grainState,
         object? stored,
