@@ -80,10 +80,19 @@ public static class LatticeServer
     /// </param>
     /// <param name="cancellation">Requests a graceful stop.</param>
     /// <returns>The exit code.</returns>
-    public static async Task<int> RunAsync(
+    public static Task<int> RunAsync(
         NodeSettings settings,
         TextWriter errors,
         Action<IEndpointRouteBuilder> mapMetrics,
+        CancellationToken cancellation
+    ) => RunAsync(settings, errors, mapMetrics, TimeProvider.System, cancellation);
+
+    /// <summary>Runs the node. <paramref name="deadlines"/> measures the time after which a stop is abandoned.</summary>
+    internal static async Task<int> RunAsync(
+        NodeSettings settings,
+        TextWriter errors,
+        Action<IEndpointRouteBuilder> mapMetrics,
+        TimeProvider deadlines,
         CancellationToken cancellation
     )
     {
@@ -92,7 +101,8 @@ public static class LatticeServer
             watchdog,
             new SiloRestartPolicy(TimeProvider.System),
             new HaltedNodeAnalysis(settings, errors),
-            mapMetrics
+            mapMetrics,
+            deadlines
         );
         int exitCode = await RunOnceAsync(settings, process, errors, cancellation).ConfigureAwait(false);
         while (process.Restarts.ShouldRestartAfter(exitCode))
@@ -127,7 +137,7 @@ public static class LatticeServer
         {
             PortCheck.Run(settings, errors, cancellation);
             WebApplication app = await PrepareAsync(settings, process, cancellation).ConfigureAwait(false);
-            int exitCode = await RunAsync(settings, app, process.Restarts, errors, cancellation).ConfigureAwait(false);
+            int exitCode = await RunAsync(settings, app, process, errors, cancellation).ConfigureAwait(false);
             if (exitCode == Diverged)
             {
                 await process.Analysis.AddAsync(cancellation).ConfigureAwait(false);
@@ -176,7 +186,7 @@ public static class LatticeServer
     private static async Task<int> RunAsync(
         NodeSettings settings,
         WebApplication app,
-        SiloRestartPolicy restarts,
+        NodeProcess process,
         TextWriter errors,
         CancellationToken cancellation
     )
@@ -184,11 +194,11 @@ public static class LatticeServer
         IHostApplicationLifetime lifetime = app.Services.GetRequiredService<IHostApplicationLifetime>();
         FatalReason fatal = app.Services.GetRequiredService<FatalReason>();
         Task finished = RunToEndAsync(settings, app, lifetime, cancellation);
-        Task overdue = WaitForShutdownDeadlineAsync(lifetime, restarts, cancellation);
+        Task overdue = WaitForShutdownDeadlineAsync(lifetime, process, cancellation);
         if (await Task.WhenAny(finished, overdue).ConfigureAwait(false) == overdue)
         {
             // The process exits as in a crash. Every component recovers from that at the next start.
-            restarts.GiveUp();
+            process.Restarts.GiveUp();
             app.Logger.LogWarning(
                 "The node did not stop within {Seconds:0.#} s, so the process exits now. The node recovers at the next start",
                 (ShutdownTimeout + ShutdownGrace).TotalSeconds
@@ -209,7 +219,7 @@ public static class LatticeServer
                     )
                     .ConfigureAwait(false);
                 fatal.TrySet(e);
-                restarts.GiveUp();
+                process.Restarts.GiveUp();
             }
         }
 
@@ -301,7 +311,7 @@ public static class LatticeServer
 
     private static async Task WaitForShutdownDeadlineAsync(
         IHostApplicationLifetime lifetime,
-        SiloRestartPolicy restarts,
+        NodeProcess process,
         CancellationToken cancellation
     )
     {
@@ -309,12 +319,12 @@ public static class LatticeServer
         using CancellationTokenRegistration asked = cancellation.Register(() => stopping.TrySetResult());
         using CancellationTokenRegistration begun = lifetime.ApplicationStopping.Register(() => stopping.TrySetResult());
         await stopping.Task.ConfigureAwait(false);
-        if (restarts.IsPlanned)
+        if (process.Restarts.IsPlanned)
         {
-            await Task.Delay(RestartTimeout, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(RestartTimeout, process.Deadlines, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        await Task.Delay(ShutdownTimeout + ShutdownGrace, CancellationToken.None).ConfigureAwait(false);
+        await Task.Delay(ShutdownTimeout + ShutdownGrace, process.Deadlines, CancellationToken.None).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -418,6 +428,7 @@ public static class LatticeServer
         SystemdWatchdog Watchdog,
         SiloRestartPolicy Restarts,
         HaltedNodeAnalysis Analysis,
-        Action<IEndpointRouteBuilder> MapMetrics
+        Action<IEndpointRouteBuilder> MapMetrics,
+        TimeProvider Deadlines
     );
 }

@@ -281,6 +281,7 @@ public sealed class ServerTests
             settings,
             errors,
             app => lifetime = app.ServiceProvider.GetRequiredService<IHostApplicationLifetime>(),
+            new NoDeadlines(),
             CancellationToken.None
         );
 
@@ -342,5 +343,12 @@ public sealed class ServerTests
 
         // Orleans does not stop a silo whose start failed. Its grain directory would keep a core busy until the tests end.
         public async ValueTask DisposeAsync() => await _lifecycle.OnStop(new CancellationToken(canceled: true));
+    }
+
+    /// <summary>On a busy machine, a stop would otherwise be abandoned before it saves the state.</summary>
+    private sealed class NoDeadlines : TimeProvider
+    {
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            base.CreateTimer(callback, state, global::System.Threading.Timeout.InfiniteTimeSpan, period);
     }
 }
