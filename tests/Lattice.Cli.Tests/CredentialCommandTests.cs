@@ -52,7 +52,7 @@ public sealed class CredentialCommandTests : IDisposable
     {
         await _shell.RunAsync("cert", "init", Setup, "--peer", "1=node1:5001");
 
-        await _shell.RunAsync("cert", "add-host", Setup, "1=node2:5001");
+        await Assert.ThrowsAsync<CommandFailedException>(() => _shell.RunAsync("cert", "add-host", Setup, "1=node2:5001"));
         Assert.False(Directory.Exists(Path.Combine(Setup, "hosts", "node2")));
 
         await _shell.RunAsync("cert", "add-host", Setup, "1=node2:5001", "--replace");
