@@ -22,7 +22,8 @@ public sealed class RevisionTests
     [InlineData(3, FeatureLevels.Newest)]
     [InlineData(4, FeatureLevels.First)]
     [InlineData(5, FeatureLevels.First)]
-    public void No_revision_is_reused_when_a_backup_is_restored_twice(int seed, int levelOfBackup)
+    [InlineData(6, FeatureLevels.Permissions)]
+    public void No_revision_is_reused_when_a_backup_is_restored_twice_and_its_level_stays(int seed, int levelOfBackup)
     {
         SimulatedCluster cluster = QuietCluster.Start(seed, _clock, levels: new LevelRange(FeatureLevels.First, levelOfBackup));
         Write(cluster, "in the backup");
@@ -39,10 +40,8 @@ public sealed class RevisionTests
             RestoreAll(cluster, backups);
         }
 
-        Assert.True(
-            _clock.RunUntil(_clock.Now + Timeout, () => cluster.Machines.All(m => m.Process!.Core.Level == FeatureLevels.Newest)),
-            "the restored cluster stays at the level of the backup"
-        );
+        _clock.RunUntil(_clock.Now + Timeout);
+        Assert.All(cluster.Machines, m => Assert.Equal(Math.Max(levelOfBackup, FeatureLevels.UniqueRevisions), m.Process!.Core.Level));
     }
 
     [Theory]
