@@ -60,7 +60,9 @@ public sealed class ReleasedSecuredDataTests : IDisposable
         string moment = File.ReadAllText(_node.PathOf(MomentFile));
 
         // Before the start, because a running node deletes the objects that are older than keep_days.
-        Assert.Contains("digests of all 3 groups match", _node.Succeed("archive verify"), StringComparison.Ordinal);
+        Assert.Contains("digests of all 3 groups match", _node.Succeed("archive verify --timeline 1"), StringComparison.Ordinal);
+        ProcessResult outdated = _node.Cluster.Run("archive", "verify");
+        Assert.Equal((1, true), (outdated.ExitCode, outdated.Errors.Contains("The archive ends at", StringComparison.Ordinal)));
         Assert.Contains("digests of all 3 groups match", _node.Succeed($"restore 1 --at {moment}"), StringComparison.Ordinal);
         _node.Start();
 
@@ -87,6 +89,7 @@ public sealed class ReleasedSecuredDataTests : IDisposable
     {
         Unpack(version);
         _node.Start();
+        _node.Cluster.WaitForArchive(DateTimeOffset.UtcNow);
 
         foreach (string[] line in File.ReadLines(_node.PathOf(JsonFile)).Select(line => line.Split('\t')))
         {
