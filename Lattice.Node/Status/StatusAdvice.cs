@@ -15,7 +15,7 @@ internal static class StatusAdvice
         {
             yield return "A node that is still receiving its data has no vote, so the others are too few. "
                 + "Start the missing nodes. If one of them has diverged, keep its data, and do not clear the divergence yet. "
-                + "First run 'lattice admin transfer-leadership N' for a node that has not diverged.";
+                + "Only in that case, force an election for a node that has not diverged: 'lattice admin transfer-leadership N'.";
         }
 
         foreach (NodeStatus node in view.Nodes.Select(node => node.Status).Where(IsFullDespiteFreeSpace))
