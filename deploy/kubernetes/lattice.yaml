@@ -66,6 +66,7 @@ spec:
   replicas: 3
   # Together: a majority has to be there before any of them is ready.
   podManagementPolicy: Parallel
+  # A rolling update does not wait for a lower pod that is down. Change the template only while all pods are ready, or use OnDelete.
   updateStrategy: { type: RollingUpdate }
   # Time to catch up before the next one is replaced.
   minReadySeconds: 15

@@ -18,6 +18,9 @@ image: lattice
 imagePullPolicy: ""
 imagePullSecrets: []
 
+# OnDelete: an upgrade changes only the pods that you delete. See "Upgrade while a pod is down".
+updateStrategy: RollingUpdate
+
 # Added to the pods of the nodes. The job that verifies the archive gets the labels too.
 podLabels: {}
 podAnnotations: {}

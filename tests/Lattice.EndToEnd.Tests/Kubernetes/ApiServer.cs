@@ -76,6 +76,16 @@ internal sealed class ApiServer : IDisposable
         };
     }
 
+    /// <summary>Starts a <c>kube-controller-manager</c> with the controllers of a comma-separated list.</summary>
+    public NodeProcess StartControllers(string names) =>
+        NodeProcess.OfProgram(
+            Path.Combine(Chart.Programs, "kube-controller-manager"),
+            $"--kubeconfig={_folder.File("config")}",
+            $"--controllers={names}",
+            "--leader-elect=false",
+            "--secure-port=0"
+        );
+
     /// <summary>Runs a script in the root of the repository, with <c>kubectl</c> and <c>helm</c> for this server.</summary>
     public ProcessResult Run(string script) =>
         ProcessResult.OfTool(

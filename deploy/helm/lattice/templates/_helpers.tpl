@@ -42,6 +42,35 @@ In a subchart, 'app: RELEASE' could also be a label of the parent's pods.
 {{- end }}
 {{- end }}
 
+{{/*
+With podManagementPolicy Parallel, a rolling update goes down from the highest pod, and waits only for the pods that it has reached.
+So no ready pod may be above one that is down. A missing pod counts as down, and a pod that this upgrade adds or removes does not count.
+*/}}
+{{- define "lattice.checkPods" -}}
+{{- if ne (toString .Values.updateStrategy) "OnDelete" }}
+{{- $name := include "lattice.name" . }}
+{{- $nodes := dig "spec" "replicas" 0 (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) }}
+{{- $down := "" }}
+{{- range until (min $nodes .Values.nodes | int) }}
+{{- $pod := printf "%s-%d" $name . }}
+{{- if not (include "lattice.isReady" (lookup "v1" "Pod" $.Release.Namespace $pod)) }}
+{{- $down = $pod }}
+{{- else if $down }}
+{{- fail (printf "The pod %s is not ready. Kubernetes would replace %s without waiting for it, and the cluster could lose its majority. Repeat this command when the pod is ready. If the pod needs this change, add '--set updateStrategy=OnDelete' and then delete the pod (docs/kubernetes.md, 'Upgrade while a pod is down')." $down $pod) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* A pod that is being deleted may still have the condition. */}}
+{{- define "lattice.isReady" -}}
+{{- if not (dig "metadata" "deletionTimestamp" "" .) }}
+{{- range dig "status" "conditions" list . }}
+{{- if and (eq .type "Ready") (eq .status "True") }}true{{ end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{- define "lattice.ports" -}}
 {{- $ports := dict "silo" 5001 "gateway" 30001 "metrics" 9001 }}
 {{- if .Values.etcd.enabled }}{{ $ports = set $ports "etcd" 2379 }}{{ end }}

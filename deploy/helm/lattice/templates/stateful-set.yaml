@@ -1,5 +1,6 @@
 {{- if include "lattice.enabled" . -}}
 {{- include "lattice.checkUpgrade" . }}
+{{- include "lattice.checkPods" . }}
 {{- $access := include "lattice.access" . -}}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -10,7 +11,8 @@ spec:
   replicas: {{ .Values.nodes }}
   # Together: a majority has to be there before any of them is ready.
   podManagementPolicy: Parallel
-  updateStrategy: { type: RollingUpdate }
+  # A rolling update does not wait for a lower pod that is down. Change the template only while all pods are ready, or use OnDelete.
+  updateStrategy: { type: {{ .Values.updateStrategy | default "RollingUpdate" }} }
   # Time to catch up before the next one is replaced.
   minReadySeconds: 15
   selector:
