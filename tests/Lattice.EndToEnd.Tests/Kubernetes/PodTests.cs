@@ -14,14 +14,12 @@ public sealed class PodTests : IDisposable
     public PodTests()
     {
         string shims = Path.Combine(Repository.Root, "tests/Lattice.EndToEnd.Tests/Kubernetes/Shims");
-        Copy(shims, "/var/operator/shims");
-        Copy(Path.Combine(Repository.Root, "deploy"), "/var/operator/deploy");
-        Copy(Path.Combine(Repository.Root, "deploy/container/entrypoint.sh"), "/usr/local/bin");
-        Copy(Path.Combine(Chart.Programs, "helm"), "/usr/local/bin");
+        _machine.CopyIn(shims, "/var/operator/shims");
+        _machine.CopyIn(Path.Combine(Repository.Root, "deploy"), "/var/operator/deploy");
+        _machine.CopyIn(Path.Combine(Repository.Root, "deploy/container/entrypoint.sh"), "/usr/local/bin");
+        _machine.CopyIn(Path.Combine(Chart.Programs, "helm"), "/usr/local/bin");
         File.AppendAllLines(_machine.PathOf("/etc/hosts"), Enumerable.Range(0, 4).Select(k => $"10.0.2.1{k} lattice-{k}.lattice"));
         Run("mkdir -p /var/pods/configmap /var/secrets; ip link add pods up type bridge; ip address add 10.0.2.1/24 dev pods");
-
-        void Copy(string from, string to) => ProcessResult.OfTool("cp", "-r", from, _machine.PathOf(to)).AssertSucceeded();
     }
 
     [Fact]

@@ -23,7 +23,7 @@ public sealed class FullDiskTests(ITestOutputHelper output)
             () =>
                 Enumerable
                     .Range(1, 3)
-                    .Count(node => cluster.Services[node].Journal.Contains("This node rejects writes", StringComparison.Ordinal)),
+                    .Count(node => cluster.Machine.ServiceOf(node).Journal.Contains("This node rejects writes", StringComparison.Ordinal)),
             nodes => nodes == 3,
             TimeSpan.FromSeconds(120)
         );

@@ -10,7 +10,7 @@ public sealed class IncidentTests(ITestOutputHelper output)
     public async Task A_node_that_hangs_is_restarted()
     {
         await using ManualCluster cluster = await ManualCluster.StartAsync(output);
-        cluster.Services[3].Pause();
+        cluster.Machine.ServiceOf(3).Pause();
         Eventually.Holds(
             () => cluster.Machine.Run("lattice", "status"),
             r => r.Output.Contains("Node 3: ❌", StringComparison.Ordinal),

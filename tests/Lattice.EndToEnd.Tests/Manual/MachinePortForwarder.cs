@@ -5,7 +5,7 @@ using System.Runtime.InteropServices;
 namespace Lattice.EndToEnd.Tests.Manual;
 
 /// <summary>
-/// Forwards connections of the test's clients to a port inside a <see cref="NamespacedMachine"/>. It listens on the same loopback
+/// Forwards connections of the test's clients to a port inside a <see cref="SystemdMachine"/>. It listens on the same loopback
 /// address and port outside, because a gateway accepts only clients that use its own address. Its connections start inside the
 /// node's network namespace.
 /// </summary>
@@ -17,7 +17,7 @@ internal sealed partial class MachinePortForwarder : IDisposable
     private readonly IPEndPoint _target;
     private readonly string _network;
 
-    public MachinePortForwarder(NamespacedMachine machine, int node, IPEndPoint target)
+    public MachinePortForwarder(SystemdMachine machine, int node, IPEndPoint target)
     {
         _target = target;
         _network = machine.NetworkOf(node);

@@ -26,8 +26,7 @@ internal sealed class ManualCluster : IAsyncDisposable
 
     private ManualCluster(
         ITestOutputHelper output,
-        NamespacedMachine machine,
-        ServiceManager services,
+        SystemdMachine machine,
         List<MachinePortForwarder> gates,
         TestStore store,
         TimeSpan pace
@@ -37,12 +36,10 @@ internal sealed class ManualCluster : IAsyncDisposable
         _gates = gates;
         _store = store;
         _pace = pace;
-        (Machine, Services) = (machine, services);
+        Machine = machine;
     }
 
-    public NamespacedMachine Machine { get; }
-
-    public ServiceManager Services { get; }
+    public SystemdMachine Machine { get; }
 
     /// <summary>The current load.</summary>
     private (WriteLoad Writes, ReadLoad Reads) Load => _loads[^1];
@@ -51,12 +48,11 @@ internal sealed class ManualCluster : IAsyncDisposable
         StartAsync(output, apart: 0, pace: default, settings);
 
     /// <summary>
-    /// Starts the cluster and a load with pauses. One node may have its own network: <see cref="NamespacedMachine.Cut"/>.
+    /// Starts the cluster and a load with pauses. One node may have its own network: <see cref="SystemdMachine.Cut"/>.
     /// </summary>
     public static async Task<ManualCluster> StartAsync(ITestOutputHelper output, int apart, TimeSpan pace, params string[] settings)
     {
-        var machine = new NamespacedMachine(apart);
-        var services = new ServiceManager(machine);
+        var machine = new SystemdMachine(apart);
         string[] peers = [.. Enumerable.Range(1, 3).SelectMany(n => (string[])["--peer", $"{n}={machine.AddressOf(n)}:5001"])];
         for (int node = 1; node <= 3; node++)
         {
@@ -84,7 +80,6 @@ internal sealed class ManualCluster : IAsyncDisposable
         var cluster = new ManualCluster(
             output,
             machine,
-            services,
             doors,
             await TestStore.ConnectAsync("lattice", doors.Select(g => g.Address)),
             pace
@@ -211,7 +206,6 @@ internal sealed class ManualCluster : IAsyncDisposable
 
         await _store.DisposeAsync();
         _gates.ForEach(g => g.Dispose());
-        Services.Dispose();
         Machine.Dispose();
     }
 
@@ -236,6 +230,6 @@ internal sealed class ManualCluster : IAsyncDisposable
             '\n',
             Enumerable
                 .Range(1, 3)
-                .Select(n => $"--- lattice@{n}\n{string.Join('\n', Services[n].Journal.TrimEnd().Split('\n').TakeLast(40))}")
+                .Select(n => $"--- lattice@{n}\n{string.Join('\n', Machine.ServiceOf(n).Journal.TrimEnd().Split('\n').TakeLast(40))}")
         );
 }

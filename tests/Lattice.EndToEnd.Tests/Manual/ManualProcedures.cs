@@ -57,12 +57,12 @@ internal static partial class ManualProcedures
     /// <param name="left">The number of remaining nodes.</param>
     public static void RemoveNode3(this ManualCluster cluster, int left)
     {
-        int restarts = cluster.Services[3].Restarts;
+        int restarts = cluster.Machine.ServiceOf(3).Restarts;
 
         // The last step restarts the nodes one by one. With two nodes both are needed for a majority, so clients wait during each
         // restart.
         string printed = left > 2 ? cluster.FollowAsPlanned("removing-a-node") : cluster.Follow("removing-a-node");
-        Assert.Equal(restarts, cluster.Services[3].Restarts);
+        Assert.Equal(restarts, cluster.Machine.ServiceOf(3).Restarts);
         string configuration = File.ReadAllText(cluster.Machine.PathOf("/etc/lattice/node1.toml"));
         Assert.Contains("id = 1", configuration, StringComparison.Ordinal);
         Assert.DoesNotContain("id = 3", configuration, StringComparison.Ordinal);
@@ -110,16 +110,16 @@ internal static partial class ManualProcedures
     public static void RestoreNode2WhoseLogIsDamaged(this ManualCluster cluster)
     {
         cluster.Shell("lattice backup 2 /var/backups/node2-latest.tar.gz");
-        int restarts = cluster.Services[2].Restarts;
+        int restarts = cluster.Machine.ServiceOf(2).Restarts;
         cluster.Shell(
-            "systemctl kill lattice@2; for f in /var/lib/lattice/node-2/wal/*.wal; "
+            "systemctl kill --signal KILL lattice@2; for f in /var/lib/lattice/node-2/wal/*.wal; "
                 + "do dd if=/dev/urandom of=$f bs=64 seek=20 count=8 conv=notrunc status=none; done"
         );
         string printed = cluster.Follow("node-failure", "systemctl", "lattice status", "sudo \"$@\"", "sudo systemctl");
 
         // The node may restart once after the kill, but not after it has found the damage in its log, so that the restore finds
         // it stopped.
-        Assert.InRange(cluster.Services[2].Restarts, restarts, restarts + 1);
+        Assert.InRange(cluster.Machine.ServiceOf(2).Restarts, restarts, restarts + 1);
         Assert.Contains("Node 2 has the state of node 2", printed, StringComparison.Ordinal);
         cluster.WaitUntilHealthy("Quorum: 3/3");
     }
@@ -159,19 +159,19 @@ internal static partial class ManualProcedures
     /// <summary>Restores node 1 after it has diverged; fault injection must be enabled.</summary>
     public static void RestoreNode1WhichDiverged(this ManualCluster cluster)
     {
-        int restarts = cluster.Services[1].Restarts;
+        int restarts = cluster.Machine.ServiceOf(1).Restarts;
         cluster.Shell("lattice backup 1 /var/backups/node1-pre-divergence.tar.gz");
         cluster.Shell("lattice admin drill 1 memory");
         Eventually.Holds(
-            () => (cluster.Services[1].IsActive, cluster.Services[1].LastExitCode),
-            s => s is (false, 65),
+            () => (cluster.Machine.ServiceOf(1).Property("ActiveState"), cluster.Machine.ServiceOf(1).LastExitCode),
+            s => s is ("failed", 65),
             TimeSpan.FromSeconds(60),
-            () => cluster.Services[1].Journal
+            () => cluster.Machine.ServiceOf(1).Journal
         );
         string printed = cluster.Follow("state-divergence");
         Assert.Contains("STATE DIVERGENCE DETECTED", printed, StringComparison.Ordinal);
         Assert.Contains("\"analysis\"", printed, StringComparison.Ordinal);
-        Assert.Equal(restarts, cluster.Services[1].Restarts);
+        Assert.Equal(restarts, cluster.Machine.ServiceOf(1).Restarts);
         cluster.WaitUntilHealthy("Quorum: 3/3");
         Assert.Contains("Divergence incident", cluster.Shell("cat /var/log/lattice/incidents.log"), StringComparison.Ordinal);
     }
@@ -211,13 +211,13 @@ internal static partial class ManualProcedures
             "lattice admin transfer-leadership 1; lattice admin snapshot 1; cd /var/lib/lattice/node-1/snapshots; "
                 + "mv $(ls snapshot-* | head -1) snapshot-00000100.snap; chown lattice: *"
         );
-        int warnings = Scarce().Count(cluster.Services[1].Journal);
+        int warnings = Scarce().Count(cluster.Machine.ServiceOf(1).Journal);
         cluster.LeaveFree(1, megabytes: 25);
         Eventually.Holds(
-            () => Scarce().Count(cluster.Services[1].Journal),
+            () => Scarce().Count(cluster.Machine.ServiceOf(1).Journal),
             count => count == warnings + 1,
             Timeout,
-            () => cluster.Services[1].Journal
+            () => cluster.Machine.ServiceOf(1).Journal
         );
         Assert.InRange(
             double.Parse(
@@ -237,7 +237,7 @@ internal static partial class ManualProcedures
                 r.Output.Contains("Node 1: ❗ Follower", StringComparison.Ordinal)
                 && r.Output.Contains("free, writes refused", StringComparison.Ordinal),
             Timeout,
-            () => cluster.Services[1].Journal
+            () => cluster.Machine.ServiceOf(1).Journal
         );
         cluster.WaitForWrites(2_000);
         cluster.ReportPauses("no room on node 1");
@@ -254,7 +254,7 @@ internal static partial class ManualProcedures
             () => cluster.Machine.Run("lattice", "status"),
             r => r.Output.Contains("Node 1: ✅ Leader", StringComparison.Ordinal),
             Timeout,
-            () => cluster.Services[1].Journal
+            () => cluster.Machine.ServiceOf(1).Journal
         );
     }
 
@@ -292,7 +292,9 @@ internal static partial class ManualProcedures
     {
         await cluster.StopLoadAsync();
         cluster.Shell("for node in 1 2 3; do lattice backup $node /var/backups/latest/node$node.tar.gz; done");
-        cluster.Shell("for node in 1 2 3; do systemctl kill lattice@$node; systemctl stop lattice@$node; done; rm -rf /var/lib/lattice/*");
+        cluster.Shell(
+            "for node in 1 2 3; do systemctl kill --signal KILL lattice@$node; systemctl stop lattice@$node; done; rm -rf /var/lib/lattice/*"
+        );
         string printed = cluster.FollowWithoutClients("complete-cluster-loss", "lattice status");
         Assert.Equal(3, printed.Split('\n').Count(l => l.Contains("has the state of node", StringComparison.Ordinal)));
         cluster.WaitUntilHealthy("Quorum: 3/3");

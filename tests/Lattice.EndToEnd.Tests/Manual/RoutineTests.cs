@@ -22,6 +22,14 @@ public sealed class RoutineTests(ITestOutputHelper output)
     public async Task A_node_reports_readiness_and_liveness_to_the_service_manager()
     {
         await using ManualCluster cluster = await ManualCluster.StartAsync(output);
-        Eventually.Holds(() => cluster.Services[1].Heartbeats, n => n > 2, TimeSpan.FromMinutes(1));
+        Service node = cluster.Machine.ServiceOf(1);
+        for (int heartbeat = 0; heartbeat < 3; heartbeat++)
+        {
+            string last = node.Property("WatchdogTimestampMonotonic");
+            Eventually.Holds(() => node.Property("WatchdogTimestampMonotonic"), time => time != last, TimeSpan.FromMinutes(1));
+        }
+
+        Assert.True(node.IsActive, node.Journal);
+        Assert.Equal(0, node.Restarts);
     }
 }

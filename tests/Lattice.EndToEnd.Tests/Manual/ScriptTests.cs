@@ -16,6 +16,8 @@ public sealed class ScriptTests(ITestOutputHelper output)
         ".ci/install",
         "tests/source-state.sh",
         "tests/build-binary.sh",
+        "tests/Lattice.EndToEnd.Tests/Manual/boot.sh",
+        "tests/Lattice.EndToEnd.Tests/Manual/debian-root.sh",
         "packaging/notices.sh",
     ];
 

@@ -17,19 +17,12 @@ public sealed partial class SecuredSetupTests : IDisposable
     private static readonly int[] Nodes = [1, 2, 3];
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
 
-    private readonly NamespacedMachine _machine;
-    private readonly ServiceManager _services;
+    private readonly SystemdMachine _machine;
 
     public SecuredSetupTests()
     {
-        _machine = new NamespacedMachine();
+        _machine = new SystemdMachine();
         _machine.SeparateHosts();
-        _services = new ServiceManager(_machine);
-        ProcessResult.OfTool("cp", "-r", Path.Combine(Repository.Root, "deploy"), _machine.PathOf("/var/operator")).AssertSucceeded();
-        foreach (int node in Nodes)
-        {
-            AsRoot(node, "deploy/install.sh --binary /usr/local/bin/lattice");
-        }
     }
 
     [Fact]
@@ -105,11 +98,7 @@ public sealed partial class SecuredSetupTests : IDisposable
         Assert.Equal("1", AsRoot(2, "grep -c BEGIN /etc/lattice/ca.crt").Trim());
     }
 
-    public void Dispose()
-    {
-        _services.Dispose();
-        _machine.Dispose();
-    }
+    public void Dispose() => _machine.Dispose();
 
     /// <summary>Adapts the page's text for node 1 to another node.</summary>
     private static string For(int node, string text) =>
@@ -166,19 +155,7 @@ public sealed partial class SecuredSetupTests : IDisposable
     /// <summary>Runs a command as a member of the group <c>lattice</c>.</summary>
     private ProcessResult AsOperator(int node, string command) =>
         ProcessResult.Of(
-            _machine.EnterAt(
-                node,
-                "setpriv",
-                "--reuid",
-                "1000",
-                "--regid",
-                "1000",
-                "--groups",
-                $"{NamespacedMachine.ServiceUser}",
-                "bash",
-                "-c",
-                command
-            ),
+            _machine.EnterAt(node, "setpriv", "--reuid", "1000", "--regid", "1000", "--groups", "lattice", "bash", "-c", command),
             []
         );
 
@@ -199,6 +176,7 @@ public sealed partial class SecuredSetupTests : IDisposable
                 + "cp deploy/prometheus/* /etc/prometheus"
         );
         File.WriteAllText(_machine.PathOf("/etc/prometheus/prometheus.yml"), configuration);
+        _machine.CopyIn("/usr/bin/prometheus", "/usr/local/bin");
         using Process server = Process.Start(
             _machine.Enter(
                 "prometheus",
@@ -219,7 +197,7 @@ public sealed partial class SecuredSetupTests : IDisposable
     private string Journals() =>
         string.Join(
             '\n',
-            Nodes.Select(n => $"--- lattice@{n}\n{string.Join('\n', _services[n].Journal.TrimEnd().Split('\n').TakeLast(20))}")
+            Nodes.Select(n => $"--- lattice@{n}\n{string.Join('\n', _machine.ServiceOf(n).Journal.TrimEnd().Split('\n').TakeLast(20))}")
         );
 
     [GeneratedRegex("# exit code (?<code>[0-9]+)", RegexOptions.ExplicitCapture, 1000)]

@@ -12,19 +12,15 @@ public sealed class ThreeHostsTests : IDisposable
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     private readonly ITestOutputHelper _output;
-    private readonly NamespacedMachine _machine;
-    private readonly ServiceManager _services;
+    private readonly SystemdMachine _machine;
 
     public ThreeHostsTests(ITestOutputHelper output)
     {
         _output = output;
-        _machine = new NamespacedMachine();
+        _machine = new SystemdMachine();
         _machine.SeparateHosts();
-        _services = new ServiceManager(_machine);
-        ProcessResult.OfTool("cp", "-r", Path.Combine(Repository.Root, "deploy"), _machine.PathOf("/var/operator")).AssertSucceeded();
         foreach (int node in Nodes)
         {
-            At(node, "deploy/install.sh --binary /usr/local/bin/lattice").AssertSucceeded();
             At(
                     node,
                     $"lattice config generate {node} /etc/lattice/node{node}.toml "
@@ -68,11 +64,7 @@ public sealed class ThreeHostsTests : IDisposable
         Assert.DoesNotContain("membership.db", At(1, "ls /var/lib/lattice").Output, StringComparison.Ordinal);
     }
 
-    public void Dispose()
-    {
-        _services.Dispose();
-        _machine.Dispose();
-    }
+    public void Dispose() => _machine.Dispose();
 
     private void Start(int[] nodes)
     {
