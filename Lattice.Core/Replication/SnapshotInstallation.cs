@@ -37,6 +37,9 @@ internal sealed class SnapshotInstallation(
 
     // The sender's answer while a step runs outside the loop; null: none runs.
     private Message? _progress;
+
+    // The last chunk of a snapshot that waits for free space. Its sender repeats it ever more rarely, as for a slow link.
+    private Message? _refused;
     private int _ticks;
     private bool _waits;
 
@@ -79,6 +82,10 @@ internal sealed class SnapshotInstallation(
         else if (_unfinished is { } snapshot)
         {
             Flush(snapshot);
+        }
+        else if (_refused is { } chunk && _receiver.HasAllChunks)
+        {
+            Take(chunk);
         }
     }
 
@@ -131,6 +138,7 @@ internal sealed class SnapshotInstallation(
 
     private void Continue(Message chunk, TakenChunk taken)
     {
+        _refused = taken.Waits ? chunk : null;
         if (taken.Store is { } store)
         {
             RunStep(_receiver.ProgressReply(chunk), store, outcome => Stored(chunk, outcome));

@@ -32,6 +32,9 @@ internal sealed class SnapshotReceiver(IStateEngine engine) : IDisposable
     private ulong _completedStream;
     private ulong _completedChunks;
 
+    /// <summary>Whether all chunks of a snapshot are stored, and it is not installed yet.</summary>
+    public bool HasAllChunks => _installer is { IsComplete: true };
+
     /// <summary>Bytes of the present stream that are stored; 0 without one.</summary>
     public long StoredBytes { get; private set; }
 
