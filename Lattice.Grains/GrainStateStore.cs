@@ -74,6 +74,9 @@ internal sealed partial class GrainStateStore<TContent>(
     }
 
     /// <inheritdoc/>
+    public void Invalidate() => (_isRead, _failedAt) = (false, 0);
+
+    /// <inheritdoc/>
     public void Dispose() => _turn.Dispose();
 
     private async Task<bool> TryAsync(Func<Task> access)

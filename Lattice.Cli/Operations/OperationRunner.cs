@@ -159,11 +159,6 @@ internal sealed class OperationRunner
     private async Task<OperationReport> WatchAsync(LatticeAdminClient client, OperationReport report, CancellationToken cancellation)
     {
         var poll = new RetryTimer(TimeProvider.System, Timeout.InfiniteTimeSpan, cancellation);
-        var restart = new OperationRestart(
-            report.Request,
-            () => RetryAsync(() => client.StartOperationAsync(report.Request, cancellation), "Check 'lattice status'."),
-            time => Task.Delay(time, cancellation)
-        );
         try
         {
             return await OperationProgress.ShowAsync(_shell, report, async () =>
@@ -173,7 +168,7 @@ internal sealed class OperationRunner
                     () => client.FindOperationAsync(report.Request.Id, cancellation),
                     "The operation has started, and continues when the nodes are back. 'lattice admin operations' shows its progress."
                 );
-                return found ?? await restart.RunAsync();
+                return found ?? throw Lost(report.Request);
             });
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
@@ -194,6 +189,13 @@ internal sealed class OperationRunner
             );
         }
     }
+
+    private static CommandFailedException Lost(OperationRequest request) =>
+        new(
+            ExitCodes.Unavailable,
+            $"The node that ran '{request.Title}' was lost, and the operation is not in the history. Its result is unknown. "
+                + "Check 'lattice status' and 'lattice admin operations', and repeat the command: completed steps are skipped."
+        );
 
     /// <summary>Retries until there is an answer. All requests here are idempotent.</summary>
     private static async Task<T> RetryAsync<T>(Func<Task<T>> ask, string meaning)

@@ -14,6 +14,9 @@ internal interface IStateStore<TContent> : IDisposable
     /// <returns>The state; null on later calls, and if the storage is unavailable.</returns>
     Task<TContent?> ReadAsync();
 
+    /// <summary>Makes the next read ask the storage, also after a success or a recent failure.</summary>
+    void Invalidate();
+
     /// <summary>Writes the state if it has been read before, so that no other node's write is lost.</summary>
     /// <returns>Whether the state was written.</returns>
     Task<bool> WriteAsync(Func<TContent> content);

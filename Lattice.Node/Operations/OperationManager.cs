@@ -19,6 +19,7 @@ internal sealed partial class OperationManager(
 {
     private const int RememberedOperations = 100;
     private const int RememberedEvents = 500;
+    private const int JournalAttempts = 4;
 
     // Name of the fact that stores the title of the replaced operation.
     private const string Corrected = "corrected";
@@ -67,6 +68,12 @@ internal sealed partial class OperationManager(
     /// </exception>
     public async Task<OperationReport?> FindAsync(Guid id)
     {
+        if (FindKnown(id) is null && !store.MayHaveUnreadState)
+        {
+            // Nodes that started without a majority each have an activation for a while. Another one may have begun the operation.
+            store.Invalidate();
+        }
+
         await ResumeAsync();
         return FindKnown(id)
             ?? (store.MayHaveUnreadState ? throw new TimeoutException($"The history of operations is unavailable: {store.Failure}") : null);
@@ -249,7 +256,20 @@ internal sealed partial class OperationManager(
         LogBegun(request.Title, request.Reason is null ? request.Who : $"{request.Who} ({request.Reason})");
         OperationRun run = Add(operation!, report);
         _ = run.RunAsync(_closed.Token);
+        await JournalStartAsync();
         return run.Report;
+    }
+
+    /// <summary>
+    /// This activation may end at any time, so the caller learns of the start only after the journal has it. A failure from before an
+    /// election does not count. Only if the storage keeps failing does the operation run without the journal.
+    /// </summary>
+    private async Task JournalStartAsync()
+    {
+        for (int attempt = 1; !await WriteAsync() && attempt < JournalAttempts; attempt++)
+        {
+            store.Invalidate();
+        }
     }
 
     private async Task<OperationPlan> CheckAsync(OperationRequest request, IOperation? operation) =>

@@ -40,6 +40,22 @@ public sealed class OperationManagerTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task An_operation_that_begins_just_after_an_election_outlasts_its_activation()
+    {
+        _storage.IsAvailable = false;
+        using OperationManager doomed = Book();
+        await doomed.MaintainAsync();
+        _storage.IsAvailable = true;
+        using OperationManager remaining = Book();
+        await remaining.MaintainAsync();
+
+        OperationReport begun = await doomed.StartAsync(Request("add"));
+        await doomed.CloseAsync();
+
+        Assert.Equal(1, (await remaining.FindAsync(begun.Request.Id))?.Resumptions);
+    }
+
+    [Fact]
     public async Task An_operation_that_corrects_another_one_replaces_it()
     {
         using OperationManager manager = Book();
