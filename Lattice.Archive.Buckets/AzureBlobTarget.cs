@@ -51,6 +51,16 @@ internal sealed class AzureBlobTarget(string account, string container, string p
             .ToListAsync(cancellation);
     }
 
+    public async Task<IReadOnlyList<string>> ListEmptyAsync(string folder, CancellationToken cancellation)
+    {
+        string start = $"{prefix}{folder}/";
+        return await _container
+            .GetBlobsByHierarchyAsync(BlobTraits.None, BlobStates.None, "/", start, cancellation)
+            .Where(found => found.IsBlob && found.Blob.Properties.ContentLength == 0)
+            .Select(found => found.Blob.Name[start.Length..])
+            .ToListAsync(cancellation);
+    }
+
     public Task DeleteAsync(string name, CancellationToken cancellation) => Blob(name).DeleteIfExistsAsync(cancellationToken: cancellation);
 
     public void Dispose() { }

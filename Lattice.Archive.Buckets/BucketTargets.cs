@@ -31,6 +31,9 @@ internal static class BucketTargets
         public Task<IReadOnlyList<string>> ListAsync(string folder, CancellationToken cancellation) =>
             RunAsync(target => target.ListAsync(folder, cancellation));
 
+        public Task<IReadOnlyList<string>> ListEmptyAsync(string folder, CancellationToken cancellation) =>
+            RunAsync(target => target.ListEmptyAsync(folder, cancellation));
+
         public Task DeleteAsync(string name, CancellationToken cancellation) =>
             RunAsync(async target =>
             {

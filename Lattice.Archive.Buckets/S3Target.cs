@@ -55,7 +55,17 @@ internal sealed class S3Target(string bucket, string prefix) : IArchiveTarget
         }
     }
 
-    public async Task<IReadOnlyList<string>> ListAsync(string folder, CancellationToken cancellation)
+    public Task<IReadOnlyList<string>> ListAsync(string folder, CancellationToken cancellation) =>
+        ListAsync(folder, page => (page.S3Objects ?? []).Select(found => found.Key).Concat(page.CommonPrefixes ?? []), cancellation);
+
+    public Task<IReadOnlyList<string>> ListEmptyAsync(string folder, CancellationToken cancellation) =>
+        ListAsync(folder, page => (page.S3Objects ?? []).Where(found => found.Size == 0).Select(found => found.Key), cancellation);
+
+    private async Task<IReadOnlyList<string>> ListAsync(
+        string folder,
+        Func<ListObjectsV2Response, IEnumerable<string>> keysOf,
+        CancellationToken cancellation
+    )
     {
         var request = new ListObjectsV2Request
         {
@@ -66,8 +76,7 @@ internal sealed class S3Target(string bucket, string prefix) : IArchiveTarget
         var names = new List<string>();
         await foreach (ListObjectsV2Response page in _client.Paginators.ListObjectsV2(request).Responses.WithCancellation(cancellation))
         {
-            IEnumerable<string> keys = (page.S3Objects ?? []).Select(found => found.Key).Concat(page.CommonPrefixes ?? []);
-            names.AddRange(keys.Select(key => key[request.Prefix.Length..].TrimEnd('/')));
+            names.AddRange(keysOf(page).Select(key => key[request.Prefix.Length..].TrimEnd('/')));
         }
 
         return names;

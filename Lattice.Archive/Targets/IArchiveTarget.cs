@@ -17,8 +17,8 @@ internal interface IArchiveTarget : IDisposable
     Task<IReadOnlyList<string>> ListAsync(string folder, CancellationToken cancellation);
 
     /// <summary>
-    /// Returns those objects of a folder that have no content. A file system can keep the name of a file whose content it has dropped.
-    /// A bucket cannot.
+    /// Returns those objects of a folder that have no content. A file system can keep the name of a file whose content it has dropped,
+    /// and a copy of it takes such files into a bucket.
     /// </summary>
     Task<IReadOnlyList<string>> ListEmptyAsync(string folder, CancellationToken cancellation) => Task.FromResult<IReadOnlyList<string>>([]);
 

@@ -11,6 +11,7 @@ internal sealed class BucketServer : IDisposable
     private readonly TestFolder _folder = new();
     private readonly ProcessStartInfo _start;
     private readonly Func<bool> _createBucket;
+    private readonly Action<string> _empty;
     private LongProcess? _process;
 
     public BucketServer(string scheme)
@@ -58,19 +59,12 @@ internal sealed class BucketServer : IDisposable
             {
                 Environment = { ["AWS_ACCESS_KEY_ID"] = "test", ["AWS_SECRET_ACCESS_KEY"] = secret },
             };
-            _createBucket = () =>
+            _createBucket = () => PutNothing("archives");
+            _empty = name => Assert.True(PutNothing($"archives/a%20team/lattice/{name}"));
+
+            bool PutNothing(string path) =>
                 ProcessResult
-                    .OfTool(
-                        "curl",
-                        "-sf",
-                        "-X",
-                        "PUT",
-                        "--aws-sigv4",
-                        "aws:amz:us-east-1:s3",
-                        "-u",
-                        $"test:{secret}",
-                        $"{endpoint}/archives"
-                    )
+                    .OfTool("curl", "-sf", "-X", "PUT", "--aws-sigv4", "aws:amz:us-east-1:s3", "-u", $"test:{secret}", $"{endpoint}/{path}")
                     .ExitCode == 0;
         }
         else
@@ -92,15 +86,17 @@ internal sealed class BucketServer : IDisposable
             {
                 Environment = { ["AZURITE_ACCOUNTS"] = $"team:{secret}" },
             };
+            var container = new Azure.Storage.Blobs.BlobContainerClient(
+                connection,
+                "archives",
+                new(Azure.Storage.Blobs.BlobClientOptions.ServiceVersion.V2024_08_04)
+            );
+            _empty = name => container.GetBlobClient($"a team/lattice/{name}").Upload(BinaryData.Empty, overwrite: true);
             _createBucket = () =>
             {
                 try
                 {
-                    new Azure.Storage.Blobs.BlobContainerClient(
-                        connection,
-                        "archives",
-                        new(Azure.Storage.Blobs.BlobClientOptions.ServiceVersion.V2024_08_04)
-                    ).CreateIfNotExists();
+                    container.CreateIfNotExists();
                     return true;
                 }
                 catch (AggregateException)
@@ -125,6 +121,9 @@ internal sealed class BucketServer : IDisposable
 
     /// <summary>The endpoint and the credentials, so that no SDK looks for others.</summary>
     public Dictionary<string, string> Variables { get; }
+
+    /// <summary>Replaces an object of the archive by one of 0 bytes.</summary>
+    public void Empty(string name) => _empty(name);
 
     public void Start() => _process = new LongProcess(_start);
 

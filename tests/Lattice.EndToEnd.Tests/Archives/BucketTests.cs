@@ -68,5 +68,10 @@ public sealed class BucketTests
         cluster.WaitUntilHealthy();
         cluster.WaitForArchive(DateTimeOffset.UtcNow);
         Assert.Equal(0, cluster.ArchiveStatus().GetProperty("failures").GetArrayLength());
+
+        cluster[1].Kill();
+        server.Empty("000001/log/0000000/002");
+        ProcessResult damaged = cluster.Run("archive", "list");
+        Assert.True(damaged.ExitCode == 1 && $"{damaged}".Contains("is empty", StringComparison.Ordinal), $"{damaged}");
     }
 }
