@@ -32,6 +32,12 @@ internal interface IEtcdGroup
     /// <summary>Identify the data directories of the group's voters. After a restore of the cluster, all are new.</summary>
     IEnumerable<ulong> Incarnations { get; }
 
+    /// <summary>Id of the cluster's history; 0 at a feature level without one.</summary>
+    ulong History { get; }
+
+    /// <summary>Whether the group may have lost entries since the cluster had a history.</summary>
+    bool WasRecoveredSince(ulong history);
+
     /// <summary>Stops this node, because its memory has changed.</summary>
     void Halt(string finding);
 

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using System.Net.Sockets;
 using Lattice.Core.Disk;
+using Lattice.Core.Histories;
 using Lattice.Core.Startup;
 using Lattice.Node.Divergences;
 using Lattice.Node.Hosting;
@@ -223,7 +224,7 @@ public static class LatticeServer
             }
         }
 
-        if (fatal.Reason is NodeStartException cannotRun)
+        if (fatal.Reason is (NodeStartException or AbandonedHistoryException) and var cannotRun)
         {
             // The log has it too, but before the errors of an interrupted start.
             await errors.WriteLineAsync($"lattice: ERROR: {cannotRun.Message}").ConfigureAwait(false);

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Lattice.Core.Histories;
 
 namespace Lattice.Archive.Format;
 
@@ -24,6 +25,7 @@ internal enum TimelineCause
 /// <summary>The first object of a timeline. Each snapshot has a copy. It is not encrypted, so that it outlasts every key.</summary>
 /// <param name="Id">Random. Binds the other objects to this timeline.</param>
 /// <param name="Replaces">The timeline that the same cluster has left for this one; 0: none.</param>
+/// <param name="History">The history of all its entries; null if it began before the cluster had one.</param>
 internal sealed record TimelineHeader(
     ulong Id,
     ulong ClusterId,
@@ -31,7 +33,8 @@ internal sealed record TimelineHeader(
     ulong BeganMs,
     bool IsEncrypted,
     TimelineCause Cause,
-    int Replaces
+    int Replaces,
+    History? History = null
 );
 
 /// <summary>The last object of a snapshot.</summary>

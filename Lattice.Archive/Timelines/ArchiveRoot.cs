@@ -40,6 +40,9 @@ internal sealed class ArchiveRoot(ObjectStore store, Func<ArchiveKeys> keys)
     /// <summary>Returns the number for a new timeline. Get it before the list on which the decision for one is based.</summary>
     public async Task<int> NextNumberAsync() => (await _headers.NumbersAsync()).LastOrDefault() + 1;
 
+    /// <summary>Whether a timeline has begun. That takes one cheap request.</summary>
+    public Task<bool> HasAsync(int number) => _headers.ExistsAsync(number);
+
     /// <summary>Returns null if another node has begun this timeline.</summary>
     public async Task<Timeline?> BeginAsync(int number, TimelineHeader header) =>
         await _headers.CreateAsync(number, header) ? new Timeline(store, keys, number, header) : null;

@@ -44,6 +44,8 @@ internal sealed class TimelineHeaders(ObjectStore store)
         }
     }
 
+    public async Task<bool> ExistsAsync(int number) => await store.FindAsync(NameOf(number)) is not null;
+
     /// <summary>Returns false if another node has begun this timeline.</summary>
     public async Task<bool> CreateAsync(int number, TimelineHeader header)
     {

@@ -53,6 +53,15 @@ internal static class TimelineSelection
             throw Ambiguous("The latest moment", current);
         }
 
+        if (ranges.LastOrDefault(other => other.HasSegments && IsForcedWithout(only, other)) is { } unrelated)
+        {
+            throw Ambiguous(
+                "The latest moment",
+                [unrelated, only],
+                "elections were forced on different nodes, and each has kept other writes"
+            );
+        }
+
         if (!only.IsRestorable)
         {
             string cause = only.Damage ?? $"Timeline {only.Timeline.Number} is the last one, and has no complete snapshot.";
@@ -61,6 +70,15 @@ internal static class TimelineSelection
 
         return (only.Timeline, only.ToMs!.Value);
     }
+
+    /// <summary>
+    /// Whether two timelines have parted by forced elections alone. Neither is the later one then. A restore is an operator's choice.
+    /// </summary>
+    private static bool IsForcedWithout(TimelineRange last, TimelineRange other) =>
+        (last.Timeline.Header.History, other.Timeline.Header.History) is ({ } ours, { } theirs)
+        && !ours.Ends(theirs.Id)
+        && theirs.Beyond(ours) is [_, ..] unknown
+        && !unknown.Concat(ours.Beyond(theirs)).Any(branch => branch.IsRestore);
 
     /// <summary>A later timeline must begin after the moment, and an earlier one must end before it.</summary>
     private static bool Contests(TimelineRange other, TimelineRange found, ulong atMs) =>
@@ -99,11 +117,12 @@ internal static class TimelineSelection
         }
     }
 
-    private static ArchiveException Ambiguous(string moment, IEnumerable<TimelineRange> choices) =>
-        new(
-            $"{moment} is ambiguous: the clocks of the cluster were set back, or a copy of it wrote to this target. "
-                + $"Choose with --timeline:{string.Concat(choices.Select(choice => $"\n  {Describe(choice)}"))}"
-        );
+    private static ArchiveException Ambiguous(
+        string moment,
+        IEnumerable<TimelineRange> choices,
+        string cause = "the clocks of the cluster were set back, or a copy of it wrote to this target"
+    ) =>
+        new($"{moment} is ambiguous: {cause}. Choose with --timeline:{string.Concat(choices.Select(choice => $"\n  {Describe(choice)}"))}");
 
     private static string Describe(TimelineRange range)
     {

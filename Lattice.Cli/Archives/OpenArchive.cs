@@ -4,6 +4,7 @@ using Lattice.Archive.Format;
 using Lattice.Archive.Replay;
 using Lattice.Archive.Targets;
 using Lattice.Archive.Timelines;
+using Lattice.Cli.Backup;
 using Lattice.Cli.Output;
 using Lattice.Core.Disk;
 using Lattice.Core.Storage;
@@ -130,28 +131,8 @@ internal sealed class OpenArchive : IDisposable
     public async Task<ReplayReport> ExportAsync(ArchivedMoment moment, string? file = null)
     {
         using RestoredState state = await RestoreAsync(moment);
-        using var output = new PartialFile(file ?? Exported);
-        using var backup = new BackupWriter(output, BackupManifest.Of(state));
-        var progress = new TransferProgress(_shell, "Writing the state");
-        long bytes = 0;
-        foreach (ReadOnlyMemory<byte> part in state.Parts())
-        {
-            backup.Append(part.Span);
-            Advance(bytes += part.Length);
-        }
-
-        progress.Done();
-        progress = new TransferProgress(_shell, "Checking it") { ExpectedBytes = bytes };
-        BackupReader.VerifyWritten(backup.Finish(), backup, Advance);
-        progress.Done();
-        output.Commit();
+        StateExport.Write(_shell, state, BackupManifest.Of(state), file ?? Exported, _cancellation);
         return ReplayReport.Of(state);
-
-        void Advance(long done)
-        {
-            _cancellation.ThrowIfCancellationRequested();
-            progress.Report(done);
-        }
     }
 
     public void Dispose()

@@ -67,7 +67,7 @@ internal sealed class BackupRecords : IDisposable
         }
     }
 
-    private static DateTimeOffset? ExpiryOf(StateRecord record) =>
+    public static DateTimeOffset? ExpiryOf(StateRecord record) =>
         record.ExpiryMs switch
         {
             0 => null,

@@ -29,6 +29,12 @@ internal static class StatusDetails
             console.Write(Watches(nodes));
         }
 
+        if (view.HistoryId != 0)
+        {
+            console.WriteLine();
+            console.WriteLine($"History: {view.HistoryId:x16}");
+        }
+
         if (view.Placement is { } placement)
         {
             console.WriteLine();

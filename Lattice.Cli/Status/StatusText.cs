@@ -78,9 +78,10 @@ internal static class StatusText
             _ => incident.Class.Length > 0 ? $"halted: {incident.Class}" : "halted",
         };
 
-    private static string Sign(NodeCondition condition) =>
-        condition switch
+    private static string Sign(NodeView node) =>
+        node.Condition switch
         {
+            _ when node.Status.StartStep is not null => "⏳",
             NodeCondition.Ready => "✅",
             NodeCondition.CatchingUp or NodeCondition.Unproven => "⏳",
             NodeCondition.NoRoom or NodeCondition.ClockOff or NodeCondition.Outside => "❗",
@@ -132,7 +133,7 @@ internal static class StatusText
     private static string Line(ClusterView view, NodeView node, int roleWidth, int addressWidth)
     {
         string line =
-            $"Node {(node.Status.Node == 0 ? "?" : node.Status.Node)}: {Sign(node.Condition)} "
+            $"Node {(node.Status.Node == 0 ? "?" : node.Status.Node)}: {Sign(node)} "
             + $"{node.RoleText.PadRight(roleWidth)}   {node.Status.Address.PadRight(addressWidth)}";
         if (node.Status.Reachable)
         {
@@ -157,6 +158,7 @@ internal static class StatusText
                 $"{line}   no vote in group {string.Join(", ", groups)}",
             NodeCondition.CatchingUp => $"{line}   {WaitReason(view, node)}",
             NodeCondition.Outside => $"{line}   not a member",
+            _ when node.Status.StartStep is { } step => $"{line}   {step}",
             NodeCondition.NotStarted => $"{line}   expected to join",
             NodeCondition.Unreachable when node.RefusesConnections => $"{line}   refuses connections",
             NodeCondition.Unproven => $"{line}   unproven in group {string.Join(", ", node.UnprovenGroups)}",

@@ -26,6 +26,8 @@ internal sealed class GatewayPool : IGatewayPool
     private enum Rank
     {
         None,
+        EndedHistory,
+        OtherHistory,
         JustFailed,
         Suspect,
         Good,
@@ -34,6 +36,7 @@ internal sealed class GatewayPool : IGatewayPool
 
     private readonly LatticeClientOptions _options;
     private readonly CancellationTokenSource _disposed = new();
+    private readonly SeenHistories _histories = new();
 
     // Only the discovery loop replaces the array.
     private volatile NodeGateway[] _gateways;
@@ -102,10 +105,21 @@ internal sealed class GatewayPool : IGatewayPool
         {
             NodeGateway gateway = known[(start + i) % known.Length];
             Rank rank = RankOf(gateway, preferred, not);
+            if (rank is Rank.EndedHistory or Rank.OtherHistory)
+            {
+                gateway.CheckHistory();
+            }
+
             if (rank > best)
             {
                 (chosen, best) = (gateway, rank);
             }
+        }
+
+        if (best == Rank.OtherHistory)
+        {
+            // No node of the client's history is left.
+            _histories.ChangeTo(chosen!.History);
         }
 
         if (best < Rank.Good)
@@ -165,10 +179,11 @@ internal sealed class GatewayPool : IGatewayPool
         await refused!.ConfigureAwait(false);
     }
 
-    private static Rank RankOf(NodeGateway gateway, int preferred, IGateway? not) =>
+    private Rank RankOf(NodeGateway gateway, int preferred, IGateway? not) =>
         gateway switch
         {
             { IsConnected: false } => Rank.None,
+            _ when !_histories.Admits(gateway.History) => _histories.HasEnded(gateway.History) ? Rank.EndedHistory : Rank.OtherHistory,
             _ when gateway == not => Rank.JustFailed,
             { IsSuspect: true } => Rank.Suspect,
             _ => gateway.Node == preferred ? Rank.Preferred : Rank.Good,
@@ -200,7 +215,7 @@ internal sealed class GatewayPool : IGatewayPool
     /// <returns>Whether the gateways changed.</returns>
     private async Task<bool> DiscoverAsync()
     {
-        if (!_options.DiscoversGateways || Choose(0, not: null) is not NodeGateway asked)
+        if (!_options.DiscoversGateways || Choose(0, not: null) is not NodeGateway asked || !_histories.Admits(asked.History))
         {
             return false;
         }
@@ -234,7 +249,7 @@ internal sealed class GatewayPool : IGatewayPool
         return true;
     }
 
-    private NodeGateway NewGateway(string address) => new(address, _options, () => _connectionLost.TrySetResult());
+    private NodeGateway NewGateway(string address) => new(address, _options, _histories, () => _connectionLost.TrySetResult());
 
     private void ConnectToAll()
     {

@@ -17,6 +17,9 @@ internal sealed class NodeConnection(int node, RequestConnection requests, Forme
     /// <summary>Id of the node.</summary>
     public int Node => node;
 
+    /// <summary>Id of the node's history; 0: it has none.</summary>
+    public ulong History => requests.History.Id;
+
     /// <summary>The node is shutting down: until this time, other gateways are preferred.</summary>
     public long AvoidUntil { get; set; }
 

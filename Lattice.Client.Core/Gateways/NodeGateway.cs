@@ -11,8 +11,11 @@ namespace Lattice.Client.Gateways;
 /// <summary>A gateway that reconnects by itself, and knows whether its node has answered lately.</summary>
 /// <param name="address">host:port.</param>
 /// <param name="options">The client's options.</param>
+/// <param name="histories">Shared by the gateways of a client.</param>
 /// <param name="lost">Called when a connection is lost.</param>
-internal sealed class NodeGateway(string address, LatticeClientOptions options, Action? lost = null) : IGateway, IAsyncDisposable
+internal sealed class NodeGateway(string address, LatticeClientOptions options, SeenHistories histories, Action? lost = null)
+    : IGateway,
+        IAsyncDisposable
 {
     // A gateway is avoided for this long after a failed call if there are others. If it is also silent for this long after a
     // first failure, it is reconnected. That time doubles with each reconnection until the gateway answers: on a busy machine, a
@@ -47,6 +50,8 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
     private int _attempts;
     private Task _probing = Task.CompletedTask;
     private long _nextProbe;
+    private long _nextHistoryCheck;
+    private Task _historyCheck = Task.CompletedTask;
 
     /// <summary>The address, host:port.</summary>
     public string Address => address;
@@ -60,11 +65,17 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
     /// <inheritdoc/>
     public long LastActivity => _activity.Last;
 
+    /// <inheritdoc cref="NodeConnection.History"/>
+    public ulong History => _connection?.History ?? 0;
+
     /// <summary>Whether a call failed a moment ago, or the node is shutting down. Other gateways are preferred.</summary>
     public bool IsSuspect => Environment.TickCount64 < Math.Max(Interlocked.Read(ref _suspectUntil), _connection?.AvoidUntil ?? 0);
 
     /// <summary>Why the node rejected this client last; null if it is connected, or did not answer.</summary>
     public LatticeAccessException? Refusal => _connection is null ? _refusal : null;
+
+    /// <summary>The connection, if reads and writes may use it.</summary>
+    private NodeConnection? Admitted => _connection is { } open && histories.Admits(open.History) ? open : null;
 
     /// <summary>Starts to connect, and retries until connected.</summary>
     /// <returns>
@@ -86,12 +97,10 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
     }
 
     /// <inheritdoc/>
-    public Task<ShardReply> WriteAsync(uint group, ShardRequest request) =>
-        _connection?.WriteAsync(group, request) ?? Task.FromException<ShardReply>(NotConnected());
+    public Task<ShardReply> WriteAsync(uint group, ShardRequest request) => Admitted?.WriteAsync(group, request) ?? RefuseAsync();
 
     /// <inheritdoc/>
-    public Task<ShardReply> QueryAsync(uint group, ShardRequest request) =>
-        _connection?.QueryAsync(group, request) ?? Task.FromException<ShardReply>(NotConnected());
+    public Task<ShardReply> QueryAsync(uint group, ShardRequest request) => Admitted?.QueryAsync(group, request) ?? RefuseAsync();
 
     /// <inheritdoc/>
     public Task<ClusterTopology> TopologyAsync() => _connection?.TopologyAsync() ?? Task.FromException<ClusterTopology>(NotConnected());
@@ -134,6 +143,20 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
         }
     }
 
+    /// <summary>Asks a node with another history for a reply, with which it would name a new one. It gets no other requests.</summary>
+    public void CheckHistory()
+    {
+        lock (_gate)
+        {
+            if (Environment.TickCount64 >= _nextHistoryCheck && _historyCheck.IsCompleted)
+            {
+                _nextHistoryCheck = Environment.TickCount64 + SuspectMs;
+                _historyCheck = NextTopologyAsync(knownMap: 0, waitMs: 0);
+                TaskWaits.Observe(_historyCheck);
+            }
+        }
+    }
+
     /// <inheritdoc/>
     public void Failed()
     {
@@ -164,6 +187,19 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
     }
 
     private LatticeUnavailableException NotConnected() => new($"The gateway {address} is not connected.");
+
+    private Task<ShardReply> RefuseAsync()
+    {
+        if (histories.Admits(History))
+        {
+            return Task.FromException<ShardReply>(NotConnected());
+        }
+
+        string message =
+            $"The node at {address} has a history that the cluster has left in a restore or a forced election. Nothing was done. "
+            + "Check 'lattice status'.";
+        return Task.FromResult(new ShardReply { Status = ShardStatus.Unavailable, Message = message });
+    }
 
     /// <summary>Opens a short connection to get the node's current greeting.</summary>
     private async Task<NodeGreeting> GetGreetingAsync(IPEndPoint endpoint)
@@ -222,7 +258,7 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
 
         lock (_gate)
         {
-            if (unused is { } made && made.Node != current.Node && _connection == current && !_disposed.IsCancellationRequested)
+            if (unused is { } made && IsOtherNode(made, current) && _connection == current && !_disposed.IsCancellationRequested)
             {
                 (_connection, unused) = (made, current);
                 _ = DetachedTask.Run(() => DropWhenEndedAsync(made));
@@ -234,6 +270,10 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
             await unused.DisposeAsync().ConfigureAwait(false);
         }
     }
+
+    /// <summary>A restored cluster may have a node with the same id behind the same address.</summary>
+    private bool IsOtherNode(NodeConnection made, NodeConnection current) =>
+        made.Node != current.Node || (histories.Admits(made.History) && !histories.Admits(current.History));
 
     private async Task ReconnectAsync(NodeConnection former)
     {
@@ -309,6 +349,8 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
                 throw new LatticeUnavailableException($"The node at {address} belongs to the cluster '{greeting.Topology.Name}'.");
             }
 
+            requests.OnHistory = histories.See;
+            histories.See(requests.History);
             return requests.Greeting?.Features.HasFlag(NodeFeatures.Calls) == true
                 ? new NodeConnection(requests.Greeting.Node, requests, former: null, () => GetGreetingAsync(endpoint))
                 : await ConnectToEarlierVersionAsync(endpoint, requests, deadline.Token).ConfigureAwait(false);

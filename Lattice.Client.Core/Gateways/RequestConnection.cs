@@ -25,12 +25,19 @@ internal sealed class RequestConnection(Socket socket, ConnectionActivity activi
     private ulong _lastId;
     private volatile bool _hasEnded;
     private volatile string? _tlsProblem;
+    private volatile HistoryIds? _laterHistory;
 
     /// <summary>Completes when the connection has ended.</summary>
     public Task Ended => _ended.Task;
 
     /// <summary>The node's greeting; null if the node has an earlier version.</summary>
     public NodeGreeting? Greeting { get; private set; }
+
+    /// <summary>The node's history as of its last reply.</summary>
+    public HistoryIds History => _laterHistory ?? Greeting?.History ?? HistoryIds.None;
+
+    /// <summary>Called when the node has entered another history, before any reply of that one is returned.</summary>
+    public Action<HistoryIds>? OnHistory { get; set; }
 
     /// <summary>Connects to a gateway.</summary>
     /// <param name="gateway">The resolved address.</param>
@@ -246,6 +253,12 @@ internal sealed class RequestConnection(Socket socket, ConnectionActivity activi
     {
         if (!_waiting.TryRemove(frame.Id, out TaskCompletionSource<ShardReply>? done))
         {
+            if (frame is { Id: 0, Refusal: null } && NodeGreeting.Decode(frame.Reply.Payload) is { } greeting)
+            {
+                OnHistory?.Invoke(greeting.History);
+                _laterHistory = greeting.History;
+            }
+
             return;
         }
 

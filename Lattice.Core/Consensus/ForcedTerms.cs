@@ -5,6 +5,7 @@ namespace Lattice.Core.Consensus;
 /// nothing, and they may be a majority of the former voters. With a later term than the forced leader's, they would depose it when they
 /// return, and the group would lose every write since.
 /// </summary>
+/// <remarks>Only feature levels without histories need this.</remarks>
 internal static class ForcedTerms
 {
     // More terms than a log lags behind through ordinary elections, since a pre-vote precedes each of them.

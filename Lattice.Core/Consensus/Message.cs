@@ -67,6 +67,12 @@ public enum MessageKind : byte
 
     /// <summary>Replaces the heartbeats and heartbeat replies of all hibernating groups of two nodes. Handled by the node.</summary>
     NodeHeartbeat = 20,
+
+    /// <summary>Reports the sender's history, and asks for that of the receiver. Handled by the node, whatever its history.</summary>
+    History = 21,
+
+    /// <summary>Answers <see cref="History"/>.</summary>
+    HistoryReply = 22,
 }
 
 /// <summary>A message between two replicas of a group. Immutable. Fields that a kind does not use keep their defaults.</summary>

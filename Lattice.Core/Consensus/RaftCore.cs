@@ -52,6 +52,9 @@ internal sealed class RaftCore
 
     public Configuration Configuration => Configurations.Effective;
 
+    /// <inheritdoc cref="IRecoveryGate.HistoryId"/>
+    public ulong HistoryId => Options.RecoveryGate?.HistoryId ?? 0;
+
     public ulong Term { get; private set; }
 
     /// <summary>Candidate that received this replica's vote in <see cref="Term"/>; 0: none.</summary>

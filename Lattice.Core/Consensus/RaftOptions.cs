@@ -42,6 +42,12 @@ public sealed record RaftOptions
     /// </summary>
     public Func<IReadOnlyCollection<int>, ulong>? TimeOfRecovery { get; init; }
 
+    /// <summary>Null: a recovery needs no permission.</summary>
+    internal IRecoveryGate? RecoveryGate { get; init; }
+
+    /// <summary>The group, for <see cref="RecoveryGate"/>.</summary>
+    internal uint Group { get; init; }
+
     /// <summary>Minimum election timeout in ticks, at least 2. Each timeout is drawn from [ElectionTicks, 2 * ElectionTicks).</summary>
     public int ElectionTicks { get; init; } = 10;
 

@@ -89,7 +89,7 @@ internal sealed class RecoveryCandidateRole(RaftCore core, IReadOnlyCollection<i
         }
 
         ulong recoveredAtUs = Core.Options.TimeOfRecovery?.Invoke(participants) ?? 0;
-        if (forced)
+        if (forced && Core.HistoryId == 0)
         {
             // Only the winner enters such a term. A loser would make others believe that they have missed a forced election.
             Core.EnterTerm(ForcedTerms.Next(Core.Term, recoveredAtUs));

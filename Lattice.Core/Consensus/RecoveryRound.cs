@@ -53,6 +53,8 @@ internal sealed class RecoveryRound(RaftCore core)
     private ulong _round = core.Nonce;
     private bool _asking;
     private bool _forced;
+    private bool _waitsForHistory;
+    private ulong _askedInHistory;
     private int _windowTicks;
     private long _soughtTick = -1;
 
@@ -97,6 +99,11 @@ internal sealed class RecoveryRound(RaftCore core)
 
     public void Tick()
     {
+        if (_waitsForHistory && _askedInHistory != core.HistoryId)
+        {
+            Ask();
+        }
+
         if (!_forced || !_asking || --_windowTicks > 0)
         {
             return;
@@ -150,6 +157,7 @@ internal sealed class RecoveryRound(RaftCore core)
     {
         _asking = false;
         _forced = false;
+        _waitsForHistory = false;
         _agreedTick = -1;
         NeedsDecision = false;
         _answers.Clear();
@@ -167,6 +175,7 @@ internal sealed class RecoveryRound(RaftCore core)
 
         _agreedTick = AllAgree() ? _agreedTick : -1;
         _asking = true;
+        (_waitsForHistory, _askedInHistory) = (false, core.HistoryId);
         NeedsDecision = false;
         _windowTicks = core.Options.ElectionTicks;
         _round++;
@@ -254,9 +263,27 @@ internal sealed class RecoveryRound(RaftCore core)
         QuorumTracker.Of(configuration).Count(node => _answers.TryGetValue(node, out RecoveryAnswer answer) && answer.Last.Index == 0)
         == VoteResult.Won;
 
+    /// <summary>Answers from an earlier history do not count: their senders may have received entries since.</summary>
+    private bool IsPermitted()
+    {
+        if (core.HistoryId == 0)
+        {
+            return true;
+        }
+
+        var request = new RecoveryRequest(new Member(core.Node, core.Incarnation), core.Log.Last, core.Configurations.Latest, Answers);
+        return _askedInHistory == core.HistoryId && core.Options.RecoveryGate!.Permits(core.Options.Group, request);
+    }
+
     private void Campaign()
     {
         _asking = false;
+        _waitsForHistory = !IsPermitted();
+        if (_waitsForHistory)
+        {
+            return;
+        }
+
         ulong term = core.Term;
         foreach (ulong other in _terms.Values)
         {

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Lattice.Core.Catalog;
 using Lattice.Core.Consensus;
+using Lattice.Core.Histories;
 using Lattice.Core.Log;
 using Lattice.Core.Replication;
 using Lattice.Core.Sharding;
@@ -38,6 +39,8 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
     private readonly ReplicaTicks _ticks;
     private readonly NodeHeartbeats _heartbeats;
     private readonly FlushWaiters _flushWaiters;
+    private readonly HistoryController _histories;
+    private readonly HistoryRecorder _historyRecord;
     private volatile int _level;
     private int _ticksUntilNext = 1;
     private volatile bool _logDiskFull;
@@ -62,7 +65,11 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
         _bootstrap = new CatalogBootstrap(options);
         _levels = new FeatureLevelController(options, devices.Time);
         _wallClock = new ClusterWallClock(options.Node, devices.Time);
-        _factory = new ReplicaFactory(options, devices, startup, _identity, _records, wal, _engine, Trace, _levels, _wallClock);
+        History = new NodeHistory(LoadHistory(devices), _identity, devices, options.DataDirectory, () => _replicas!.All);
+        PeerHistories = new PeerHistories(History, options, devices);
+        _histories = new HistoryController(History, PeerHistories, _records, options, devices);
+        _historyRecord = new HistoryRecorder(History, devices.Random);
+        _factory = new ReplicaFactory(options, devices, startup, _identity, _records, wal, _engine, Trace, _levels, _wallClock, _histories);
         _replicas = new ReplicaSet(this, _factory, _identity, wal, _engine);
         _writer = devices.Writer ?? new LeaderWriter();
         _moves = new SlotMoves(devices.Writer, _scheduler, _tickSignal);
@@ -100,6 +107,16 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
     public LogStall Stall { get; }
 
     public Strangers Strangers { get; }
+
+    public NodeHistory History { get; }
+
+    public PeerHistories PeerHistories { get; }
+
+    /// <inheritdoc cref="HistoryRecorder.IsRecorded"/>
+    public bool IsHistoryRecorded => _historyRecord.IsRecorded;
+
+    /// <inheritdoc/>
+    public bool HasHistoryEnded => History.HasEnded;
 
     /// <summary>Free space on the node's volume.</summary>
     public DiskSpace Space { get; }
@@ -178,6 +195,7 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
         {
             core = new NodeCore(options, startup, wal, devices);
             core.ReadRecords(core._replicas.OpenSystemGroup().Loop.State);
+            core.History.Open(hasEntries: wal.Groups.Any(group => wal.Group(group).LastIndex > 0));
 
             // What recovery appended to the log counts as durable from here on.
             wal.Flush();
@@ -210,17 +228,27 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
         try
         {
             ulong lamport = FrameCodec.Open(frame, out ReadOnlyMemory<byte> messages);
-            if (Strangers.IsForeign(sender, MessageCodec.ClusterOf(messages.Span), Identity.ClusterId))
+            (ulong cluster, ulong history) = MessageCodec.OriginOf(messages.Span);
+            if (Strangers.IsForeign(sender, cluster, Identity.ClusterId))
             {
                 return;
             }
 
             Trace.Clock.Merge(lamport);
-            _levels.Heard(sender, FrameCodec.LevelsOf(frame.Span));
-            _wallClock.Heard(sender, FrameCodec.WallClockOf(frame.Span));
+            bool isAdmitted = PeerHistories.Admits(sender, history);
+            if (isAdmitted)
+            {
+                _levels.Heard(sender, FrameCodec.LevelsOf(frame.Span));
+                _wallClock.Heard(sender, FrameCodec.WallClockOf(frame.Span));
+            }
+
             foreach ((uint group, Message message) in MessageCodec.Read(messages))
             {
-                if (message.To == _options.Node)
+                if (message.To == _options.Node && message.Kind is MessageKind.History or MessageKind.HistoryReply)
+                {
+                    _histories.Receive(message);
+                }
+                else if (message.To == _options.Node && isAdmitted)
                 {
                     Deliver(group, message);
                 }
@@ -243,6 +271,7 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
         Space.Look();
         Stall.Tick(_ticksUntilNext, _logDiskFull);
         Strangers.ThrowIfOutvoted(Identity.ClusterId);
+        _histories.Tick();
         Replica[] replicas = _replicas.All;
         int ticks = _ticks.Tick(replicas);
         _tickSignal.Tick();
@@ -343,10 +372,20 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
         Log.Dispose();
     }
 
+    /// <exception cref="AbandonedHistoryException">The node has met a later history, and cannot join it.</exception>
+    private HistoryFile LoadHistory(NodeDevices devices)
+    {
+        var known = HistoryFile.Load(devices.Disk, _options.DataDirectory, Identity);
+        return known.Successor is null
+            ? known
+            : new HistoryJoin(Identity, known, Log, devices.Engine.Value).Run(_identity, devices.Disk, _options.DataDirectory);
+    }
+
     /// <summary>Follows the decisions in the system group: the feature level, and the data groups of a new catalogue.</summary>
     private void ReadRecords(StateMachine state)
     {
         SystemCatalog? catalog = _records.Read(state);
+        _historyRecord.Read(state);
         if (_records.Level.Level > 0)
         {
             UseLevel(_records.Level.Level);
@@ -383,6 +422,7 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
         }
         else if (Find(group) is { } replica)
         {
+            History.NoteDelivery(message);
             replica.Receive(message);
         }
         else if (
@@ -410,6 +450,7 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
     private void KeepLevel(ReplicaLoop system)
     {
         _levels.Tick(system, _records.Level);
+        _historyRecord.Tick(system, _level);
         if (_records.Level.Level > Identity.Level)
         {
             UseLevel(_records.Level.Level);

@@ -22,7 +22,8 @@ internal sealed class ReplicaFactory(
     BufferedStateEngine engine,
     CausalTrace trace,
     FeatureLevelController levels,
-    ClusterWallClock wallClock
+    ClusterWallClock wallClock,
+    IRecoveryGate recoveries
 )
 {
     private readonly ByteBudget _waitingWrites = new(options.WaitingWriteBytes);
@@ -92,6 +93,8 @@ internal sealed class ReplicaFactory(
         RaftOptions raftOptions = options.Replica.Raft(options.Node, incarnation, new Random(devices.Random.Next())) with
         {
             Peers = options.Peers,
+            Group = group,
+            RecoveryGate = recoveries,
             ElectionBackoffTicks = () => group == 0 ? 0 : context.ElectionBackoffTicks,
             ClusterNodes = () => cluster.Catalog.NodesOf(group).IsEmpty ? null : cluster.Members.Incarnations.Keys,
             BootstrapPeers = group == 0 && startup.MayBootstrap ? options.Peers : [],

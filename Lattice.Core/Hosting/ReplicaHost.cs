@@ -4,6 +4,7 @@ using Lattice.Core.Consensus;
 using Lattice.Core.Disk;
 using Lattice.Core.Divergences;
 using Lattice.Core.Groups;
+using Lattice.Core.Histories;
 using Lattice.Core.Log;
 using Lattice.Core.Maintenance;
 using Lattice.Core.Monitoring;
@@ -116,6 +117,9 @@ public sealed class ReplicaHost : IAsyncDisposable
     /// <summary>The feature level at which this node works.</summary>
     public int Level => Core.Level;
 
+    /// <summary>Id of the node's history; 0: none.</summary>
+    public ulong HistoryId => History.Id;
+
     /// <summary>The node that shall lead, as applied here.</summary>
     public LeaderPreference Preference => Records.Preference;
 
@@ -138,6 +142,10 @@ public sealed class ReplicaHost : IAsyncDisposable
     public long DirectoryBytes => Core.Sizes.DirectoryBytes;
 
     internal NodeCore Core => _runtime.Core;
+
+    internal NodeHistory History => Core.History;
+
+    internal PeerHistories PeerHistories => Core.PeerHistories;
 
     internal long LoggedBytes => _runtime.LogObserver.Bytes;
 
@@ -232,6 +240,9 @@ public sealed class ReplicaHost : IAsyncDisposable
 
     /// <summary>The status of this node's replica of a group; null: there is none.</summary>
     public ReplicaStatus? StatusOf(uint group) => Core.Find(group)?.Status;
+
+    /// <summary>Whether a group may have lost entries since the cluster had an earlier history.</summary>
+    public bool WasRecoveredSince(ulong history, uint group) => History.Own?.HasRecoveredSince(history, group) == true;
 
     /// <summary>Reports a finding of code that reads the node's state outside of its loops: the node has to stop.</summary>
     public void ReportFatal(Exception reason) => _runtime.FailDiverged(reason);

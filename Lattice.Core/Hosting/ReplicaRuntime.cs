@@ -3,6 +3,7 @@ using Lattice.Core.Consensus;
 using Lattice.Core.Disk;
 using Lattice.Core.Divergences;
 using Lattice.Core.Groups;
+using Lattice.Core.Histories;
 using Lattice.Core.Log;
 using Lattice.Core.Maintenance;
 using Lattice.Core.Monitoring;
@@ -250,7 +251,7 @@ internal sealed class ReplicaRuntime
 
     private void Fail(Exception reason)
     {
-        if (_fatal.TrySetResult(reason))
+        if (_fatal.TrySetResult(reason) && reason is not HistoryEndedException)
         {
             _log.Fatal(reason.Message, reason);
         }

@@ -175,6 +175,19 @@ public sealed class GroupLog : IRaftLogStorage
                 }
             );
 
+    /// <summary>Reads the entries that the log still has after an index, a megabyte at a time.</summary>
+    internal IEnumerable<Entry> EntriesAfter(ulong index)
+    {
+        for (ulong next = Math.Max(index + 1, FirstIndex); next <= LastIndex; )
+        {
+            foreach (Entry entry in Entries(next, LastIndex + 1, 1 << 20))
+            {
+                next++;
+                yield return entry;
+            }
+        }
+    }
+
     /// <summary>
     /// Appends entries, replacing all existing ones from the index of the first one on, and sets the hard state. They are
     /// readable at once, and durable when <see cref="WriteAheadLog.DurableSequence"/> reaches the returned number. A hard state

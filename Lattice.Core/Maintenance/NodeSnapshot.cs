@@ -26,6 +26,8 @@ public sealed class NodeSnapshot : IDisposable
     // The moment at which slots change their group takes milliseconds.
     private static readonly TimeSpan LongestWaitForMove = TimeSpan.FromSeconds(5);
 
+    private static readonly TimeSpan LongestWaitForHistory = TimeSpan.FromSeconds(2);
+
     private readonly List<GroupSnapshot> _groups;
 
     private NodeSnapshot(SnapshotFileInfo info, List<GroupSnapshot> groups, SlotCoverage coverage) =>
@@ -54,6 +56,7 @@ public sealed class NodeSnapshot : IDisposable
     internal static async Task<NodeSnapshot?> TakeAsync(NodeCore core, NodeCoreOptions options, TimeProvider time, ulong lowestNumber = 0)
     {
         var retry = new RetryTimer(time, LongestWaitForMove);
+        await WaitForRecordOfHistoryAsync(core, time).ConfigureAwait(false);
         while (await OpenAllAsync(core, time).ConfigureAwait(false) is [_, ..] views)
         {
             SlotCoverage coverage = SlotCoverage.Of(views);
@@ -93,6 +96,16 @@ public sealed class NodeSnapshot : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => Retain([]);
+
+    /// <summary>A new leader writes it with its first tick. A node without a leader must still be able to save what it has.</summary>
+    private static async Task WaitForRecordOfHistoryAsync(NodeCore core, TimeProvider time)
+    {
+        var retry = new RetryTimer(time, LongestWaitForHistory);
+        while (!core.IsHistoryRecorded && !retry.IsOver)
+        {
+            await retry.NextAsync().ConfigureAwait(false);
+        }
+    }
 
     private static async Task<List<GroupSnapshot>> OpenAllAsync(NodeCore core, TimeProvider time)
     {

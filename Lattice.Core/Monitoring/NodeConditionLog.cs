@@ -3,11 +3,14 @@ using Microsoft.Extensions.Logging;
 
 namespace Lattice.Core.Monitoring;
 
-/// <summary>Logs once when the log stalls or recovers, and once for each peer of another cluster. Used by the tick thread.</summary>
+/// <summary>
+/// Logs once when the log stalls or recovers, for each peer of another cluster, and for each history. Used by the tick thread.
+/// </summary>
 internal sealed partial class NodeConditionLog(NodeCore core, string directory, ILogger logger)
 {
     private readonly HashSet<int> _strangers = [];
     private bool _wasStalled;
+    private ulong _history;
 
     public void LogChanges()
     {
@@ -22,6 +25,12 @@ internal sealed partial class NodeConditionLog(NodeCore core, string directory, 
             {
                 LogRecovered(directory);
             }
+        }
+
+        if (core.History.Own is { } history && history.Id != _history)
+        {
+            _history = history.Id;
+            LogHistory(history.Id);
         }
 
         if (core.Strangers.Any || _strangers.Count > 0)
@@ -41,6 +50,9 @@ internal sealed partial class NodeConditionLog(NodeCore core, string directory, 
             + "Nodes with working disks take over this node's groups. Check the disk and its file system"
     )]
     private partial void LogStalled(string directory, double seconds);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "The node's data belongs to the history {History:x16}")]
+    private partial void LogHistory(ulong history);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "The disk of {Directory} completes writes in time again")]
     private partial void LogRecovered(string directory);

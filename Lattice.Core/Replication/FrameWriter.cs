@@ -29,12 +29,20 @@ public sealed class FrameWriter
     /// <param name="calendarMs">The node's wall clock time in milliseconds since 1970; 0: omitted, because the cluster's feature
     /// level does not support it.</param>
     /// <param name="clusterId">The node's cluster; 0: it has none yet.</param>
+    /// <param name="historyId">The node's history; 0: it has none.</param>
     /// <returns>The frame, valid until <see cref="Clear"/>.</returns>
-    public ReadOnlyMemory<byte> Seal(int node, LamportClock clock, LevelRange? levels = null, ulong calendarMs = 0, ulong clusterId = 0)
+    public ReadOnlyMemory<byte> Seal(
+        int node,
+        LamportClock clock,
+        LevelRange? levels = null,
+        ulong calendarMs = 0,
+        ulong clusterId = 0,
+        ulong historyId = 0
+    )
     {
-        if (clusterId != 0)
+        if (clusterId != 0 || historyId != 0)
         {
-            MessageCodec.WriteCluster(_buffer, clusterId);
+            MessageCodec.WriteOrigin(_buffer, clusterId, historyId);
         }
 
         if (calendarMs != 0)

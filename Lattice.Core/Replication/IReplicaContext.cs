@@ -19,6 +19,9 @@ internal interface IReplicaContext
     /// <summary>Whether the log has not been flushed for several election timeouts, although records wait for it.</summary>
     bool IsLogStalled { get; }
 
+    /// <summary>Whether the node has met a later history of its cluster, so that its replicas have to end.</summary>
+    bool HasHistoryEnded { get; }
+
     /// <summary>Whether this node would be a bad leader at present. It still leads if it wins an election.</summary>
     bool DeclinesLeadership { get; }
 

@@ -26,4 +26,7 @@ public interface IReplicaTransport
 
     /// <summary>Names a cluster in all further frames. Thread-safe.</summary>
     void UseCluster(ulong clusterId) { }
+
+    /// <summary>Names a history in all further frames. Thread-safe.</summary>
+    void UseHistory(ulong historyId) { }
 }

@@ -115,14 +115,23 @@ public static class MessageCodec
     }
 
     /// <summary>
-    /// Ends the messages of a frame with the id of the sender's cluster. It takes the place of the incarnation in a message to node 0,
-    /// which every version skips.
+    /// Ends the messages of a frame with the ids of the sender's cluster and history. They take the places of incarnation and term in a
+    /// message to node 0, which every version skips.
     /// </summary>
-    internal static void WriteCluster(IBufferWriter<byte> frame, ulong clusterId) =>
-        Write(frame, 0, new Message { Kind = MessageKind.NodeHeartbeat, FromIncarnation = clusterId });
+    internal static void WriteOrigin(IBufferWriter<byte> frame, ulong clusterId, ulong historyId) =>
+        Write(
+            frame,
+            0,
+            new Message
+            {
+                Kind = MessageKind.NodeHeartbeat,
+                FromIncarnation = clusterId,
+                Term = historyId,
+            }
+        );
 
-    /// <summary>The id that <see cref="WriteCluster"/> added to the messages; 0: none.</summary>
-    internal static ulong ClusterOf(ReadOnlySpan<byte> messages)
+    /// <summary>The ids that <see cref="WriteOrigin"/> added to the messages; 0: none.</summary>
+    internal static (ulong Cluster, ulong History) OriginOf(ReadOnlySpan<byte> messages)
     {
         while (
             messages.Length > FixedBytes && BinaryPrimitives.ReadUInt32LittleEndian(messages) is var length && length < messages.Length - 4
@@ -132,8 +141,8 @@ public static class MessageCodec
         }
 
         return messages.Length == FixedBytes && BinaryPrimitives.ReadUInt32LittleEndian(messages[ToAt..]) == 0
-            ? BinaryPrimitives.ReadUInt64LittleEndian(messages[(ToAt + 4)..])
-            : 0;
+            ? (BinaryPrimitives.ReadUInt64LittleEndian(messages[(ToAt + 4)..]), BinaryPrimitives.ReadUInt64LittleEndian(messages[^8..]))
+            : (0, 0);
     }
 
     /// <summary>Decodes the messages of a frame in order. Payloads reference the frame, which must not change afterwards.</summary>

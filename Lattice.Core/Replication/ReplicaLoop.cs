@@ -155,6 +155,11 @@ internal sealed class ReplicaLoop : IDisposable
     public bool Run(bool isShared = false)
     {
         _mayExecuteAhead = false;
+        if (_context.HasHistoryEnded && !IsRetired)
+        {
+            Abandon();
+        }
+
         if (IsFenced || IsRetired)
         {
             _inputs.RejectInputs(this);

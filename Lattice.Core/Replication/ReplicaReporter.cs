@@ -91,6 +91,7 @@ internal sealed class ReplicaReporter(
             Commit = _raft.Commit,
             EarlierCommit = _commits.Earlier,
             Applied = _state.Applied,
+            Revision = _state.Revision,
             FirstIndex = _log.FirstIndex,
             LastIndex = _log.LastIndex,
             LastTerm = _raft.LastPosition.Term,

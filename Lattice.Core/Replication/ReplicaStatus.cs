@@ -32,6 +32,9 @@ public sealed record ReplicaStatus
 
     public LogPosition Applied { get; init; }
 
+    /// <summary>Revision of the last applied write.</summary>
+    public ulong Revision { get; init; }
+
     /// <summary>First index in the log.</summary>
     public ulong FirstIndex { get; init; }
 

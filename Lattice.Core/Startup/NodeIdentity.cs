@@ -33,6 +33,9 @@ public sealed record NodeIdentity
     /// <summary>The cluster's last known feature level; 0: unknown.</summary>
     public int Level { get; init; }
 
+    /// <summary>Id of the history that the node's data belongs to; 0: none.</summary>
+    public ulong History { get; init; }
+
     /// <summary>Replicas that this incarnation has deleted.</summary>
     internal ReplicaGenerations Generations { get; init; } = ReplicaGenerations.None;
 
@@ -61,6 +64,7 @@ public sealed record NodeIdentity
                 + $"version={Version}\nnode={Node}\nincarnation={Incarnation:x16}\ncluster={ClusterId:x16}\n"
                 + $"name={ClusterName}\nlevel={Level}\n"
         );
+        text += History == 0 ? "" : string.Create(CultureInfo.InvariantCulture, $"history={History:x16}\n");
         text += Generations == ReplicaGenerations.None ? "" : $"generations={Generations}\n";
         return string.Create(CultureInfo.InvariantCulture, $"{text}{ChecksumKey}={Checksum(text):x16}\n");
     }
@@ -113,6 +117,7 @@ public sealed record NodeIdentity
             || !values.TryGetValue("cluster", out string? cluster)
             || !TryParseHex(cluster, out ulong clusterId)
             || !int.TryParse(values.GetValueOrDefault("level", "0"), NumberStyles.None, CultureInfo.InvariantCulture, out int level)
+            || !TryParseHex(values.GetValueOrDefault("history", "0"), out ulong history)
             || ReplicaGenerations.TryParse(values.GetValueOrDefault("generations", "")) is not { } generations
         )
         {
@@ -126,6 +131,7 @@ public sealed record NodeIdentity
             ClusterId = clusterId,
             ClusterName = values.GetValueOrDefault("name", ""),
             Level = level,
+            History = history,
             Generations = generations,
         };
     }

@@ -76,6 +76,29 @@ internal sealed class NodeIdentityFile(NodeCoreOptions options, IDisk disk, Node
         }
     }
 
+    /// <summary>Gives replicas new incarnations, with which they have no vote. They keep their data.</summary>
+    public void RenewIncarnations(IEnumerable<uint> groups)
+    {
+        lock (_gate)
+        {
+            Save(_identity with { Generations = groups.Aggregate(_identity.Generations, (all, group) => all.Next(group).Next(group)) });
+        }
+    }
+
+    /// <exception cref="DiskFullException">Nothing was changed.</exception>
+    public void UseHistory(ulong id)
+    {
+        if (Identity.History == id)
+        {
+            return;
+        }
+
+        lock (_gate)
+        {
+            Save(_identity with { History = id });
+        }
+    }
+
     private void Save(NodeIdentity changed)
     {
         changed.Save(disk, options.DataDirectory);

@@ -19,7 +19,7 @@ internal static class EpochCleanup
         }
     }
 
-    /// <summary>Deletes all rows of a data group.</summary>
+    /// <summary>Deletes all rows of a group.</summary>
     public static void DropGroup(IStateEngine engine, uint group) =>
         DropIfAny(engine, StateKeys.EpochStart(group, 0), StateKeys.EpochStart(group + 1, 0));
 

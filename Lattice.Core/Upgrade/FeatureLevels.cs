@@ -40,6 +40,9 @@ public static class FeatureLevels
     /// <summary>The last group of a transaction executes its part and the decision as one command.</summary>
     public const int Decisions = 5;
 
+    /// <summary>The cluster has a history id, and each recovery begins a new history.</summary>
+    public const int Histories = 6;
+
 #if LATTICE_NEXT
     // The next version, as built by the tests of upgrades (-p:LatticeNext=true). Every entry contains the level at which it was
     // written, so the current version rejects entries of the next one.
@@ -48,13 +51,13 @@ public static class FeatureLevels
     public const int Oldest = 2;
 
     /// <summary>Highest level that this binary supports.</summary>
-    public const int Newest = 6;
+    public const int Newest = 7;
 #else
     /// <summary>Lowest level that this binary supports.</summary>
     public const int Oldest = 1;
 
     /// <summary>Highest level that this binary supports.</summary>
-    public const int Newest = 5;
+    public const int Newest = 6;
 #endif
 
     public static LevelRange OfThisBinary => new(Oldest, Newest);

@@ -43,11 +43,15 @@ internal sealed class EtcdGroup(
 
     public IEnumerable<ulong> Incarnations => IncarnationsOf(host.StatusOf(Group)?.Configuration ?? Members.Empty);
 
+    public ulong History => host.HistoryId;
+
     // Before the bootstrap, requests wait for the first data group. It rejects them if it does not own the slot.
     private uint Group => host.Catalog.GroupOf(Journal.Slot) ?? 1;
 
     /// <summary>A learner takes no part in the recovery after a restore, and keeps its former incarnation until it joins again.</summary>
     public static IEnumerable<ulong> IncarnationsOf(Members members) => members.Voters.Select(members.IncarnationOf).Where(id => id != 0);
+
+    public bool WasRecoveredSince(ulong history) => host.WasRecoveredSince(history, Group);
 
     public Task LeaderChange(int known) => shards.LeaderChange(Group, known);
 

@@ -127,7 +127,7 @@ internal sealed class Sequencer(IEtcdGroup group, Journal journal, KeySpace spac
 
         var executor = new ProposalExecutor(space.Store, group, journal.MaxMutationBytes, options, log);
         _epoch = new Epoch(space.Store, executor, leaderChange) { Head = after, Checkpointer = new Checkpointer(journal, options) };
-        if (after.Incarnations.Count == 0 || after.Incarnations.Intersect(_incarnations).Any())
+        if (!MayHaveLostEntries(after))
         {
             return status;
         }
@@ -184,7 +184,7 @@ internal sealed class Sequencer(IEtcdGroup group, Journal journal, KeySpace spac
         Operation[] records = [.. RecordChain.Log.Append(after.Log, entry.ToByteArray(), journal.PieceBytes)];
         store.CheckTentative();
         after.LogCost += RecordChain.CostOf(records);
-        NoteIncarnations(after);
+        NoteOrigin(after);
         WriteStatus status = await journal.WriteAsync(epoch.Head, after, records);
         if (status == WriteStatus.Executed)
         {
@@ -195,8 +195,13 @@ internal sealed class Sequencer(IEtcdGroup group, Journal journal, KeySpace spac
         return status;
     }
 
-    private void NoteIncarnations(Head head)
+    /// <summary>A head without incarnations has no entry yet. Without histories, only a restore shows, by its new incarnations.</summary>
+    private bool MayHaveLostEntries(Head head) =>
+        head.Incarnations.Count > 0 && (group.WasRecoveredSince(head.History) || !head.Incarnations.Intersect(_incarnations).Any());
+
+    private void NoteOrigin(Head head)
     {
+        head.History = group.History;
         _incarnations = group.Incarnations.ToArray() is { Length: > 0 } current ? current : _incarnations;
         head.Incarnations.Clear();
         head.Incarnations.AddRange(_incarnations);
@@ -225,7 +230,7 @@ internal sealed class Sequencer(IEtcdGroup group, Journal journal, KeySpace spac
         {
             foreach ((Head after, Operation[] records) in import.Add(piece, epoch.Head, epoch.Store))
             {
-                NoteIncarnations(after);
+                NoteOrigin(after);
                 if (await journal.WriteAsync(epoch.Head, after, records) is not WriteStatus.Executed and var status)
                 {
                     _epoch = null;

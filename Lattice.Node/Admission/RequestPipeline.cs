@@ -31,6 +31,9 @@ internal sealed class RequestPipeline(
     /// <summary>False for the node's own reads, which would show as load of clients.</summary>
     public bool CountsReads { get; init; } = true;
 
+    /// <summary>The history that a greeting names at present.</summary>
+    public ulong HistoryId => topology.HistoryId;
+
     /// <summary>Answers the first request of a connection, with the topology or a rejection.</summary>
     /// <param name="bearer">The client's token; null if it is unknown, or if clients need none.</param>
     public ReplyFrame Greet(Requester client, RequestFrame greeting, out TokenRecord? bearer) =>

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Lattice.Archive.Format;
 using Lattice.Core.Catalog;
 using Lattice.Core.Consensus;
+using Lattice.Core.Histories;
 using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
 using Lattice.Grains.Requests;
@@ -22,8 +23,12 @@ internal sealed class ArchivedCluster(ReplicaHost host, MemberDirectory members,
 
     public SystemCatalog Catalog => host.Catalog;
 
+    /// <summary>Null: the cluster has none yet.</summary>
+    public History? History => host.History.Own;
+
     /// <summary>The leader of the system group archives.</summary>
-    public bool IsArchiver => host.Catalog.IsBootstrapped && host.StatusOf(SystemCatalog.Group)?.Role == RaftRole.Leader;
+    public bool IsArchiver =>
+        host.Catalog.IsBootstrapped && !host.History.HasEnded && host.StatusOf(SystemCatalog.Group)?.Role == RaftRole.Leader;
 
     /// <summary>False while this node's data is being replaced.</summary>
     public bool KnowsMembers => Members is not null;
@@ -43,6 +48,9 @@ internal sealed class ArchivedCluster(ReplicaHost host, MemberDirectory members,
 
     private Configuration? Members =>
         host.StatusOf(SystemCatalog.Group) is { Role: not RaftRole.Recovering, Configuration: { IsEmpty: false } known } ? known : null;
+
+    /// <summary>Whether a timeline may get the cluster's next entries. The first history continues one that began without any.</summary>
+    public bool HasHistoryOf(TimelineHeader timeline) => History.Match(timeline.History?.Id ?? 0, host.HistoryId);
 
     public ulong NewId() => (ulong)host.Random.NextInt64(1, long.MaxValue);
 

@@ -1,6 +1,7 @@
 using Lattice.Archive.Format;
 using Lattice.Archive.Targets;
 using Lattice.Archive.Timelines;
+using Lattice.Core.Histories;
 using Lattice.Node.Hosting;
 using Lattice.Node.Status;
 using Microsoft.Extensions.Hosting;
@@ -17,6 +18,7 @@ internal sealed class Archiver(
     SnapshotBarrier barrier,
     ArchiveState state,
     ArchiveLog log,
+    HistoryWatch histories,
     FlushRequests flushes,
     SnapshotRequests snapshots
 ) : BackgroundService
@@ -60,19 +62,20 @@ internal sealed class Archiver(
         using IArchiveTarget target = Policy.OpenTarget();
         var root = new ArchiveRoot(new ObjectStore(target, cluster.Time, ended.Token), Policy.LoadKeys);
         state.ReadKeys();
-        if (await TimelineChoice.FindAsync(root, cluster, state, _ended) is not { } choice)
+        if (await TimelineChoice.FindAsync(root, cluster, state, histories, _ended) is not { } choice)
         {
             return;
         }
 
         WithdrawClaim(choice);
+        History? history = cluster.History;
         ClusterCapture? first = null;
         if (choice.Cause is not null && (first = await CaptureAsync(stopping)) is null)
         {
             return;
         }
 
-        if ((first is null ? choice.Own : await BeginAsync(root, choice, first)) is not { } own)
+        if ((first is null ? choice.Own : await BeginAsync(root, choice, first, history)) is not { } own)
         {
             return;
         }
@@ -131,7 +134,7 @@ internal sealed class Archiver(
     }
 
     /// <summary>Returns null if another node was faster.</summary>
-    private async Task<OwnTimeline?> BeginAsync(ArchiveRoot root, TimelineChoice choice, ClusterCapture first)
+    private async Task<OwnTimeline?> BeginAsync(ArchiveRoot root, TimelineChoice choice, ClusterCapture first, History? history)
     {
         var header = new TimelineHeader(
             cluster.NewId(),
@@ -140,7 +143,8 @@ internal sealed class Archiver(
             first.TakenMs,
             root.Encrypts,
             choice.Cause!.Value,
-            choice.Own?.Timeline.Number ?? 0
+            choice.Own?.Timeline.Number ?? 0,
+            history
         );
         var start = new Segment
         {
@@ -148,6 +152,12 @@ internal sealed class Archiver(
             Incarnations = cluster.Incarnations,
             Ends = first.Positions,
         };
+        if (!cluster.HasHistoryOf(header))
+        {
+            // A group was recovered during the capture.
+            return null;
+        }
+
         if (await root.BeginAsync(choice.NextNumber, header) is not { } timeline || !await timeline.AppendAsync(start))
         {
             return null;

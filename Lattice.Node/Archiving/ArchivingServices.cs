@@ -14,5 +14,7 @@ internal static class ArchivingServices
             .AddSingleton<FlushRequests>()
             .AddSingleton<SnapshotRequests>()
             .AddSingleton<Archiver>()
+            .AddSingleton<HistoryWatch>()
+            .AddHostedService(static provided => provided.GetRequiredService<HistoryWatch>())
             .AddHostedService<TargetProbe>();
 }

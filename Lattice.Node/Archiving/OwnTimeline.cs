@@ -4,7 +4,7 @@ using Lattice.Archive.Timelines;
 namespace Lattice.Node.Archiving;
 
 /// <summary>
-/// The last timeline of a cluster's present history. A restored cluster has none, because its nodes have new incarnations.
+/// The last timeline that a cluster has written: in its present history, or before a forced election. A restored cluster has none.
 /// </summary>
 /// <param name="Last">The last segment that can be read.</param>
 /// <param name="HasDamagedEnd">Whether later segments exist.</param>
@@ -28,7 +28,7 @@ internal sealed record OwnTimeline(Timeline Timeline, Segment Last, bool HasDama
             if (
                 !replaced.Contains(timeline.Number)
                 && await ReadBackFromAsync(timeline, number) is { } last
-                && last.Incarnations.Intersect(cluster.Incarnations).Any()
+                && IsOf(cluster, timeline.Header, last)
             )
             {
                 return new OwnTimeline(timeline, last, HasDamagedEnd: last.Number != number);
@@ -44,6 +44,12 @@ internal sealed record OwnTimeline(Timeline Timeline, Segment Last, bool HasDama
         IEnumerable<ulong> snapshots = (await Timeline.ListSnapshotsAsync()).Select(snapshot => snapshot.TakenMs);
         return snapshots.Concat(Last.Entries.Select(entry => entry.TimeMs)).Append(Last.CompleteMs).Max();
     }
+
+    private static bool IsOf(ArchivedCluster cluster, TimelineHeader header, Segment last) =>
+        header.History is { } written && cluster.History is { } own
+            ? own.Id == written.Id || own.Since(written.Id)?.Any(branch => branch.IsRestore) == false
+            // Without histories, only the new incarnations of its nodes show that a cluster was restored.
+            : last.Incarnations.Intersect(cluster.Incarnations).Any();
 
     private static async Task<Segment?> ReadBackFromAsync(Timeline timeline, long last)
     {

@@ -21,16 +21,29 @@ internal sealed record TimelineChoice(OwnTimeline? Own, TimelineCause? Cause, in
 
     public static bool IsClockSetBack(ulong earlierMs, ulong nowMs) => nowMs < Moment.Before(earlierMs, ClockTolerance);
 
-    /// <summary>Returns null while a former archiver may still be beginning a timeline, which this node would then continue.</summary>
+    /// <summary>
+    /// Returns null if the target has a later history, and while a former archiver may still be beginning a timeline.
+    /// </summary>
     /// <param name="ended">The last timeline that this node could not continue; null: none.</param>
     /// <exception cref="ArchiveException">The target belongs to another cluster, or this node lacks a key.</exception>
-    public static async Task<TimelineChoice?> FindAsync(ArchiveRoot root, ArchivedCluster cluster, ArchiveState state, TimelineEnd? ended)
+    public static async Task<TimelineChoice?> FindAsync(
+        ArchiveRoot root,
+        ArchivedCluster cluster,
+        ArchiveState state,
+        HistoryWatch histories,
+        TimelineEnd? ended
+    )
     {
         // A directory may be empty only while its volume is not mounted. Afterwards, the numbers must not collide.
         int next = Math.Max(await root.NextNumberAsync(), state.SeenTimeline + 1);
         List<Timeline> timelines = await root.ListAsync(damaged: static _ => { });
         RequireOwnTarget(timelines, cluster);
         RequireEncryptionToContinue(timelines, root);
+        if (!await histories.MayContinueAsync(timelines))
+        {
+            return null;
+        }
+
         if (timelines is [.., var last] && await IsBeginningAsync(last, cluster.NowMs))
         {
             return null;
@@ -65,7 +78,7 @@ internal sealed record TimelineChoice(OwnTimeline? Own, TimelineCause? Cause, in
             return TimelineCause.Clock;
         }
 
-        if (own.HasDamagedEnd)
+        if (own.HasDamagedEnd || !cluster.HasHistoryOf(own.Timeline.Header))
         {
             return TimelineCause.Gap;
         }

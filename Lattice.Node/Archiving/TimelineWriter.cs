@@ -58,6 +58,11 @@ internal sealed class TimelineWriter(
 
             Publish();
             TimeSpan pause = await CollectAsync(nowMs, ended);
+            if (!cluster.HasHistoryOf(own.Timeline.Header))
+            {
+                return TimelineCause.Gap;
+            }
+
             if (FindEnd() is { } cause)
             {
                 return cause;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Lattice.Core.Catalog;
 using Lattice.Core.Consensus;
 using Lattice.Core.Groups;
 using Lattice.Core.Hosting;
@@ -91,7 +92,7 @@ internal sealed partial class OperatorCalls(
             new NodeMembership
             {
                 Node = status.Identity.Node,
-                Incarnation = status.Identity.Incarnation,
+                Incarnation = status.Identity.IncarnationIn(SystemCatalog.Group),
                 PreferredLeader = host.Preference.Node,
                 Registered = host.Registry.Addresses.ToDictionary(),
                 Groups = [.. status.Replicas.Select(replica => GroupObservation.Describe(replica, host.Placement.UsageOf(replica.Group)))],

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
+using Lattice.Core.Histories;
 using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
 using Lattice.Node.Operations;
@@ -26,6 +27,7 @@ internal sealed partial class PeerListener(
     NodeStatusSource status,
     StatusCollector cluster,
     JointStop stop,
+    StartNotices starts,
     ILogger<PeerListener> logger
 )
 {
@@ -78,15 +80,21 @@ internal sealed partial class PeerListener(
         peers.Accept(greeting);
         if (greeting.Asks && await FrameStream.TakeOneAsync(input, MaxRequestBytes).ConfigureAwait(false) is { } request)
         {
-            FrameStream.Write(connection.Output, await AnswerAsync(request).ConfigureAwait(false));
+            FrameStream.Write(connection.Output, await AnswerAsync(greeting, request).ConfigureAwait(false));
             await connection.Output.FlushAsync().ConfigureAwait(false);
         }
 
         return !greeting.Asks;
     }
 
-    private async Task<byte[]> AnswerAsync(ReadOnlyMemory<byte> request)
+    private async Task<byte[]> AnswerAsync(PeerGreeting greeting, ReadOnlyMemory<byte> request)
     {
+        if (greeting.History != 0 && !History.Match(greeting.History, host.HistoryId))
+        {
+            // Neither node may use the other's records or status. Their frames settle which history goes on.
+            return [(byte)OutcomeKind.NotLeader];
+        }
+
         var kind = (PeerRequest)request.Span[0];
         ReadOnlyMemory<byte> body = request[1..];
         Outcome outcome = kind switch
@@ -101,6 +109,8 @@ internal sealed partial class PeerListener(
                 0
             ),
             PeerRequest.NeedsMajority or PeerRequest.WritesStates => stop.Answer(kind),
+            PeerRequest.Protections => new Outcome(OutcomeKind.Done, host.Protections.Value, 0),
+            PeerRequest.Starting => starts.Note(body.Span),
             _ => Outcome.Failed(OutcomeKind.Malformed),
         };
         return [(byte)outcome.Kind, .. outcome.Result.Span];

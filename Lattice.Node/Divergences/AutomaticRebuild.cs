@@ -4,7 +4,6 @@ using Lattice.Node.Peers;
 using Lattice.Node.Status;
 using Lattice.Node.Verifiers;
 using Lattice.Protocol.Calls;
-using Lattice.Protocol.Streams;
 
 namespace Lattice.Node.Divergences;
 
@@ -59,8 +58,7 @@ internal sealed class AutomaticRebuild(NodeSettings settings, IDisk disk, TimePr
     /// <summary>Returns what is missing; null if a peer sees an agreeing majority in all groups of this node.</summary>
     private async Task<string?> FindMissingMajorityAsync(IPeerConnector peers)
     {
-        IEnumerable<PeerSettings> others = settings.Cluster.Peers.Where(peer => peer.Id != settings.Node);
-        Outcome[] answers = await Task.WhenAll(others.Select(peer => AskForStatusAsync(peers, peer))).ConfigureAwait(false);
+        Outcome[] answers = await PeerGreeting.AskAllAsync(settings, peers, PeerRequest.ClusterStatus, default, time).ConfigureAwait(false);
         IReadOnlyList<uint>? groupsWithout = answers
             .Where(answer => answer.Kind == OutcomeKind.Done)
             .Select(answer => AgreeingMajority.FindGroupsWithout(CallCodec.Decode<ClusterStatus>(answer.Result), settings.Node))
@@ -72,14 +70,4 @@ internal sealed class AutomaticRebuild(NodeSettings settings, IDisk disk, TimePr
             [var first, ..] => $"group {first} has none",
         };
     }
-
-    private Task<Outcome> AskForStatusAsync(IPeerConnector peers, PeerSettings peer) =>
-        new PeerGreeting(settings.Cluster.Name, PeerGreeting.NoNode, peer.Id, settings.Self.Address, Asks: true).AskAsync(
-            peers,
-            [NetworkAddress.Parse(peer.Address).ToEndPoint()],
-            PeerRequest.ClusterStatus,
-            body: default,
-            time,
-            CancellationToken.None
-        );
 }

@@ -1,6 +1,7 @@
 using Lattice.Archive.Backups;
 using Lattice.Core.Disk;
 using Lattice.Core.Divergences;
+using Lattice.Core.Histories;
 using Lattice.Core.Hosting;
 using Lattice.Core.Reports;
 using Lattice.Core.Storage;
@@ -223,6 +224,11 @@ internal sealed partial class NodeLifeCycle(NodeInfo node, IDisk disk, TimeProvi
         {
             // The report is still in its place, so the next start goes on with the rebuild.
         }
+        catch (AbandonedHistoryException e)
+        {
+            LogAbandoned(e.Message);
+            failed(e);
+        }
         catch (Exception e)
         {
             LogNotRebuilt(e);
@@ -230,11 +236,17 @@ internal sealed partial class NodeLifeCycle(NodeInfo node, IDisk disk, TimeProvi
         }
     }
 
-    /// <summary>Waits for a failure of the replicas. Returns whether the node rebuilds itself.</summary>
+    /// <summary>Waits for a failure of the replicas. Returns whether the node opens its data again.</summary>
     private async Task<bool> HaltAsync(DivergenceHalt halt, Action<Exception> failed)
     {
         Exception reason = await Replicas.Fatal.ConfigureAwait(false);
         _phase = NodePhase.Halted;
+        if (reason is HistoryEndedException)
+        {
+            LogHistoryEnded(reason.Message);
+            return true;
+        }
+
         if (reason is not StateDivergenceException diverged)
         {
             failed(reason);
@@ -257,6 +269,7 @@ internal sealed partial class NodeLifeCycle(NodeInfo node, IDisk disk, TimeProvi
             return false;
         }
 
+        LogRebuilds();
         return true;
     }
 
@@ -273,11 +286,14 @@ internal sealed partial class NodeLifeCycle(NodeInfo node, IDisk disk, TimeProvi
     private async Task RebuildAsync(IReadOnlyList<IRebuildParticipant> participants, CancellationToken stopping)
     {
         _phase = NodePhase.Rebuilding;
-        LogRebuilds();
         await TellAsync(participant => participant.BeforeCloseAsync(stopping)).ConfigureAwait(false);
         await CloseReplicasAsync(stopping).ConfigureAwait(false);
         await TellAsync(participant => participant.AfterCloseAsync(stopping)).ConfigureAwait(false);
-        await ClearWithMajorityAsync(stopping).ConfigureAwait(false);
+        if (await Replicas.Fatal.ConfigureAwait(false) is StateDivergenceException)
+        {
+            await ClearWithMajorityAsync(stopping).ConfigureAwait(false);
+        }
+
         Replicas.Reopen(NewEngine());
         await TellAsync(participant => participant.AfterReopenAsync(stopping)).ConfigureAwait(false);
         _phase = NodePhase.Serving;
@@ -321,6 +337,12 @@ internal sealed partial class NodeLifeCycle(NodeInfo node, IDisk disk, TimeProvi
         Message = "The node rebuilds itself. Its process keeps running, and the other nodes answer its requests"
     )]
     private partial void LogRebuilds();
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "{Reason} The node joins it, unless it has writes that the cluster lacks")]
+    private partial void LogHistoryEnded(string reason);
+
+    [LoggerMessage(Level = LogLevel.Critical, Message = "{Reason}")]
+    private partial void LogAbandoned(string reason);
 
     [LoggerMessage(Level = LogLevel.Error, Message = "{Reason}")]
     private partial void LogWaits(string reason);

@@ -14,7 +14,7 @@ internal enum NodePhase
     /// <summary>A check or the disk has failed. After a divergence, the node writes its report.</summary>
     Halted,
 
-    /// <summary>The node closes its data, waits for a majority, and begins again without data. It then serves again.</summary>
+    /// <summary>The node closes its data and opens it again: emptied after a divergence, or to join a later history.</summary>
     Rebuilding,
 
     /// <summary>The host has disposed the node. Another start needs a new life cycle.</summary>

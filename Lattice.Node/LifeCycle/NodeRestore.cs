@@ -4,6 +4,7 @@ using System.Text;
 using Lattice.Archive.Backups;
 using Lattice.Core.Catalog;
 using Lattice.Core.Disk;
+using Lattice.Core.Histories;
 using Lattice.Core.Maintenance;
 using Lattice.Core.Reports;
 using Lattice.Core.Snapshots;
@@ -203,6 +204,7 @@ internal sealed class NodeRestore(NodeSettings settings, IDisk disk, RestoreOpti
         disk.Link(snapshot, Path.Combine(Snapshots, SnapshotFile.LatestName));
         disk.SyncDirectory(Snapshots);
         NoteClearedDivergence(now);
+        HistoryFile.CarryOver(disk, Data, _staging.Prepared);
 
         // The restore may run as another user than the service.
         disk.Directories.CopyOwner(Data, _staging.Prepared);

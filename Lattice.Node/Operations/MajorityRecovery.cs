@@ -45,6 +45,16 @@ internal sealed class MajorityRecovery(
         return null;
     }
 
+    /// <summary>Adds to the warning of a forced election that the archive may be the better source.</summary>
+    public OperationPlan NameArchive(OperationRequest request, OperationPlan plan)
+    {
+        const string Advice =
+            "The archive may have writes that these nodes lack. 'lattice archive list' shows how far it reaches, and "
+            + "'lattice restore N --at latest' on all nodes continues from there instead.";
+        bool isForced = request.Kind == OperationKind.TransferLeadership && plan.Confirmation.Length > 0;
+        return isForced && self.Archive is not null ? plan with { Warning = $"{plan.Warning}\n{Advice}" } : plan;
+    }
+
     /// <summary>Forces the elections of a confirmed request, if that is necessary. The operation reports whether they succeeded.</summary>
     public async Task PrepareAsync(OperationRequest request)
     {

@@ -124,7 +124,7 @@ internal sealed class TransferLeadershipOperation(
             "The most up-to-date node that responds will lead each group. Data that exists only on unresponsive nodes, "
                 + "or existed on nodes that are empty now, is lost permanently, including acknowledged writes. "
                 + "A node that returns later receives the data of the others. "
-                + "If it has writes that they lack, it may first stop with a divergence report. "
+                + "If it has writes that they lack, it stops instead, and says how to go on. "
         );
         if (latest.Groups.Any(group => group.Leader == 0 && group.Members.Voters.Any(voter => !latest.Nodes.ContainsKey(voter))))
         {

@@ -1,3 +1,4 @@
+using Lattice.Core.Hosting;
 using Lattice.Node.Hosting;
 using Lattice.Protocol.Peers;
 using Microsoft.Extensions.Logging;
@@ -12,11 +13,13 @@ internal abstract class PeerDirectory(TimeProvider time, ILogger logger)
     /// <summary>The membership database; null if the node's configuration names none.</summary>
     public abstract IMembershipDatabase? Database { get; }
 
-    /// <summary>Returns null if the membership does not list the node as running.</summary>
-    public abstract IReplicaCalls? Find(int node);
+    protected abstract ReplicaHost Host { get; }
+
+    /// <summary>Returns null if the membership does not list the node as running, or if it has another history.</summary>
+    public IReplicaCalls? Find(int node) => Host.PeerHistories.HasOther(node) ? null : ReplicasOf(node);
 
     /// <inheritdoc cref="Find"/>
-    public abstract IOperatorCalls? FindOperator(int node);
+    public IOperatorCalls? FindOperator(int node) => Host.PeerHistories.HasOther(node) ? null : OperatorOf(node);
 
     /// <summary>Removes a process from the membership, so that its grains can be activated elsewhere.</summary>
     public abstract Task DeclareDeadAsync(PeerProcess process);
@@ -28,6 +31,10 @@ internal abstract class PeerDirectory(TimeProvider time, ILogger logger)
     /// <inheritdoc cref="AskAsync{T}(int, Func{IReplicaCalls, ValueTask{T}}, TimeSpan)"/>
     public Task<T?> AskOperatorAsync<T>(int node, Func<IOperatorCalls, ValueTask<T>> query, TimeSpan timeout) =>
         AskAsync(FindOperator(node), query, timeout);
+
+    protected abstract IReplicaCalls? ReplicasOf(int node);
+
+    protected abstract IOperatorCalls? OperatorOf(int node);
 
     private async Task<T?> AskAsync<TCalls, T>(TCalls? calls, Func<TCalls, ValueTask<T>> query, TimeSpan timeout)
         where TCalls : class

@@ -36,6 +36,24 @@ internal sealed record PeerGreeting(string Cluster, int From, int To, string Add
     /// </summary>
     public IReadOnlyList<string>? Requires { get; init; }
 
+    /// <summary>The id of the sender's history; 0: it has none.</summary>
+    public ulong History { get; init; }
+
+    /// <summary>Asks the peers in the configuration of a node whose replicas are closed.</summary>
+    public static Task<Outcome[]> AskAllAsync(
+        NodeSettings node,
+        IPeerConnector connector,
+        PeerRequest kind,
+        ReadOnlyMemory<byte> body,
+        TimeProvider time
+    ) =>
+        Task.WhenAll(
+            from peer in node.Cluster.Peers
+            where peer.Id != node.Node
+            let greeting = new PeerGreeting(node.Cluster.Name, NoNode, peer.Id, node.Self.Address, Asks: true)
+            select greeting.AskAsync(connector, [NetworkAddress.Parse(peer.Address).ToEndPoint()], kind, body, time, CancellationToken.None)
+        );
+
     /// <summary>Sends this greeting and a request to the first of the peer's addresses that responds.</summary>
     /// <returns>Without a response <see cref="OutcomeKind.NotLeader"/>, or an unknown outcome for a write that may have arrived.</returns>
     public async Task<Outcome> AskAsync(

@@ -31,4 +31,10 @@ internal enum PeerRequest : byte
 
     /// <summary>Asks whether its stop is at <see cref="StopStage.Writing"/>, as one byte.</summary>
     WritesStates,
+
+    /// <summary>Asks for the record of the protections that the cluster requires.</summary>
+    Protections,
+
+    /// <summary>Says what a node does before it opens its ports: its id, and a text.</summary>
+    Starting,
 }

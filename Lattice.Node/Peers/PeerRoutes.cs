@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
+using Lattice.Core.Upgrade;
 using Lattice.Node.Hosting;
 using Lattice.Protocol.Streams;
 
@@ -71,6 +72,15 @@ internal sealed class PeerRoutes(
     internal Task<Outcome> AskAsync(int node, PeerRequest kind, ReadOnlyMemory<byte> body) =>
         Greeting(node, asks: true).AskAsync(connector, AddressesOf(node), kind, body, time, CancellationToken.None);
 
+    /// <summary>
+    /// Returns the first bytes of a connection to an address from the membership database. Version 0.1.0 knows no greeting, so it is only
+    /// sent to name the protections that the receiver needs before it gets any records.
+    /// </summary>
+    internal ReadOnlyMemory<byte> BeginningWithDatabase(int node) =>
+        host.Level >= FeatureLevels.MembershipInCluster && !host.Protections.Value.IsEmpty
+            ? Greeting(node, asks: false).Encode()
+            : NodeStream.Mark;
+
     private async Task<FrameConnection?> ConnectAsync(int node)
     {
         foreach (EndPoint address in AddressesOf(node))
@@ -85,7 +95,11 @@ internal sealed class PeerRoutes(
     }
 
     private PeerGreeting Greeting(int to, bool asks) =>
-        new(self.ClusterName, self.Node, to, connector.Address, asks) { Requires = Protection.Decode(host.Protections) };
+        new(self.ClusterName, self.Node, to, connector.Address, asks)
+        {
+            Requires = Protection.Decode(host.Protections),
+            History = host.HistoryId,
+        };
 
     private IEnumerable<EndPoint> AddressesOf(int node) =>
         members
@@ -96,7 +110,7 @@ internal sealed class PeerRoutes(
             .Distinct(StringComparer.Ordinal)
             .Select(address => NetworkAddress.Parse(address).ToEndPoint());
 
-    // With a membership database, frames go to this address without a greeting, so the configured one may be outdated.
+    // With a membership database, frames go to this address, so the configured one may be outdated.
     private string AddressInDatabase(int node) =>
         peers.Database is { IsInUse: true } ? peers.Known.FirstOrDefault(peer => peer.Node == node).Address?.Endpoint.ToString() ?? "" : "";
 }

@@ -13,6 +13,7 @@ internal static class PeerServices
             .AddSingleton<PeerRoutes>()
             .AddSingleton<PeerTransport>()
             .AddSingleton<DuplicateNodes>()
+            .AddSingleton<StartNotices>()
             .AddSingleton<JointStop>()
             .AddHostedService<PeerMonitor>();
 }

@@ -23,12 +23,14 @@ internal sealed class PeerTransport : IReplicaTransport
     private volatile Action<int>? _unreachable;
     private volatile int _level;
     private ulong _clusterId;
+    private ulong _historyId;
 
     /// <summary>Creates a transport that drops all messages until it is connected.</summary>
     public PeerTransport(PeerLinks links, NodeInfo node, LamportClock lamport, TimeProvider time)
     {
         (_links, _time) = (links, time);
-        _seal = frame => frame.Seal(node.Node, lamport, levels: null, CalendarMs(), Volatile.Read(ref _clusterId));
+        _seal = frame =>
+            frame.Seal(node.Node, lamport, levels: null, CalendarMs(), Volatile.Read(ref _clusterId), Volatile.Read(ref _historyId));
         _outboxBytes = Math.Clamp(
             MemoryBudget.Of(node.Settings).OutboxBytes / Math.Max(1, node.Addresses.Count - 1),
             SmallestOutbox,
@@ -56,6 +58,9 @@ internal sealed class PeerTransport : IReplicaTransport
 
     /// <inheritdoc/>
     public void UseCluster(ulong clusterId) => Volatile.Write(ref _clusterId, clusterId);
+
+    /// <inheritdoc/>
+    public void UseHistory(ulong historyId) => Volatile.Write(ref _historyId, historyId);
 
     private ulong CalendarMs() => _level >= FeatureLevels.CalendarInFrames ? (ulong)_time.GetUtcNow().ToUnixTimeMilliseconds() : 0;
 

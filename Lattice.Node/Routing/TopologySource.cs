@@ -12,6 +12,10 @@ internal sealed class TopologySource(NodeInfo info, ReplicaHost host, GatewayDir
 {
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(1);
 
+    public ulong HistoryId => host.HistoryId;
+
+    private HistoryIds History => host.History.Own is { } own ? new HistoryIds(own.Id, [.. own.Ended]) : HistoryIds.None;
+
     /// <summary>Optional features of the protocol that clients can use.</summary>
     private NodeFeatures Features =>
         NodeFeatures.Calls
@@ -38,7 +42,7 @@ internal sealed class TopologySource(NodeInfo info, ReplicaHost host, GatewayDir
     /// <summary>Returns the encoded greeting.</summary>
     /// <inheritdoc cref="Get"/>
     internal byte[] Greeting(bool isCurrent, OwnerTag owner = default) =>
-        new NodeGreeting(info.Node, Get(isCurrent) with { Owner = owner.Value }, Features).Encode();
+        new NodeGreeting(info.Node, Get(isCurrent) with { Owner = owner.Value }, Features) { History = History }.Encode();
 
     /// <summary>Waits until the shard map of <see cref="Get"/> has another <see cref="ShardMapHash"/>, at most one second.</summary>
     internal async Task WaitForOtherMapAsync(ulong hash, bool isCurrent, TimeSpan timeout)

@@ -21,6 +21,9 @@ internal sealed record ClusterView
     /// <summary>Id of the cluster; 0: not bootstrapped.</summary>
     public required ulong ClusterId { get; init; }
 
+    /// <inheritdoc cref="ClusterStatus.HistoryId"/>
+    public ulong HistoryId { get; init; }
+
     public required ClusterHealth Health { get; init; }
 
     /// <summary>Whether each group has a majority of its voters and a leader that serves requests.</summary>
@@ -194,6 +197,7 @@ internal sealed record ClusterView
         {
             Name = status.Name,
             ClusterId = status.ClusterId,
+            HistoryId = status.HistoryId,
             Health =
                 !serves ? ClusterHealth.Unavailable
                 : complete ? ClusterHealth.Healthy
@@ -250,8 +254,9 @@ internal sealed record ClusterView
         bool isMember = groups.Exists(g => g.Members.Contains(node.Node));
         if (!node.Reachable)
         {
+            NodeRole silent = node.StartStep is null ? NodeRole.Unreachable : NodeRole.Starting;
             return isMember || !isBootstrapped
-                ? new NodeView(node, NodeCondition.Unreachable, NodeRole.Unreachable, 0, 0) { IsMember = isMember }
+                ? new NodeView(node, NodeCondition.Unreachable, silent, 0, 0) { IsMember = isMember }
                 : new NodeView(node, NodeCondition.NotStarted, NodeRole.NotStarted, 0, 0);
         }
 

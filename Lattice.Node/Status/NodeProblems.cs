@@ -15,6 +15,7 @@ internal sealed class NodeProblems(
     MemberDirectory members,
     PeerLinks links,
     DuplicateNodes duplicates,
+    OtherHistories histories,
     RebuildNotice rebuild,
     INodeCredentials credentials,
     IEtcdHost etcd
@@ -54,7 +55,7 @@ internal sealed class NodeProblems(
             yield return RestoreProblems.CannotJoin(other);
         }
 
-        foreach (string problem in duplicates.Problems.Concat(credentials.Problems))
+        foreach (string problem in histories.Find().Select(other => other.Problem).Concat(duplicates.Problems).Concat(credentials.Problems))
         {
             yield return problem;
         }

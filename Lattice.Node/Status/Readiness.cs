@@ -32,7 +32,7 @@ internal sealed class Readiness(ReplicaHost host, TimeProvider time)
             return "The disk of this node completes no writes.";
         }
 
-        if (Volatile.Read(ref _caughtUpIncarnation) == status.Identity.Incarnation)
+        if (Volatile.Read(ref _caughtUpIncarnation) == status.Identity.IncarnationIn(SystemCatalog.Group))
         {
             // A removed node, or one that is being added again.
             return CheckVote(SystemCatalog.Group, status.Identity);
@@ -45,7 +45,7 @@ internal sealed class Readiness(ReplicaHost host, TimeProvider time)
             .FirstOrDefault(o => o is not null);
         if (obstacle is null)
         {
-            Volatile.Write(ref _caughtUpIncarnation, status.Identity.Incarnation);
+            Volatile.Write(ref _caughtUpIncarnation, status.Identity.IncarnationIn(SystemCatalog.Group));
         }
 
         return obstacle;

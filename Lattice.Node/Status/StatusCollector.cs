@@ -17,6 +17,7 @@ internal sealed class StatusCollector(
     PeerDirectory peers,
     MemberDirectory members,
     PeerRoutes routes,
+    StartNotices starts,
     ReplicaHost host,
     TimeProvider time
 )
@@ -38,6 +39,7 @@ internal sealed class StatusCollector(
         {
             Name = info.ClusterName,
             ClusterId = catalog.ClusterId,
+            HistoryId = host.HistoryId,
             AnsweredBy = info.Node,
             Placement = own.GetPlacement(),
             Nodes = [.. nodes.Where(n => n.Reachable || expected.Contains(n.Node))],
@@ -60,6 +62,7 @@ internal sealed class StatusCollector(
                 Node = node,
                 Reachable = false,
                 Address = members.AddressOf(node),
+                StartStep = starts.StepOf(node),
             };
     }
 

@@ -1,3 +1,4 @@
+using Lattice.Core.Histories;
 using Lattice.Grains.Access;
 
 namespace Lattice.Node.Status;
@@ -8,6 +9,9 @@ internal sealed record StatusReport
     public required string Cluster { get; init; }
 
     public required string ClusterId { get; init; }
+
+    /// <summary>Null below feature level 6.</summary>
+    public string? HistoryId { get; init; }
 
     public required string Health { get; init; }
 
@@ -33,6 +37,7 @@ internal sealed record StatusReport
         {
             Cluster = view.Name,
             ClusterId = view.ClusterId.ToString("x16", System.Globalization.CultureInfo.InvariantCulture),
+            HistoryId = view.HistoryId == 0 ? null : History.Format(view.HistoryId),
             Health = view.Health.ToString(),
             Majority = new MajorityReport(
                 view.HasMajority,

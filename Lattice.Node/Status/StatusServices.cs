@@ -7,6 +7,8 @@ internal static class StatusServices
     public static IServiceCollection AddStatus(this IServiceCollection services) =>
         services
             .AddSingleton<ArchiveState>()
+            .AddSingleton<OtherHistories>()
+            .AddHostedService(static provided => provided.GetRequiredService<OtherHistories>())
             .AddSingleton<NodeProblems>()
             .AddSingleton<Readiness>()
             .AddSingleton<NodeDescription>()

@@ -1,6 +1,7 @@
 using Lattice.Core.Catalog;
 using Lattice.Core.Consensus;
 using Lattice.Core.Hosting;
+using Lattice.Core.Replication;
 using Lattice.Core.Startup;
 using Lattice.Node.Hosting;
 using Lattice.Node.Peers;
@@ -19,6 +20,24 @@ internal sealed class ProtectionGuard(NodeInfo self, ReplicaHost host)
     public void ThrowIfUnprotected()
     {
         if (Check(Protection.Decode(host.Protections)) is { } failure)
+        {
+            throw failure;
+        }
+    }
+
+    /// <summary>
+    /// Checks a node without its data against the peers. With a membership database, its silo would join before any of them greets it.
+    /// </summary>
+    /// <exception cref="NodeStartException">It lacks a protection.</exception>
+    public async Task ThrowIfPeersRequireMoreAsync(IPeerConnector peers, TimeProvider time)
+    {
+        if (!IsJoining)
+        {
+            return;
+        }
+
+        Outcome[] answers = await PeerGreeting.AskAllAsync(self.Settings, peers, PeerRequest.Protections, default, time);
+        if (Check(answers.SelectMany(answer => Protection.Decode(new SystemValue(0, answer.Result)))) is { } failure)
         {
             throw failure;
         }

@@ -25,6 +25,10 @@ public sealed record ClusterStatus
     /// <summary>The data groups and their nodes; null before the bootstrap, and from earlier versions.</summary>
     [Id(4)]
     public ClusterPlacement? Placement { get; init; }
+
+    /// <summary>Id of the history of the node that answered. Each recovery begins another one. 0 below feature level 6.</summary>
+    [Id(5)]
+    public ulong HistoryId { get; init; }
 }
 
 /// <summary>Status of a node.</summary>
@@ -163,6 +167,10 @@ public sealed record NodeStatus
     /// <summary>Days for which this node would keep the archive. 0 without one, and from version 0.4.0.</summary>
     [Id(104)]
     public int ArchiveKeepDays { get; init; }
+
+    /// <summary>What an unreachable node does before it opens its ports, such as loading a snapshot file; otherwise null.</summary>
+    [Id(130)]
+    public string? StartStep { get; init; }
 
     /// <summary>Groups whose state the node has not checked as a whole since its start; empty from earlier versions.</summary>
     [Id(110)]

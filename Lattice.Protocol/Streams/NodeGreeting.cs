@@ -34,13 +34,14 @@ internal sealed record NodeGreeting(int Node, ClusterTopology Topology, NodeFeat
 {
     private const byte Version = 1;
 
+    public HistoryIds History { get; init; } = HistoryIds.None;
+
     public byte[] Encode()
     {
         byte[] name = Encoding.UTF8.GetBytes(Topology.Name);
         byte[][] addresses = [.. Topology.Gateways.Select(gateway => Encoding.UTF8.GetBytes(gateway.Address))];
-        byte[] bytes = new byte[
-            1 + 4 + 8 + 2 + name.Length + 4 + (8 * Topology.Slots.Count) + 4 + addresses.Sum(address => 4 + 2 + address.Length) + 8
-        ];
+        int topologyBytes = 8 + 2 + name.Length + 4 + (8 * Topology.Slots.Count) + 4 + addresses.Sum(address => 4 + 2 + address.Length);
+        byte[] bytes = new byte[1 + 4 + topologyBytes + 8 + (History.Id == 0 ? 0 : History.EncodedLength)];
         var writer = new FieldWriter(bytes);
         writer.U8(Version);
         writer.U32((uint)Node);
@@ -62,6 +63,11 @@ internal sealed record NodeGreeting(int Node, ClusterTopology Topology, NodeFeat
 
         writer.U32((uint)Features);
         writer.U32(Topology.Owner);
+        if (History.Id != 0)
+        {
+            History.Write(ref writer);
+        }
+
         return bytes;
     }
 
@@ -105,6 +111,9 @@ internal sealed record NodeGreeting(int Node, ClusterTopology Topology, NodeFeat
                 Owner = reader.Rest.IsEmpty ? 0 : reader.U32(),
             },
             features
-        );
+        )
+        {
+            History = reader.Rest.IsEmpty ? HistoryIds.None : HistoryIds.Read(ref reader),
+        };
     }
 }

@@ -56,6 +56,9 @@ internal enum ClientFeatures : uint
     /// <see cref="RefusalReason.WrongGroup"/>.
     /// </summary>
     FollowsSlots = 1,
+
+    /// <summary>The client accepts a further reply to its greeting, which the node sends when its history has changed.</summary>
+    FollowsHistories = 2,
 }
 
 /// <summary>Type of a request.</summary>
@@ -109,7 +112,14 @@ internal readonly record struct RequestFrame(
 
     /// <summary>Creates the first request of a connection.</summary>
     public static RequestFrame Greeting(string? token) =>
-        new(0, RequestKind.Greeting, (uint)ClientFeatures.FollowsSlots, 0, default, Encoding.UTF8.GetBytes(token ?? ""));
+        new(
+            0,
+            RequestKind.Greeting,
+            (uint)(ClientFeatures.FollowsSlots | ClientFeatures.FollowsHistories),
+            0,
+            default,
+            Encoding.UTF8.GetBytes(token ?? "")
+        );
 
     /// <inheritdoc/>
     public void WriteTo(Span<byte> target)

@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using Lattice.Core.Catalog;
 using Lattice.Core.Disk;
+using Lattice.Core.Histories;
 using Lattice.Core.Log;
 using Lattice.Core.Startup;
 using Lattice.Core.State;
@@ -25,6 +26,7 @@ internal static class NodeFailure
     [
         typeof(NodeStartException),
         typeof(NodeIdentityException),
+        typeof(AbandonedHistoryException),
         typeof(DataDirectoryInUseException),
         typeof(LogCorruptException),
         typeof(LogVersionException),
@@ -51,6 +53,7 @@ internal static class NodeFailure
                     or LogVersionException
                     or SnapshotCorruptException
                     or NodeIdentityException
+                    or AbandonedHistoryException
                     or StateFormatException
                     or CatalogFormatException
                     or FeatureLevelException,

@@ -4,6 +4,7 @@ using Lattice.Node.Divergences;
 using Lattice.Node.Hosting;
 using Lattice.Node.LifeCycle;
 using Lattice.Node.Peers;
+using Lattice.Node.Tokens;
 using Lattice.Silo.Membership;
 using Lattice.Silo.Peers;
 using Microsoft.Extensions.DependencyInjection;
@@ -77,6 +78,10 @@ internal sealed class ReplicaHostLifetime(
             _table.Moved += Connect;
             if (_table.IsInUse)
             {
+                await services
+                    .GetRequiredService<ProtectionGuard>()
+                    .ThrowIfPeersRequireMoreAsync(services.GetRequiredService<SiloEquipment>().Peers, TimeProvider.System)
+                    .ConfigureAwait(false);
                 return;
             }
         }

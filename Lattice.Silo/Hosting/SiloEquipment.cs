@@ -6,6 +6,7 @@ using Lattice.Core.Telemetry;
 using Lattice.Core.Tracing;
 using Lattice.Node.LifeCycle;
 using Lattice.Node.Peers;
+using Lattice.Protocol.Threading;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Connections;
 using Lattice.Silo.Peers;
@@ -43,6 +44,8 @@ internal sealed class SiloEquipment(
             meter
         )
         {
-            Progress = start.Report,
+            Progress = (step, bytes) => start.Report(step, bytes, TellPeers),
         };
+
+    private void TellPeers(string step) => TaskWaits.Observe(StartNotices.SendAsync(settings, step, Peers, TimeProvider.System));
 }

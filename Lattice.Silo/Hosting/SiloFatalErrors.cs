@@ -1,4 +1,5 @@
 using Lattice.Core.Divergences;
+using Lattice.Core.Histories;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -73,6 +74,7 @@ internal sealed class FatalReason(SiloRestartPolicy? restarts = null)
         {
             null => LatticeServer.Stopped,
             StateDivergenceException => LatticeServer.Diverged,
+            AbandonedHistoryException => LatticeServer.UnusableData,
             _ => LatticeServer.Failed,
         };
 

@@ -1,10 +1,11 @@
 using System.Globalization;
+using Lattice.Node.Peers;
 using Microsoft.Extensions.Hosting.Systemd;
 using Microsoft.Extensions.Logging;
 
 namespace Lattice.Silo.Hosting;
 
-/// <summary>Logs the progress of a long start, and keeps systemd from ending it while it advances.</summary>
+/// <summary>Shows the progress of a long start, and keeps systemd from ending it while it advances.</summary>
 internal sealed partial class StartReporter(ILogger<StartReporter> logger, TimeProvider time, ISystemdNotifier? systemd = null)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
@@ -13,14 +14,22 @@ internal sealed partial class StartReporter(ILogger<StartReporter> logger, TimeP
     private static readonly TimeSpan Extension = TimeSpan.FromMinutes(15);
 
     private long? _lastReport;
+    private long? _lastNotice;
 
     /// <summary>Ends the start.</summary>
     public CancellationToken Stop { get; set; }
 
     /// <inheritdoc cref="Core.Startup.StartProgress"/>
-    public void Report(string step, long bytes)
+    public void Report(string step, long bytes, Action<string>? tell = null)
     {
         Stop.ThrowIfCancellationRequested();
+        _lastNotice ??= time.GetTimestamp();
+        if (time.GetElapsedTime(_lastNotice.Value) >= StartNotices.Interval)
+        {
+            _lastNotice = time.GetTimestamp();
+            tell?.Invoke(string.Create(CultureInfo.InvariantCulture, $"{step}: {bytes >> 20} MiB so far"));
+        }
+
         _lastReport ??= time.GetTimestamp();
         if (time.GetElapsedTime(_lastReport.Value) >= Interval)
         {

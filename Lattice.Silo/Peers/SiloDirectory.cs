@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using Lattice.Core.Hosting;
 using Lattice.Grains;
 using Lattice.Node.Hosting;
 using Lattice.Node.Peers;
@@ -32,9 +33,11 @@ internal sealed class SiloDirectory(IServiceProvider services, IPeerConnector co
 
     public static SiloAddress SiloOf(PeerProcess process) => SiloAddress.New(process.Endpoint, process.Generation);
 
-    public override IReplicaCalls? Find(int node) => Current().GetValueOrDefault(node)?.Replica;
+    protected override ReplicaHost Host => field ??= services.GetRequiredService<ReplicaHost>();
 
-    public override IOperatorCalls? FindOperator(int node) => Current().GetValueOrDefault(node)?.Operator;
+    protected override IReplicaCalls? ReplicasOf(int node) => Current().GetValueOrDefault(node)?.Replica;
+
+    protected override IOperatorCalls? OperatorOf(int node) => Current().GetValueOrDefault(node)?.Operator;
 
     public override Task DeclareDeadAsync(PeerProcess process) => _membership.Value.TryKill(SiloOf(process));
 
@@ -101,7 +104,9 @@ internal sealed class SiloDirectory(IServiceProvider services, IPeerConnector co
                 silo,
                 new Client<IReplicaService>(services).On(silo),
                 new Client<IOperatorService>(services).On(silo),
-                new AddressedRoute(() => connector.ConnectAsync(silo.Endpoint, NodeStream.Mark))
+                new AddressedRoute(() =>
+                    connector.ConnectAsync(silo.Endpoint, services.GetRequiredService<PeerRoutes>().BeginningWithDatabase(node))
+                )
             );
         }
 

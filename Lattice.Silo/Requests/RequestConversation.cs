@@ -51,6 +51,8 @@ internal sealed class RequestConversation(
     private Task _lastRepetition = Task.CompletedTask;
     private int _inFlight;
     private int _longPolls;
+    private bool _followsHistories;
+    private ulong _greetedHistory;
     private Requester _client = new(new ClientIdentity(null, null, ""), FollowsSlots: false);
 
     private int InFlightLimit => memory.IsScarce ? MaxInFlightIfScarce : MaxInFlight;
@@ -103,6 +105,8 @@ internal sealed class RequestConversation(
         bool followsSlots = ((ClientFeatures)greeting.Group).HasFlag(ClientFeatures.FollowsSlots);
         string? token = greeting.Payload.IsEmpty ? null : Encoding.UTF8.GetString(greeting.Payload.Span);
         _client = new Requester(CertificateName.Identify(token, context.Features, context.RemoteEndPoint), followsSlots);
+        _followsHistories = ((ClientFeatures)greeting.Group).HasFlag(ClientFeatures.FollowsHistories);
+        _greetedHistory = pipeline.HistoryId;
         ReplyFrame reply = pipeline.Greet(_client, greeting, out TokenRecord? bearer);
         bool isAuthorized = reply.Refusal is null;
         if (isAuthorized && bearer is not null && context.Features.Get<ConnectionShare>()?.TryClaim($"token '{bearer.Name}'") == false)
@@ -202,6 +206,7 @@ internal sealed class RequestConversation(
                 reply = isLongPoll ? Overloaded(request) : await ReadAgainAsync(request).ConfigureAwait(false);
             }
 
+            GreetAgainInNewHistory();
             _outbox.SendAfterPendingWork(reply);
         }
         catch (Exception e)
@@ -230,6 +235,17 @@ internal sealed class RequestConversation(
             {
                 Volatile.Read(ref _room)?.TrySetResult();
             }
+        }
+    }
+
+    /// <summary>The client has to know a history before it gets a reply of it. Concurrent replies may each send the greeting.</summary>
+    private void GreetAgainInNewHistory()
+    {
+        ulong history = pipeline.HistoryId;
+        if (_followsHistories && history != Volatile.Read(ref _greetedHistory))
+        {
+            _outbox.Send(pipeline.Greet(_client, RequestFrame.Greeting(token: null), out _));
+            Volatile.Write(ref _greetedHistory, history);
         }
     }
 

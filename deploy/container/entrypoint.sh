@@ -22,7 +22,7 @@ esac
 
 # These commands work on the volume of a stopped node, so they need its configuration.
 case "${1:-} ${2:-}" in
-    " " | "admin clear-divergence" | "restore "[0-9]*) ;;
+    " " | "admin clear-divergence" | "admin export-abandoned" | "restore "[0-9]*) ;;
     *) exec lattice "$@" ;;
 esac
 

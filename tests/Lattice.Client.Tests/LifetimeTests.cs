@@ -41,7 +41,7 @@ public class LifetimeTests
     {
         var options = new LatticeClientOptions();
         options.Gateways.Add("127.0.0.1:1");
-        var gateway = new Gateways.NodeGateway("127.0.0.1:1", options);
+        var gateway = new Gateways.NodeGateway("127.0.0.1:1", options, new Gateways.SeenHistories());
         Task connected = gateway.ConnectAsync();
         await gateway.DisposeAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => connected.WaitAsync(TimeSpan.FromSeconds(10)));

@@ -36,7 +36,7 @@ public sealed class ArchitectureTests
         ["Lattice.Protocol"] = "Threading Access Administration Requests Changes Transactions Calls Peers Streams Tls Applications",
         ["Lattice.Core"] =
             "Disk Threading Telemetry Upgrade Wire Consensus Tracing Divergences Log Storage Commands State Snapshots Verification "
-            + "Reports Catalog Balancing Replication Startup Sharding Groups Maintenance Monitoring Hosting",
+            + "Reports Catalog Balancing Replication Startup Histories Sharding Groups Maintenance Monitoring Hosting",
         ["Lattice.Archive"] = "Targets Format Timelines Logs Replay Backups",
         ["Lattice.Node"] =
             "Settings Records Hosting Peers Telemetry Routing HomeGroups Verifiers Status Operations Backup Archiving Tokens Usage Calls "

@@ -198,16 +198,10 @@ public sealed class ClusterBackupTests
 
         string ofCluster = Backup(cluster);
 
-        // If node 3 finds the leader of the system group, it keeps its gateway closed, and the other nodes pass calls on to it.
-        // If not, it starts alone, and only its own gateway reaches it.
         string file = Path.Combine(cluster.Root, "node3.tar.gz");
-        ProcessResult[] ofNode = Eventually.Holds<ProcessResult[]>(
-            () => [BackUpNodeThrough(1), BackUpNodeThrough(3)],
-            results => results.Any(r => r.ExitCode == 0 || r.Errors.Contains("may lack acknowledged writes", StringComparison.Ordinal)),
-            TimeSpan.FromSeconds(60),
-            cluster.Logs
-        );
+        ProcessResult[] ofNode = [BackUpNodeThrough(1), BackUpNodeThrough(3)];
 
+        Assert.True(cluster[3].WaitForExit(TimeSpan.FromSeconds(60)), cluster.Logs());
         Assert.Contains("later", cluster.Run("backup", "list", ofCluster, "later").Output, StringComparison.Ordinal);
         Assert.Equal(records, Sorted(cluster.Run("backup", "list", ofCluster, "kept/", "--json")));
         Assert.All(ofNode, result => Assert.Equal(2, result.ExitCode));

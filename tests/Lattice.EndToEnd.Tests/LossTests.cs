@@ -1,5 +1,7 @@
+using System.Text.Json;
 using Lattice.EndToEnd.Tests.Harness;
 using Xunit.Abstractions;
+using static Lattice.EndToEnd.Tests.Archives.ArchiveCommands;
 
 namespace Lattice.EndToEnd.Tests;
 
@@ -108,6 +110,7 @@ public sealed class LossTests(ITestOutputHelper output)
         using var cluster = new TestCluster();
         cluster.StartAll();
         cluster.WaitUntilHealthy();
+        cluster.Run("put", "other", "held by all").AssertSucceeded();
         cluster.Run("put", "key", "held by all").AssertSucceeded();
         WaitUntilEqual(cluster);
         cluster[1].Kill();
@@ -126,13 +129,20 @@ public sealed class LossTests(ITestOutputHelper output)
         cluster.Run("put", "key", "after the forced election").AssertSucceeded();
 
         Array.ForEach(absent, node => cluster.Start(node));
-        Eventually.Holds(() => absent.All(IsTurnedAway), all => all, TimeSpan.FromSeconds(120), cluster.Logs);
+        Eventually.Holds(() => absent.Any(cluster.IsRunning), runs => !runs, TimeSpan.FromSeconds(120), cluster.Logs);
 
         Assert.True(cluster[1].IsRunning, cluster.Logs());
         foreach (int node in absent)
         {
-            cluster[node].Kill();
-            Directory.Delete(cluster.DataOf(node), recursive: true);
+            Assert.Equal(DivergedNode.ExitCode, cluster[node].ExitCode);
+            Assert.Contains($"lattice admin export-abandoned {node}", cluster[node].Output, StringComparison.Ordinal);
+            JsonElement exported = JsonElement.Parse(cluster.Succeed("admin", "export-abandoned", $"{node}"));
+            Assert.Equal("abandoned", exported.GetProperty("value").GetString());
+
+            string aside = $"{cluster.DataOf(node)}.aside";
+            Directory.Move(cluster.DataOf(node), aside);
+            cluster.Succeed("admin", "export-abandoned", $"{node}", "--data-dir", aside, "--backup", $"{aside}.tar.gz");
+            Assert.Equal("key\tabandoned\nother\theld by all\n", cluster.Succeed("backup", "list", $"{aside}.tar.gz"));
             cluster.Start(node);
         }
 
@@ -141,12 +151,36 @@ public sealed class LossTests(ITestOutputHelper output)
         await cluster.AssertStatesAreEqualAsync();
 
         static bool IsAloneWithoutMajority(string status) => status.Contains("Majority lost: 1/3", StringComparison.Ordinal);
+    }
 
-        // It stops if the leader's entries contradict its own. If its log is longer than the leader's, it waits.
-        bool IsTurnedAway(int node) =>
-            cluster[node].IsRunning
-                ? cluster.Run("status").Output.Contains($"Node {node} cannot join", StringComparison.Ordinal)
-                : cluster[node].ExitCode == DivergedNode.ExitCode;
+    [Fact]
+    public async Task Nodes_that_have_run_without_clients_join_the_forced_leader_by_themselves()
+    {
+        int[] absent = [2, 3];
+        using var cluster = new TestCluster();
+        cluster.StartAll();
+        cluster.WaitUntilHealthy();
+        cluster[1].Kill();
+
+        // Their system group gets far ahead, and with it the version of Orleans' membership.
+        foreach (int node in (int[])[2, 3, 2, 3])
+        {
+            cluster[node].Terminate();
+            cluster.Start(node);
+            Eventually.Holds(() => cluster.Status().Output, text => text.Contains("Quorum: 2/3", StringComparison.Ordinal), Deadline);
+        }
+
+        Array.ForEach(absent, node => cluster[node].Pause());
+        cluster.Start(1);
+        cluster.WaitUntilListening(1);
+        cluster.Succeed("admin", "transfer-leadership", "1", "--yes", "--timeout", "60");
+        cluster.Succeed("put", "key", "after the forced election");
+
+        Array.ForEach(absent, node => cluster[node].Resume());
+
+        cluster.WaitUntilHealthy(Deadline);
+        Assert.Equal("after the forced election", cluster.Succeed("get", "key", "--endpoints", cluster.GatewayOf(3)));
+        await cluster.AssertStatesAreEqualAsync();
     }
 
     private static string FileOf(TestCluster cluster, int node) => Path.Combine(cluster.Root, $"backups/node{node}.tar.gz");

@@ -1,6 +1,7 @@
 using Lattice.Client;
 using Lattice.Core.Upgrade;
 using Lattice.EndToEnd.Tests.Applications;
+using Lattice.EndToEnd.Tests.Archives;
 using Lattice.EndToEnd.Tests.Harness;
 using Lattice.EndToEnd.Tests.Released;
 using Lattice.Grains.Requests;
@@ -50,6 +51,26 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         await accounts.StopAndVerifyAsync();
         output.WriteLine($"{accounts}");
         await cluster.AssertStatesAreEqualAsync();
+    }
+
+    [Fact]
+    public async Task A_cluster_gets_its_history_without_a_gap_in_its_archive()
+    {
+        var release = new FormerRelease("0.5.0");
+        using var folder = new TestFolder();
+        string target = Directory.CreateDirectory(folder.File("archive")).FullName;
+        using var cluster = new TestCluster(extra: ArchiveCommands.Settings(target, ArchiveCommands.WriteKey(folder.File("key"))));
+        var upgrade = new RollingUpgrade(cluster, release.Binary, LatticeBinary.Path, output);
+        cluster.StartAll(release.Binary);
+        cluster.WaitUntilHealthy();
+        cluster.WaitForArchive(DateTimeOffset.UtcNow);
+
+        await UnderLoadAsync(cluster, works => upgrade.Run(5, FeatureLevels.Newest, works));
+
+        cluster.WaitForArchive(DateTimeOffset.UtcNow);
+        Assert.Matches("History: [0-9a-f]{16}", cluster.WaitUntilHealthy(Timeout, "--verbose").Output);
+        Assert.Matches(@"^Timeline.*\n1 .* yes +first\n$", cluster.Succeed("archive", "list"));
+        cluster.Succeed("archive", "verify");
     }
 
     /// <summary>Once this version is released, it is too late to mend how it treats its successor.</summary>

@@ -356,6 +356,19 @@ public sealed class LayerTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Revisions_do_not_repeat_after_a_forced_election()
+    {
+        await using (EtcdLayer before = Start())
+        {
+            await PutAsync(before, "k", "kept");
+        }
+
+        await using var forced = new EtcdLayer(new FaultyGroup(RealGroup()) { Leads = true, History = 7 }, Usual, NullLogger.Instance);
+
+        Assert.InRange(await PutAsync(forced, "k", "new"), 1 << 20, 1L << 53);
+    }
+
+    [Fact]
     public async Task The_client_compacts_without_the_endpoint()
     {
         long first = await _client.Etcd.PutAsync("k", "1"u8.ToArray());

@@ -16,6 +16,8 @@ internal sealed record Mode(string Name, string Project, string[] Arguments, int
 
     public static Mode ArchiveLife { get; } = new("archive-life", NodeProject, ["--archive-life"], 3);
 
+    public static Mode Disasters { get; } = new("disasters", NodeProject, ["--disasters"], 15);
+
     public static Mode Scale { get; } = new("scale", NodeProject, ["--scale", "18"], 1);
 
     public static IReadOnlyList<Mode> All { get; } =
@@ -26,6 +28,7 @@ internal sealed record Mode(string Name, string Project, string[] Arguments, int
         Nodes,
         Archive,
         ArchiveLife,
+        Disasters,
         Scale,
     ];
 

@@ -83,25 +83,7 @@ internal sealed class NodeRun
     public static RunReport Execute(RunOptions options, bool triesArchive = false)
     {
         var run = new NodeRun(options, triesArchive);
-        (SimulatedCluster cluster, string? failure) = (run._cluster, null);
-        try
-        {
-            cluster.Clock.Confine(run.Run);
-        }
-        catch (SimulationFailure e)
-        {
-            failure = e.InnerException is { } inner ? $"{e.Message}{Environment.NewLine}{inner}" : e.Message;
-        }
-
-        run._silos.Running.ToList().ForEach(node => node.Process.Die());
-        return new RunReport(
-            options.Seed,
-            failure ?? MeterCheck.FindLeak(),
-            cluster.Trace.Fingerprint,
-            TimeSpan.FromMicroseconds(cluster.Clock.Now),
-            cluster.Clock.Executed,
-            cluster.Coverage
-        );
+        return run._cluster.Execute(options.Seed, run.Run);
     }
 
     // Calls use connections, which lose and repeat nothing unless a fault breaks them.

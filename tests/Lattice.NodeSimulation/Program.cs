@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Lattice.NodeSimulation;
 using Lattice.NodeSimulation.Archives.Life;
+using Lattice.NodeSimulation.Disasters;
 using Lattice.NodeSimulation.Scale;
 using Lattice.Simulation;
 using Lattice.Simulation.CommandLine;
@@ -16,6 +17,8 @@ Option<bool> archive = new("--archive")
 };
 
 Option<bool> life = new("--archive-life") { Description = "Runs 60 days of an archive instead, with what befalls it in that time." };
+
+Option<bool> disasters = new("--disasters") { Description = "Runs forced elections instead, after which the lost nodes return." };
 
 Option<int> scale = new("--scale") { Description = "Runs a cluster of this many nodes instead, in three zones, with ten groups each." };
 scale.Validators.Add(result =>
@@ -36,6 +39,7 @@ RootCommand root = new("Runs one cluster of whole nodes per seed, with an operat
     all,
     archive,
     life,
+    disasters,
     scale,
 };
 root.SetAction(result =>
@@ -44,11 +48,12 @@ root.SetAction(result =>
         {
             Project = "Lattice.NodeSimulation",
             Arguments =
-                string.Concat(((Option<bool>[])[archive, life]).Where(result.GetValue).Select(option => $" {option.Name}"))
+                string.Concat(((Option<bool>[])[archive, life, disasters]).Where(result.GetValue).Select(option => $" {option.Name}"))
                 + (result.GetValue(scale) > 0 ? $" --scale {result.GetValue(scale)}" : ""),
             Execute = options =>
                 result.GetValue(scale) > 0 ? new ScaleRun(result.GetValue(scale), options).Execute()
                 : result.GetValue(life) ? ArchiveLife.Execute(options)
+                : result.GetValue(disasters) ? DisasterRun.Execute(options)
                 : NodeRun.Execute(options, result.GetValue(archive)),
             Seeds = seeds.SeedsOf(result),
             ReportsEachSeed = seeds.ReportsEachSeed(result),

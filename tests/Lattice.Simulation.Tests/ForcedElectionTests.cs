@@ -1,6 +1,7 @@
 using System.Text;
 using Lattice.Core.Consensus;
 using Lattice.Core.Replication;
+using Lattice.Core.Upgrade;
 using Lattice.Simulation.Cluster;
 using Lattice.Simulation.Runtime;
 
@@ -10,6 +11,7 @@ namespace Lattice.Simulation.Tests;
 /// An operator forces an election for the one node that is left, and the two others return later. They are a majority of the former
 /// voters, and have a history that the group has left. The group keeps every write that it has acknowledged since the election.
 /// </summary>
+/// <remarks>These are the rules of the feature levels without histories. <see cref="HistoryTests"/> has those of the others.</remarks>
 public sealed class ForcedElectionTests
 {
     private const long Timeout = 60 * VirtualClock.Second;
@@ -92,7 +94,7 @@ public sealed class ForcedElectionTests
     /// <summary>Two nodes write and change their leader without the third. Then they are lost too.</summary>
     private void LoseTheMajority(int seed, int elections)
     {
-        _cluster = QuietCluster.Start(seed, _clock);
+        _cluster = QuietCluster.Start(seed, _clock, levels: new LevelRange(FeatureLevels.Oldest, FeatureLevels.Histories - 1));
         Write("held by all");
         _clock.RunUntil(_clock.Now + Timeout);
         int leader = _cluster.LeaderOf(_clock, Group);

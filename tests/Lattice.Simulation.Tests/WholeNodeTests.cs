@@ -98,19 +98,39 @@ public sealed class WholeNodeTests
         );
     }
 
+    [Fact]
+    [Full(Part.Simulator)]
+    [Promise]
+    public async Task No_write_is_lost_without_a_copy_when_abandoned_nodes_return()
+    {
+        string output = await PassAsync(SeedBatch.OfRange(Mode.Disasters, first: 1, count: 16));
+
+        string[] cases = ["acknowledged writes that only an export has", "disasters with a restore", "returns that reach only the archive"];
+        Assert.All(cases, name => Assert.Contains($"histories: {name}", output, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("no node has kept a copy")]
+    [InlineData("knew of the new history")]
+    [Full(Part.Simulator)]
+    public Task Without_histories_acknowledged_writes_are_lost(string finding) =>
+        FindAsync(Mode.Disasters.Breaking("no-histories"), finding);
+
     [Theory]
     [InlineData("unnamed-frames", "False alarm of node")]
     [InlineData("hide-unserved-slots", "The status was Healthy, and no group serves slot")]
     [InlineData("skip-barrier", "After a restore from one backup")]
     [Full(Part.Simulator)]
-    public async Task A_former_fault_is_detected_within_200_seeds(string fault, string finding)
+    public Task A_former_fault_is_detected_within_200_seeds(string fault, string finding) => FindAsync(Mode.Nodes.Breaking(fault), finding);
+
+    private static async Task FindAsync(Mode broken, string finding)
     {
         // A fault has several symptoms. The search continues after the others.
         SeedFailure? failure = null;
         do
         {
             ulong last = failure?.Seed ?? 0;
-            failure = (await SeedBatch.OfRange(Mode.Nodes.Breaking(fault), last + 1, 200 - (int)last).RunAsync()).Failure;
+            failure = (await SeedBatch.OfRange(broken, last + 1, 200 - (int)last).RunAsync()).Failure;
             Assert.True(failure is not null, $"No seed after {last} finds '{finding}'.");
             Assert.False(failure.IsCrash, failure.Message);
         } while (!failure.Message.Contains(finding, StringComparison.Ordinal));

@@ -1,5 +1,6 @@
 using Lattice.Archive.Format;
 using Lattice.Archive.Timelines;
+using Lattice.Core.Histories;
 using static Lattice.Cluster.Tests.Archiving.WrittenTimelines;
 
 namespace Lattice.Cluster.Tests.Archiving;
@@ -33,6 +34,21 @@ public sealed class TimelineSelectionTests : IDisposable
 
         await AssertListsBothChoicesAsync(() => TimelineSelection.AtAsync(ranges, 3 * Day));
         Assert.Equal(2, (await TimelineSelection.AtAsync(ranges, 10 * Day)).Number);
+    }
+
+    [Fact]
+    public async Task No_clock_decides_between_two_forced_elections()
+    {
+        var first = new History(2, [], []);
+        await _archive.WriteAsync(1, [1], history: BranchOff(3, isRestore: false));
+        await _archive.WriteAsync(2, [5], history: BranchOff(5, isRestore: false));
+
+        await AssertListsBothChoicesAsync(async () => TimelineSelection.Latest(await _archive.RangesAsync()));
+
+        await _archive.WriteAsync(3, [9], history: BranchOff(7, isRestore: true));
+        Assert.Equal(3, TimelineSelection.Latest(await _archive.RangesAsync()).Timeline.Number);
+
+        History BranchOff(ulong id, bool isRestore) => first.Continue(new Branch(id, first.Id, 0, isRestore, [], [], [], []), []);
     }
 
     [Fact]

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Lattice.Archive.Format;
 using Lattice.Archive.Timelines;
 using Lattice.Core.Consensus;
+using Lattice.Core.Histories;
 
 namespace Lattice.Cluster.Tests.Archiving;
 
@@ -26,10 +27,10 @@ internal sealed class WrittenTimelines : IDisposable
     public Task<TimelineRange[]> RangesAsync() => ArchivedNodes.RangesOfAsync(_target.Path, keyFile: "");
 
     /// <summary>Writes a snapshot of one part at the start of each day, and a segment at its start and at its noon.</summary>
-    public async Task<Timeline> WriteAsync(int number, ulong[] days, TimelineCause cause = TimelineCause.Restore)
+    public async Task<Timeline> WriteAsync(int number, ulong[] days, TimelineCause cause = TimelineCause.Restore, History? history = null)
     {
         int replaces = cause is TimelineCause.Restore or TimelineCause.First ? 0 : number - 1;
-        var header = new TimelineHeader((ulong)number, 1, "test", days[0] * Day, IsEncrypted: false, cause, replaces);
+        var header = new TimelineHeader((ulong)number, 1, "test", days[0] * Day, IsEncrypted: false, cause, replaces, history);
         Timeline timeline = (await Root.BeginAsync(number, header))!;
 
         // So the segments lie in two folders.

@@ -1,6 +1,7 @@
 using System.Text;
 using Lattice.Client;
 using Lattice.Core.Catalog;
+using Lattice.Node.Peers;
 using Lattice.Node.Routing;
 using Lattice.Node.Status;
 using Lattice.Silo.Hosting;
@@ -86,6 +87,30 @@ public sealed class ProblemTests
 
         long StateBytes() =>
             new DirectoryInfo(Path.Combine(cluster.DataOf(1), "state")).GetFiles().Sum(file => file.Exists ? file.Length : 0);
+    }
+
+    [Fact]
+    public async Task A_node_that_loads_its_snapshot_file_is_shown_as_starting()
+    {
+        const string Step = "loads its snapshot file: 3 MiB so far";
+        await using var cluster = new InProcessCluster(nodes: 2);
+        await cluster.StartAsync();
+        await cluster.WaitUntilLedAsync();
+        await cluster.StopAsync(2);
+        IServiceProvider first = cluster[1].Services;
+
+        NodeView second = await Eventually.HoldsAsync(
+            async () =>
+            {
+                await StartNotices.SendAsync(cluster.Settings(2), Step, first.GetRequiredService<IPeerConnector>(), TimeProvider.System);
+                return ClusterView.Of(await first.GetRequiredService<StatusCollector>().GetAsync(timeoutMs: 500)).Nodes[1];
+            },
+            node => node.Role == NodeRole.Starting,
+            Timeout,
+            "node 2 is starting"
+        );
+
+        Assert.Equal(Step, second.Status.StartStep);
     }
 
     [Fact]

@@ -40,7 +40,11 @@ internal sealed class GreetingLink : IDisposable
     /// 0.1.0 is empty.
     /// </summary>
     public static GreetingLink ToEarlierNode(string node, string version) =>
-        new(node, static greeting => greeting, greeting => version == "0.1.0" ? default : greeting[..^FeaturesAndOwnerBytes]);
+        new(
+            node,
+            static greeting => greeting,
+            greeting => version == "0.1.0" ? default : WithoutHistory(greeting).AsMemory(..^FeaturesAndOwnerBytes)
+        );
 
     /// <summary>Clients look like those of version 0.2.0, which name no features. They learn of no other gateways.</summary>
     public static GreetingLink FromEarlierClient(string node) =>
@@ -51,6 +55,9 @@ internal sealed class GreetingLink : IDisposable
         new(node, static greeting => greeting, greeting => Alone(greeting, features));
 
     public void Dispose() => _listener.Dispose();
+
+    private static byte[] WithoutHistory(ReadOnlyMemory<byte> greeting) =>
+        (NodeGreeting.Decode(greeting)! with { History = HistoryIds.None }).Encode();
 
     private static byte[] Alone(ReadOnlyMemory<byte> greeting, NodeFeatures features)
     {

@@ -30,7 +30,7 @@ public sealed class ClientProgressTests
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         using var balancer = new SlowLink(cluster.Settings(1).Self.Gateway, bytesPerSecond: 1 << 30, hasOtherPort: true);
-        await using var gateway = new NodeGateway(balancer.Address, new LatticeClientOptions { ClusterName = "test" });
+        await using var gateway = new NodeGateway(balancer.Address, new LatticeClientOptions { ClusterName = "test" }, new SeenHistories());
         await gateway.ConnectAsync();
         await Eventually.HoldsAsync(() => gateway.Node == 1, Timeout, "it is connected");
 

@@ -293,7 +293,8 @@ internal static partial class ManualProcedures
         await cluster.StopLoadAsync();
         cluster.Shell("for node in 1 2 3; do lattice backup $node /var/backups/latest/node$node.tar.gz; done");
         cluster.Shell(
-            "for node in 1 2 3; do systemctl kill --signal KILL lattice@$node; systemctl stop lattice@$node; done; rm -rf /var/lib/lattice/*"
+            "for node in 1 2 3; do systemctl kill --signal KILL lattice@$node; systemctl stop lattice@$node; done; "
+                + "rm -rf /var/lib/lattice/*"
         );
         string printed = cluster.FollowWithoutClients("complete-cluster-loss", "lattice status");
         Assert.Equal(3, printed.Split('\n').Count(l => l.Contains("has the state of node", StringComparison.Ordinal)));

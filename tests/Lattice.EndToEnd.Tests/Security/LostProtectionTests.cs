@@ -89,16 +89,7 @@ public sealed class LostProtectionTests : IDisposable
     public void Tokens_outlast_the_loss_of_the_setting_and_the_data_and_end_only_by_a_downgrade()
     {
         Start(_shared.Tokens);
-        _cluster[Faulty].Terminate();
-        _cluster.Set(Faulty, "tokens_file", "# tokens_file");
-        Directory.Delete(_cluster.DataOf(Faulty), recursive: true);
-
-        Assert.True(_cluster.Start(Faulty).WaitForExit(Timeout));
-
-        Assert.Contains("The cluster requires tokens_file", _cluster[Faulty].Output, StringComparison.Ordinal);
-        Assert.DoesNotContain(Directory.GetFiles(_cluster.DataOf(Faulty), "*.wal", SearchOption.AllDirectories), log =>
-            File.ReadAllBytes(log).AsSpan().IndexOf("cluster/layout"u8) >= 0
-        );
+        AssertStopsWithoutTokensAndData();
 
         foreach (int node in new[] { Faulty, 2, 1 })
         {
@@ -121,6 +112,14 @@ public sealed class LostProtectionTests : IDisposable
         Assert.Equal("secret", _cluster.Run("get", "card", "--endpoints", _cluster.GatewayOf(Faulty)).Output.Trim());
     }
 
+    [Fact]
+    public void With_a_membership_database_an_emptied_node_without_tokens_stops_before_it_gets_records()
+    {
+        Start($"{_shared.Tokens}\n[membership]\nprovider = \"sqlite\"\n");
+
+        AssertStopsWithoutTokensAndData();
+    }
+
     /// <summary>Starts a cluster whose third node has copies of the files.</summary>
     private void Start(string security)
     {
@@ -132,6 +131,20 @@ public sealed class LostProtectionTests : IDisposable
         _cluster.WaitUntilHealthy(Timeout);
         Eventually.Holds(_cluster.Logs, _ => HasLogged("the cluster requires tokens_file"), Timeout);
         _cluster.Run("put", "card", "secret").AssertSucceeded();
+    }
+
+    private void AssertStopsWithoutTokensAndData()
+    {
+        _cluster[Faulty].Terminate();
+        _cluster.Set(Faulty, "tokens_file", "# tokens_file");
+        Directory.Delete(_cluster.DataOf(Faulty), recursive: true);
+
+        Assert.True(_cluster.Start(Faulty).WaitForExit(Timeout));
+
+        Assert.Contains("The cluster requires tokens_file", _cluster[Faulty].Output, StringComparison.Ordinal);
+        Assert.DoesNotContain(Directory.GetFiles(_cluster.DataOf(Faulty), "*.wal", SearchOption.AllDirectories), log =>
+            File.ReadAllBytes(log).AsSpan().IndexOf("cluster/layout"u8) >= 0
+        );
     }
 
     private bool HasLogged(string text) => _cluster.Nodes.Any(node => _cluster[node].Output.Contains(text, StringComparison.Ordinal));

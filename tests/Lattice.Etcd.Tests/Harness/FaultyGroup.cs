@@ -20,6 +20,10 @@ internal sealed class FaultyGroup(IEtcdGroup real) : IEtcdGroup
     public (int ValueBytes, int Operations) Limits => real.Limits;
 
     /// <summary>Follows the real group unless it is set. Just after the bootstrap, that has none yet.</summary>
+    public ulong History { get; init; } = real.History;
+
+    public bool WasRecoveredSince(ulong history) => History == real.History ? real.WasRecoveredSince(history) : history != History;
+
     public IEnumerable<ulong> Incarnations
     {
         get => field ?? real.Incarnations;

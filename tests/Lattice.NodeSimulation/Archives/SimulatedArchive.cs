@@ -3,6 +3,7 @@ using Lattice.Archive.Format;
 using Lattice.Archive.Replay;
 using Lattice.Archive.Timelines;
 using Lattice.Core.Consensus;
+using Lattice.Core.Histories;
 using Lattice.Node.Hosting;
 using Lattice.NodeSimulation.Applications;
 using Lattice.NodeSimulation.Operators;
@@ -80,16 +81,44 @@ internal sealed class SimulatedArchive
         return backups;
     }
 
+    public async Task WaitForHistoryAsync(ulong history)
+    {
+        while (!(await ListAsync()).Exists(range => range.HasSegments && IsOf(range.Timeline, history)))
+        {
+            await _cluster.DelayAsync(500);
+        }
+    }
+
+    /// <summary>Checks that <c>--at latest</c> picks the cluster's history, or else refuses.</summary>
+    public async Task CheckLatestAsync(ulong history)
+    {
+        await WaitForHistoryAsync(history);
+        try
+        {
+            Timeline latest = TimelineSelection.Latest(await ListAsync()).Timeline;
+            _cluster.Coverage.Count("histories: latest moments found");
+            if (!IsOf(latest, history))
+            {
+                throw new SimulationFailure($"The latest moment of the archive is in timeline {latest.Number}, which is abandoned.");
+            }
+        }
+        catch (ArchiveException e)
+        {
+            bool isAmbiguous = e.Message.Contains("ambiguous", StringComparison.Ordinal);
+            _cluster.Coverage.Count($"histories: latest moments {(isAmbiguous ? "ambiguous" : "without a snapshot yet")}");
+        }
+    }
+
+    private static bool IsOf(Timeline timeline, ulong history) => History.Match(timeline.Header.History?.Id ?? 0, history);
+
+    private async Task<List<TimelineRange>> ListAsync() =>
+        await TimelineRange.OfAllAsync(await _root.ListAsync(damage => throw new SimulationFailure(damage)));
+
     private async Task<List<TimelineRange>> WaitUntilAsync(ulong atMs)
     {
         while (true)
         {
-            var ranges = new List<TimelineRange>();
-            foreach (Timeline timeline in await _root.ListAsync(damage => throw new SimulationFailure(damage)))
-            {
-                ranges.Add(await TimelineRange.OfAsync(timeline));
-            }
-
+            List<TimelineRange> ranges = await ListAsync();
             ranges.RemoveAll(range => range.Timeline.Number < _firstTimeline);
             if (ranges is [.., { IsRestorable: true } last] && last.ToMs >= atMs)
             {

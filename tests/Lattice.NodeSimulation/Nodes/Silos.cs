@@ -23,6 +23,7 @@ internal sealed class Silos
         Halts = new Halts(this, random.Fork());
         cluster.OpenNode = Open;
         cluster.Halt = Halts.Halt;
+        cluster.Reopen = (machine, reason) => _latest[machine.Id].Host.ReportFatal(reason);
         UpdateMembership();
     }
 

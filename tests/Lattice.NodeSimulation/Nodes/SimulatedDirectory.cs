@@ -1,4 +1,5 @@
 using System.Reflection;
+using Lattice.Core.Hosting;
 using Lattice.Node.Calls;
 using Lattice.Node.Hosting;
 using Lattice.Node.Peers;
@@ -18,9 +19,11 @@ internal sealed class SimulatedDirectory(Silos silos, SimulatedNode self, ILogge
 
     public override IMembershipDatabase? Database => null;
 
-    public override IReplicaCalls? Find(int node) => ProxyOf<IReplicaCalls, ReplicaCalls>(node);
+    protected override ReplicaHost Host => self.Host;
 
-    public override IOperatorCalls? FindOperator(int node) => ProxyOf<IOperatorCalls, OperatorCalls>(node);
+    protected override IReplicaCalls? ReplicasOf(int node) => ProxyOf<IReplicaCalls, ReplicaCalls>(node);
+
+    protected override IOperatorCalls? OperatorOf(int node) => ProxyOf<IOperatorCalls, OperatorCalls>(node);
 
     public override Task DeclareDeadAsync(PeerProcess process) => Task.FromResult(silos.Members.Remove(process.Port));
 

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Runtime.ExceptionServices;
 using Lattice.Core.Divergences;
+using Lattice.Core.Histories;
 using Lattice.Core.Hosting;
 using Lattice.Core.Startup;
 using Lattice.Core.Telemetry;
@@ -151,10 +152,14 @@ internal sealed class SimulatedNode : IHostApplicationLifetime, IFailureDetector
     /// <summary>A backup, the archive and the etcd layer report damaged data directly to the host.</summary>
     private async Task JudgeFindingsAsync()
     {
-        while (await Host.Fatal is StateDivergenceException found)
+        while (await Host.Fatal is (StateDivergenceException or HistoryEndedException) and var reason)
         {
             Task rebuilt = _lifeCycle.NextRebuild;
-            _silos.Cluster.Diverged(Process.Machine, found.Divergence);
+            if (reason is StateDivergenceException found)
+            {
+                _silos.Cluster.Diverged(Process.Machine, found.Divergence);
+            }
+
             await rebuilt;
         }
     }

@@ -14,7 +14,7 @@ internal sealed partial class Repairs(SimulatedCluster cluster, OperatorConsole 
     private const long TimeToThink = 3 * VirtualClock.Second;
 
     [GeneratedRegex(
-        @"^Node (?<node>\d+) (has the data of another cluster|cannot join)",
+        @"^Node (?<node>\d+) (has the data of another cluster|cannot join:)",
         RegexOptions.ExplicitCapture,
         matchTimeoutMilliseconds: -1
     )]
@@ -75,6 +75,11 @@ internal sealed partial class Repairs(SimulatedCluster cluster, OperatorConsole 
         {
             Replace(cluster[bad], view);
         }
+        else if (cluster.Machines.FirstOrDefault(m => m.IsAbandoned || (m.IsStranger && IsRival(view, m.Id))) is { } abandoned)
+        {
+            // Its own message has the advice. Of two unrelated histories, the operator knows the right one.
+            Replace(abandoned, view);
+        }
         else if (FindNode(view, RebuiltNode) is { } rebuilt)
         {
             cluster.Coverage.Count("repairs: rebuilds acknowledged");
@@ -129,6 +134,9 @@ internal sealed partial class Repairs(SimulatedCluster cluster, OperatorConsole 
         IEnumerable<string> nodes = view.Nodes.Select(node => $"node {node.Status.Node}: {node.Condition}");
         return $"{view.Health}; {string.Join(", ", nodes)}\n{string.Concat(view.Problems.Select(problem => $"{problem}\n"))}";
     }
+
+    private static bool IsRival(ClusterView view, int node) =>
+        view.Problems.Any(problem => problem.Contains($"The history of node {node} ", StringComparison.Ordinal));
 
     private static bool IsMember(ClusterView view, int node) =>
         view.Nodes.Any(n => n.Status.Node == node && n is { IsMember: true, GroupsWithoutVote: [] });

@@ -1,4 +1,6 @@
 using Lattice.Client;
+using Lattice.NodeSimulation.Checks;
+using Lattice.Simulation;
 
 namespace Lattice.NodeSimulation.Runtime;
 
@@ -6,6 +8,25 @@ namespace Lattice.NodeSimulation.Runtime;
 internal static class ClusterTasks
 {
     private const long Timeout = 180 * VirtualClock.Second;
+
+    /// <summary>Runs a seed, and ends its processes.</summary>
+    public static RunReport Execute(this SimulatedCluster cluster, ulong seed, Action run)
+    {
+        string? failure = null;
+        try
+        {
+            cluster.Clock.Confine(run);
+        }
+        catch (SimulationFailure e)
+        {
+            failure = e.InnerException is { } inner ? $"{e.Message}{Environment.NewLine}{inner}" : e.Message;
+        }
+
+        cluster.Machines.ToList().ForEach(machine => machine.Process?.Die());
+        TimeSpan simulated = TimeSpan.FromMicroseconds(cluster.Clock.Now);
+        failure ??= MeterCheck.FindLeak();
+        return new RunReport(seed, failure, cluster.Trace.Fingerprint, simulated, cluster.Clock.Executed, cluster.Coverage);
+    }
 
     /// <summary>Ends the run. Only an event can do that.</summary>
     public static void Fail(this SimulatedCluster cluster, string message, Exception? cause = null) =>

@@ -10,6 +10,7 @@ internal sealed class RunLog(SimulatedCluster cluster, Machine machine) : ILogge
     private static readonly string[] JudgedEvents =
     [
         "Fatal",
+        "LogAbandoned",
         "PeerDiverged",
         "LogDetected",
         "LogUndecided",

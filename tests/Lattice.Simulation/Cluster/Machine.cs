@@ -57,6 +57,9 @@ internal sealed class Machine
 
     public bool WasStranger { get; private set; }
 
+    /// <summary>Whether the node has refused to start, because it cannot join the history of its cluster.</summary>
+    public bool IsAbandoned { get; set; }
+
     /// <summary>An injected corruption that has not been detected yet, if any.</summary>
     public Corruption? Corruption
     {
@@ -100,7 +103,7 @@ internal sealed class Machine
     {
         Disk.Wipe();
         Store.Wipe();
-        Damaged = IsHalted = false;
+        Damaged = IsHalted = IsAbandoned = false;
         if (Corruption is { } gone)
         {
             CorruptionSummary.Wiped(_coverage, gone.Kind);

@@ -4,6 +4,7 @@ using Lattice.Core.Consensus;
 using Lattice.Core.Disk;
 using Lattice.Core.Divergences;
 using Lattice.Core.Groups;
+using Lattice.Core.Histories;
 using Lattice.Core.Hosting;
 using Lattice.Core.Log;
 using Lattice.Core.Replication;
@@ -31,6 +32,7 @@ internal sealed class NodeProcess : IReplicaDriver, INodeScheduler, IReplicaTran
     private readonly LevelRange? _formerVersion;
     private int _level;
     private ulong _clusterId;
+    private ulong _historyId;
     private readonly Machine _machine;
     private readonly List<Action> _held = [];
     private readonly Dictionary<Replica, long> _wakes = [];
@@ -142,7 +144,7 @@ internal sealed class NodeProcess : IReplicaDriver, INodeScheduler, IReplicaTran
     public void ShutDown() =>
         Enter(() =>
         {
-            if (_machine.IsHalted)
+            if (_machine.IsHalted || Core.HasHistoryEnded)
             {
                 _cluster.Stopped(_machine);
                 return;
@@ -203,6 +205,14 @@ internal sealed class NodeProcess : IReplicaDriver, INodeScheduler, IReplicaTran
         {
             _cluster.Coverage.Count("node: stopped by a damaged log");
             _cluster.ProcessDied(_machine, e.Message);
+        }
+        catch (HistoryEndedException e)
+        {
+            _cluster.HistoryEnded(_machine, e);
+        }
+        catch (AbandonedHistoryException e)
+        {
+            _cluster.Abandoned(_machine, e);
         }
         catch (NodeStartException e) when (_machine.IsStranger)
         {
@@ -340,6 +350,8 @@ internal sealed class NodeProcess : IReplicaDriver, INodeScheduler, IReplicaTran
     void IReplicaTransport.UseCluster(ulong clusterId) =>
         _clusterId = _formerVersion is null && _cluster.Break.NamesCluster ? clusterId : 0;
 
+    void IReplicaTransport.UseHistory(ulong historyId) => _historyId = historyId;
+
     private void SendNow(List<(uint Group, Message Message)> messages)
     {
         messages.ForEach(next => SendNow(next.Group, next.Message));
@@ -357,7 +369,8 @@ internal sealed class NodeProcess : IReplicaDriver, INodeScheduler, IReplicaTran
                 Lamport,
                 _levels,
                 _level >= FeatureLevels.CalendarInFrames ? (ulong)_machine.Clock.GetUtcNow().ToUnixTimeMilliseconds() : 0,
-                _clusterId
+                _clusterId,
+                _historyId
             )
             .ToArray();
         _cluster.Trace.Mix(XxHash3.HashToUInt64(frame), (ulong)_machine.Id);
@@ -412,7 +425,7 @@ internal sealed class NodeProcess : IReplicaDriver, INodeScheduler, IReplicaTran
             _cluster.Coverage.Count("node: turns of replicas suspended because their state is ahead of their log");
         }
 
-        if (_machine is { Corruption: null, IsStranger: false })
+        if (_machine is { Corruption: null, IsStranger: false } && _cluster.HasOneHistory)
         {
             _cluster.Monitor.Ran(this, replica);
         }

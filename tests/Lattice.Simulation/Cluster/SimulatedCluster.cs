@@ -3,6 +3,7 @@ using Lattice.Core.Consensus;
 using Lattice.Core.Disk;
 using Lattice.Core.Divergences;
 using Lattice.Core.Groups;
+using Lattice.Core.Histories;
 using Lattice.Core.Log;
 using Lattice.Core.Replication;
 using Lattice.Core.Startup;
@@ -80,6 +81,12 @@ internal sealed class SimulatedCluster : ICluster
 
     /// <summary>Passes a divergence to a whole node, which then halts by itself. Null: its machine is emptied at once.</summary>
     public Action<Machine, Divergence>? Halt { get; set; }
+
+    /// <summary>Passes the end of its history to a whole node, which opens its data again. Null: its process is restarted.</summary>
+    public Action<Machine, Exception>? Reopen { get; set; }
+
+    /// <summary>False if the run lets two histories go on side by side. It then judges them itself.</summary>
+    public bool HasOneHistory { get; set; } = true;
 
     public IReadOnlyList<Machine> Machines => _machines;
 
@@ -222,6 +229,10 @@ internal sealed class SimulatedCluster : ICluster
         {
             UpgradeOperator.Outdated(this, machine, e);
         }
+        catch (AbandonedHistoryException e)
+        {
+            Abandoned(machine, e);
+        }
         catch (StartRefusedException e)
         {
             ProcessDied(machine, e.Message);
@@ -275,6 +286,32 @@ internal sealed class SimulatedCluster : ICluster
         {
             PowerLost(machine, "during a write");
         }
+    }
+
+    public void HistoryEnded(Machine machine, HistoryEndedException reason)
+    {
+        Coverage.Count("histories: nodes met a later one");
+        if (Reopen is null)
+        {
+            ProcessDied(machine, reason.Message);
+        }
+        else
+        {
+            Reopen(machine, reason);
+        }
+    }
+
+    /// <summary>The node keeps the data of a history that the cluster has left, and waits for the operator.</summary>
+    public void Abandoned(Machine machine, AbandonedHistoryException reason)
+    {
+        if (HasOneHistory && !machine.IsStranger)
+        {
+            throw new SimulationFailure($"Node {machine.Id} has good data, and does not start: {reason.Message}");
+        }
+
+        Coverage.Count("histories: nodes kept their data");
+        machine.KeptDown = machine.IsAbandoned = true;
+        ProcessDied(machine, reason.Message);
     }
 
     /// <summary>A replica of the node diverged: the node stops, and the operator rebuilds it from the others.</summary>

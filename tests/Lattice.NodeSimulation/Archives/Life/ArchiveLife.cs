@@ -1,6 +1,5 @@
 using Lattice.Archive.Format;
 using Lattice.Archive.Timelines;
-using Lattice.NodeSimulation.Checks;
 using Lattice.NodeSimulation.Operators;
 using Lattice.Simulation;
 
@@ -54,26 +53,7 @@ internal sealed class ArchiveLife
     public static RunReport Execute(RunOptions options)
     {
         var life = new ArchiveLife(options);
-        (SimulatedCluster cluster, string? failure) = (life.Cluster, null);
-        try
-        {
-            cluster.Clock.Confine(life.Run);
-        }
-        catch (SimulationFailure e)
-        {
-            failure = e.InnerException is { } inner ? $"{e.Message}{Environment.NewLine}{inner}" : e.Message;
-        }
-
-        cluster.Machines.ToList().ForEach(machine => machine.Process?.Die());
-        TimeSpan simulated = TimeSpan.FromMicroseconds(cluster.Clock.Now);
-        return new RunReport(
-            options.Seed,
-            failure ?? MeterCheck.FindLeak(),
-            cluster.Trace.Fingerprint,
-            simulated,
-            cluster.Clock.Executed,
-            cluster.Coverage
-        );
+        return life.Cluster.Execute(options.Seed, life.Run);
     }
 
     private SimulatedCluster CreateCluster(VirtualClock clock, Trace trace, Coverage coverage)

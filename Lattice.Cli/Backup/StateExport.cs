@@ -1,0 +1,34 @@
+using Lattice.Archive.Backups;
+using Lattice.Archive.Replay;
+using Lattice.Cli.Output;
+
+namespace Lattice.Cli.Backup;
+
+/// <summary>Writes a replayed state as a backup file, and checks that file.</summary>
+internal static class StateExport
+{
+    public static void Write(Shell shell, RestoredState state, BackupManifest manifest, string file, CancellationToken cancellation)
+    {
+        using var output = new PartialFile(file);
+        using var backup = new BackupWriter(output, manifest);
+        var progress = new TransferProgress(shell, "Writing the state");
+        long bytes = 0;
+        foreach (ReadOnlyMemory<byte> part in state.Parts())
+        {
+            backup.Append(part.Span);
+            Advance(bytes += part.Length);
+        }
+
+        progress.Done();
+        progress = new TransferProgress(shell, "Checking it") { ExpectedBytes = bytes };
+        BackupReader.VerifyWritten(backup.Finish(), backup, Advance);
+        progress.Done();
+        output.Commit();
+
+        void Advance(long done)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            progress.Report(done);
+        }
+    }
+}

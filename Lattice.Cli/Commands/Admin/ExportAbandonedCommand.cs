@@ -1,0 +1,118 @@
+using System.CommandLine;
+using Lattice.Cli.Backup;
+using Lattice.Cli.Cluster;
+using Lattice.Cli.Output;
+using Lattice.Core.Disk;
+using Lattice.Core.Divergences;
+using Lattice.Core.Log;
+using Lattice.Core.Snapshots;
+using Lattice.Core.Startup;
+using Lattice.Core.Storage;
+using Lattice.Core.Wire;
+using Lattice.Grains.Requests;
+using Lattice.Node.LifeCycle;
+using Lattice.Silo.Configuration;
+using Command = System.CommandLine.Command;
+
+namespace Lattice.Cli.Commands.Admin;
+
+/// <summary><c>lattice admin export-abandoned N</c>: on the machine of a node that cannot join, prints what only it has.</summary>
+internal static class ExportAbandonedCommand
+{
+    public static Command Create(Shell shell)
+    {
+        Argument<int> node = CommonOptions.Node<int>("Id of the node, which must be stopped");
+        var backup = new Option<string?>("--backup")
+        {
+            Description = "Write all data of the node as a backup instead. It is not encrypted",
+            HelpName = "FILE",
+        };
+        var config = new Option<string?>("--config") { Description = "The node's configuration file", HelpName = "FILE" };
+        var data = new Option<string?>("--data-dir")
+        {
+            Description = "The node's data directory, if it was moved aside or the node has no configuration file",
+            HelpName = "DIR",
+        };
+        var command = new Command(
+            "export-abandoned",
+            "Prints the records that a node has written in a history that the cluster has left, in the format of 'import'."
+        )
+        {
+            node,
+            backup,
+            config,
+            data,
+        };
+        command.SetAction(
+            (parsed, cancellation) =>
+            {
+                int id = parsed.GetValue(node);
+                NodeSettings settings = parsed.GetValue(data) is { } directory
+                    ? SettingsSchema.Defaults(id, SettingsTemplate.DefaultPeers(id), Path.GetFullPath(directory))
+                    : LocalNode.Load(shell, id, parsed.GetValue(config), ", or its directory with --data-dir DIR");
+                return RunAsync(shell, ReplicaOptions.Of(settings, MemoryBudget.Of(settings)).Node, parsed.GetValue(backup), cancellation);
+            }
+        );
+        return command;
+    }
+
+    private static async Task<int> RunAsync(Shell shell, NodeCoreOptions node, string? backup, CancellationToken cancellation)
+    {
+        if (!File.Exists(Path.Combine(node.DataDirectory, NodeIdentity.FileName)))
+        {
+            throw new CommandFailedException(
+                ExitCodes.Negative,
+                $"{node.DataDirectory} has no data of a node. If you have moved it aside, give its directory with --data-dir."
+            );
+        }
+
+        var disk = new PhysicalDisk();
+        using IDirectoryLock held = disk.Directories.Lock(node.DataDirectory);
+        try
+        {
+            using var data = AbandonedData.Open(node, disk, () => RocksDbEngine.Open(node.StateDirectory, new RocksDbOptions()));
+            return await ExportAsync(shell, data, backup, cancellation);
+        }
+        catch (Exception e) when (e is StateDivergenceException or StateEngineException or StateFormatException or LogCorruptException)
+        {
+            throw new CommandFailedException(ExitCodes.Negative, $"The data in {node.DataDirectory} cannot be read: {e.Message}", e);
+        }
+        finally
+        {
+            // Opening the data creates files, and the command may run as another user than the service.
+            disk.Directories.CopyOwner(node.DataDirectory, node.DataDirectory);
+        }
+    }
+
+    private static async Task<int> ExportAsync(Shell shell, AbandonedData data, string? backup, CancellationToken cancellation)
+    {
+        if (backup is not null)
+        {
+            StateExport.Write(shell, data.State, data.Manifest, backup, cancellation);
+            await shell.Out.WriteLineAsync($"{backup} is a backup with all data of node {data.Manifest.Node}.");
+            return ExitCodes.Success;
+        }
+
+        long count = await PrintAsync(shell, data.LaterRecords(), cancellation);
+        await shell.Error.WriteLineAsync(
+            $"lattice: Records that the cluster may lack: {count}. An import replaces the cluster's values of their keys, even newer ones. "
+                + "The list shows no deletions, leased records, tokens or etcd keys. --backup FILE saves all data of the node."
+        );
+        return ExitCodes.Success;
+    }
+
+    private static async Task<long> PrintAsync(Shell shell, IEnumerable<SnapshotRecord> records, CancellationToken cancellation)
+    {
+        long count = 0;
+        await using var lines = new LineBuffer(shell);
+        foreach ((ReadOnlyMemory<byte> key, StateRecord record) in records)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            var found = new ScannedRecord(key, new LatticeRecord(record.Value, record.Revision, BackupRecords.ExpiryOf(record)));
+            await ScanCommand.PrintAsync(lines, found, onlyKeys: false, json: true);
+            count++;
+        }
+
+        return count;
+    }
+}

@@ -1,0 +1,51 @@
+using Lattice.Core.Consensus;
+
+namespace Lattice.Core.Histories;
+
+/// <summary>Where a history has left its parent. Immutable.</summary>
+/// <param name="Id">The history that it begins.</param>
+/// <param name="BeganMs">Milliseconds since 1970. Only shown, never compared.</param>
+/// <param name="IsRestore">Whether none of the participants had kept its data.</param>
+/// <param name="Participants">The nodes whose data the new history continues.</param>
+/// <param name="Absent">The other members of the cluster.</param>
+/// <param name="Points">The groups that had no leader. Only they can be recovered in the new history.</param>
+/// <param name="Unbroken">The groups that had a leader, and so lose nothing.</param>
+internal sealed record Branch(
+    ulong Id,
+    ulong Parent,
+    ulong BeganMs,
+    bool IsRestore,
+    Member[] Participants,
+    int[] Absent,
+    BranchPoint[] Points,
+    uint[] Unbroken
+)
+{
+    public BranchPoint? PointOf(uint group) => Array.Find(Points, point => point.Group == group);
+
+    /// <summary>Returns the revision up to which the new history has all writes of a group; 0 if no participant had the group.</summary>
+    public ulong KeptRevisionOf(uint group) => Unbroken.Contains(group) ? ulong.MaxValue : PointOf(group)?.Revision ?? 0;
+
+    /// <summary>Whether a recovery would lose only entries after the group's point, and leave no participant behind with a vote.</summary>
+    public bool Covers(uint group, RecoveryRequest recovery)
+    {
+        if (PointOf(group) is not { } point || point.Last != recovery.Last || !point.Replicas.Contains(recovery.Candidate))
+        {
+            return false;
+        }
+
+        // An initial member has a vote before it has created its replica.
+        IEnumerable<Member> voters = Participants.Where(node => recovery.Configuration.Accepts(node.Node, node.Incarnation));
+        return !point.Replicas.Any(recovery.LacksAnswerOf) && !voters.Any(voter => recovery.IsSilent(voter.Node));
+    }
+}
+
+/// <summary>The part of a group's log that a history has from its parent.</summary>
+/// <param name="Last">The last entry of that part.</param>
+/// <param name="Revision">It has all writes up to this revision.</param>
+/// <param name="Replicas">The participants' replicas of the group.</param>
+internal sealed record BranchPoint(uint Group, LogPosition Last, ulong Revision, Member[] Replicas)
+{
+    /// <summary>An entry of an earlier term is either in that part, or was never committed (Raft paper, 5.4).</summary>
+    public bool Includes(LogPosition entry) => Last.IsAtLeast(entry);
+}

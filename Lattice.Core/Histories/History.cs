@@ -1,0 +1,89 @@
+using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Lattice.Core.Catalog;
+
+namespace Lattice.Core.Histories;
+
+/// <summary>
+/// Which history of its cluster some data belongs to (<c>docs/internals/invariants.md</c>). Each recovery begins one. Immutable.
+/// </summary>
+/// <param name="Id">Random. It is even for the first history of a cluster, and odd for one that a recovery has begun.</param>
+/// <param name="Branches">The recoveries that have led to it, the oldest first.</param>
+/// <param name="Replaced">Further histories that it has ended: those that a restore has overwritten, and very old ancestors.</param>
+internal sealed record History(ulong Id, Branch[] Branches, ulong[] Replaced)
+{
+    /// <summary>Key of its record in the system group, with which it gets into snapshots and backups.</summary>
+    public const string Key = "cluster/history";
+
+    private const int MostBranches = 64;
+    private const int MostReplaced = 1_000;
+
+    // Half of the largest record.
+    private const int MostBytes = 512 << 10;
+
+    public int Version { get; init; } = 1;
+
+    /// <summary>The histories that must not be served once this one is known.</summary>
+    [JsonIgnore]
+    public IEnumerable<ulong> Ended => Replaced.Concat(Branches.Select(branch => branch.Parent));
+
+    public static History CreateFirst(Random random) => new(2 * (ulong)random.NextInt64(1, long.MaxValue), [], []);
+
+    public static ulong NewBranchId(Random random) => (2 * (ulong)random.NextInt64()) + 1;
+
+    /// <summary>
+    /// Whether nodes with these ids may exchange Raft's messages. The id is 0 until a node has applied the record of the first history.
+    /// </summary>
+    public static bool Match(ulong one, ulong other) => one == other || (one == 0 && IsFirst(other)) || (other == 0 && IsFirst(one));
+
+    public static string Format(ulong id) => id.ToString("x16", CultureInfo.InvariantCulture);
+
+    /// <exception cref="CatalogFormatException">The record has a newer format, or is damaged.</exception>
+    public static History Decode(ReadOnlySpan<byte> value) =>
+        SystemRecord.Decode(Key, value, HistoryJson.Default.History, static history => history.Version);
+
+    public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, HistoryJson.Default.History);
+
+    public bool Ends(ulong other) => Ended.Contains(other);
+
+    /// <summary>Returns the branches that lead here from an ancestor; null if that is none, or they are no longer known.</summary>
+    public Branch[]? Since(ulong ancestor)
+    {
+        int first = Array.FindIndex(Branches, branch => Match(branch.Parent, ancestor));
+        return first < 0 ? null : Branches[first..];
+    }
+
+    /// <summary>Whether a group may have been recovered on the way from an ancestor to this history.</summary>
+    public bool HasRecoveredSince(ulong ancestor, uint group) =>
+        !Match(Id, ancestor) && Since(ancestor)?.Any(branch => branch.PointOf(group) is not null) != false;
+
+    /// <summary>Returns the branches that another history does not have.</summary>
+    public Branch[] Beyond(History? other) => [.. Branches.ExceptBy(other?.Branches.Select(b => b.Id) ?? [], branch => branch.Id)];
+
+    /// <summary>Returns the history that a branch begins.</summary>
+    /// <param name="replaced">The histories that its first nodes had before they were restored.</param>
+    public History Continue(Branch branch, IEnumerable<ulong> replaced)
+    {
+        var next = new History(branch.Id, [.. Branches, branch], [.. Replaced, .. replaced.Except([Id, .. Ended])]);
+        while (next.Branches.Length > MostBranches || (next.Branches.Length > 1 && next.Encode().Length > MostBytes))
+        {
+            next = new History(next.Id, next.Branches[1..], [.. next.Replaced, next.Branches[0].Parent]);
+        }
+
+        return next with
+        {
+            Replaced = [.. next.Replaced.TakeLast(MostReplaced)],
+        };
+    }
+
+    public override string ToString() => Format(Id);
+
+    private static bool IsFirst(ulong id) => id % 2 == 0;
+}
+
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, RespectRequiredConstructorParameters = true)]
+[JsonSerializable(typeof(History))]
+[JsonSerializable(typeof(HistoryFile))]
+[JsonSerializable(typeof(HistoryReport))]
+internal sealed partial class HistoryJson : JsonSerializerContext;

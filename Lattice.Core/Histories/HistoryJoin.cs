@@ -1,0 +1,126 @@
+using System.Text;
+using Lattice.Core.Catalog;
+using Lattice.Core.Commands;
+using Lattice.Core.Consensus;
+using Lattice.Core.Disk;
+using Lattice.Core.Log;
+using Lattice.Core.Startup;
+using Lattice.Core.State;
+using Lattice.Core.Storage;
+using Lattice.Core.Wire;
+
+namespace Lattice.Core.Histories;
+
+/// <summary>
+/// Takes a node into the history that has ended its own, while its replicas are closed. After a crash, the next start repeats it.
+/// </summary>
+internal sealed class HistoryJoin(NodeIdentity node, HistoryFile known, WriteAheadLog log, IStateEngine engine)
+{
+    // The other records of the system group are the nodes' own bookkeeping, which changes without any client.
+    private static readonly byte[][] OperatorRecords =
+    [
+        Encoding.UTF8.GetBytes(SystemCatalog.Key),
+        Encoding.UTF8.GetBytes(SystemValue.TokensKey),
+    ];
+
+    /// <summary>The recoveries that have happened without this node; null if its data is not of an ancestor.</summary>
+    public Branch[]? Missed { get; } =
+        known.Successor!.Since(known.Own?.Id ?? 0)?.Where(b => !b.Participants.Contains(new Member(node.Node, node.Incarnation))).ToArray();
+
+    private IEnumerable<BranchPoint> Points => Missed!.SelectMany(branch => branch.Points);
+
+    private bool HasVote => StateOf(SystemCatalog.Group).Configuration.Accepts(node.Node, node.IncarnationIn(SystemCatalog.Group));
+
+    /// <summary>Returns why the node cannot join; null if it can.</summary>
+    public string? FindObstacle()
+    {
+        if (Missed is null)
+        {
+            return "That history does not continue this node's data.";
+        }
+
+        if (Points.Where(HasLaterWrites).Select(point => point.Group).Distinct().ToArray() is [_, ..] groups)
+        {
+            return $"This node has writes that the cluster lacks, in group {string.Join(", ", groups)}.";
+        }
+
+        // Otherwise the machines that a restore has replaced could recover that history among themselves.
+        bool isExpected = Array.TrueForAll(Missed, branch => branch.Absent.Contains(node.Node));
+        return HasVote && !isExpected ? "This node is no member there, or another machine has taken its place." : null;
+    }
+
+    /// <exception cref="AbandonedHistoryException">The node cannot join. Nothing was changed.</exception>
+    public HistoryFile Run(NodeIdentityFile identity, IDisk disk, string directory)
+    {
+        if (FindObstacle() is { } obstacle)
+        {
+            throw new AbandonedHistoryException(
+                $"Node {node.Node} has the data of an abandoned history. The cluster was restored or recovered without that data, and has "
+                    + $"continued with the history {known.Successor}. {obstacle} The node keeps its data, and does not start with it. "
+                    + $"'lattice admin export-abandoned {node.Node}' prints the records that only it has. "
+                    + $"To join the running cluster, move {directory} aside and start the node. {DescribeReturn()}"
+            );
+        }
+
+        // Returning nodes may be a majority of the former voters. With new incarnations, they cannot elect a leader of their own.
+        identity.RenewIncarnations(Points.Select(point => point.Group).Distinct());
+        Erase([.. Points.Where(HasLaterEntries).Select(point => point.Group).Distinct()]);
+        var joined = new HistoryFile(node.Incarnation, known.Successor, Successor: null, Replaced: []);
+        joined.Save(disk, directory);
+        return joined;
+    }
+
+    private static bool IsWrite(uint group, Entry entry)
+    {
+        if (entry.Kind != EntryKind.Command)
+        {
+            return false;
+        }
+
+        return group == SystemCatalog.Group
+            ? Array.Exists(OperatorRecords, key => entry.Data.Span.IndexOf(key) >= 0)
+            : EntryPayload.Decode(entry.Data).Batches.Count > 0;
+    }
+
+    private string DescribeReturn() =>
+        HasVote
+            ? "To return the whole cluster to this data instead, add --backup FILE to that command, and restore all nodes from the file."
+            : "If you are restoring the whole cluster, a node was left out: stop all nodes, restore each, and only then start them.";
+
+    private StateMachine StateOf(uint group) => new(engine, group, new StateLimits(), new RecordCache(0));
+
+    private GroupLog? LogOf(uint group) => log.Groups.Contains(group) ? log.Group(group) : null;
+
+    private bool HasLaterEntries(BranchPoint point) =>
+        !node.Generations.IsDeleted(point.Group)
+        && (
+            !point.Includes(StateOf(point.Group).Applied)
+            || (LogOf(point.Group) is { } own && !point.Includes(new LogPosition(own.LastIndex, own.Term(own.LastIndex))))
+        );
+
+    private bool HasLaterWrites(BranchPoint point) => HasLaterEntries(point) && (StateHasLaterWrites(point) || LogHasLaterWrites(point));
+
+    private bool StateHasLaterWrites(BranchPoint point)
+    {
+        StateMachine state = StateOf(point.Group);
+        ulong revision =
+            point.Group == SystemCatalog.Group ? OperatorRecords.Max(key => state.Records.ReadToWrite(key).Revision) : state.Revision;
+        return !point.Includes(state.Applied) && revision > point.Revision;
+    }
+
+    /// <summary>Uncommitted entries count too: another node may have acknowledged them.</summary>
+    private bool LogHasLaterWrites(BranchPoint point) =>
+        LogOf(point.Group) is { } own
+        && own.EntriesAfter(StateOf(point.Group).Applied.Index)
+            .Any(entry => !point.Includes(new LogPosition(entry.Index, entry.Term)) && IsWrite(point.Group, entry));
+
+    /// <summary>Raft cannot take committed entries back, even those of mere elections. So the leaders send these groups anew.</summary>
+    private void Erase(uint[] groups)
+    {
+        Array.ForEach(groups, log.RemoveGroup);
+        log.Flush();
+        log.Sync();
+        Array.ForEach(groups, group => EpochCleanup.DropGroup(engine, group));
+        engine.Flush();
+    }
+}

@@ -1,0 +1,84 @@
+using System.Collections.Concurrent;
+using Lattice.Core.Consensus;
+using Lattice.Core.Startup;
+
+namespace Lattice.Core.Histories;
+
+/// <summary>Keeps the frames of other histories away from the replicas, and exchanges reports with their senders. Thread-safe.</summary>
+internal sealed class PeerHistories(NodeHistory own, NodeCoreOptions options, NodeDevices devices)
+{
+    private static readonly TimeSpan AskInterval = TimeSpan.FromSeconds(1);
+
+    private readonly ConcurrentDictionary<int, (HistoryReport Report, long HeardAt)> _reports = new();
+
+    // The peers whose last frame was of another history, each with the time at which this node has last told it its own.
+    private readonly ConcurrentDictionary<int, (ulong Id, long ToldAt)> _others = new();
+
+    /// <summary>The last report of each peer with another history, and the time since then.</summary>
+    public IEnumerable<(HistoryReport Report, TimeSpan Age)> Others =>
+        from peer in _reports
+        where HasOther(peer.Key) && !History.Match(own.Id, peer.Value.Report.Id)
+        orderby peer.Key
+        select (peer.Value.Report, devices.Time.GetElapsedTime(peer.Value.HeardAt));
+
+    public bool HasOther(int node) => _others.TryGetValue(node, out var other) && !History.Match(own.Id, other.Id);
+
+    /// <summary>Whether a node has reported that it has this node's history.</summary>
+    public bool Shares(int node) => node == options.Node || (_reports.TryGetValue(node, out var last) && last.Report.Id == own.Id);
+
+    /// <summary>Returns whether the replicas may get the messages of a frame.</summary>
+    public bool Admits(int sender, ulong history)
+    {
+        bool isKnown = _others.TryGetValue(sender, out var known);
+        if (History.Match(own.Id, history))
+        {
+            _ = isKnown && _others.TryRemove(sender, out _);
+            return !own.HasEnded;
+        }
+
+        if (!isKnown || known.Id != history || devices.Time.GetElapsedTime(known.ToldAt) >= AskInterval)
+        {
+            _others[sender] = (history, devices.Time.GetTimestamp());
+            Ask([sender]);
+        }
+
+        return false;
+    }
+
+    /// <summary>Notes the report in a message, and lets the node meet its histories.</summary>
+    public HistoryReport Read(Message message)
+    {
+        var report = HistoryReport.Decode(message.Data.Span);
+        _reports[message.From] = (report, devices.Time.GetTimestamp());
+        if ((report.Successor ?? report.Own) is { } newest)
+        {
+            own.Meet(newest, report.HasLeader);
+        }
+
+        return report;
+    }
+
+    /// <summary>Sends this node's report, and asks for those of the receivers.</summary>
+    /// <param name="survey">The id of a <see cref="HistorySurvey"/>; 0: none.</param>
+    public void Ask(int[] nodes, ulong survey = 0) => Send(MessageKind.History, nodes, survey);
+
+    public void Answer(Message question) => Send(MessageKind.HistoryReply, [question.From], question.Context);
+
+    private void Send(MessageKind kind, int[] nodes, ulong survey)
+    {
+        if (nodes.Length == 0)
+        {
+            return;
+        }
+
+        var message = new Message
+        {
+            Kind = kind,
+            From = options.Node,
+            Context = survey,
+            Data = own.Report().Encode(),
+        };
+        Array.ForEach(nodes, node => devices.Transport.Send(0, message with { To = node }));
+        devices.Transport.Flush();
+    }
+}

@@ -1,0 +1,157 @@
+using System.Text;
+using Lattice.Node.LifeCycle;
+using Lattice.Node.Status;
+using Lattice.NodeSimulation.Applications;
+using Lattice.NodeSimulation.Archives;
+using Lattice.NodeSimulation.Nodes;
+using Lattice.NodeSimulation.Operators;
+using Lattice.Simulation;
+
+namespace Lattice.NodeSimulation.Disasters;
+
+/// <summary>
+/// One cluster of whole nodes through several disasters. After each, every acknowledged write has to be in the cluster, or in the export
+/// of a node that has kept its data. A node that knew of the new history may only have acknowledged writes that the cluster has.
+/// </summary>
+internal sealed class DisasterRun
+{
+    private const int Disasters = 2;
+
+    private readonly SeededRandom _random;
+    private readonly SimulatedCluster _cluster;
+    private readonly Silos _silos;
+    private readonly SimulatedArchive? _archive;
+    private readonly OperatorConsole _console;
+    private readonly Writers _writers;
+    private readonly HashSet<string> _exported = [];
+
+    private DisasterRun(RunOptions options)
+    {
+        _random = new SeededRandom(options.Seed);
+        PooledClock clock = PooledClock.Create();
+        var trace = new Trace(clock, options.Trace);
+        ClusterProfile profile = NodeRun.DrawProfile(_random.Fork());
+        trace.Line(0, $"seed {options.Seed}: {profile}");
+        _cluster = new SimulatedCluster(profile, new FormerFault(options.Break), clock, _random.Fork(), trace, new Coverage())
+        {
+            HasOneHistory = false,
+        };
+        _archive = options.Seed % 2 == 1 ? new SimulatedArchive(_cluster, profile.ClockSkew, _random.Fork()) : null;
+        _silos = new Silos(_cluster, _random.Fork()) { Archive = _archive is null ? null : _archive.PolicyOf };
+        _console = new OperatorConsole(_silos, _random.Fork());
+        _writers = new Writers(_silos, _random.Fork());
+    }
+
+    /// <summary>Executes the run; never throws because of a failure of the system under test.</summary>
+    public static RunReport Execute(RunOptions options)
+    {
+        var run = new DisasterRun(options);
+        return run._cluster.Execute(options.Seed, run.Run);
+    }
+
+    private void Run()
+    {
+        _cluster.StartAll();
+        _cluster.Await("the bootstrap", () => new Repairs(_cluster, _console).RunAsync());
+        if (_archive is not null)
+        {
+            _cluster.Await("a timeline of the archive", _archive.BeginAsync);
+        }
+
+        for (int i = 0; i < Disasters; i++)
+        {
+            using var stop = new CancellationTokenSource();
+            CancellationToken stopped = stop.Token;
+            Task writing = _cluster.Spawn(() => _writers.RunAsync(stopped));
+            var disaster = new Disaster(_silos, _writers, _random.Fork())
+            {
+                Restore = _cluster.Profile.Replicas == 0 && _random.Chance(0.4) ? PrepareRestore() : null,
+                WaitForArchive = _archive is null ? null : _archive.WaitForHistoryAsync,
+            };
+            _cluster.Await("the disaster", disaster.RunAsync);
+            stop.Cancel();
+            _cluster.Await("the repair", () => Task.WhenAll(writing, RepairAsync(disaster)));
+            _cluster.Await("the check", () => CheckAsync(disaster));
+        }
+    }
+
+    private Action<Machine> PrepareRestore()
+    {
+        var shelf = new BackupShelf(_cluster, _console.Client, new Bank(_silos, _random.Fork()), _random.Fork());
+        _cluster.Await("a backup", async () =>
+        {
+            while (shelf.All.Count == 0)
+            {
+                await shelf.TryTakeAsync(node: null);
+                await _cluster.DelayAsync(500);
+            }
+        });
+        _cluster.Coverage.Count("histories: disasters with a restore");
+        return machine => new RestoreCommand(_silos, _random.Fork()).Run(machine, shelf.All[0].File);
+    }
+
+    /// <summary>The operator follows the messages of the nodes that do not start, and repeats an election that was not completed.</summary>
+    private async Task RepairAsync(Disaster disaster)
+    {
+        for (int looks = 1; ; looks++)
+        {
+            _cluster.Machines.Where(machine => machine.IsAbandoned).ToList().ForEach(ExportAndEmpty);
+            ClusterView view = await _console.StatusAsync();
+            if (view.Health == ClusterHealth.Healthy && !await _console.IsBusyAsync())
+            {
+                return;
+            }
+
+            _cluster.Trace.Line(0, $"OPERATOR sees {view.Health}: {string.Join(" ", view.Problems)}");
+            if (!view.HasMajority && looks % 40 == 0)
+            {
+                _cluster.Coverage.Count("repairs: elections forced");
+                await _console.CancelAllAsync();
+                await disaster.TryForceAsync(_random.Pick(_cluster.Machines));
+            }
+
+            await _cluster.DelayAsync(500);
+        }
+    }
+
+    private void ExportAndEmpty(Machine machine)
+    {
+        machine.Power.TurnOn();
+        machine.Power.Disarm();
+        using (var data = AbandonedData.Open(_cluster.OptionsOf(machine), machine.Disk, machine.Store.Open))
+        {
+            _exported.UnionWith(data.LaterRecords().Select(found => Encoding.UTF8.GetString(found.Key.Span)));
+        }
+
+        _cluster.Trace.Line(machine.Id, $"OPERATOR exports its records, and empties it");
+        machine.ProcessDied();
+        machine.Wipe();
+        machine.KeptDown = false;
+        _cluster.Clock.After(0, () => _cluster.Start(machine));
+    }
+
+    private async Task CheckAsync(Disaster disaster)
+    {
+        HashSet<string> stored = await _writers.ReadKeysAsync();
+        foreach (AcknowledgedWrite write in _writers.Acknowledged.Where(write => !stored.Contains(write.Key)))
+        {
+            if (write.SentAt >= disaster.KnowsSince.GetValueOrDefault(write.Node, long.MaxValue))
+            {
+                throw new SimulationFailure($"Node {write.Node} knew of the new history, and has acknowledged {write.Key}, which is lost.");
+            }
+
+            if (!_exported.Contains(write.Key))
+            {
+                throw new SimulationFailure($"Node {write.Node} has acknowledged {write.Key}, and no node has kept a copy.");
+            }
+
+            _cluster.Coverage.Count("histories: acknowledged writes that only an export has");
+        }
+
+        _writers.Acknowledged.RemoveAll(write => !stored.Contains(write.Key));
+        if (_archive is not null)
+        {
+            await _archive.CheckLatestAsync(_silos.Running.First().Host.History.Id);
+        }
+    }
+}

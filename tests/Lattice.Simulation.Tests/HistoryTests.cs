@@ -1,0 +1,204 @@
+using System.Text;
+using Lattice.Core.Consensus;
+using Lattice.Core.Histories;
+using Lattice.Core.Replication;
+using Lattice.Core.Startup;
+using Lattice.Simulation.Cluster;
+using Lattice.Simulation.Runtime;
+using ClusterHistory = Lattice.Core.Histories.History;
+
+namespace Lattice.Simulation.Tests;
+
+/// <summary>Node 3 continues without nodes 1 and 2, which return later.</summary>
+public sealed class HistoryTests
+{
+    private const long Timeout = 60 * VirtualClock.Second;
+    private const uint Group = 1;
+
+    private readonly VirtualClock _clock = new();
+    private SimulatedCluster _cluster = null!;
+
+    public static TheoryData<int> Seeds => [1, 2, 3];
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public void Nodes_that_have_only_held_elections_join_by_themselves(int seed)
+    {
+        Begin(seed);
+        Stop(1, 2, 3);
+        Start(1, 2);
+        Await("they elect leaders", () =>
+            _cluster.Groups.All(group => _cluster.LeaderOf(group, out _) is { } led && led.Applied.Term == led.Term)
+        );
+        Stop(1, 2);
+        Force(3, "new");
+
+        Start(1, 2);
+
+        AwaitVoters("new", 1, 2, 3);
+    }
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public void Nodes_with_later_writes_keep_their_data_and_never_start_with_it(int seed)
+    {
+        Begin(seed);
+        Stop(3);
+        Write("abandoned");
+        Stop(1, 2);
+        Force(3, "new");
+
+        Start(1, 2);
+
+        Await("both stop", () => _cluster[1].IsAbandoned && _cluster[2].IsAbandoned);
+        AwaitVoters("new", 3);
+        Stop(3);
+        Start(1, 2);
+        Assert.All(_cluster.Machines, machine => Assert.Null(machine.Process));
+    }
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public void Nodes_that_have_joined_elect_no_leader_without_the_entries_of_the_new_history(int seed)
+    {
+        Begin(seed);
+        Stop(1, 2, 3);
+        ClusterHistory forced = Force(3, "new");
+        _cluster.Network.Cut(1, 3);
+        _cluster.Network.Cut(2, 3);
+        Start(1, 2);
+        Await("both join", () => HistoryOf(1)?.Id == forced.Id && HistoryOf(2)?.Id == forced.Id);
+
+        Stop(3);
+
+        Assert.False(_clock.RunUntil(_clock.Now + Timeout, () => _cluster.LeaderOf(Group, out _) is not null), "they have a leader");
+        _cluster.Network.HealAll();
+        Start(3);
+        AwaitVoters("new", 1, 2, 3);
+    }
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public void Neither_of_two_unrelated_histories_overwrites_the_other(int seed)
+    {
+        Begin(seed);
+        Stop(1, 2, 3);
+        ClusterHistory first = Force(3, "first");
+        Stop(3);
+        ClusterHistory second = Force(1, "second");
+
+        Start(3);
+        _clock.RunUntil(_clock.Now + Timeout);
+
+        Assert.Equal(("first", "second"), (ValueOn(3), ValueOn(1)));
+        Assert.Equal(first.Id, Assert.Single(_cluster[1].Process!.Core.PeerHistories.Others).Report.Id);
+        Assert.Equal(second.Id, Assert.Single(_cluster[3].Process!.Core.PeerHistories.Others).Report.Id);
+    }
+
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public void A_restore_of_all_nodes_begins_a_history_and_that_of_one_node_does_not(int seed)
+    {
+        ClusterHistory first = Begin(seed);
+        NodeBackup backup = NodeBackup.Take(_cluster[1].Process!);
+        Stop(1, 2, 3);
+        _cluster.Machines.ToList().ForEach(backup.Restore);
+        _cluster.ForgetHistory();
+        Start(1, 2, 3);
+        Write("restored");
+        AwaitVoters("restored", 1, 2, 3);
+        ClusterHistory restored = HistoryOf(1)!;
+        Assert.Equal((first.Id, true), (Assert.Single(restored.Branches).Parent, restored.Branches[0].IsRestore));
+
+        Stop(2);
+        backup.Restore(_cluster[2]);
+        Start(2);
+
+        AwaitVoters("restored", 1, 2, 3);
+        Assert.All(_cluster.Machines, machine => Assert.Equal(restored.Id, machine.Process!.Core.Identity.History));
+    }
+
+    [Fact]
+    public void An_emptied_node_takes_the_history_of_the_cluster()
+    {
+        Begin(seed: 1);
+        Stop(1, 2, 3);
+        ClusterHistory forced = Force(3, "new");
+
+        _cluster[1].Wipe();
+        Start(1);
+
+        AwaitVoters("new", 1, 3);
+        Assert.Equal(forced.Id, HistoryOf(1)!.Id);
+    }
+
+    [Fact]
+    public void A_node_that_has_lost_the_file_of_its_history_does_not_start()
+    {
+        Begin(seed: 1);
+        Stop(1);
+
+        _cluster[1].Disk.Delete(Path.Combine(_cluster[1].DataDirectory, HistoryFile.Name));
+
+        Assert.IsType<NodeIdentityException>(Assert.Throws<SimulationFailure>(() => Start(1)).InnerException);
+    }
+
+    private ClusterHistory? HistoryOf(int node) => _cluster[node].Process?.Core.History.Own;
+
+    private string? ValueOn(int node) =>
+        _cluster[node].Process?.Core.Find(Group)?.Loop.State.Get("key") is { } value ? Encoding.UTF8.GetString(value) : null;
+
+    private ClusterHistory Begin(int seed)
+    {
+        _cluster = QuietCluster.Start(seed, _clock);
+        Write("held by all");
+        _clock.RunUntil(_clock.Now + Timeout);
+        return HistoryOf(1)!;
+    }
+
+    private ClusterHistory Force(int node, string value)
+    {
+        _cluster.ForgetHistory();
+        Start(node);
+        _cluster.Groups.ToList().ForEach(group => _cluster.Do(node, group, replica => replica.Raft.ForceRecovery()));
+        Write(value);
+        AwaitVoters(value, node);
+
+        // The monitor compares all replicas, also those that have not heard of this election yet.
+        _cluster.HasOneHistory = false;
+        return HistoryOf(node)!;
+    }
+
+    private void AwaitVoters(string value, params int[] nodes) =>
+        Await($"they vote, and have '{value}'", () =>
+            nodes.All(node => ValueOn(node) == value && _cluster[node].Process!.Core.Replicas.All(Votes))
+        );
+
+    private static bool Votes(Replica replica) => replica.Status is { Role: RaftRole.Leader or RaftRole.Follower, Leader: not 0 };
+
+    private void Await(string what, Func<bool> condition) =>
+        Assert.True(_clock.RunUntil(_clock.Now + Timeout, condition), $"Expected: {what}\n{new ConvergenceCheck(_cluster).Describe()}");
+
+    private void Start(params int[] nodes)
+    {
+        foreach (int node in nodes)
+        {
+            _cluster[node].KeptDown = false;
+            _cluster.Start(_cluster[node]);
+        }
+    }
+
+    private void Stop(params int[] nodes)
+    {
+        foreach (int node in nodes)
+        {
+            _cluster[node].KeptDown = true;
+            _cluster.ProcessDied(_cluster[node], "killed");
+        }
+
+        _cluster.Network.CloseConnections();
+    }
+
+    private void Write(string value) =>
+        _cluster.WriteUntilDone(_clock, Group, new WriteBatchBuilder().Command().Put("key"u8, Encoding.UTF8.GetBytes(value)).Build());
+}
