@@ -32,6 +32,9 @@ internal sealed class NodeHistory(
     /// <summary>Whether the node is about to enter another history.</summary>
     public bool IsChanging => HasEnded || _offered is not null;
 
+    // The leader of a bootstrap has entries without having received any.
+    private bool IsEmpty => !_hasEntries && Array.TrueForAll(replicas(), replica => replica.Status.LastIndex == 0);
+
     public HistoryReport Report()
     {
         lock (_gate)
@@ -92,7 +95,7 @@ internal sealed class NodeHistory(
             }
 
             bool endsOwn = Report().IsEndedBy(other);
-            if (HasTakenPartIn(other) || (!_hasEntries && (isServed || endsOwn)))
+            if (HasTakenPartIn(other) || (IsEmpty && (isServed || endsOwn)))
             {
                 _offered = other;
             }
@@ -116,7 +119,7 @@ internal sealed class NodeHistory(
         lock (_gate)
         {
             // An empty node may have received entries since the offer.
-            bool enters = _offered is not null && !HasEnded && (!_hasEntries || HasTakenPartIn(_offered));
+            bool enters = _offered is not null && !HasEnded && (IsEmpty || HasTakenPartIn(_offered));
             HistoryFile next = enters ? _known with { Own = _offered, Replaced = [] } : _known;
             try
             {

@@ -119,6 +119,21 @@ public sealed class HistoryTests
     }
 
     [Fact]
+    public void A_node_that_has_only_ever_led_is_not_taken_for_an_empty_one()
+    {
+        _cluster = QuietCluster.Start(seed: 1, _clock, profile => profile with { Nodes = 1 });
+        Write("only here");
+        Await("it has a history", () => HistoryOf(1) is not null);
+        ClusterHistory own = HistoryOf(1)!;
+        var branch = new Branch(Id: 3, own.Id, BeganMs: 0, IsRestore: true, [], Absent: [1], [new BranchPoint(Group, default, 0, [])], []);
+        _cluster[1].IsStranger = true;
+
+        _cluster[1].Process!.Core.History.Meet(own.Continue(branch, []));
+
+        Await("it keeps its data", () => _cluster[1].IsAbandoned);
+    }
+
+    [Fact]
     public void An_emptied_node_takes_the_history_of_the_cluster()
     {
         Begin(seed: 1);
