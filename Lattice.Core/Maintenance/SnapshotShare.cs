@@ -15,11 +15,13 @@ namespace Lattice.Core.Maintenance;
 /// </summary>
 public static class SnapshotShare
 {
-    // These records name the former nodes.
-    private static readonly byte[][] NodeRecords = [Encoding.UTF8.GetBytes(NodeRegistry.Key), Encoding.UTF8.GetBytes(LeaderPreference.Key)];
-
-    // Orleans' membership table, with the addresses of the nodes that a copy must not contact.
-    private static readonly byte[] SilosKey = "cluster/silos"u8.ToArray();
+    // These records name the former nodes. With Orleans' membership table, the new silos would join those that still run.
+    private static readonly byte[][] NodeRecords =
+    [
+        Encoding.UTF8.GetBytes(NodeRegistry.Key),
+        Encoding.UTF8.GetBytes(LeaderPreference.Key),
+        "cluster/silos"u8.ToArray(),
+    ];
 
     /// <summary>Writes a snapshot file with the groups that a node stores.</summary>
     /// <param name="all">A snapshot of all groups.</param>
@@ -49,7 +51,6 @@ public static class SnapshotShare
         {
             info = info with { ClusterId = ClusterCopy.IdOf(former.ClusterId, copy.Name), ClusterName = copy.Name };
             changes[Encoding.UTF8.GetBytes(SystemCatalog.Key)] = (catalog with { ClusterId = info.ClusterId, Name = copy.Name }).Encode();
-            changes[SilosKey] = null;
         }
 
         var file = new SnapshotFileBuilder(info, write);

@@ -108,7 +108,7 @@ internal sealed class TransferLeadershipOperation(
             $"There is no leader in group {string.Join(", ", latest.Leaderless)}: "
                 + $"too few members respond, or still have the data that they acknowledged, for a majority.\n"
         );
-        foreach (GroupObservation group in latest.Groups.Where(g => g.Leader == 0))
+        foreach (GroupObservation group in latest.Groups.Where(g => g is { Leader: 0, Replicas.Count: > 0 }))
         {
             text.Append(CultureInfo.InvariantCulture, $"  group {group.Group}:");
             foreach (int member in group.Members.Voters.Union(group.Replicas.Keys).Order())
@@ -131,8 +131,15 @@ internal sealed class TransferLeadershipOperation(
             text.Append("If one of the unresponsive nodes can be started, start it instead: then no data is lost.");
         }
 
-        return text.ToString().TrimEnd();
+        return string.Join('\n', DescribeLostGroups(latest).Prepend(text.ToString().TrimEnd()));
     }
+
+    private static IEnumerable<string> DescribeLostGroups(ClusterSnapshot latest) =>
+        from lost in latest.Groups
+        where lost.IsPlaced && lost.Replicas.Values.All(replica => replica.LastIndex == 0)
+        select $"No responding node has group {lost.Group}, so no election brings its records back. It is on node "
+            + $"{string.Join(", ", lost.Placement.Order())}. Start one of them, or restore one with 'lattice restore N', "
+            + "and then force the election.";
 
     private static string DescribeLog(ClusterSnapshot latest, GroupObservation group, int member) =>
         group.Replicas.TryGetValue(member, out GroupMembership? replica)
@@ -153,6 +160,11 @@ internal sealed class TransferLeadershipOperation(
             progress,
             cancellation
         );
+        if (leaderless.Count > 0 && DescribeLostGroups(await observer.GetSnapshotAsync()).ToArray() is [_, ..] lost)
+        {
+            throw new OperationFailedException(string.Join(' ', lost));
+        }
+
         if (leaderless.Count > 0)
         {
             throw new OperationFailedException(

@@ -23,6 +23,9 @@ internal sealed class EtcdHost(NodeSettings settings, ReplicaHost replicas, ISer
 {
     private readonly Lock _lock = new();
     private EtcdRuntime? _runtime;
+    private Task _lastChange = Task.CompletedTask;
+    private bool _isHosted;
+    private bool _isDataClosed;
     private bool _isRunning;
 
     public string Url
@@ -66,23 +69,43 @@ internal sealed class EtcdHost(NodeSettings settings, ReplicaHost replicas, ISer
     public Task<ReadOnlyMemory<byte>> AnswerAsync(ReadOnlyMemory<byte> message) =>
         Task.Run(() => Load()?.AnswerAsync(message) ?? Task.FromResult(ReadOnlyMemory<byte>.Empty));
 
-    public Task StartAsync(CancellationToken cancellationToken)
-    {
-        _isRunning = true;
-        replicas.Layer = this;
-        return settings.Etcd.Address.Length > 0 ? Load()!.ListenAsync(cancellationToken) : Task.CompletedTask;
-    }
+    public Task StartAsync(CancellationToken cancellationToken) => ChangeAsync(() => _isHosted = true, cancellationToken);
 
     string? IReplicaLayer.Verify() => _runtime?.VerifyAsync().GetAwaiter().GetResult();
 
     public Task StopAsync(CancellationToken cancellationToken) => DisposeAsync().AsTask();
 
-    // The keys in memory come from the diverged state, or have diverged themselves.
-    public Task BeforeCloseAsync(CancellationToken stopping) => StopAsync(stopping);
+    // The keys in memory come from a state that is replaced, or have diverged themselves.
+    public Task BeforeCloseAsync(CancellationToken stopping) => ChangeAsync(() => _isDataClosed = true, stopping);
 
-    public Task AfterReopenAsync(CancellationToken stopping) => StartAsync(stopping);
+    public Task AfterReopenAsync(CancellationToken stopping) => ChangeAsync(() => _isDataClosed = false, stopping);
 
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync() => new(ChangeAsync(() => _isHosted = false, CancellationToken.None));
+
+    /// <summary>The layer runs while the host does and the data is open. A node may open its data again while its host starts.</summary>
+    private async Task ChangeAsync(Action change, CancellationToken cancellation)
+    {
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await Interlocked.Exchange(ref _lastChange, done.Task).ConfigureAwait(false);
+        try
+        {
+            change();
+            await (_isHosted && !_isDataClosed ? RunAsync(cancellation) : UnloadAsync()).ConfigureAwait(false);
+        }
+        finally
+        {
+            done.SetResult();
+        }
+    }
+
+    private Task RunAsync(CancellationToken cancellation)
+    {
+        _isRunning = true;
+        replicas.Layer = this;
+        return settings.Etcd.Address.Length > 0 ? Load()!.ListenAsync(cancellation) : Task.CompletedTask;
+    }
+
+    private async Task UnloadAsync()
     {
         EtcdRuntime? runtime;
         lock (_lock)

@@ -205,15 +205,35 @@ internal sealed partial class ReplicatedMembershipTable(
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         deadline.CancelAfter(within);
+        SiloRecord before = Known();
         if (await system.ReadAsync(SiloRecord.Key, deadline.Token).ConfigureAwait(false) is not { } stored)
         {
             return null;
         }
 
         SiloRecord read = stored.Revision != 0 ? SiloRecord.Decode(stored.Value.Span) : SiloRecord.Empty;
+        if (HasGoneBack(before, read))
+        {
+            // Orleans ignores a table unless its version is new, so this silo would keep the one of an abandoned history.
+            read = read with { Version = before.Version + 1 };
+            byte[] value = read.Encode();
+            if (
+                await system.WriteAsync(SiloRecord.Key, value, stored, deadline.Token).ConfigureAwait(false)
+                is not { Status: CommandStatus.Done } done
+            )
+            {
+                return null;
+            }
+
+            stored = new SystemValue(done.Revision, value);
+        }
+
         Remember(read);
         return (read, stored);
     }
+
+    private static bool HasGoneBack(SiloRecord known, SiloRecord read) =>
+        read.Version < known.Version || (read.Version == known.Version && !read.Encode().AsSpan().SequenceEqual(known.Encode()));
 
     private async Task<bool> ChangeAsync(MembershipEntry entry, Func<SiloRecord, SiloRecord?> change, CancellationToken cancellation)
     {

@@ -156,8 +156,8 @@ public sealed class LossTests(ITestOutputHelper output)
     [Fact]
     public async Task Nodes_that_have_run_without_clients_join_the_forced_leader_by_themselves()
     {
-        int[] absent = [2, 3];
         using var cluster = new TestCluster();
+        File.AppendAllText(cluster.ConfigurationOf(3), $"\n[etcd]\naddress = \"127.0.0.1:{Ports.Free()}\"\n");
         cluster.StartAll();
         cluster.WaitUntilHealthy();
         cluster[1].Kill();
@@ -170,13 +170,16 @@ public sealed class LossTests(ITestOutputHelper output)
             Eventually.Holds(() => cluster.Status().Output, text => text.Contains("Quorum: 2/3", StringComparison.Ordinal), Deadline);
         }
 
-        Array.ForEach(absent, node => cluster[node].Pause());
+        cluster[2].Pause();
+        cluster[3].Kill();
         cluster.Start(1);
         cluster.WaitUntilListening(1);
         cluster.Succeed("admin", "transfer-leadership", "1", "--yes", "--timeout", "60");
         cluster.Succeed("put", "key", "after the forced election");
 
-        Array.ForEach(absent, node => cluster[node].Resume());
+        // One joins while it runs, and the other while its host starts.
+        cluster[2].Resume();
+        cluster.Start(3);
 
         cluster.WaitUntilHealthy(Deadline);
         Assert.Equal("after the forced election", cluster.Succeed("get", "key", "--endpoints", cluster.GatewayOf(3)));
