@@ -46,6 +46,9 @@ internal sealed record Branch(
 /// <param name="Replicas">The participants' replicas of the group.</param>
 internal sealed record BranchPoint(uint Group, LogPosition Last, ulong Revision, Member[] Replicas)
 {
-    /// <summary>An entry of an earlier term is either in that part, or was never committed (Raft paper, 5.4).</summary>
+    /// <summary>An entry of an earlier term is either in that part, or was not committed before it (Raft paper, 5.4).</summary>
     public bool Includes(LogPosition entry) => Last.IsAtLeast(entry);
+
+    /// <summary>Whether that part has the entry for certain, and so all entries before it (Raft paper, 5.3).</summary>
+    public bool Continues(LogPosition entry) => entry.Term == Last.Term && entry.Index <= Last.Index;
 }

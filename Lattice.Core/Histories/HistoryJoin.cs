@@ -27,9 +27,18 @@ internal sealed class HistoryJoin(NodeIdentity node, HistoryFile known, WriteAhe
     public Branch[]? Missed { get; } =
         known.Successor!.Since(known.Own?.Id ?? 0)?.Where(b => !b.Participants.Contains(new Member(node.Node, node.Incarnation))).ToArray();
 
-    private IEnumerable<BranchPoint> Points => Missed!.SelectMany(branch => branch.Points);
+    /// <summary>The earliest point of each recovered group.</summary>
+    private IEnumerable<BranchPoint> Points =>
+        Missed!
+            .SelectMany(branch => branch.Points)
+            .OrderBy(point => (point.Group, point.Last.Term, point.Last.Index))
+            .DistinctBy(point => point.Group);
 
     private bool HasVote => StateOf(SystemCatalog.Group).Configuration.Accepts(node.Node, node.IncarnationIn(SystemCatalog.Group));
+
+    /// <summary>Whether the later history is known to have a group's log up to this entry.</summary>
+    public bool IsKept(uint group, LogPosition entry) =>
+        Missed is [_, ..] && Missed.All(branch => branch.Unbroken.Contains(group) || branch.PointOf(group)?.Continues(entry) == true);
 
     /// <summary>Returns why the node cannot join; null if it can.</summary>
     public string? FindObstacle()
@@ -39,9 +48,9 @@ internal sealed class HistoryJoin(NodeIdentity node, HistoryFile known, WriteAhe
             return "That history does not continue this node's data.";
         }
 
-        if (Points.Where(HasLaterWrites).Select(point => point.Group).Distinct().ToArray() is [_, ..] groups)
+        if (Points.Where(HasLaterWrites).Select(point => point.Group).ToArray() is [_, ..] groups)
         {
-            return $"This node has writes that the cluster lacks, in group {string.Join(", ", groups)}.";
+            return $"This node has writes that the cluster lacks, in {string.Join(", ", groups.Select(NameOf))}.";
         }
 
         // Otherwise the machines that a restore has replaced could recover that history among themselves.
@@ -63,12 +72,14 @@ internal sealed class HistoryJoin(NodeIdentity node, HistoryFile known, WriteAhe
         }
 
         // Returning nodes may be a majority of the former voters. With new incarnations, they cannot elect a leader of their own.
-        identity.RenewIncarnations(Points.Select(point => point.Group).Distinct());
-        Erase([.. Points.Where(HasLaterEntries).Select(point => point.Group).Distinct()]);
+        identity.RenewIncarnations(Points.Select(point => point.Group));
+        Erase([.. Points.Where(HasLaterEntries).Select(point => point.Group)]);
         var joined = new HistoryFile(node.Incarnation, known.Successor, Successor: null, Replaced: []);
         joined.Save(disk, directory);
         return joined;
     }
+
+    private static string NameOf(uint group) => group == SystemCatalog.Group ? "the access tokens or the catalog" : $"group {group}";
 
     private static bool IsWrite(uint group, Entry entry)
     {
@@ -105,14 +116,22 @@ internal sealed class HistoryJoin(NodeIdentity node, HistoryFile known, WriteAhe
         StateMachine state = StateOf(point.Group);
         ulong revision =
             point.Group == SystemCatalog.Group ? OperatorRecords.Max(key => state.Records.ReadToWrite(key).Revision) : state.Revision;
-        return !point.Includes(state.Applied) && revision > point.Revision;
+        return (!point.Includes(state.Applied) || HasSkippedTermOf(point)) && revision > point.Revision;
     }
 
     /// <summary>Uncommitted entries count too: another node may have acknowledged them.</summary>
-    private bool LogHasLaterWrites(BranchPoint point) =>
-        LogOf(point.Group) is { } own
-        && own.EntriesAfter(StateOf(point.Group).Applied.Index)
-            .Any(entry => !point.Includes(new LogPosition(entry.Index, entry.Term)) && IsWrite(point.Group, entry));
+    private bool LogHasLaterWrites(BranchPoint point)
+    {
+        bool mayLackAny = HasSkippedTermOf(point);
+        return UnappliedEntriesOf(point.Group)
+            .Any(entry => (mayLackAny || !point.Includes(new LogPosition(entry.Index, entry.Term))) && IsWrite(point.Group, entry));
+    }
+
+    /// <summary>A later leader may then have committed earlier entries that the point lacks (Raft paper, figure 8).</summary>
+    private bool HasSkippedTermOf(BranchPoint point) =>
+        StateOf(point.Group).Applied.Term != point.Last.Term && UnappliedEntriesOf(point.Group).All(entry => entry.Term != point.Last.Term);
+
+    private IEnumerable<Entry> UnappliedEntriesOf(uint group) => LogOf(group)?.EntriesAfter(StateOf(group).Applied.Index) ?? [];
 
     /// <summary>Raft cannot take committed entries back, even those of mere elections. So the leaders send these groups anew.</summary>
     private void Erase(uint[] groups)

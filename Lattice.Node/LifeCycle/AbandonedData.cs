@@ -29,6 +29,9 @@ internal sealed class AbandonedData : IDisposable
     private readonly SlotCoverage _coverage;
     private readonly bool _maySlotsHaveMoved;
 
+    // A branch has only the revision that its node had applied. The replay finds that of the last entry which it has kept.
+    private readonly Dictionary<uint, ulong> _keptRevisions = [];
+
     private AbandonedData(NodeIdentity node, HistoryJoin? join, WriteAheadLog log, ScratchState scratch)
     {
         (_node, _join, _cannotJoin) = (node, join, join?.FindObstacle() is not null);
@@ -131,15 +134,28 @@ internal sealed class AbandonedData : IDisposable
     private StateMachine Replay(StateMachine state, WriteAheadLog log, ScratchState scratch)
     {
         GroupLog own = log.Group(state.Group);
+        NoteIfKept(state);
         foreach (Entry entry in own.EntriesAfter(state.Applied.Index).TakeWhile(next => _cannotJoin || next.Index <= own.HardState.Commit))
         {
             state.Apply([entry]);
+            NoteIfKept(state);
             scratch.FlushIfFull();
         }
 
         return state;
     }
 
+    private void NoteIfKept(StateMachine state)
+    {
+        if (_join?.IsKept(state.Group, state.Applied) == true)
+        {
+            _keptRevisions[state.Group] = state.Revision;
+        }
+    }
+
     /// <summary>Returns the revision up to which the cluster has all writes of a group; 0 if it has none of them.</summary>
-    private ulong KeptRevisionOf(uint group) => _join?.Missed is [_, ..] missed ? missed.Min(branch => branch.KeptRevisionOf(group)) : 0;
+    private ulong KeptRevisionOf(uint group) =>
+        _join?.Missed is [_, ..] missed
+            ? Math.Max(_keptRevisions.GetValueOrDefault(group), missed.Min(branch => branch.KeptRevisionOf(group)))
+            : 0;
 }

@@ -3,6 +3,7 @@ using Lattice.Core.Consensus;
 using Lattice.Core.Histories;
 using Lattice.Core.Replication;
 using Lattice.Core.Startup;
+using Lattice.Simulation.Clients;
 using Lattice.Simulation.Cluster;
 using Lattice.Simulation.Runtime;
 using ClusterHistory = Lattice.Core.Histories.History;
@@ -116,6 +117,35 @@ public sealed class HistoryTests
 
         AwaitVoters("restored", 1, 2, 3);
         Assert.All(_cluster.Machines, machine => Assert.Equal(restored.Id, machine.Process!.Core.Identity.History));
+    }
+
+    // Figure 8 of the Raft paper.
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public void A_write_is_kept_that_was_committed_two_terms_later_past_the_term_of_the_forced_node(int seed)
+    {
+        Begin(seed);
+        _cluster.LeaderOf(Group, out int writer);
+        int[] others = [.. Enumerable.Range(1, 3).Except([writer])];
+        Stop(others);
+        _cluster.Call(writer, CallKind.Write, Group, new WriteBatchBuilder().Command().Put("key"u8, "late"u8).Build(), _ => { });
+        _clock.RunUntil(_clock.Now + Timeout);
+        Stop(writer);
+        Start(others);
+        Await("the others elect a leader", () => _cluster.LeaderOf(Group, out _) is not null);
+        _cluster.LeaderOf(Group, out int forced);
+        int voter = others.Single(node => node != forced);
+        Stop(voter);
+        _clock.RunUntil(_clock.Now + Timeout);
+        Stop(forced);
+        Start(writer, voter);
+        AwaitVoters("late", writer, voter);
+        Stop(writer, voter);
+        Force(forced, "new");
+
+        Start(writer, voter);
+
+        Await("both keep their data", () => _cluster[writer].IsAbandoned && _cluster[voter].IsAbandoned);
     }
 
     [Fact]
