@@ -23,6 +23,7 @@ internal sealed class MajorityRecovery(
     MemberDirectory members,
     PeerDirectory peers,
     ClusterObserver observer,
+    INodeCredentials credentials,
     TimeProvider time
 )
 {
@@ -45,14 +46,11 @@ internal sealed class MajorityRecovery(
         return null;
     }
 
-    /// <summary>Adds to the warning of a forced election that the archive may be the better source.</summary>
-    public OperationPlan NameArchive(OperationRequest request, OperationPlan plan)
+    /// <summary>Adds what the cluster's configuration means for a forced election.</summary>
+    public OperationPlan AddWarnings(OperationRequest request, OperationPlan plan)
     {
-        const string Advice =
-            "The archive may have writes that these nodes lack. 'lattice archive list' shows how far it reaches, and "
-            + "'lattice restore N --at latest' on all nodes continues from there instead.";
         bool isForced = request.Kind == OperationKind.TransferLeadership && plan.Confirmation.Length > 0;
-        return isForced && self.Archive is not null ? plan with { Warning = $"{plan.Warning}\n{Advice}" } : plan;
+        return isForced ? plan with { Warning = string.Join('\n', FindWarnings().Prepend(plan.Warning)) } : plan;
     }
 
     /// <summary>Forces the elections of a confirmed request, if that is necessary. The operation reports whether they succeeded.</summary>
@@ -96,6 +94,21 @@ internal sealed class MajorityRecovery(
 
         host.Administration.ForceRecovery(BinaryPrimitives.ReadUInt32LittleEndian(body));
         return new Outcome(OutcomeKind.Done, default, 0);
+    }
+
+    private IEnumerable<string> FindWarnings()
+    {
+        if (credentials.Tokens is not null)
+        {
+            yield return "A token that was revoked or rotated without these nodes becomes valid again. "
+                + "Check 'lattice token list' afterwards, and repeat such changes.";
+        }
+
+        if (self.Archive is not null)
+        {
+            yield return "The archive may have writes that these nodes lack. 'lattice archive list' shows how far it reaches, and "
+                + "'lattice restore N --at latest' on all nodes continues from there instead.";
+        }
     }
 
     private Task<Outcome> AskAsync(int node, PeerRequest request, ReadOnlyMemory<byte> body) =>

@@ -172,7 +172,7 @@ internal sealed partial class OperationManager(
                 continue;
             }
 
-            Note(known.Request, "resumed", "the node that ran it failed");
+            Note(known.Request, "resumed", "the node that ran it failed or gave it up");
             LogResumed(known.Request.Title, known.Request.Who);
             resumed.Add(Add(operation, known with { Resumptions = known.Resumptions + 1 }));
         }
@@ -368,7 +368,10 @@ internal sealed partial class OperationManager(
     [LoggerMessage(Level = LogLevel.Information, Message = "Operation '{Title}' cancelled by {Who}")]
     private partial void LogCancelled(string title, string who);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Operation '{Title}' of {Who} was resumed on this node after its node failed")]
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Operation '{Title}' of {Who} was resumed on this node after its node failed or gave it up"
+    )]
     private partial void LogResumed(string title, string who);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Operation '{Title}' of {Who} was rejected: {Reason}")]

@@ -125,6 +125,7 @@ internal sealed class TransferLeadershipOperation(
                 + "or existed on nodes that are empty now, is lost permanently, including acknowledged writes. "
                 + "A node that returns later receives the data of the others. "
                 + "If it has writes that they lack, it stops instead, and says how to go on. "
+                + "That holds whenever it meets one of these nodes, even if the missing nodes have served again by then. "
         );
         if (latest.Groups.Any(group => group.Leader == 0 && group.Members.Voters.Any(voter => !latest.Nodes.ContainsKey(voter))))
         {

@@ -17,6 +17,9 @@ internal sealed partial class OtherHistories : PeriodicService
     private const string IncompleteRestore =
         " But if you are restoring the whole cluster, the running nodes were left out: stop all, restore each, and only then start them.";
 
+    private const string UnwantedRecovery =
+        " But if that data is the right one, add --backup FILE to the command, stop all nodes, and restore each from the file.";
+
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
     // A node closes its data and opens it again to join.
@@ -58,7 +61,7 @@ internal sealed partial class OtherHistories : PeriodicService
             {
                 if (isMember && age > TimeToJoin)
                 {
-                    yield return (node, DescribeAbandoned(node) + (other.HasVote ? "" : IncompleteRestore));
+                    yield return (node, DescribeAbandoned(node) + (other.HasVote ? UnwantedRecovery : IncompleteRestore));
                 }
             }
             else if (!_host.History.IsChanging && (isMember || age < OutsiderIsShownFor))
@@ -93,7 +96,7 @@ internal sealed partial class OtherHistories : PeriodicService
 
     private static string Describe(HistoryReport node, History? rival)
     {
-        string name = $"The history of node {node.Sender.Node} ({History.Format(node.Id)})";
+        string name = $"The history of node {node.Sender.Node} ({node.Own?.ToString() ?? "of an earlier feature level"})";
         if (node.Own?.Beyond(rival) is not [var branch, ..])
         {
             return $"{name} has {CountEntries(node, since: null)} log entries in its data groups.";
