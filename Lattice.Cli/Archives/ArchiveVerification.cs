@@ -42,11 +42,12 @@ internal sealed class ArchiveVerification(Shell shell, OpenArchive source, Func<
             await WithdrawRecordsAsync();
         }
 
-        if (
-            source.OnlyTimeline is null
-            && ArchiveCurrency.FindProblem(current.Select(range => (range.Timeline.Header.ClusterId, range.ToMs)), ClusterId, beganMs)
-                is { } problem
-        )
+        string? problem = ArchiveCurrency.FindProblem(
+            current.Select(range => (range.Timeline.Header.ClusterId, range.ToMs)),
+            ClusterId,
+            beganMs
+        );
+        if (problem is not null && source.OnlyTimeline is null)
         {
             await shell.Error.WriteLineAsync($"lattice: {problem}");
             return false;
@@ -58,6 +59,10 @@ internal sealed class ArchiveVerification(Shell shell, OpenArchive source, Func<
             await shell.Error.WriteLineAsync(
                 "lattice: The nodes' metric will not show this verification, which has left out a current timeline."
             );
+        }
+        else if (problem is not null)
+        {
+            await shell.Error.WriteLineAsync("lattice: The nodes' metric will not show this verification of an archive that has ended.");
         }
         else if (!_hasUnreadableObjects && !source.HasWarned)
         {

@@ -39,7 +39,7 @@ internal sealed class MajorityRecovery(
         {
             if (!await poll.NextAsync().ConfigureAwait(false))
             {
-                return TransferLeadershipOperation.PlanFor(request, snapshot);
+                return RefuseEmptyMinority(snapshot) ?? TransferLeadershipOperation.PlanFor(request, snapshot);
             }
         }
 
@@ -94,6 +94,15 @@ internal sealed class MajorityRecovery(
 
         host.Administration.ForceRecovery(BinaryPrimitives.ReadUInt32LittleEndian(body));
         return new Outcome(OutcomeKind.Done, default, 0);
+    }
+
+    private OperationPlan? RefuseEmptyMinority(ClusterSnapshot snapshot)
+    {
+        int peers = members.Expected().Count;
+        string refusal =
+            $"The nodes that respond have no data, and {snapshot.Nodes.Count} of {peers} peers are too few to begin a cluster. "
+            + "Start the others, or restore a backup. Nothing was done.";
+        return snapshot.System.Members.Voters.Count == 0 && 2 * snapshot.Nodes.Count <= peers ? new() { Refusal = refusal } : null;
     }
 
     private IEnumerable<string> FindWarnings()

@@ -9,6 +9,18 @@ namespace Lattice.Cluster.Tests;
 public sealed class BootstrapTests
 {
     [Fact]
+    public async Task A_forced_election_of_an_empty_minority_is_refused_beforehand()
+    {
+        await using var cluster = new InProcessCluster();
+        await cluster.StartAsync(1);
+        await using LatticeClient client = await cluster.ConnectAsync(1);
+
+        OperationPlan plan = await client.Administration.PlanOperationAsync(TransferToFirst());
+
+        Assert.Contains("1 of 3 peers are too few", plan.Refusal, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_majority_begins_without_a_silent_peer_when_the_operator_confirms_it()
     {
         await using var cluster = new InProcessCluster();
@@ -20,13 +32,7 @@ public sealed class BootstrapTests
         Assert.Contains("wait for node 3", problem, StringComparison.Ordinal);
         Assert.Contains("lattice admin transfer-leadership 1", problem, StringComparison.Ordinal);
 
-        var request = new OperationRequest
-        {
-            Id = Guid.NewGuid(),
-            Kind = OperationKind.TransferLeadership,
-            Node = 1,
-            Who = "test",
-        };
+        OperationRequest request = TransferToFirst();
         OperationPlan plan = await client.Administration.PlanOperationAsync(request);
         Assert.Contains("Node 1, 2 will begin a new, empty cluster", plan.Warning, StringComparison.Ordinal);
         Assert.False(cluster[1].Host.Catalog.IsBootstrapped);
@@ -44,4 +50,13 @@ public sealed class BootstrapTests
         await cluster.StartAsync(3);
         await InProcessCluster.WaitForStatusAsync(client, s => ClusterView.Of(s).Health == ClusterHealth.Healthy, "node 3 joins");
     }
+
+    private static OperationRequest TransferToFirst() =>
+        new()
+        {
+            Id = Guid.NewGuid(),
+            Kind = OperationKind.TransferLeadership,
+            Node = 1,
+            Who = "test",
+        };
 }

@@ -33,7 +33,7 @@ internal static class TransferLeadershipCommand
             };
             return new(
                 request,
-                _ => $"Node {id} leads all groups. This lasts until 'lattice admin balance-leaders'.",
+                _ => $"Node {id} leads all groups that it stores. This lasts until 'lattice admin balance-leaders'.",
                 parsed.GetValue(yes)
             );
         });
