@@ -15,6 +15,7 @@ internal static class LatticeGrainServices
     {
         silo.AddGrainService<ReplicaService>();
         silo.AddGrainService<OperatorService>();
+        silo.AddOutgoingGrainCallFilter<HistoryCallFilter>().AddIncomingGrainCallFilter<HistoryCallFilter>();
         silo.AddGrainDirectory(LocalGrainDirectory.Name, static (_, _) => new LocalGrainDirectory());
         silo.Services.AddSingleton<IGrainDirectoryResolver, LocalGrainDirectoryResolver>();
         silo.Services.AddSingleton<IGrainTypeProvider, NodeGrainTypes>();

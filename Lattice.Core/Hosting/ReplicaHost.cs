@@ -268,6 +268,9 @@ public sealed class ReplicaHost : IAsyncDisposable
             .ToLookup(slot => catalog.GroupOf(slot) ?? 0);
     }
 
+    /// <summary>False if one of the two nodes has no history yet, such as an empty one that is being added.</summary>
+    public bool HasOtherHistoryThan(ulong other) => other != 0 && HistoryId != 0 && HistoryId != other;
+
     public HostStatus Status()
     {
         // Groups never leave the catalog. So a replica of one that it lacks is left over from a history that the cluster has abandoned.

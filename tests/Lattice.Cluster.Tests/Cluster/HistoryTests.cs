@@ -1,6 +1,9 @@
 using Lattice.Client;
+using Lattice.Core.Histories;
 using Lattice.Core.Hosting;
+using Lattice.Node.Peers;
 using Lattice.Node.Status;
+using Lattice.Protocol.Peers;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Cluster.Tests.Cluster;
@@ -59,6 +62,31 @@ public sealed class HistoryTests
             cluster.Nodes.All(node =>
                 problem.Contains($"({cluster[node].Host.HistoryId:x16}) began with a forced election", StringComparison.Ordinal)
             );
+    }
+
+    [Fact]
+    [Full(Part.Restore)]
+    public async Task A_node_refuses_the_calls_of_another_history()
+    {
+        await using var cluster = new InProcessCluster(nodes: 2);
+        await cluster.StartAsync();
+        await WaitForHistoryAsync(cluster);
+        PeerDirectory peers = cluster[1].Services.GetRequiredService<PeerDirectory>();
+        await Eventually.HoldsAsync(() => peers.Find(2) is not null, Timeout, "the membership lists node 2");
+        (IReplicaCalls replicas, IOperatorCalls operations) = (peers.Find(2)!, peers.FindOperator(2)!);
+        await replicas.Ping();
+
+        // Without a parent, it does not end the history of node 2. So both silos stay.
+        NodeHistory history = cluster[1].Host.History;
+        var branch = new Branch(Id: 3, Parent: 0, BeganMs: 0, IsRestore: false, [history.Report().Sender], [], [], []);
+        history.Meet(new History(branch.Id, [branch], []));
+        await Eventually.HoldsAsync(() => history.Id == branch.Id, Timeout, "node 1 has entered it");
+
+        foreach (Task call in (Task[])[replicas.Sample(0, 0).AsTask(), operations.Membership().AsTask()])
+        {
+            Exception refusal = await Assert.ThrowsAsync<SiloUnavailableException>(() => call);
+            Assert.Contains("another history", refusal.Message, StringComparison.Ordinal);
+        }
     }
 
     private static async Task WaitForHistoryAsync(InProcessCluster cluster)

@@ -47,6 +47,13 @@ internal class CallProxy : DispatchProxy
             )
         );
 
-    private Task<T> CallAsync<T>(Func<SimulatedNode, Task<T>> handle, TimeSpan timeout) =>
-        Route.Silos.CallAsync(Route.From, Route.To, handle, timeout, new SiloUnavailableException("The silo is gone."));
+    private Task<T> CallAsync<T>(Func<SimulatedNode, Task<T>> handle, TimeSpan timeout)
+    {
+        ulong history = Route.From.Host.HistoryId;
+        var refusal = new SiloUnavailableException("The silo is gone, or has another history.");
+        return Route.Silos.CallAsync(Route.From, Route.To, FilterAsync, timeout, refusal);
+
+        // As HistoryCallFilter does on a silo.
+        Task<T> FilterAsync(SimulatedNode node) => node.Host.HasOtherHistoryThan(history) ? Task.FromException<T>(refusal) : handle(node);
+    }
 }
