@@ -46,7 +46,7 @@ internal sealed record OwnTimeline(Timeline Timeline, Segment Last, bool HasDama
     }
 
     private static bool IsOf(ArchivedCluster cluster, TimelineHeader header, Segment last) =>
-        header.History is { } written && cluster.History is { } own
+        cluster.KnowsMembers && header.History is { } written && cluster.History is { } own
             ? own.Id == written.Id || own.Since(written.Id)?.Any(branch => branch.IsRestore) == false
             // Without histories, only the new incarnations of its nodes show that a cluster was restored.
             : last.Incarnations.Intersect(cluster.Incarnations).Any();
