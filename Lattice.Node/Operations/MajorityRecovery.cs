@@ -98,11 +98,11 @@ internal sealed class MajorityRecovery(
 
     private OperationPlan? RefuseEmptyMinority(ClusterSnapshot snapshot)
     {
-        int peers = members.Expected().Count;
+        int expected = members.Expected().Count;
         string refusal =
-            $"The nodes that respond have no data, and {snapshot.Nodes.Count} of {peers} peers are too few to begin a cluster. "
+            $"The nodes that respond have no data, and {snapshot.Nodes.Count} of {expected} peers are too few to begin a cluster. "
             + "Start the others, or restore a backup. Nothing was done.";
-        return snapshot.System.Members.Voters.Count == 0 && 2 * snapshot.Nodes.Count <= peers ? new() { Refusal = refusal } : null;
+        return snapshot.System.Members.Voters.Count == 0 && 2 * snapshot.Nodes.Count <= expected ? new() { Refusal = refusal } : null;
     }
 
     private IEnumerable<string> FindWarnings()
