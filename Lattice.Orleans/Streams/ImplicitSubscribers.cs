@@ -19,6 +19,9 @@ internal sealed partial class ImplicitSubscribers(
 )
 {
     private readonly Lock _gate = new();
+
+    // Classes that this silo has seen running, and not yet in the layout. Their silo may end before any silo has stored them.
+    private readonly List<Subscriber> _unrecorded = [];
     private (MajorMinorVersion Manifest, Subscriber[] Classes)? _running;
     private (Subscriber[] Running, Subscriber[] Others, SubscriberView View)? _current;
     private SubscriberView? _oldestInUse;
@@ -29,7 +32,7 @@ internal sealed partial class ImplicitSubscribers(
         lock (_gate)
         {
             Subscriber[] running = FindRunning();
-            Subscriber[] others = [.. layout.Subscribers.Where(recorded => bindings is not null && !IsAmong(recorded, running))];
+            Subscriber[] others = bindings is null ? [] : FindOthers(layout, running);
             if (
                 _current is not var (wereRunning, wereOthers, _)
                 || !wereRunning.SequenceEqual(running)
@@ -77,13 +80,13 @@ internal sealed partial class ImplicitSubscribers(
         }
     }
 
-    /// <summary>Returns the same object if the layout has the running classes with their present patterns.</summary>
-    public StreamLayout AddRunningTo(StreamLayout layout)
+    /// <summary>Returns the same object if the layout has all classes that this silo has seen, with their present patterns.</summary>
+    public StreamLayout AddSeenTo(StreamLayout layout)
     {
         lock (_gate)
         {
             Subscriber[] running = FindRunning();
-            Subscriber[] all = [.. running, .. layout.Subscribers.Where(recorded => !IsAmong(recorded, running))];
+            Subscriber[] all = [.. running, .. FindOthers(layout, running)];
             return all.ToHashSet().SetEquals(layout.Subscribers) ? layout : layout with { Subscribers = all };
         }
     }
@@ -97,6 +100,14 @@ internal sealed partial class ImplicitSubscribers(
         from binding in grain.Bindings
         where binding.GetValueOrDefault(WellKnownGrainTypeProperties.BindingTypeKey) == WellKnownGrainTypeProperties.StreamBindingTypeValue
         select new Subscriber(grain.GrainType.ToString()!, binding[WellKnownGrainTypeProperties.StreamBindingPatternKey]);
+
+    /// <summary>Returns the classes that do not run now.</summary>
+    private Subscriber[] FindOthers(StreamLayout layout, Subscriber[] running)
+    {
+        _unrecorded.RemoveAll(seen => IsAmong(seen, layout.Subscribers) || IsAmong(seen, running));
+        _unrecorded.AddRange(running.Where(seen => !IsAmong(seen, layout.Subscribers)));
+        return [.. layout.Subscribers.Concat(_unrecorded).Where(known => !IsAmong(known, running))];
+    }
 
     private Subscriber[] FindRunning()
     {

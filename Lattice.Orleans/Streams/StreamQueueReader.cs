@@ -122,6 +122,12 @@ internal partial class StreamQueueReader(
     private async Task<List<IBatchContainer>> ReadAsync(int maxCount, CancellationToken cancellation)
     {
         ILatticeClient lattice = await streams.Layout.ConnectAsync().ConfigureAwait(false);
+        if (_cursors is null && streams.Mapper.IsRead(id, streams.Layout.Current))
+        {
+            // The queue's former owner may have had a subscriber class that this silo has never seen.
+            await streams.Layout.GetAsync(TimeSpan.Zero, cancellation).ConfigureAwait(false);
+        }
+
         await streams.Layout.GetAsync(cancellation).ConfigureAwait(false);
         if (!streams.Mapper.IsRead(id, streams.Layout.Current) || !HasPresentSubscribers)
         {

@@ -66,9 +66,9 @@ internal sealed class StreamUpkeep : Upkeep
         await RestartOutdatedAgentsAsync(cancellation).ConfigureAwait(false);
         ILatticeClient lattice = await Layout.ConnectAsync().ConfigureAwait(false);
         await _announcer.AnnounceAsync(lattice, _announcement, cancellation).ConfigureAwait(false);
-        if (!ReferenceEquals(_streams.Subscribers.AddRunningTo(streams), streams))
+        if (!ReferenceEquals(_streams.Subscribers.AddSeenTo(streams), streams))
         {
-            await Layout.UpdateAsync((stored, _) => _streams.Subscribers.AddRunningTo(stored), cancellation).ConfigureAwait(false);
+            await Layout.UpdateAsync((stored, _) => _streams.Subscribers.AddSeenTo(stored), cancellation).ConfigureAwait(false);
         }
 
         if (IsChanging(streams) || _surveyedAt == 0 || Stopwatch.GetElapsedTime(_surveyedAt) > SurveyInterval)
