@@ -23,6 +23,7 @@ internal sealed class HistoryController(
     private HistorySurvey? _survey;
     private long _ticks;
     private ulong _toldId;
+    private bool _hasHalted;
 
     /// <inheritdoc/>
     public ulong HistoryId => own.Id;
@@ -54,6 +55,12 @@ internal sealed class HistoryController(
     {
         lock (_gate)
         {
+            if (_hasHalted)
+            {
+                // The replicas are being closed, so a report would describe an empty node.
+                return;
+            }
+
             HistoryReport report = peers.Read(message);
             bool isOfSurvey = message.Context != 0 && History.Match(own.Id, report.Id) && report.Successor is null;
             if (message.Kind == MessageKind.HistoryReply)
@@ -84,6 +91,7 @@ internal sealed class HistoryController(
             {
                 // Its peers of the former history may not reach the new one.
                 peers.Ask(KnownNodes);
+                _hasHalted = true;
                 throw new HistoryEndedException(own.Report().Successor!);
             }
 

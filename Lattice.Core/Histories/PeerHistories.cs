@@ -49,12 +49,13 @@ internal sealed class PeerHistories(NodeHistory own, NodeCoreOptions options, No
     public HistoryReport Read(Message message)
     {
         var report = HistoryReport.Decode(message.Data.Span);
-        _reports[message.From] = (report, devices.Time.GetTimestamp());
         if ((report.Successor ?? report.Own) is { } newest)
         {
             own.Meet(newest, report.HasLeader);
         }
 
+        // Only now, or the status could take a later history for an unrelated one.
+        _reports[message.From] = (report, devices.Time.GetTimestamp());
         return report;
     }
 

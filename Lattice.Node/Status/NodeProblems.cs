@@ -1,4 +1,5 @@
 using Lattice.Core.Catalog;
+using Lattice.Core.Consensus;
 using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
 using Lattice.Core.Reports;
@@ -56,6 +57,12 @@ internal sealed class NodeProblems(
         }
 
         foreach (string problem in histories.Find().Select(other => other.Problem).Concat(duplicates.Problems).Concat(credentials.Problems))
+        {
+            yield return problem;
+        }
+
+        Configuration cluster = status.Replicas is [{ Group: SystemCatalog.Group } system, ..] ? system.Configuration : Configuration.Empty;
+        foreach (string problem in histories.FindMissing(cluster, other => other == node.Node || links.Of(other).Alive))
         {
             yield return problem;
         }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Lattice.Archive.Format;
 using Lattice.Core.Catalog;
+using Lattice.Core.Consensus;
 using Lattice.Core.Histories;
 using Lattice.Core.Hosting;
 using Lattice.Core.Telemetry;
@@ -71,6 +72,16 @@ internal sealed partial class OtherHistories : PeriodicService
         }
     }
 
+    /// <summary>Describes the members that a recovery has left behind, and of which this process has heard nothing.</summary>
+    public IEnumerable<string> FindMissing(Configuration cluster, Func<int, bool> isAlive) =>
+        from branch in _host.History.Own?.Branches.TakeLast(1) ?? []
+        from node in branch.Absent
+        where cluster.IsMember(node) && !cluster.IsVoter(node) && !isAlive(node)
+        where !_host.PeerHistories.HasOther(node) && !_host.PeerHistories.Shares(node)
+        select $"Node {node} has missed the {NameOf(branch)} at {Moment.Text(branch.BeganMs)}, and may have writes that the cluster lacks. "
+            + $"Start it. If it ends with exit code 65, 'lattice admin export-abandoned {node}' on its machine prints them."
+            + UnwantedRecovery;
+
     /// <inheritdoc/>
     protected override Task RunOnceAsync(CancellationToken stopping)
     {
@@ -83,6 +94,8 @@ internal sealed partial class OtherHistories : PeriodicService
 
         return Task.CompletedTask;
     }
+
+    private static string NameOf(Branch branch) => branch.IsRestore ? "restore" : "forced election";
 
     private static string DescribeAbandoned(int node) =>
         $"Node {node} cannot join, or has stopped while it tried: its data is of a history that the cluster has left. "
@@ -102,7 +115,7 @@ internal sealed partial class OtherHistories : PeriodicService
             return $"{name} has {CountEntries(node, since: null)} log entries in its data groups.";
         }
 
-        return $"{name} began with a {(branch.IsRestore ? "restore" : "forced election")} at {Moment.Text(branch.BeganMs)}, "
+        return $"{name} began with a {NameOf(branch)} at {Moment.Text(branch.BeganMs)}, "
             + $"and has added {CountEntries(node, branch)} log entries to its data groups.";
     }
 

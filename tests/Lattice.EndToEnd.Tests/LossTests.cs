@@ -132,6 +132,9 @@ public sealed class LossTests(ITestOutputHelper output)
         Eventually.Holds(() => absent.Any(cluster.IsRunning), runs => !runs, TimeSpan.FromSeconds(120), cluster.Logs);
 
         Assert.True(cluster[1].IsRunning, cluster.Logs());
+        cluster[1].Terminate();
+        cluster.Start(1);
+        Eventually.Holds(() => cluster.Status().Output, text => text.Contains("export-abandoned 2", StringComparison.Ordinal), Deadline);
         foreach (int node in absent)
         {
             Assert.Equal(DivergedNode.ExitCode, cluster[node].ExitCode);
@@ -157,7 +160,6 @@ public sealed class LossTests(ITestOutputHelper output)
     public async Task Nodes_that_have_run_without_clients_join_the_forced_leader_by_themselves()
     {
         using var cluster = new TestCluster();
-        File.AppendAllText(cluster.ConfigurationOf(3), $"\n[etcd]\naddress = \"127.0.0.1:{Ports.Free()}\"\n");
         cluster.StartAll();
         cluster.WaitUntilHealthy();
         cluster[1].Kill();
@@ -177,7 +179,8 @@ public sealed class LossTests(ITestOutputHelper output)
         cluster.Succeed("admin", "transfer-leadership", "1", "--yes", "--timeout", "60");
         cluster.Succeed("put", "key", "after the forced election");
 
-        // One joins while it runs, and the other while its host starts.
+        // One joins while it runs, and the other while its host opens its ports. Earlier, etcd's layer would have written a record.
+        File.AppendAllText(cluster.ConfigurationOf(3), $"\n[etcd]\naddress = \"127.0.0.1:{Ports.Free()}\"\n");
         cluster[2].Resume();
         cluster.Start(3);
 

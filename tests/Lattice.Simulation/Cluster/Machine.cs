@@ -60,6 +60,9 @@ internal sealed class Machine
     /// <summary>Whether the node has refused to start, because it cannot join the history of its cluster.</summary>
     public bool IsAbandoned { get; set; }
 
+    /// <summary>Whether the cluster had removed the node when it last met a later history.</summary>
+    public bool WasRemovedBeforeRecovery { get; set; }
+
     /// <summary>An injected corruption that has not been detected yet, if any.</summary>
     public Corruption? Corruption
     {

@@ -291,6 +291,9 @@ internal sealed class SimulatedCluster : ICluster
     public void HistoryEnded(Machine machine, HistoryEndedException reason)
     {
         Coverage.Count("histories: nodes met a later one");
+        machine.WasRemovedBeforeRecovery = Machines.Any(other =>
+            other.Process is { Alive: true } running && running.Core.History.Report().Removed.Contains(machine.Id)
+        );
         if (Reopen is null)
         {
             ProcessDied(machine, reason.Message);
@@ -306,7 +309,16 @@ internal sealed class SimulatedCluster : ICluster
     {
         if (HasOneHistory && !machine.IsStranger)
         {
-            throw new SimulationFailure($"Node {machine.Id} has good data, and does not start: {reason.Message}");
+            if (!machine.WasRemovedBeforeRecovery)
+            {
+                throw new SimulationFailure($"Node {machine.Id} has good data, and does not start: {reason.Message}");
+            }
+
+            // Only members join a later history. The operator follows the message, and moves the data aside.
+            Coverage.Count("histories: removed nodes were emptied");
+            ProcessDied(machine, reason.Message);
+            machine.Wipe();
+            return;
         }
 
         Coverage.Count("histories: nodes kept their data");
