@@ -35,7 +35,7 @@ public sealed partial class LatticeClient : ILatticeClient, ILimitedScans, IAsyn
         _options = options;
         _pool = pool ?? new GatewayPool(options);
         _calls = new GatewayCalls(_pool, options);
-        _map = new ShardMap(_pool, _calls, options);
+        _map = new ShardMap(_pool, _calls, new LockCauses(group => Reader(group, ReadConsistency.Linearizable), options), options);
         _router = new Lazy<GroupRouter>(() => new GroupRouter(_pool.Choose, options) { OnUnknownGroup = _map.Refresh });
         _writer = new ClusterWriter(_map, _router, options);
         _leases = new ClusterLeases(this, _map, group => Reader(group, ReadConsistency.Linearizable), options.Runtime);
@@ -271,7 +271,7 @@ public sealed partial class LatticeClient : ILatticeClient, ILimitedScans, IAsyn
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
 
     private Task<LatticeRecord?> ReadAsync(ReadOnlyMemory<byte> key, ReadConsistency consistency, CancellationToken cancellation) =>
-        _map.ReadAsync(known => Reader(known.GroupOf(SlotHash.SlotOf(key.Span)), consistency).GetAsync(key, cancellation), cancellation);
+        _map.ReadAsync(known => Reader(known.GroupOf(SlotHash.SlotOf(key.Span)), consistency).GetAsync(key, known, cancellation), cancellation);
 
     private GroupReader Reader(uint group, ReadConsistency consistency) =>
         _readers.GetOrAdd(

@@ -72,6 +72,9 @@ public sealed class LatticeClientOptions
     /// <summary>Receives the log of the connections; null to disable logging.</summary>
     public ILoggerFactory? LoggerFactory { get; set; }
 
+    /// <summary>How long a request may wait behind others. It needs the rest of its time for the cluster.</summary>
+    internal TimeSpan LongestQueueing => 0.9 * RequestTimeout;
+
     internal ClientRuntime Runtime { get; init; } = ClientRuntime.Default;
 
     /// <summary>Whether the client also uses the members that <see cref="Gateways"/> lacks. Off in tests of one node.</summary>

@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using Lattice.Protocol.Threading;
 
 namespace Lattice.Client.Groups;
 
@@ -20,7 +21,9 @@ internal sealed class BatchQueue<TRequest>
     private readonly Func<List<TRequest>, Task> _send;
     private readonly bool _yields;
     private readonly Lock _taking = new();
+    private readonly QueuePace _pace = new();
     private int _calls;
+    private int _waitingForRoom;
     private bool _isCallPlanned;
     private long _waitingBytes;
 
@@ -33,21 +36,35 @@ internal sealed class BatchQueue<TRequest>
         _waiting = Channel.CreateBounded<TRequest>(options.MaxWaitingRequests);
     }
 
+    /// <summary>Is asked about each request before it is sent, and told whether a full batch waits.</summary>
+    public Func<TRequest, bool, bool>? Drops { get; init; }
+
     /// <summary>Adds a request. Waits while the queue is full.</summary>
-    /// <exception cref="LatticeOverloadedException">The queue stayed full for the request timeout.</exception>
+    /// <exception cref="LatticeOverloadedException">The queue is full, and moves too slowly for the request timeout.</exception>
     public ValueTask AddAsync(TRequest request, CancellationToken cancellation)
     {
         if (!_waiting.Writer.TryWrite(request))
         {
-            return WaitForRoomAsync(request, cancellation);
+            return IsTooLong()
+                ? ValueTask.FromException(new LatticeOverloadedException(BacklogMessage.Text))
+                : WaitForRoomAsync(request, cancellation);
         }
 
         StartCall(request);
         return ValueTask.CompletedTask;
     }
 
+    private bool IsTooLong()
+    {
+        lock (_taking)
+        {
+            return _pace.TakesLongerThan(_options.LongestQueueing, _options.MaxWaitingRequests + (long)_waitingForRoom);
+        }
+    }
+
     private async ValueTask WaitForRoomAsync(TRequest request, CancellationToken cancellation)
     {
+        Interlocked.Increment(ref _waitingForRoom);
         using CancellationTokenSource deadline = _options.Runtime.Deadline(_options.RequestTimeout, cancellation);
         try
         {
@@ -60,6 +77,10 @@ internal sealed class BatchQueue<TRequest>
                     + $"{_options.RequestTimeout.TotalSeconds:0.#} s, and its queue is full. Nothing was done. "
                     + "Make fewer concurrent requests, or check whether the cluster answers ('lattice status')."
             );
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _waitingForRoom);
         }
 
         StartCall(request);
@@ -138,10 +159,12 @@ internal sealed class BatchQueue<TRequest>
     {
         var batch = new List<TRequest>();
         int bytes = 0;
+        long takenBytes = 0;
 
         // The request that was peeked must be the one that is taken.
         lock (_taking)
         {
+            bool hasBacklog = HasFullBatch();
             while (batch.Count < _options.MaxBatchRequests && _waiting.Reader.TryPeek(out TRequest? next))
             {
                 int size = _sizeOf(next);
@@ -150,12 +173,25 @@ internal sealed class BatchQueue<TRequest>
                     break;
                 }
 
-                batch.Add(next);
-                bytes += size;
+                takenBytes += size;
+                if (Drops?.Invoke(next, hasBacklog) != true)
+                {
+                    batch.Add(next);
+                    bytes += size;
+                }
+            }
+
+            if (hasBacklog)
+            {
+                _pace.Add(batch.Count, _options.Runtime.NowMs);
+            }
+            else
+            {
+                _pace.Reset();
             }
         }
 
-        Interlocked.Add(ref _waitingBytes, -bytes);
+        Interlocked.Add(ref _waitingBytes, -takenBytes);
         return batch;
     }
 }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text;
 using Lattice.Client.Commits;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Threading;
@@ -11,9 +12,13 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
 {
     private const int LevelCheckIntervalMs = 60_000;
 
+    // With more, their steps would wait behind each other until the tickets have expired.
+    private const int TransactionsAtOnce = 1024;
+
     // A cluster of an earlier feature level rejects a whole batch with a newer command, so these have batches of their own.
     private readonly ConcurrentDictionary<(uint Group, bool IsExtended), GroupWriter> _writers = new();
     private readonly KeyQueue _turns = new();
+    private readonly TurnQueue _running = new(TransactionsAtOnce, options.Runtime.Time);
     private readonly Tickets _tickets = new(options.Runtime);
     private readonly SlotUses _uses = new();
     private readonly Resolutions _resolutions = new(options.Runtime);
@@ -40,7 +45,7 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
                 throw new LatticeRequestException(result.Reason, result.Message);
             }
 
-            await map.PauseAsync(result.Reason, known, began, cancellation).ConfigureAwait(false);
+            await map.PauseAsync(result.Reason, result.Message, known, began, cancellation).ConfigureAwait(false);
         }
     }
 
@@ -155,24 +160,45 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
     {
         private Topology _known = known;
 
+        // What the transaction has last waited for.
+        private string _obstacle = "Its attempts were too slow, or its conditions kept changing. Run fewer transactions at once.";
+
         public Func<int, uint> Map => _known.GroupOf;
 
         public bool HasDecisions => _known.HasDecisions;
+
+        private TimeSpan Elapsed => TimeSpan.FromMilliseconds(options.Runtime.NowMs - began);
 
         public ulong NextRandom() => _known.Owner.Mark(options.Runtime.NextId());
 
         /// <summary>Executes a transaction that may have waited for others.</summary>
         public async Task<CommandResult> ExecuteInTurnAsync(Command command, Func<Task<CommandResult?>> tryCommit)
         {
-            if (cancellation.IsCancellationRequested || options.Runtime.NowMs - began >= options.RequestTimeout.TotalMilliseconds)
+            if (cancellation.IsCancellationRequested || Elapsed >= options.RequestTimeout)
             {
                 // On another stack, because the next transaction begins when this one fails.
                 await options.Runtime.Yield();
                 cancellation.ThrowIfCancellationRequested();
+                string first = Encoding.UTF8.GetString(command.Keys.First().Span);
+                _obstacle = $"Earlier transactions of this client have held '{first}' or another of its keys all that time.";
                 await PauseAsync(RefusalReason.Busy).ConfigureAwait(false);
             }
 
-            return await TransactionCoordinator.ExecuteAsync(this, command, tryCommit).ConfigureAwait(false);
+            if (!await writer._running.EnterAsync(options.LongestQueueing - Elapsed, cancellation).ConfigureAwait(false))
+            {
+                await options.Runtime.Yield();
+                cancellation.ThrowIfCancellationRequested();
+                throw new LatticeOverloadedException(BacklogMessage.Text);
+            }
+
+            try
+            {
+                return await TransactionCoordinator.ExecuteAsync(this, command, tryCommit).ConfigureAwait(false);
+            }
+            finally
+            {
+                writer._running.Leave();
+            }
         }
 
         public async Task<CommandResult> SendAsync(uint group, Command command)
@@ -185,6 +211,7 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
                     .Writer(group, isExtended: true)
                     .WriteAsync(command, CancellationToken.None, since)
                     .ConfigureAwait(false);
+                _obstacle = result.Reason == RefusalReason.Busy ? result.Message : _obstacle;
                 if (
                     command.Step?.Phase == TransactionPhase.Decide
                     && result.Reason is RefusalReason.FeatureLevel or RefusalReason.Malformed
@@ -208,13 +235,13 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
 
         public async Task PauseAsync(RefusalReason reason)
         {
-            await map.PauseAsync(reason, _known, began, cancellation).ConfigureAwait(false);
+            await map.PauseAsync(reason, _obstacle, _known, began, cancellation).ConfigureAwait(false);
             _known = await map.GetAsync(cancellation).ConfigureAwait(false);
         }
 
         public Task FinishAsync(Task resolution)
         {
-            double leftMs = Math.Max(0, options.RequestTimeout.TotalMilliseconds - (options.Runtime.NowMs - began));
+            double leftMs = Math.Max(0, (options.RequestTimeout - Elapsed).TotalMilliseconds);
 
             // Nodes of earlier versions begin a watch without waiting for locked keys, and would report this transaction as a change.
             return writer._resolutions.AddAsync(resolution, TimeSpan.FromMilliseconds(leftMs), mustWait: !HasDecisions);

@@ -7,17 +7,22 @@ namespace Lattice.Client.Groups;
 /// <summary>Reads from one group at one consistency. Gets are batched; each page of a scan is a call of its own.</summary>
 internal sealed class GroupReader
 {
+    private const int PageBytesAtOnce = 4 << 20;
+
     private readonly uint _group;
     private readonly ReadConsistency _consistency;
     private readonly GroupRouter _router;
     private readonly BatchQueue<Pending> _queue;
     private readonly Lazy<BatchQueue<Pending>> _urgent;
-
+    private readonly PageQueue _pages;
     private readonly LatticeClientOptions _options;
 
     private sealed class Pending(ReadOnlyMemory<byte> key, LatticeClientOptions options) : PendingRequest<LatticeRecord?>(options)
     {
         public ReadOnlyMemory<byte> Key { get; } = key;
+
+        /// <summary>Whether its answer only means that the key is locked.</summary>
+        public bool IsLocked { get; set; }
     }
 
     public GroupReader(uint group, ReadConsistency consistency, GroupRouter router, LatticeClientOptions options)
@@ -26,18 +31,35 @@ internal sealed class GroupReader
         _consistency = consistency;
         _router = router;
         _options = options;
-        _queue = NewQueue(yields: true);
-        _urgent = new(() => NewQueue(yields: false));
+        _queue = new(options, SizeOf, SendAsync) { Drops = Pending.Drop };
+        _urgent = new(() => new(options, SizeOf, SendAsync, yields: false));
+        _pages = new PageQueue(PageBytesAtOnce, options.Runtime.Time);
 
-        BatchQueue<Pending> NewQueue(bool yields) => new(options, pending => pending.Key.Length, SendAsync, yields);
+        static int SizeOf(Pending pending) => pending.Key.Length;
     }
 
-    public async Task<LatticeRecord?> GetAsync(ReadOnlyMemory<byte> key, CancellationToken cancellation)
+    public async Task<LatticeRecord?> GetAsync(ReadOnlyMemory<byte> key, Topology? known, CancellationToken cancellation)
     {
         EncodingLimits.Check(key);
-        var pending = new Pending(key, _options);
+        var pending = new Pending(key, _options) { Cancellation = cancellation };
         await (pending.IsUrgent ? _urgent.Value : _queue).AddAsync(pending, cancellation).ConfigureAwait(false);
-        return await pending.WaitAsync(cancellation).ConfigureAwait(false);
+        LatticeRecord? record = await pending.WaitAsync().ConfigureAwait(false);
+        return pending.IsLocked ? await GetLockedAsync(key, known, cancellation).ConfigureAwait(false) : record;
+    }
+
+    /// <summary>Returns whether the group answers a read in time.</summary>
+    public async Task<bool> AnswersAsync(TimeSpan within)
+    {
+        try
+        {
+            await _router.CallAsync(_group, QueryBatch.EncodeGets([]), _consistency, within, CancellationToken.None).ConfigureAwait(false);
+            await _options.Runtime.Yield();
+            return true;
+        }
+        catch (LatticeException)
+        {
+            return false;
+        }
     }
 
     /// <param name="page">The page.</param>
@@ -50,17 +72,46 @@ internal sealed class GroupReader
             )
             : ReadPageAsync(page, slots, cancellation);
 
+    /// <summary>As a page of its own, the key waits in the group ahead of new locks, and holds up no batch.</summary>
+    private async Task<LatticeRecord?> GetLockedAsync(ReadOnlyMemory<byte> key, Topology? known, CancellationToken cancellation)
+    {
+        var page = new ScanPage(key, KeyRange.Key(key).To, Limit: 1, KeysOnly: false);
+        return await ReadPageAsync(page, known?.SlotsOf(_group), cancellation).ConfigureAwait(false) switch
+        {
+            { Records: [var found] } => found.Record,
+            { Next.IsEmpty: true } => null,
+            _ => throw new QueryRefusedException(RefusalReason.Busy, "The key is deleted and locked again and again."),
+        };
+    }
+
     private async Task<ScanResult> ReadPageAsync(ScanPage page, ulong? slots, CancellationToken cancellation)
     {
         EncodingLimits.Check(page.From);
         EncodingLimits.Check(page.To);
-        ReadOnlyMemory<byte> answer = await _router
-            .CallAsync(_group, QueryBatch.EncodeScan(page, slots), _consistency, _options.RequestTimeout, cancellation)
+        long beganMs = _options.Runtime.NowMs;
+        ShardReply? reply = await _pages
+            .ReadAsync(QueryBatch.EncodeScan(page, slots), CallGroupAsync, _options.RequestTimeout / 2, cancellation)
             .ConfigureAwait(false);
+        if (reply is null)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            throw new LatticeOverloadedException(
+                $"More large pages wait for group {_group} than it serves in time. Nothing was done. "
+                    + "Repeat the request later, or read fewer or smaller pages at once."
+            );
+        }
 
-        // The caller's code must not run on the thread that reads answers.
-        await _options.Runtime.Yield();
-        return QueryBatch.DecodeScan(answer);
+        return QueryBatch.DecodeScan(reply.Payload);
+
+        async Task<ShardReply> CallGroupAsync(ReadOnlyMemory<byte> batch)
+        {
+            TimeSpan left = _options.RequestTimeout - TimeSpan.FromMilliseconds(_options.Runtime.NowMs - beganMs);
+            ReadOnlyMemory<byte> answer = await _router.CallAsync(_group, batch, _consistency, left, cancellation).ConfigureAwait(false);
+
+            // The caller's code must not run on the thread that reads answers.
+            await _options.Runtime.Yield();
+            return new ShardReply { Status = ShardStatus.Ok, Payload = answer };
+        }
     }
 
     private async Task SendAsync(List<Pending> batch)
@@ -101,13 +152,13 @@ internal sealed class GroupReader
     {
         using Activity? activity = ClientActivity.Call("lattice.read", _group, batch.Select(pending => pending.Caller));
         byte[] payload = QueryBatch.EncodeGets([.. batch.Select(pending => pending.Key)]);
-        LatticeRecord?[] records = QueryBatch.DecodeGets(
-            await _router
-                .CallAsync(_group, payload, _consistency, batch.Max(pending => pending.Left), CancellationToken.None)
-                .ConfigureAwait(false)
-        );
+        ReadOnlyMemory<byte> answer = await _router
+            .CallAsync(_group, payload, _consistency, batch.Max(pending => pending.Left), CancellationToken.None)
+            .ConfigureAwait(false);
+        LatticeRecord?[] records = PartlyLockedGets.Decode(answer, out HashSet<uint>? locked);
         for (int i = 0; i < batch.Count; i++)
         {
+            batch[i].IsLocked = locked?.Contains((uint)i) == true;
             batch[i].Answer(records[i]);
         }
     }

@@ -33,21 +33,21 @@ internal sealed class GroupWriter
         _group = group;
         _router = router;
         _options = options;
-        _queue = NewQueue(yields: true);
-        _urgent = new(() => NewQueue(yields: false));
+        _queue = new(options, SizeOf, SendAsync) { Drops = Pending.Drop };
+        _urgent = new(() => new(options, SizeOf, SendAsync, yields: false));
 
-        BatchQueue<Pending> NewQueue(bool yields) => new(options, pending => WriteBatch.SizeOf(pending.Command), SendAsync, yields);
+        static int SizeOf(Pending pending) => WriteBatch.SizeOf(pending.Command);
     }
 
     /// <param name="command">The command.</param>
-    /// <param name="cancellation">Cancels the wait.</param>
+    /// <param name="cancellation">Cancels the wait, and the write unless it has been sent.</param>
     /// <param name="began">When the call began of which this is a step or a repetition; null: now.</param>
     public async Task<CommandResult> WriteAsync(Command command, CancellationToken cancellation, long? began = null)
     {
         EncodingLimits.Check(command);
-        var pending = new Pending(command, _options, began);
+        var pending = new Pending(command, _options, began) { Cancellation = cancellation };
         await (pending.IsUrgent ? _urgent.Value : _queue).AddAsync(pending, cancellation).ConfigureAwait(false);
-        return await pending.WaitAsync(cancellation).ConfigureAwait(false);
+        return await pending.WaitAsync().ConfigureAwait(false);
     }
 
     private async Task SendAsync(List<Pending> batch)

@@ -32,12 +32,20 @@ internal abstract class PendingRequest<TResult>(LatticeClientOptions options, lo
     /// <summary>Remaining time.</summary>
     public TimeSpan Left => options.RequestTimeout - TimeSpan.FromMilliseconds(options.Runtime.NowMs - _arrived);
 
-    public async Task<TResult> WaitAsync(CancellationToken cancellation)
+    public CancellationToken Cancellation { get; init; }
+
+    /// <summary>Ends a request that is not worth sending, and returns whether it has.</summary>
+    /// <param name="request">The next request of a queue.</param>
+    /// <param name="hasBacklog">Whether enough others wait to take its place. Under overload, all would be sent too late otherwise.</param>
+    public static bool Drop(PendingRequest<TResult> request, bool hasBacklog) =>
+        request.Cancellation.IsCancellationRequested || (hasBacklog && request.FailIfLate());
+
+    public async Task<TResult> WaitAsync()
     {
         try
         {
             TimeSpan timeout = Left + Grace;
-            return await _done.Task.WaitAsync(timeout > Grace ? timeout : Grace, options.Runtime.Time, cancellation).ConfigureAwait(false);
+            return await _done.Task.WaitAsync(timeout > Grace ? timeout : Grace, options.Runtime.Time, Cancellation).ConfigureAwait(false);
         }
         catch (TimeoutException e)
         {
@@ -88,6 +96,22 @@ internal abstract class PendingRequest<TResult>(LatticeClientOptions options, lo
                     + "Nothing was done. The cluster is slow or does not answer: check 'lattice status'."
             )
         );
+        return true;
+    }
+
+    private bool FailIfLate()
+    {
+        if (Left > options.RequestTimeout - options.LongestQueueing)
+        {
+            return false;
+        }
+
+        // A queue that still moves takes its requests before their time is over.
+        if (!FailIfTimedOut())
+        {
+            Fail(new LatticeOverloadedException(BacklogMessage.Text));
+        }
+
         return true;
     }
 

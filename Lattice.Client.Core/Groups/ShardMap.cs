@@ -7,7 +7,7 @@ using Lattice.Protocol.Threading;
 namespace Lattice.Client.Groups;
 
 /// <summary>The shard map, fetched with the first request and again after slots have moved to another group.</summary>
-internal sealed class ShardMap(IGatewayPool pool, GatewayCalls calls, LatticeClientOptions options)
+internal sealed class ShardMap(IGatewayPool pool, GatewayCalls calls, LockCauses locks, LatticeClientOptions options)
 {
     // Longer pauses would let newer requests overtake a waiting one again and again.
     private const int LongestLockPauseMs = 20;
@@ -40,26 +40,17 @@ internal sealed class ShardMap(IGatewayPool pool, GatewayCalls calls, LatticeCli
 
     /// <summary>Called when a group has rejected a request. Fetches the map again if slots have moved, or else waits.</summary>
     /// <param name="reason">Reason of the rejection.</param>
+    /// <param name="message">Its message.</param>
     /// <param name="outdated">The map by which the request was sent.</param>
     /// <param name="began">When the request began, in milliseconds of <see cref="ClientRuntime.NowMs"/>.</param>
     /// <param name="cancellation">Cancels the request.</param>
     /// <exception cref="LatticeUnavailableException">The request has timed out.</exception>
-    public Task PauseAsync(RefusalReason reason, Topology outdated, long began, CancellationToken cancellation)
+    public Task PauseAsync(RefusalReason reason, string message, Topology outdated, long began, CancellationToken cancellation)
     {
         long waitedMs = options.Runtime.NowMs - began;
         if (waitedMs >= options.RequestTimeout.TotalMilliseconds)
         {
-            string time = $"for {options.RequestTimeout.TotalSeconds:0.#} s. Nothing was done.";
-            throw new LatticeUnavailableException(
-                reason switch
-                {
-                    RefusalReason.Busy => $"Transactions over several groups kept a key locked {time} "
-                        + "Check 'lattice status': a lock stays while another group of its transaction has no leader.",
-                    RefusalReason.FeatureLevel => $"The cluster's feature level was too low for this request {time} "
-                        + "Start or upgrade all nodes, then run 'lattice admin finalize-upgrade'.",
-                    _ => $"The records are moving to another group, and no group served them {time} Check 'lattice status'.",
-                }
-            );
+            return FailAsync(reason, message, outdated);
         }
 
         if (reason == RefusalReason.WrongGroup)
@@ -86,7 +77,7 @@ internal sealed class ShardMap(IGatewayPool pool, GatewayCalls calls, LatticeCli
             }
             catch (QueryRefusedException e) when (e.Reason.IsTransient())
             {
-                await PauseAsync(e.Reason, known, began, cancellation).ConfigureAwait(false);
+                await PauseAsync(e.Reason, e.Message, known, began, cancellation).ConfigureAwait(false);
             }
             catch (QueryRefusedException e)
             {
@@ -97,6 +88,20 @@ internal sealed class ShardMap(IGatewayPool pool, GatewayCalls calls, LatticeCli
                 throw new LatticeException(e.Message, e);
             }
         }
+    }
+
+    private async Task FailAsync(RefusalReason reason, string message, Topology known)
+    {
+        string time = $"for {options.RequestTimeout.TotalSeconds:0.#} s. Nothing was done.";
+        throw new LatticeUnavailableException(
+            reason switch
+            {
+                RefusalReason.Busy => $"The request has waited {time} {await locks.DescribeAsync(message, known).ConfigureAwait(false)}",
+                RefusalReason.FeatureLevel => $"The cluster's feature level was too low for this request {time} "
+                    + "Start or upgrade all nodes, then run 'lattice admin finalize-upgrade'.",
+                _ => $"The records are moving to another group, and no group served them {time} Check 'lattice status'.",
+            }
+        );
     }
 
     private async Task<Topology> FetchAsync(CancellationToken cancellation)

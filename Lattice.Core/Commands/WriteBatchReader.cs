@@ -38,6 +38,9 @@ internal ref struct WriteBatchReader
     /// <summary>The feature level that the commands need; 0: any. For versions without that level, the batch is malformed.</summary>
     public int NeededLevel { get; private set; }
 
+    /// <summary>Offset of the next command.</summary>
+    public readonly int Position => _reader.Position;
+
     /// <summary>Number of commands according to the header; 0 if the batch is too short to have one.</summary>
     public static uint CountOf(ReadOnlySpan<byte> batch) =>
         batch.Length < WriteBatch.HeaderBytes

@@ -1,3 +1,4 @@
+using Lattice.Core.Commands;
 using Lattice.Core.Consensus;
 using Lattice.Core.State;
 using Lattice.Core.Telemetry;
@@ -24,6 +25,7 @@ internal sealed class ClientRequests
     private readonly ReplicaInbox _inbox;
     private readonly WriteQueue _writes;
     private readonly QueryQueue _queries;
+    private readonly KeyReservations _reservations;
     private readonly HistoryRetention _retention;
     private readonly WatchQueue _watches;
     private readonly ReplicaDiskSpace _diskSpace;
@@ -55,7 +57,8 @@ internal sealed class ClientRequests
         _writes = new WriteQueue(settings, _state.Limits, inbox, time, components.Timings);
         _retention = new HistoryRetention(_state, settings, context, time);
         _watches = new WatchQueue(_state, _retention, context, time);
-        _queries = new QueryQueue(settings, inbox, time, _watches);
+        _reservations = new KeyReservations(_state, time);
+        _queries = new QueryQueue(settings, inbox, time, _watches, new WaitingPages(_state, _reservations, time));
         _sessionIdle = new SessionIdleTracker(_state.Limits.SessionTimeout, time);
         _clock = new GroupClock(time);
     }
@@ -98,6 +101,9 @@ internal sealed class ClientRequests
                 _inbox.WriteDone(input.Payload.Length);
                 Refused(1, RefusalCause.Overloaded);
                 input.Completed!(Outcome.Failed(OutcomeKind.Overloaded, _raft.Leader));
+                break;
+            case ReplicaInputKind.Write when _raft.Role == RaftRole.Leader && _reservations.Admit(input.Payload) is { } thinned:
+                TakeThinned(input, thinned);
                 break;
             case ReplicaInputKind.Write:
                 _writes.Add(input.Payload, input.Completed!, input.Caller);
@@ -207,6 +213,7 @@ internal sealed class ClientRequests
     public void Tick()
     {
         _writes.Tick();
+        _reservations.Tick();
         _queries.Tick(_raft.Leader);
     }
 
@@ -269,6 +276,22 @@ internal sealed class ClientRequests
         IsStopped = true;
         _writes.LeadershipLost(0);
         _queries.RefuseAll(OutcomeKind.ShuttingDown);
+    }
+
+    private void TakeThinned(ReplicaInput write, ThinnedBatch thinned)
+    {
+        if (thinned.IsEmpty)
+        {
+            _inbox.WriteDone(write.Payload.Length);
+            Complete(new Outcome(OutcomeKind.Done, default, _raft.Leader));
+            return;
+        }
+
+        _inbox.WriteShortened(write.Payload.Length - thinned.Rest.Length);
+        _writes.Add(thinned.Rest, Complete, write.Caller);
+
+        void Complete(Outcome rest) =>
+            write.Completed!(rest.Kind == OutcomeKind.Done ? rest with { Result = thinned.Complete(rest.Result) } : rest);
     }
 
     private ulong Stamp()

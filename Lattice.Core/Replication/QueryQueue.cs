@@ -9,7 +9,13 @@ namespace Lattice.Core.Replication;
 /// read index is applied, this replica executes all reads of the request, as many at a time as a <see cref="TimeSlice"/> allows.
 /// The results leave when another replica has confirmed the state (<see cref="HeldResults"/>).
 /// </summary>
-internal sealed class QueryQueue(ReplicaSettings settings, ReplicaInbox inbox, TimeProvider time, WatchQueue? watches = null)
+internal sealed class QueryQueue(
+    ReplicaSettings settings,
+    ReplicaInbox inbox,
+    TimeProvider time,
+    WatchQueue? watches = null,
+    WaitingPages? pages = null
+)
 {
     private const int MaxRounds = 32;
 
@@ -30,9 +36,6 @@ internal sealed class QueryQueue(ReplicaSettings settings, ReplicaInbox inbox, T
 
     // The first ready query, if it was started and interrupted.
     private SuspendedQuery? _suspended;
-
-    /// <param name="Round">Null for a local read.</param>
-    private readonly record struct Query(ReadOnlyMemory<byte> Batch, Action<Outcome> Completed, ReadRound? Round = null);
 
     private sealed record Round(List<Query> Queries, ReadRound Request)
     {
@@ -119,6 +122,7 @@ internal sealed class QueryQueue(ReplicaSettings settings, ReplicaInbox inbox, T
 
         _held.Release(compared, leader);
         watches?.Answer(leader);
+        pages?.MoveDueTo(_ready);
         if (_isNewTurn && _ready.Count > 0)
         {
             _isNewTurn = false;
@@ -139,6 +143,11 @@ internal sealed class QueryQueue(ReplicaSettings settings, ReplicaInbox inbox, T
             {
                 EndPause();
                 _ready.Dequeue();
+                if (pages?.Keeps(next, isLeader) == true)
+                {
+                    continue;
+                }
+
                 var outcome = new Outcome(OutcomeKind.Done, answer, leader);
                 if (next.Round is { } round && (round.IsConfirmed != true || MustWait(state.Applied.Index, compared)))
                 {
@@ -204,7 +213,7 @@ internal sealed class QueryQueue(ReplicaSettings settings, ReplicaInbox inbox, T
         watches?.RefuseAll(kind);
         _held.RefuseAll(kind);
         Refuse(_waiting, kind, 0);
-        Refuse([.. _ready], kind, 0);
+        Refuse([.. _ready, .. pages?.TakeAll() ?? []], kind, 0);
         EndPause();
         _ready.Clear();
         _rounds.Clear();

@@ -122,6 +122,12 @@ internal sealed class ReplicaInbox(ReplicaSettings settings, ByteBudget? writesO
     public void WriteDone(int bytes)
     {
         Interlocked.Decrement(ref _writes);
+        WriteShortened(bytes);
+    }
+
+    /// <summary>Releases bytes that a write no longer has.</summary>
+    public void WriteShortened(int bytes)
+    {
         Interlocked.Add(ref _writeBytes, -bytes);
         writesOfNode?.Return(bytes);
     }

@@ -12,8 +12,8 @@ namespace Lattice.Core.Replication;
 /// </summary>
 internal sealed class WatchQueue(StateMachine state, HistoryRetention retention, IReplicaContext context, TimeProvider time)
 {
-    // A new watch waits this long for the group to record its topic.
-    private const int TopicWaitMs = 500;
+    // A watch that begins or catches up waits this long for earlier locks, and for the group to record its topic.
+    private const int StartWaitMs = 500;
 
     // Between two queries of a feed, its watchers still count.
     private static readonly TimeSpan FeedTimeout = TimeSpan.FromSeconds(3);
@@ -36,6 +36,9 @@ internal sealed class WatchQueue(StateMachine state, HistoryRetention retention,
 
         /// <summary>No requested change is below this revision.</summary>
         public ulong From { get; set; } = query.From;
+
+        /// <summary>Whether it has reached the end of the history, and waits for earlier locks.</summary>
+        public bool AwaitsLocks { get; set; }
 
         /// <summary>Null once the query is answered.</summary>
         public Action<Outcome>? Completed { get; set; } = completed;
@@ -92,7 +95,7 @@ internal sealed class WatchQueue(StateMachine state, HistoryRetention retention,
         _waiting.RemoveAll(waiter =>
         {
             bool isNew = waiter.Query.From == 0;
-            bool isDue = time.GetElapsedTime(waiter.ArrivedAt, now).TotalMilliseconds >= (isNew ? TopicWaitMs : waiter.Query.WaitMs);
+            bool isDue = time.GetElapsedTime(waiter.ArrivedAt, now).TotalMilliseconds >= (isNew ? StartWaitMs : waiter.Query.WaitMs);
             return waiter.Completed is null || ((isNew || isDue) && TryAnswer(waiter, isDue, leader));
         });
         Watchers = 0;
@@ -166,10 +169,9 @@ internal sealed class WatchQueue(StateMachine state, HistoryRetention retention,
         ChangeHistory history = state.SystemRecords.History;
         ReadOnlySpan<byte> prefix = history.Topics.Choose(query.Topic.Span);
         retention.Keep(prefix);
-        if (HasEarlierLock(waiter))
+        if (FindEarlierLock(waiter) is { } locked)
         {
-            const string Message = "A transaction over several groups has locked a watched key. Repeat the request.";
-            return isDue ? Refusal(RefusalReason.Busy, Message, leader) : null;
+            return isDue ? Refusal(RefusalReason.Busy, state.SystemRecords.Locked.MessageOf(locked), leader) : null;
         }
 
         return history.Topics.Find(prefix) is { } topic
@@ -180,10 +182,10 @@ internal sealed class WatchQueue(StateMachine state, HistoryRetention retention,
 
     /// <summary>
     /// A transaction may have returned to its caller although its intents are not applied yet. A watch that begins later must not report
-    /// it as a change, so it waits for the locks that existed at its arrival.
+    /// it as a change, and one that is resumed has not caught up without it. So both wait for the locks that existed at their arrival.
     /// </summary>
-    private bool HasEarlierLock(Waiter waiter) =>
-        state.SystemRecords.Locked.Transactions.Keys.Any(key =>
+    private byte[]? FindEarlierLock(Waiter waiter) =>
+        state.SystemRecords.Locked.Transactions.Keys.FirstOrDefault(key =>
             IsWatched(key, waiter.Query)
             && state.Slots.Owns(SlotHash.SlotOf(key))
             && state.Records.Read(SystemKeys.Intent(key)).Revision <= waiter.Revision
@@ -197,11 +199,25 @@ internal sealed class WatchQueue(StateMachine state, HistoryRetention retention,
 
     private Outcome? Read(Waiter waiter, bool isDue, int leader)
     {
+        bool lacksTransaction = waiter.Query.WaitMs == 0 && FindEarlierLock(waiter) is not null;
+        bool waitsForIt = lacksTransaction && time.GetElapsedTime(waiter.ArrivedAt).TotalMilliseconds < StartWaitMs;
+        if (waitsForIt && waiter.AwaitsLocks)
+        {
+            return null;
+        }
+
         ChangeHistory history = state.SystemRecords.History;
         ChangePage page = IsForOtherCluster(waiter.Query) ? ChangePage.Expired : history.Read(waiter.Query, waiter.From, state.Revision);
         if (page.Oldest > waiter.From)
         {
             return Done(page, leader);
+        }
+
+        // The client's next query would meet newer locks, so the last changes wait too.
+        if (waitsForIt && page.IsLast)
+        {
+            waiter.AwaitsLocks = true;
+            return null;
         }
 
         // Records that were examined during the wait may be deleted by now. The query has missed none.
@@ -210,7 +226,7 @@ internal sealed class WatchQueue(StateMachine state, HistoryRetention retention,
         // The client needs the new position before its own one is deleted, in case it has to send another query.
         isDue |= history.AddedBytes - waiter.AddedBytes > retention.MaxBytes / 4;
         return isDue || !page.IsLast || page.Changes.Count > 0
-            ? Done(page with { Oldest = 0, IsLast = page.IsLast && !IsSwitching }, leader)
+            ? Done(page with { Oldest = 0, IsLast = page.IsLast && !IsSwitching && !lacksTransaction }, leader)
             : null;
     }
 

@@ -8,6 +8,7 @@ namespace Lattice.Core.State;
 internal sealed class LockedKeys(Dictionary<byte[], UInt128> transactions)
 {
     private readonly Dictionary<OwnerTag, long> _ofOwners = [];
+    private readonly Dictionary<UInt128, long> _ofTransactions = [];
 
     public LockedKeys()
         : this(new Dictionary<byte[], UInt128>(ByteKeyComparer.Instance)) { }
@@ -17,14 +18,23 @@ internal sealed class LockedKeys(Dictionary<byte[], UInt128> transactions)
 
     public int Count => transactions.Count;
 
-    public static string Message(ReadOnlySpan<byte> key) =>
-        $"A transaction over several groups has locked the key {CommandRules.Show(key)}. Repeat the request.";
+    public string MessageOf(ReadOnlySpan<byte> key) => LockMessage.Of(CommandRules.Show(key), HolderOf(key));
+
+    /// <summary>The transaction that has locked a key; 0: none.</summary>
+    public UInt128 HolderOf(ReadOnlySpan<byte> key) =>
+        transactions.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out UInt128 holder) ? holder : 0;
+
+    public bool HasLocks(UInt128 transaction) => _ofTransactions.ContainsKey(transaction);
+
+    public IEnumerable<UInt128> HoldersIn(LockedPage page) =>
+        transactions.Where(locked => page.Contains(locked.Key)).Select(locked => locked.Value);
 
     public void Lock(byte[] key, UInt128 transaction)
     {
         Unlock(key);
         transactions.Add(key, transaction);
         _ofOwners.AddOrRemove(OwnerTag.Of(transaction), 1);
+        _ofTransactions.AddOrRemove(transaction, 1);
     }
 
     public void Unlock(byte[] key)
@@ -32,6 +42,7 @@ internal sealed class LockedKeys(Dictionary<byte[], UInt128> transactions)
         if (transactions.Remove(key, out UInt128 transaction))
         {
             _ofOwners.AddOrRemove(OwnerTag.Of(transaction), -1);
+            _ofTransactions.AddOrRemove(transaction, -1);
         }
     }
 

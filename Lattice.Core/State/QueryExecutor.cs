@@ -18,6 +18,9 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
     // Cost of finding the start of a scan, in bytes.
     private const int CostOfScan = 1024;
 
+    // A page without values is cheap only if the values are small.
+    private const int MaxScannedForSmallPage = 128 << 10;
+
     // Number of gets between two checks of the time slice.
     private const uint GetsPerLook = 16;
 
@@ -39,6 +42,14 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
     // The page of the current scan while it is incomplete.
     private PageProgress? _page;
 
+    // The gets of the current batch whose keys are locked.
+    private LockedGets? _lockedGets;
+
+    /// <summary>The page for whose locks the last batch was rejected; null if it was not.</summary>
+    public LockedPage? LockedPage { get; private set; }
+
+    private ulong AppliedIndex => new WireReader(_result.Written[1..]).U64();
+
     /// <summary>Answers a batch, or as much of it as the time slice allows.</summary>
     /// <param name="batch">The batch.</param>
     /// <param name="store">The records.</param>
@@ -59,6 +70,7 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
         suspended = null;
         _result.Clear();
         (_scanned, _isChecked, _locked, _page) = (0, false, locked, null);
+        (_lockedGets, LockedPage) = (null, null);
         _result.U8(QueryBatch.Version);
         _result.U64(meta.Applied.Index);
         var reader = new WireReader(batch.Span);
@@ -87,6 +99,7 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
             Position = reader.Position,
             Scanned = _scanned,
             Page = _page,
+            LockedGets = _lockedGets,
         };
         _result = new WireWriter(1024);
         return null;
@@ -98,7 +111,7 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
         WireWriter own = _result;
         SlotTable? current = slots.Table;
         (_result, _scanned, _isChecked, slots.Table, _locked) = (query.Result, query.Scanned, true, query.Slots, query.Locked);
-        _page = query.Page;
+        (_page, _lockedGets, LockedPage) = (query.Page, query.LockedGets, null);
         try
         {
             ReadOnlySpan<byte> batch = query.Batch.Span;
@@ -107,6 +120,7 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
             uint answered = query.Answered;
             byte[]? whole = Answer(ref reader, batch, query.Count, ref answered, query.Store, query.Meta.ClockMs, slice);
             (query.Answered, query.Position, query.Scanned, query.Page) = (answered, reader.Position, _scanned, _page);
+            query.LockedGets = _lockedGets;
             return whole;
         }
         finally
@@ -131,7 +145,7 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
             var kind = (QueryKind)reader.U8();
             (RefusalReason Code, string Message) refusal = kind switch
             {
-                QueryKind.Get => Get(ref reader, batch, store, clockMs),
+                QueryKind.Get => Get(ref reader, batch, answered, store, clockMs),
                 QueryKind.Scan => Scan(ref reader, batch, store, clockMs),
                 QueryKind.CheckSlots => CheckSlots(ref reader),
                 _ => Malformed(),
@@ -167,13 +181,26 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
             }
         }
 
-        return reader.AtEnd ? _result.ToArray() : Refuse(Malformed());
+        if (!reader.AtEnd)
+        {
+            return Refuse(Malformed());
+        }
+
+        return _lockedGets is { } gets
+            ? PartlyLockedGets.Encode(AppliedIndex, gets.Message, gets.Numbers, _result.Written)
+            : _result.ToArray();
     }
 
     private static (RefusalReason Code, string Message) Malformed() =>
         (RefusalReason.Malformed, "The query batch is malformed. Check whether the client is newer than the cluster.");
 
-    private (RefusalReason Code, string Message) Get(ref WireReader reader, ReadOnlySpan<byte> batch, RecordStore store, ulong clockMs)
+    private (RefusalReason Code, string Message) Get(
+        ref WireReader reader,
+        ReadOnlySpan<byte> batch,
+        uint number,
+        RecordStore store,
+        ulong clockMs
+    )
     {
         Range range = reader.Bytes16();
         if (reader.Failed)
@@ -185,10 +212,10 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
         (RefusalReason Code, string Message) refusal = _rules.CheckKey(key);
         if (refusal.Code == RefusalReason.None && _locked.Contains(key))
         {
-            return (RefusalReason.Busy, LockedKeys.Message(key));
+            (_lockedGets ??= new LockedGets(_locked.MessageOf(key), [])).Numbers.Add(number);
+            WriteResult.WriteRecord(_result, default, withValue: false);
         }
-
-        if (refusal.Code == RefusalReason.None)
+        else if (refusal.Code == RefusalReason.None)
         {
             StateRecord record = store.Read(key, alwaysCache: false).VisibleAt(clockMs);
             WriteResult.WriteRecord(_result, record, withValue: true, LatestExpiryMs);
@@ -243,29 +270,39 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
         }
         else
         {
-            // The page ends before a locked key. Waiting for a whole page without one could take for ever.
-            byte[]? locked = _locked.FirstIn(from, to, slots);
-            if (locked is not null && from.SequenceEqual(locked))
-            {
-                return (RefusalReason.Busy, LockedKeys.Message(locked));
-            }
-
-            ReadOnlySpan<byte> next = WritePage(store, from, locked is null ? to : locked, new PageLimits(limit, bytes, keysOnly, clockMs));
-            if (_page is not null)
-            {
-                return default;
-            }
-
-            if (locked is not null && next.IsEmpty && SlotHash.OfRange(from, to) is not null)
-            {
-                // Records with one tag change together, so a page of them shows one moment.
-                return (RefusalReason.Busy, LockedKeys.Message(locked));
-            }
-
-            _result.Bytes16(next.IsEmpty ? locked : next);
+            return ReadPage(store, from, to, new PageLimits(limit, bytes, keysOnly, clockMs));
         }
 
         return refusal;
+    }
+
+    /// <summary>
+    /// A page ends before a locked key, so that the earlier records need not wait. It waits as a whole if there are none, or if its records
+    /// have one tag, because these change together.
+    /// </summary>
+    private (RefusalReason Code, string Message) ReadPage(
+        RecordStore store,
+        ReadOnlySpan<byte> from,
+        ReadOnlySpan<byte> to,
+        PageLimits page
+    )
+    {
+        byte[]? locked = _locked.FirstIn(from, to, slots);
+        bool endsAtLock = locked is not null && !from.SequenceEqual(locked) && SlotHash.OfRange(from, to) is null;
+        byte[]? next = WritePage(store, from, endsAtLock ? locked : to, page);
+        if (_page is not null)
+        {
+            return default;
+        }
+
+        if (locked is not null && !endsAtLock && (next is null || locked.AsSpan().SequenceCompareTo(next) < 0))
+        {
+            LockedPage = new LockedPage(from.ToArray(), next ?? to.ToArray());
+            return (RefusalReason.Busy, _locked.MessageOf(locked));
+        }
+
+        _result.Bytes16(next ?? locked);
+        return default;
     }
 
     private readonly record struct PageLimits(uint Records, uint Bytes, bool KeysOnly, ulong ClockMs);
@@ -319,7 +356,7 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
 
                 ReadOnlySpan<byte> value = page.KeysOnly ? default : record.Value;
                 done.Bytes += key.Length + value.Length;
-                if (done.Records == page.Records || (done.Records > 0 && done.Bytes > page.Bytes))
+                if (done.Records == page.Records || (done.Records > 0 && done.Bytes > page.Bytes) || IsNoLongerSmall(page, done))
                 {
                     next = key.ToArray();
                     break;
@@ -338,6 +375,13 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
         return next;
     }
 
+    /// <summary>Whether a page that is tried as a small one (<see cref="PageQuery"/>) has turned out to be large.</summary>
+    private bool IsNoLongerSmall(PageLimits page, PageProgress done)
+    {
+        bool isTriedAsSmall = page.Bytes == PageQuery.SmallBytes && page.Bytes < limits.MaxScanBytes;
+        return isTriedAsSmall && (done.Bytes > page.Bytes || _scanned > MaxScannedForSmallPage);
+    }
+
     private PageProgress BeginPage()
     {
         _scanned += CostOfScan;
@@ -352,5 +396,5 @@ internal sealed class QueryExecutor(StateLimits limits, SlotOwnership slots)
         || (slots.Table is { } table && (key.IsEmpty || (table.HasForeignRecords && !table.Owned.Contains(SlotHash.SlotOf(key)))));
 
     private byte[] Refuse((RefusalReason Code, string Message) refusal) =>
-        QueryBatch.EncodeRefusal(new WireReader(_result.Written[1..]).U64(), refusal.Code, refusal.Message);
+        QueryBatch.EncodeRefusal(AppliedIndex, refusal.Code, refusal.Message);
 }

@@ -30,7 +30,7 @@ internal sealed class RecordWriter(UncommittedRecords records, ExpiryIndex expir
             ReadOnlySpan<byte> key = batch[range];
             if (records.ReadIntent(key) is { Exists: true } intent && Intent.TransactionOf(intent.ValueStart) != command.Transaction)
             {
-                return LockedKeys.Message(key);
+                return LockMessage.Of(CommandRules.Show(key), Intent.TransactionOf(intent.ValueStart));
             }
         }
 

@@ -112,6 +112,9 @@ public sealed class StateMachine
 
     internal PrefixUsage Usage { get; }
 
+    /// <inheritdoc cref="QueryExecutor.LockedPage"/>
+    internal LockedPage? LockedPage => _queries.LockedPage;
+
     /// <summary>Records the changes of moving slots; null if this replica moves none.</summary>
     internal MoveJournal? Journal { get; set; }
 

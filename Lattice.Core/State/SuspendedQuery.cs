@@ -41,5 +41,11 @@ internal sealed class SuspendedQuery(ReadOnlyMemory<byte> batch, RecordStore sto
     /// <summary>The page of the next query, if that is a scan that has begun.</summary>
     public required PageProgress? Page { get; set; }
 
+    public required LockedGets? LockedGets { get; set; }
+
     public void Dispose() => snapshot.Dispose();
 }
+
+/// <summary>The gets of a batch whose keys are locked.</summary>
+/// <param name="Message">Names the first lock.</param>
+internal sealed record LockedGets(string Message, List<uint> Numbers);

@@ -11,7 +11,7 @@ internal static class AdmissionServices
     public static IServiceCollection AddAdmission(this IServiceCollection services)
     {
         services.TryAddSingleton<AccessLog>();
-        return services.AddSingleton<RequestPipeline>();
+        return services.AddSingleton<PageAdmission>().AddSingleton<RequestPipeline>();
     }
 
     /// <summary>Makes the pipeline require a token of every client. The host adds the <see cref="ITokenFile"/>.</summary>

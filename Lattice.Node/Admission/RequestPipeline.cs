@@ -11,7 +11,8 @@ namespace Lattice.Node.Admission;
 
 /// <summary>The sender of a request.</summary>
 /// <param name="FollowsSlots">Whether it sends a request to the group that has the slot now, and not to its home group.</param>
-internal sealed record Requester(ClientIdentity Identity, bool FollowsSlots);
+/// <param name="Left">Is cancelled when it can no longer get a reply.</param>
+internal sealed record Requester(ClientIdentity Identity, bool FollowsSlots, CancellationToken Left = default);
 
 /// <summary>
 /// Takes a client's request to its reply: authorizes it, admits it within the token's quotas, and passes it to its group or its
@@ -24,6 +25,7 @@ internal sealed class RequestPipeline(
     HomeGroupRouter homes,
     CallDispatcher calls,
     TopologySource topology,
+    PageAdmission pages,
     TokenAuthorizer? authorizer = null,
     RequestGate? gate = null
 )
@@ -92,6 +94,14 @@ internal sealed class RequestPipeline(
         );
 
     private ValueTask<ShardReply> RouteAsync(Requester client, RequestFrame request, ShardRequest batch) =>
+        request.Kind != RequestKind.Write && PageQuery.Is(batch.Payload.Span)
+            ? RoutePageAsync(client, request, batch)
+            : SendAsync(client, request, batch);
+
+    private ValueTask<ShardReply> RoutePageAsync(Requester client, RequestFrame request, ShardRequest page) =>
+        pages.ReadAsync(request.Group, page, admitted => SendAsync(client, request, admitted), client.Left);
+
+    private ValueTask<ShardReply> SendAsync(Requester client, RequestFrame request, ShardRequest batch) =>
         (IsWrite: request.Kind == RequestKind.Write, client.FollowsSlots) switch
         {
             (IsWrite: true, FollowsSlots: true) => router.WriteAsync(request.Group, batch, request.Caller, () => IsAdministrator(client)),

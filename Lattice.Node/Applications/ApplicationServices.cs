@@ -21,7 +21,8 @@ internal static class ApplicationServices
             services.GetRequiredService<ShardRouter>(),
             services.GetRequiredService<HomeGroupRouter>(),
             services.GetRequiredService<CallDispatcher>(),
-            services.GetRequiredService<TopologySource>()
+            services.GetRequiredService<TopologySource>(),
+            services.GetRequiredService<PageAdmission>()
         )
         {
             CountsReads = false,

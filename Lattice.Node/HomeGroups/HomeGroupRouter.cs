@@ -37,7 +37,7 @@ internal sealed class HomeGroupRouter(ShardRouter router, ReplicaHost host, Home
         {
             reply = await deadline.TryPauseAsync().ConfigureAwait(false)
                 ? await ForwardWriteAsync(home, request, caller).ConfigureAwait(false)
-                : Locked(reply);
+                : Locked(reply, Array.Find(WriteBatch.DecodeResults(reply.Payload), r => r.Reason == RefusalReason.Busy)!.Message);
         }
 
         bool isUnknown = hasSession && (reply.Status != ShardStatus.Ok || WriteBatch.IsSessionForgotten(reply.Payload));
@@ -54,18 +54,18 @@ internal sealed class HomeGroupRouter(ShardRouter router, ReplicaHost host, Home
         {
             reply = await deadline.TryPauseAsync().ConfigureAwait(false)
                 ? await ForwardQueryAsync(home, request, caller).ConfigureAwait(false)
-                : Locked(reply);
+                : Locked(reply, QueryBatchParts.MessageOf(reply.Payload));
         }
 
         return reply;
     }
 
-    private static ShardReply Locked(ShardReply last) =>
+    private static ShardReply Locked(ShardReply last, string cause) =>
         new()
         {
             Status = ShardStatus.Overloaded,
             Leader = last.Leader,
-            Message = "A transaction over several groups has locked a key. Nothing was done. Repeat the request.",
+            Message = $"{cause} Nothing was done.",
         };
 
     private async ValueTask<ShardReply> ForwardWriteAsync(uint home, ShardRequest request, ActivityContext caller)

@@ -1,6 +1,7 @@
 using Lattice.Core.Catalog;
 using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
+using Lattice.Grains.Requests;
 using Lattice.Node.Hosting;
 using Lattice.Node.Peers;
 using Lattice.Protocol.Threading;
@@ -47,14 +48,37 @@ internal sealed class GroupRoutes(
 
     public async Task<ShardReply?> QueryAsync(int leader, uint group, ReadOnlyMemory<byte> batch, bool isLinearizable, RetryTimer retry)
     {
-        if (IsLocal(group))
+        if (!IsLocal(group))
         {
-            // The replica of a new group exists shortly after the catalog names it.
-            Outcome outcome = await host.QueryAsync(group, batch, isLinearizable).ConfigureAwait(false);
-            bool isEarly = outcome.Kind == OutcomeKind.NoSuchGroup && host.Catalog.IsBootstrapped;
-            return outcome.Kind == OutcomeKind.NotLeader || isEarly ? null : ShardReplies.From(group, outcome);
+            return await QueryRemoteAsync(leader, group, batch, isLinearizable, retry).ConfigureAwait(false);
         }
 
+        Outcome outcome = await host.QueryAsync(group, batch, isLinearizable).ConfigureAwait(false);
+
+        // Only the leader can keep new locks from overtaking a page.
+        bool hasOtherLeader = leader != self.Node && leader != 0;
+        if (hasOtherLeader && IsLockedPage(batch, outcome))
+        {
+            return await QueryRemoteAsync(leader, group, batch, isLinearizable, retry).ConfigureAwait(false)
+                ?? ShardReplies.From(group, outcome);
+        }
+
+        // The replica of a new group exists shortly after the catalog names it.
+        bool isEarly = outcome.Kind == OutcomeKind.NoSuchGroup && host.Catalog.IsBootstrapped;
+        return outcome.Kind == OutcomeKind.NotLeader || isEarly ? null : ShardReplies.From(group, outcome);
+    }
+
+    private static bool IsLockedPage(ReadOnlyMemory<byte> batch, Outcome outcome) =>
+        outcome.Kind == OutcomeKind.Done && QueryBatchParts.RefusalOf(outcome.Result) == RefusalReason.Busy && PageQuery.Is(batch.Span);
+
+    private async Task<ShardReply?> QueryRemoteAsync(
+        int leader,
+        uint group,
+        ReadOnlyMemory<byte> batch,
+        bool isLinearizable,
+        RetryTimer retry
+    )
+    {
         ShardReply? reply = null;
         Task failure = LeaderChange(group, leader);
         if (

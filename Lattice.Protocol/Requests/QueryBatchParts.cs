@@ -69,6 +69,10 @@ internal static class QueryBatchParts
         return reader.U32() == QueryBatch.Refused ? (RefusalReason)reader.U16() : RefusalReason.None;
     }
 
+    /// <summary>Returns the message of a rejected batch.</summary>
+    public static string MessageOf(ReadOnlyMemory<byte> refusal) =>
+        new FieldReader(refusal[(1 + sizeof(ulong) + sizeof(uint) + sizeof(ushort))..]).Text16();
+
     /// <summary>Returns the encoded records of a result of gets.</summary>
     public static List<ReadOnlyMemory<byte>> ReadRecords(ReadOnlyMemory<byte> result)
     {

@@ -104,7 +104,8 @@ internal sealed class RequestConversation(
 
         bool followsSlots = ((ClientFeatures)greeting.Group).HasFlag(ClientFeatures.FollowsSlots);
         string? token = greeting.Payload.IsEmpty ? null : Encoding.UTF8.GetString(greeting.Payload.Span);
-        _client = new Requester(CertificateName.Identify(token, context.Features, context.RemoteEndPoint), followsSlots);
+        ClientIdentity identity = CertificateName.Identify(token, context.Features, context.RemoteEndPoint);
+        _client = new Requester(identity, followsSlots, context.ConnectionClosed);
         _followsHistories = ((ClientFeatures)greeting.Group).HasFlag(ClientFeatures.FollowsHistories);
         _greetedHistory = pipeline.HistoryId;
         ReplyFrame reply = pipeline.Greet(_client, greeting, out TokenRecord? bearer);

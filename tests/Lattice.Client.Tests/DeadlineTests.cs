@@ -39,7 +39,7 @@ public class DeadlineTests
         });
 
         Exception? failure = Run(() =>
-            new GroupReader(3, ReadConsistency.Linearizable, router, _options).GetAsync("a"u8.ToArray(), default)
+            new GroupReader(3, ReadConsistency.Linearizable, router, _options).GetAsync("a"u8.ToArray(), known: null, default)
         );
 
         Assert.Contains("Node 3 did not answer", Assert.IsType<LatticeTimeoutException>(failure).Message, StringComparison.Ordinal);

@@ -339,9 +339,9 @@ public class GroupTests
             return groups.Answer(group, query);
         });
         GroupReader reader = Reader(0, gateway, options);
-        Task<LatticeRecord?> first = reader.GetAsync(B("here"), default);
-        Task<LatticeRecord?> refused = reader.GetAsync(new byte[5000], default);
-        Task<LatticeRecord?> good = reader.GetAsync(B("here"), default);
+        Task<LatticeRecord?> first = reader.GetAsync(B("here"), known: null, default);
+        Task<LatticeRecord?> refused = reader.GetAsync(new byte[5000], known: null, default);
+        Task<LatticeRecord?> good = reader.GetAsync(B("here"), known: null, default);
         hold.SetResult();
         Assert.Equal("yes", (await first.WaitAsync(Timeout))?.Text);
         Assert.Equal("yes", (await good.WaitAsync(Timeout))?.Text);
@@ -370,7 +370,7 @@ public class GroupTests
                 : new ShardReply { Status = ShardStatus.Ok, Payload = reply.Payload[..^1] };
         });
         GroupReader reader = Reader(0, gateway, options);
-        Task<LatticeRecord?>[] reads = [.. keys.Select(key => reader.GetAsync(B(key), default))];
+        Task<LatticeRecord?>[] reads = [.. keys.Select(key => reader.GetAsync(B(key), known: null, default))];
         hold.SetResult();
 
         await Assert.ThrowsAsync<WireFormatException>(() => reads[7].WaitAsync(Timeout));

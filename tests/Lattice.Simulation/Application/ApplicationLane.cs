@@ -39,7 +39,7 @@ internal sealed class ApplicationLane(Applications all, SimulatedCluster cluster
         }
 
         string[] keys = [.. Applications.Registers.OrderBy(_ => random.Next()).Take(random.Between(1, 3))];
-        return random.Next(12) switch
+        return random.Next(15) switch
         {
             0 => GetAsync(keys[0]),
             1 => ExecuteAsync(_ => new Command([], [.. keys.Select(key => Operation.Get(Bytes(key)))])),
@@ -49,6 +49,8 @@ internal sealed class ApplicationLane(Applications all, SimulatedCluster cluster
             5 => ExecuteAsync(value => new Command([.. keys.Select(IsAsSeen)], [Operation.Put(Bytes(keys[0]), value)])),
             6 => ExecuteAsync(value => new Command([.. keys.Skip(1).Select(IsAsSeen)], [Operation.Put(Bytes(keys[0]), value)])),
             7 => OrderTogetherAsync(keys),
+            8 or 9 => ChangeIndexAsync(),
+            10 => LookUpAsync(),
             _ => ExecuteAsync(value => new Command(
                 [],
                 [.. keys.Select(key => random.Chance(0.5) ? Operation.Get(Bytes(key)) : Operation.Put(Bytes(key), value))]
@@ -128,6 +130,27 @@ internal sealed class ApplicationLane(Applications all, SimulatedCluster cluster
         {
             throw new SimulationFailure($"A transfer found the counters {result.Records[0]?.Text} and {result.Records[1]?.Text}.");
         }
+    }
+
+    /// <summary>Adds 1 to an entry of one tag, and to a counter in another slot. That counter numbers these transactions.</summary>
+    private async Task ChangeIndexAsync()
+    {
+        string entry = $"{Applications.Index}{random.Next(4)}";
+        CommandResult result = await ExecuteAsync(_ => new Command(
+            [],
+            [Operation.Increment(Bytes(entry)), Operation.Increment(Bytes(Applications.Prefix + "changes"))]
+        ));
+        all.Pages.AddChange(NumberOf(result.Records[1]) + 1, entry, NumberOf(result.Records[0]) + 1);
+    }
+
+    private async Task LookUpAsync()
+    {
+        long acknowledged = all.Pages.LastChange;
+        all.Pages.AddPage(
+            await _client!.ScanPrefixAsync(Applications.Index).ToDictionaryAsync(found => found.KeyText, found => NumberOf(found.Record)),
+            acknowledged
+        );
+        cluster.Coverage.Count("transactions: pages of one tag");
     }
 
     private async Task UseLeaseAsync()

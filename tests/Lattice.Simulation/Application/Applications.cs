@@ -18,6 +18,7 @@ internal sealed class Applications(SimulatedCluster cluster, SeededRandom random
     public const string Credit = Prefix + "credit";
     public const string Debit = Prefix + "debit";
     public const string Receipt = Prefix + "receipt";
+    public const string Index = Prefix + "{index}/";
     public const string Total = Prefix + "total";
 
     private const int Lanes = 3;
@@ -35,6 +36,8 @@ internal sealed class Applications(SimulatedCluster cluster, SeededRandom random
 
     /// <summary>For each lease, the keys that it had while it was alive.</summary>
     public List<string[]> Leases { get; } = [];
+
+    public PageCheck Pages { get; } = new();
 
     public void Start() =>
         Run(async () =>
@@ -83,6 +86,7 @@ internal sealed class Applications(SimulatedCluster cluster, SeededRandom random
         }
 
         new SerializabilityCheck(_attempts, _steady).Check([.. Registers, Receipt, Total]);
+        Pages.Check();
         cluster.Coverage.Count("transactions: histories checked");
         if (ApplicationLane.NumberOf(_steady.Of(Credit).LastOrDefault()?.Record) != _steady.Of(Receipt).Count)
         {
@@ -159,6 +163,7 @@ internal sealed class Applications(SimulatedCluster cluster, SeededRandom random
         {
             try
             {
+                Attempt[] returned = [.. _attempts.Where(attempt => attempt.Result?.Status == CommandStatus.Done).TakeLast(2 * Lanes)];
                 await foreach (
                     Change change in _client.WatchAsync(
                         range,
@@ -177,6 +182,12 @@ internal sealed class Applications(SimulatedCluster cluster, SeededRandom random
                     {
                         log.Add(change);
                         cluster.Coverage.Count($"watches: {change.Kind}");
+                    }
+                    else if (log.IsComplete && returned.Length > 0)
+                    {
+                        Array.ForEach(returned, log.RequirePutsOf);
+                        cluster.Coverage.Count("watches: catch-ups checked");
+                        returned = [];
                     }
 
                     if (_isChecked || (!_isStopped && random.Chance(pauses)))

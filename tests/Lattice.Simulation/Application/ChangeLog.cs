@@ -33,6 +33,21 @@ internal sealed class ChangeLog(string name)
         known.Add(change);
     }
 
+    /// <summary>Called when the watch has caught up, for a transaction that had returned before the watch was resumed.</summary>
+    public void RequirePutsOf(Attempt attempt)
+    {
+        foreach (Operation put in attempt.Command.Operations.Where(operation => operation.Kind == OperationKind.Put))
+        {
+            string key = System.Text.Encoding.UTF8.GetString(put.Key.Span);
+            if (!Of(key).Exists(change => change.Revision == attempt.Result!.Revision))
+            {
+                throw new SimulationFailure(
+                    $"The {name} has caught up without the acknowledged put of {key} at {attempt.Result!.Revision}."
+                );
+            }
+        }
+    }
+
     /// <summary>The watch has expired, and begins again.</summary>
     public void Reset()
     {

@@ -159,7 +159,8 @@ internal static class WireFormat
         {
             int code = reader.U16();
             string message = reader.Bytes16();
-            reader.End();
+
+            // Like the released clients, this one ignores the answers that follow the rejection for a locked key.
             return new QueryResults(applied, [], code, message);
         }
 

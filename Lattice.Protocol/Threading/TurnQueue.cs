@@ -1,0 +1,110 @@
+namespace Lattice.Protocol.Threading;
+
+/// <summary>
+/// Lets a limited number of requests run, and the others wait in the order of their arrival. A request that would not get its turn in time
+/// is rejected before it has cost any work. It starts no thread, so the simulators can run it. Thread-safe.
+/// </summary>
+internal sealed class TurnQueue(int turns, TimeProvider time)
+{
+    private const int MaxWaiting = 100_000;
+
+    private readonly Lock _gate = new();
+    private readonly LinkedList<TaskCompletionSource> _waiting = [];
+    private readonly QueuePace _pace = new();
+    private readonly long _createdAt = time.GetTimestamp();
+    private int _running;
+
+    /// <summary>How many requests may run. A change takes effect when the next one leaves.</summary>
+    public int Turns { get; set; } = turns;
+
+    private bool HasFreeTurn => _waiting.Count == 0 && _running < Turns;
+
+    /// <summary>Takes a turn if that needs no wait.</summary>
+    public bool TryEnter()
+    {
+        lock (_gate)
+        {
+            bool isFree = HasFreeTurn;
+            _running += isFree ? 1 : 0;
+            return isFree;
+        }
+    }
+
+    /// <summary>Waits for a turn. Returns false if there is none in time, or if the wait is cancelled.</summary>
+    public ValueTask<bool> EnterAsync(TimeSpan longestWait, CancellationToken cancellation)
+    {
+        LinkedListNode<TaskCompletionSource> place;
+        lock (_gate)
+        {
+            if (HasFreeTurn)
+            {
+                _running++;
+                return ValueTask.FromResult(true);
+            }
+
+            if (longestWait <= TimeSpan.Zero || _waiting.Count == MaxWaiting || _pace.TakesLongerThan(longestWait, _waiting.Count))
+            {
+                return ValueTask.FromResult(false);
+            }
+
+            place = _waiting.AddLast(new TaskCompletionSource());
+        }
+
+        return WaitAsync(place, longestWait, cancellation);
+    }
+
+    /// <summary>Ends a turn. The next requests continue on this thread.</summary>
+    public void Leave()
+    {
+        lock (_gate)
+        {
+            _running--;
+        }
+
+        while (TakeNext() is { } next)
+        {
+            next.SetResult();
+        }
+    }
+
+    private TaskCompletionSource? TakeNext()
+    {
+        lock (_gate)
+        {
+            if (_waiting.First is not { Value: var next })
+            {
+                _pace.Reset();
+                return null;
+            }
+
+            if (_running >= Turns)
+            {
+                return null;
+            }
+
+            _waiting.RemoveFirst();
+            _running++;
+            _pace.Add(1, (long)time.GetElapsedTime(_createdAt).TotalMilliseconds);
+            return next;
+        }
+    }
+
+    private async ValueTask<bool> WaitAsync(
+        LinkedListNode<TaskCompletionSource> place,
+        TimeSpan longestWait,
+        CancellationToken cancellation
+    )
+    {
+        await place.Value.Task.WaitAtMostAsync(longestWait, time, cancellation).ConfigureAwait(false);
+        lock (_gate)
+        {
+            bool hasTurn = place.List is null;
+            if (!hasTurn)
+            {
+                _waiting.Remove(place);
+            }
+
+            return hasTurn;
+        }
+    }
+}
