@@ -13,7 +13,11 @@ namespace Lattice.Client;
 /// <summary>The position of a watch. Immutable. Store it with <see cref="ToString"/> to resume in another process.</summary>
 public sealed class WatchToken
 {
-    private const byte Version = 1;
+    private const byte PlainVersion = 1;
+    private const byte CompactVersion = 2;
+
+    // Version 0.5.0 reads only the plain form, so that is kept while proxies accept it: up to about 100 groups.
+    private const int LongestPlainBytes = 2400;
 
     internal WatchToken(ulong cluster, ImmutableList<WatchCursor?> cursors) => (Cluster, Cursors) = (cluster, cursors);
 
@@ -32,49 +36,33 @@ public sealed class WatchToken
     {
         token = null;
         ReadOnlySpan<byte> bytes = Base64Url.IsValid(text) ? Base64Url.DecodeFromChars(text) : [];
-        if (
-            bytes is not [Version, _, _, _, _, ..]
-            || BinaryPrimitives.ReadUInt32LittleEndian(bytes[^4..]) != Crc32.HashToUInt32(bytes[..^4])
-        )
+        if (bytes.Length < sizeof(uint) || BinaryPrimitives.ReadUInt32LittleEndian(bytes[^4..]) != Crc32.HashToUInt32(bytes[..^4]))
         {
             return false;
         }
 
-        bytes = bytes[1..^4];
-        var reader = new WireReader(bytes);
-        ulong cluster = reader.U64();
-        ImmutableList<WatchCursor?> cursors = [];
-        while (!reader.AtEnd)
+        var reader = new WireReader(bytes[..^4]);
+        (byte version, ulong cluster) = (reader.U8(), reader.U64());
+        ReadOnlySpan<byte> rest = reader.Raw(reader.Remaining);
+        List<WatchCursor>? cursors = version switch
         {
-            if (!SlotSet.TryRead(ref reader, out SlotSet slots))
-            {
-                return false;
-            }
-
-            cursors = cursors.Add(
-                new WatchCursor(reader.U32(), bytes[reader.Bytes16()].ToArray(), slots, new ChangePosition(reader.U64(), reader.U32()))
-            );
-        }
-
-        token = new WatchToken(cluster, cursors);
-        return true;
+            PlainVersion => DecodePlain(rest),
+            CompactVersion => CompactCursors.Decode(rest),
+            _ => null,
+        };
+        token = reader.Failed || cursors is null ? null : new WatchToken(cluster, [.. cursors]);
+        return token is not null;
     }
 
-    /// <summary>The token as text that is safe in URLs: about 50 characters for each group.</summary>
+    /// <summary>The token as text that is safe in URLs. It has fewer than 4,000 characters with 300 groups.</summary>
     public override string ToString()
     {
+        WatchCursor[] cursors = [.. Cursors.OfType<WatchCursor>()];
+        byte[]? plain = EncodePlain(cursors);
         var writer = new WireWriter();
-        writer.U8(Version);
+        writer.U8(plain is null ? CompactVersion : PlainVersion);
         writer.U64(Cluster);
-        foreach (WatchCursor cursor in Cursors.OfType<WatchCursor>())
-        {
-            cursor.Slots.WriteTo(writer);
-            writer.U32(cursor.Group);
-            writer.Bytes16(cursor.Topic);
-            writer.U64(cursor.Position.Revision);
-            writer.U32(cursor.Position.Ordinal);
-        }
-
+        writer.Raw(plain ?? CompactCursors.Encode(cursors));
         writer.U32(Crc32.HashToUInt32(writer.Written));
         return Base64Url.EncodeToString(writer.Written);
     }
@@ -86,5 +74,40 @@ public sealed class WatchToken
         return range.Slot is { } slot
             ? Array.Exists(usable, cursor => cursor.Slots.Contains(slot))
             : usable.Sum(cursor => cursor.Slots.Count) == SlotHash.Slots;
+    }
+
+    /// <summary>Returns null if that form is too long.</summary>
+    private static byte[]? EncodePlain(WatchCursor[] cursors)
+    {
+        var writer = new WireWriter();
+        foreach (WatchCursor cursor in cursors.TakeWhile(_ => writer.Length <= LongestPlainBytes))
+        {
+            cursor.Slots.WriteTo(writer);
+            writer.U32(cursor.Group);
+            writer.Bytes16(cursor.Topic);
+            writer.U64(cursor.Position.Revision);
+            writer.U32(cursor.Position.Ordinal);
+        }
+
+        return writer.Length <= LongestPlainBytes ? writer.ToArray() : null;
+    }
+
+    private static List<WatchCursor>? DecodePlain(ReadOnlySpan<byte> bytes)
+    {
+        var reader = new WireReader(bytes);
+        var cursors = new List<WatchCursor>();
+        while (!reader.AtEnd)
+        {
+            if (!SlotSet.TryRead(ref reader, out SlotSet slots))
+            {
+                return null;
+            }
+
+            cursors.Add(
+                new WatchCursor(reader.U32(), bytes[reader.Bytes16()].ToArray(), slots, new ChangePosition(reader.U64(), reader.U32()))
+            );
+        }
+
+        return cursors;
     }
 }

@@ -9,6 +9,7 @@ internal sealed class SlotSet : IEquatable<SlotSet>
     private const int BitsPerWord = 64;
 
     private readonly ulong[] _words;
+    private (int First, int End)[]? _ranges;
 
     private SlotSet(ulong[] words)
     {
@@ -39,6 +40,18 @@ internal sealed class SlotSet : IEquatable<SlotSet>
     /// <summary>The slots from <paramref name="first"/> up to <paramref name="end"/>, exclusive.</summary>
     public static SlotSet Range(int first, int end) => Of(slot => slot >= first && slot < end);
 
+    /// <summary>The slots of ranges, whose ends are exclusive.</summary>
+    public static SlotSet Of(IEnumerable<(int First, int End)> ranges)
+    {
+        ulong[] words = new ulong[SlotHash.Slots / BitsPerWord];
+        foreach ((int first, int end) in ranges)
+        {
+            Fill(words, first, end);
+        }
+
+        return new SlotSet(words);
+    }
+
     public bool Contains(int slot) => (_words[slot / BitsPerWord] >> (slot % BitsPerWord) & 1) != 0;
 
     public bool Contains(SlotSet others) => others.Except(this).IsEmpty;
@@ -52,7 +65,9 @@ internal sealed class SlotSet : IEquatable<SlotSet>
     public SlotSet Intersect(SlotSet others) => new([.. _words.Zip(others._words, static (a, b) => a & b)]);
 
     /// <summary>The slots as ranges, ordered; the ends are exclusive.</summary>
-    public IEnumerable<(int First, int End)> Ranges()
+    public IReadOnlyList<(int First, int End)> Ranges() => _ranges ??= [.. FindRanges()];
+
+    private IEnumerable<(int First, int End)> FindRanges()
     {
         int first = 0;
         while (first < SlotHash.Slots)
@@ -85,8 +100,8 @@ internal sealed class SlotSet : IEquatable<SlotSet>
     /// <summary>Writes the number of ranges, and the first slot and the end of each.</summary>
     public void WriteTo(WireWriter writer)
     {
-        (int First, int End)[] ranges = [.. Ranges()];
-        writer.U16((ushort)ranges.Length);
+        IReadOnlyList<(int First, int End)> ranges = Ranges();
+        writer.U16((ushort)ranges.Count);
         foreach ((int first, int end) in ranges)
         {
             writer.U16((ushort)first);
@@ -109,17 +124,21 @@ internal sealed class SlotSet : IEquatable<SlotSet>
                 return false;
             }
 
-            for (int slot = first; slot < end; )
-            {
-                int bits = Math.Min(end - slot, BitsPerWord - (slot % BitsPerWord));
-                words[slot / BitsPerWord] |= ulong.MaxValue >> (BitsPerWord - bits) << (slot % BitsPerWord);
-                slot += bits;
-            }
-
+            Fill(words, first, end);
             previous = end;
         }
 
         slots = new SlotSet(words);
         return !reader.Failed;
+    }
+
+    private static void Fill(ulong[] words, int first, int end)
+    {
+        for (int slot = first; slot < end; )
+        {
+            int bits = Math.Min(end - slot, BitsPerWord - (slot % BitsPerWord));
+            words[slot / BitsPerWord] |= ulong.MaxValue >> (BitsPerWord - bits) << (slot % BitsPerWord);
+            slot += bits;
+        }
     }
 }
