@@ -84,6 +84,23 @@ internal sealed class ClusterReplay
         }
     }
 
+    /// <summary>
+    /// Commits the oldest waiting entry if it is from before a time, and returns its group and time. Its cause is then in no log: a client
+    /// has broken the protocol of its own transaction, and must not end the archive for all others.
+    /// </summary>
+    public (uint Group, ulong TimeMs)? CommitWithoutCause(ulong beforeMs)
+    {
+        ReplayedGroup? oldest = Groups.Where(group => group.Next?.TimeMs < beforeMs).MinBy(group => group.Next!.Value.TimeMs);
+        if (oldest is null || oldest.Id == SystemCatalog.Group || _order.Allows(oldest))
+        {
+            return null;
+        }
+
+        ulong timeMs = oldest.Next!.Value.TimeMs;
+        Commit(oldest);
+        return (oldest.Id, timeMs);
+    }
+
     private static byte[] LayoutKeyOf(uint group) => group == SystemCatalog.Group ? CatalogKey : [];
 
     private static bool ChangesLayout(ReplayedGroup group) =>

@@ -29,6 +29,9 @@ internal sealed class PointInTime(Timeline timeline, IDisk disk, string scratch,
     /// <summary>Null: an interrupted replay begins again.</summary>
     public ReplayJournal? Journal { get; init; }
 
+    /// <summary>An entry waits for those of other groups until the archive is complete this far beyond it.</summary>
+    public TimeSpan LongestWaitForCause { get; init; } = TimeSpan.FromMinutes(1);
+
     private string SnapshotPath => Path.Combine(scratch, "archived.snap");
 
     /// <exception cref="ArchiveException">The moment cannot be restored. The message has the last one that can.</exception>
@@ -82,6 +85,20 @@ internal sealed class PointInTime(Timeline timeline, IDisk disk, string scratch,
                     group.Commit();
                 }
             }
+        }
+    }
+
+    private void Advance(ClusterReplay replay, ulong untilMs, ulong completeMs)
+    {
+        replay.Advance(untilMs);
+        ulong overdueMs = Moment.Before(Math.Min(untilMs, completeMs), LongestWaitForCause);
+        while (replay.CommitWithoutCause(overdueMs) is var (group, timeMs))
+        {
+            Warn?.Invoke(
+                $"At {Moment.Text(timeMs)}, group {group} has executed a step of a transaction whose earlier steps are in no group. "
+                    + "Its client has not followed the protocol. The step is replayed as the cluster has executed it."
+            );
+            replay.Advance(untilMs);
         }
     }
 
@@ -165,7 +182,7 @@ internal sealed class PointInTime(Timeline timeline, IDisk disk, string scratch,
                 provenMs = completeMs;
                 Segment segment = await segments.NextAsync();
                 replay.Add(segment);
-                replay.Advance(untilMs);
+                Advance(replay, untilMs, segment.CompleteMs);
                 engine.FlushIfFull();
                 completeMs = segment.CompleteMs;
                 if (journal is { IsCheckpointDue: true } && replay.IsSettled && completeMs < untilMs)

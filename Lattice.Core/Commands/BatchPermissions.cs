@@ -138,6 +138,11 @@ internal static class BatchPermissions
             }
         }
 
+        if (CheckDecision(command, batch, permissions) is { } decided)
+        {
+            return decided;
+        }
+
         // A commit or abort only resolves intents, which were permitted when they were written.
         bool deletes = command.Phase is TransactionPhase.Execute or TransactionPhase.Prepare;
         foreach ((Range key, _) in command.StepKeys)
@@ -145,6 +150,32 @@ internal static class BatchPermissions
             if (Check(batch[key], deletes, permissions) is { } action)
             {
                 return action;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>A decision names the keys that its transaction has locked, so the token has to be able to read them.</summary>
+    private static string? CheckDecision(ParsedCommand command, ReadOnlySpan<byte> batch, Permissions permissions)
+    {
+        foreach ((Range key, _) in command.DecidedKeys)
+        {
+            if (!permissions.MayRead(batch[key]))
+            {
+                return $"read {Describe(batch[key])}";
+            }
+        }
+
+        // The two-phase commit writes its decision as the value of the transaction's record.
+        foreach (ref readonly ParsedOperation operation in command.Operations)
+        {
+            foreach (KeyRevision locked in ReservedRecords.DecisionIn(operation, batch)?.Keys ?? [])
+            {
+                if (!permissions.MayRead(locked.Key.Span))
+                {
+                    return $"read {Describe(locked.Key.Span)}";
+                }
             }
         }
 
@@ -177,6 +208,7 @@ internal static class BatchPermissions
             SystemKind.Attachment =>
                 $"the key {CommandRules.Show(SystemKeys.AttachedKey(key))} with the lease {SystemKeys.LeaseOf(key):x16}",
             SystemKind.Transaction => $"a transaction that {Violation.NotItsOwn}",
+            SystemKind.Receipt => $"an idempotency key that {Violation.NotItsOwn}",
             _ => $"the key {CommandRules.Show(key)}",
         };
 }

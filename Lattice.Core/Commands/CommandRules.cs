@@ -1,5 +1,6 @@
 using System.Text;
 using Lattice.Core.Storage;
+using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
 
 namespace Lattice.Core.Commands;
@@ -15,8 +16,8 @@ internal sealed class CommandRules(StateLimits limits, SlotOwnership slots)
     /// <summary>Returns the reason to refuse a command, or <see cref="RefusalReason.None"/>.</summary>
     /// <param name="command">The command.</param>
     /// <param name="batch">Its batch.</param>
-    /// <param name="hasSystemKeys">Whether the feature level reserves the <see cref="SystemKeys"/>.</param>
-    public (RefusalReason Code, string Message) Check(ParsedCommand command, ReadOnlySpan<byte> batch, bool hasSystemKeys)
+    /// <param name="level">The feature level of its entry.</param>
+    public (RefusalReason Code, string Message) Check(ParsedCommand command, ReadOnlySpan<byte> batch, int level)
     {
         int most = limits.MaxTransactionOperations;
         if (command.OperationCount > most || command.ConditionCount > most)
@@ -31,7 +32,7 @@ internal sealed class CommandRules(StateLimits limits, SlotOwnership slots)
         int slot = -1;
         foreach (ref readonly ParsedCondition condition in command.Conditions)
         {
-            if (CheckKey(batch[condition.Key], command.Phase, hasSystemKeys, ref slot) is { Code: not RefusalReason.None } refusal)
+            if (CheckKey(batch[condition.Key], command.Phase, level, ref slot) is { Code: not RefusalReason.None } refusal)
             {
                 return refusal;
             }
@@ -40,13 +41,13 @@ internal sealed class CommandRules(StateLimits limits, SlotOwnership slots)
         foreach (ref readonly ParsedOperation operation in command.Operations)
         {
             ReadOnlySpan<byte> key = batch[operation.Key];
-            if (CheckKey(key, command.Phase, hasSystemKeys, ref slot) is { Code: not RefusalReason.None } refusal)
+            if (CheckKey(key, command.Phase, level, ref slot) is { Code: not RefusalReason.None } refusal)
             {
                 return refusal;
             }
 
             int length = batch[operation.Value].Length;
-            if (length > limits.MaxValueBytes && !(hasSystemKeys && SystemKeys.IsSystem(key)))
+            if (length > limits.MaxValueBytes && !MayExceedValueLimit(key, level))
             {
                 return (
                     RefusalReason.ValueTooLarge,
@@ -57,7 +58,7 @@ internal sealed class CommandRules(StateLimits limits, SlotOwnership slots)
 
         foreach ((Range key, _) in command.StepKeys)
         {
-            if (CheckKey(batch[key], command.Phase, hasSystemKeys, ref slot) is { Code: not RefusalReason.None } refusal)
+            if (CheckKey(batch[key], command.Phase, level, ref slot) is { Code: not RefusalReason.None } refusal)
             {
                 return refusal;
             }
@@ -95,7 +96,7 @@ internal sealed class CommandRules(StateLimits limits, SlotOwnership slots)
         int slot = -1;
         return SystemKeys.KindOf(key) == SystemKind.Lease
             ? CheckSlot(key, ref slot)
-            : CheckKey(key, TransactionPhase.None, false, ref slot);
+            : CheckKey(key, TransactionPhase.None, FeatureLevels.First, ref slot);
     }
 
     /// <summary>
@@ -113,7 +114,10 @@ internal sealed class CommandRules(StateLimits limits, SlotOwnership slots)
             : default;
     }
 
-    private (RefusalReason Code, string Message) CheckKey(ReadOnlySpan<byte> key, TransactionPhase phase, bool hasSystemKeys, ref int slot)
+    private static bool MayExceedValueLimit(ReadOnlySpan<byte> key, int level) =>
+        level >= FeatureLevels.SystemRecords && SystemKeys.IsSystem(key) && SystemKeys.KindOf(key) != SystemKind.Receipt;
+
+    private (RefusalReason Code, string Message) CheckKey(ReadOnlySpan<byte> key, TransactionPhase phase, int level, ref int slot)
     {
         if (key.IsEmpty)
         {
@@ -134,12 +138,13 @@ internal sealed class CommandRules(StateLimits limits, SlotOwnership slots)
             {
                 SystemKind.Attachment => SystemKeys.AttachedKey(key),
                 SystemKind.Lease => default,
+                SystemKind.Receipt when level >= FeatureLevels.Receipts => default,
                 SystemKind.Transaction when phase is TransactionPhase.Execute or TransactionPhase.Decide => default,
                 _ => key,
             };
         }
 
-        if (hasSystemKeys && SystemKeys.IsSystem(own))
+        if (level >= FeatureLevels.SystemRecords && SystemKeys.IsSystem(own))
         {
             return (
                 RefusalReason.Malformed,

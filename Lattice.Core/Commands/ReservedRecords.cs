@@ -10,11 +10,11 @@ namespace Lattice.Core.Commands;
 /// </summary>
 public static class ReservedRecords
 {
-    // Above the microseconds since 1970, with which a restored group continues, for two centuries.
-    private const ulong MaxRevision = 1UL << 53;
-
     // A barrier or an undecided transaction makes others wait for its time to live.
     private const ulong LongestPauseMs = 60_000;
+
+    // No command lists or deletes receipts, so they have to expire.
+    private const ulong LongestReceiptMs = 24 * 60 * 60_000;
 
     // Every write is parsed here.
     [ThreadStatic]
@@ -23,8 +23,10 @@ public static class ReservedRecords
     /// <summary>Returns why the batch is rejected; null if it is not. The state machine rejects malformed batches.</summary>
     /// <param name="batch">The write batch.</param>
     /// <param name="isAdministrator">Whether the client may make backups; null: it may not.</param>
-    public static string? Check(ReadOnlyMemory<byte> batch, Func<bool>? isAdministrator)
+    /// <param name="revision">The highest revision to which the batch would raise a group; 0: none. Only a node can check it.</param>
+    public static string? Check(ReadOnlyMemory<byte> batch, Func<bool>? isAdministrator, out ulong revision)
     {
+        revision = 0;
         ReadOnlySpan<byte> bytes = batch.Span;
         if (!WriteBatchReader.TryReadHeader(bytes, out WriteBatchReader reader))
         {
@@ -34,33 +36,29 @@ public static class ReservedRecords
         ParsedCommand command = _parsed ??= new ParsedCommand();
         for (int i = 0; i < reader.Count && reader.TryRead(command); i++)
         {
+            revision = Math.Max(revision, HighestRevisionOf(command, bytes));
             foreach (ref readonly ParsedOperation operation in command.Operations)
             {
-                if (!IsAllowed(operation, command.Phase, batch, isAdministrator))
+                if (!IsAllowed(operation, command.Phase, bytes, isAdministrator))
                 {
                     return Reserved(bytes[operation.Key]);
                 }
             }
 
-            foreach ((Range key, ulong revision) in command.StepKeys)
+            foreach ((Range key, _) in command.StepKeys)
             {
                 if (SystemKeys.IsOfEtcd(bytes[key]) || bytes[key].SequenceEqual(SystemKeys.Barrier))
                 {
                     return Reserved(bytes[key]);
                 }
-
-                if (command.Phase == TransactionPhase.Commit && revision > MaxRevision)
-                {
-                    return Unreached(revision);
-                }
             }
 
-            foreach ((Range key, ulong revision) in command.DecidedKeys)
+            foreach ((Range key, _) in command.DecidedKeys)
             {
                 // The leaders resolve these keys for a client that has died.
-                if (bytes[key].IsEmpty || revision > MaxRevision)
+                if (bytes[key].IsEmpty)
                 {
-                    return bytes[key].IsEmpty ? "A transaction commits an empty key. Nothing was done." : Unreached(revision);
+                    return "A transaction commits an empty key. Nothing was done.";
                 }
             }
 
@@ -77,21 +75,51 @@ public static class ReservedRecords
         return null;
     }
 
+    /// <summary>Returns the decision that an operation writes as the record of a transaction; null if it writes none.</summary>
+    internal static TransactionStep? DecisionIn(ParsedOperation operation, ReadOnlySpan<byte> batch)
+    {
+        if (SystemKeys.KindOf(batch[operation.Key]) != SystemKind.Transaction || batch[operation.Value].IsEmpty)
+        {
+            return null;
+        }
+
+        try
+        {
+            var reader = new FieldReader(batch[operation.Value].ToArray());
+            return TransactionStep.Read(ref reader);
+        }
+        catch (WireFormatException)
+        {
+            return null;
+        }
+    }
+
+    private static ulong HighestRevisionOf(ParsedCommand command, ReadOnlySpan<byte> batch)
+    {
+        ulong highest = 0;
+        foreach ((_, ulong revision) in command.Phase == TransactionPhase.Commit ? command.StepKeys : command.DecidedKeys)
+        {
+            highest = Math.Max(highest, revision);
+        }
+
+        foreach (ref readonly ParsedOperation operation in command.Operations)
+        {
+            if (DecisionIn(operation, batch) is { Keys.Count: > 0 } decision)
+            {
+                highest = Math.Max(highest, decision.Keys.Max(key => key.Revision));
+            }
+        }
+
+        return highest;
+    }
+
     private static string Reserved(ReadOnlySpan<byte> key) =>
         $"The key {CommandRules.Show(key)} is reserved for Lattice's own records. Nothing was done. Use another key.";
 
-    private static string Unreached(ulong revision) =>
-        $"A transaction commits with the revision {revision}, which no group has reached. Nothing was done.";
-
-    private static bool IsAllowed(
-        ParsedOperation operation,
-        TransactionPhase phase,
-        ReadOnlyMemory<byte> batch,
-        Func<bool>? isAdministrator
-    )
+    private static bool IsAllowed(ParsedOperation operation, TransactionPhase phase, ReadOnlySpan<byte> batch, Func<bool>? isAdministrator)
     {
-        ReadOnlySpan<byte> key = batch.Span[operation.Key];
-        ReadOnlyMemory<byte> value = batch[operation.Value];
+        ReadOnlySpan<byte> key = batch[operation.Key];
+        ReadOnlySpan<byte> value = batch[operation.Value];
         ulong timeToLive = operation.TimeToLiveMs;
         return (SystemKeys.KindOf(key), operation.Kind) switch
         {
@@ -99,14 +127,16 @@ public static class ReservedRecords
             _ when phase == TransactionPhase.None => true,
             (SystemKind.Barrier, OperationKind.Put) => timeToLive is > 0 and <= LongestPauseMs && isAdministrator?.Invoke() == true,
             (SystemKind.Barrier, OperationKind.Delete) => isAdministrator?.Invoke() == true,
-            (SystemKind.Lease, OperationKind.Put) => IsLease(value.Span, timeToLive),
+            (SystemKind.Lease, OperationKind.Put) => IsLease(value, timeToLive),
             (SystemKind.Attachment, OperationKind.Put) => value.IsEmpty
                 && timeToLive == 0
                 && !SystemKeys.IsOfEtcd(SystemKeys.AttachedKey(key)),
             (SystemKind.Transaction, OperationKind.Put) => timeToLive == 0
-                ? IsDecision(value, SystemKeys.TransactionOf(key))
+                ? CanBeCompleted(DecisionIn(operation, batch), SystemKeys.TransactionOf(key))
                 : value.IsEmpty && timeToLive <= LongestPauseMs,
             (SystemKind.Lease or SystemKind.Transaction, OperationKind.Delete or OperationKind.Get) => true,
+            (SystemKind.Receipt, OperationKind.Put) => timeToLive is > 0 and <= LongestReceiptMs,
+            (SystemKind.Receipt, OperationKind.Get) => true,
             _ => false,
         };
     }
@@ -117,18 +147,6 @@ public static class ReservedRecords
         && BinaryPrimitives.ReadUInt64LittleEndian(value) <= timeToLive;
 
     /// <summary>The leaders execute a decision for a client that has died.</summary>
-    private static bool IsDecision(ReadOnlyMemory<byte> value, UInt128 transaction)
-    {
-        try
-        {
-            var reader = new FieldReader(value);
-            return TransactionStep.Read(ref reader) is { Phase: TransactionPhase.Commit } step
-                && step.Id == transaction
-                && step.Keys.All(key => key.Revision <= MaxRevision && !key.Key.IsEmpty);
-        }
-        catch (WireFormatException)
-        {
-            return false;
-        }
-    }
+    private static bool CanBeCompleted(TransactionStep? decision, UInt128 transaction) =>
+        decision is { Phase: TransactionPhase.Commit } && decision.Id == transaction && decision.Keys.All(key => !key.Key.IsEmpty);
 }

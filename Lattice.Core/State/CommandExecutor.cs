@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using Lattice.Core.Commands;
 using Lattice.Core.Storage;
-using Lattice.Core.Upgrade;
 using Lattice.Core.Wire;
 using Lattice.Grains.Requests;
 using Lattice.Protocol;
@@ -18,8 +17,8 @@ internal sealed class CommandExecutor(StateLimits limits, SlotOwnership slots, U
     private readonly RecordWriter _writer = new(records, expiries);
     private readonly ChangeRecorder _changes = new(records, slots);
 
-    // Locks and topics count at every level: a new leader may not know yet that the level was raised.
-    private bool _hasSystemRecords;
+    // Of the current entry. Locks and topics count at every level: a new leader may not know yet that the level was raised.
+    private int _level;
 
     // Whether a node sent the current batch.
     private bool _isInternal;
@@ -57,7 +56,7 @@ internal sealed class CommandExecutor(StateLimits limits, SlotOwnership slots, U
     /// <summary>Advances the clock, and removes expired records.</summary>
     public void BeginEntry(EntryPayload entry)
     {
-        (_hasSystemRecords, _rewritten) = (entry.Level >= FeatureLevels.SystemRecords, 0);
+        (_level, _rewritten) = (entry.Level, 0);
         ClockMs = Math.Max(ClockMs, entry.TimeMs);
         _changes.BeginEntry(entry.Level);
 
@@ -82,7 +81,7 @@ internal sealed class CommandExecutor(StateLimits limits, SlotOwnership slots, U
     {
         (RefusalReason code, string message) = _isInternal
             ? CommandRules.CheckInternal(command, batch)
-            : _rules.Check(command, batch, _hasSystemRecords);
+            : _rules.Check(command, batch, _level);
         if (code != RefusalReason.None)
         {
             return Refuse(code, message);

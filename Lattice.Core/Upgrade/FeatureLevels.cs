@@ -43,6 +43,9 @@ public static class FeatureLevels
     /// <summary>The cluster has a history id, and each recovery begins a new history.</summary>
     public const int Histories = 6;
 
+    /// <summary>A transaction can write the receipt of an idempotency key.</summary>
+    public const int Receipts = 6;
+
 #if LATTICE_NEXT
     // The next version, as built by the tests of upgrades (-p:LatticeNext=true). Every entry contains the level at which it was
     // written, so the current version rejects entries of the next one.

@@ -1,5 +1,6 @@
 using Lattice.Core.Commands;
 using Lattice.Core.Storage;
+using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
 
 namespace Lattice.Core.Verification;
@@ -7,8 +8,8 @@ namespace Lattice.Core.Verification;
 /// <summary>The reference model's implementation of <see cref="CommandRules"/>.</summary>
 internal sealed class ModelRules(StateLimits limits, SlotOwnership slots, ParsedCommand command)
 {
-    /// <summary>Whether the feature level of the current entry has system records.</summary>
-    public bool HasSystemRecords { get; set; }
+    /// <summary>The feature level of the current entry.</summary>
+    public int Level { get; set; }
 
     public RefusalReason WhyRefused(ReadOnlySpan<byte> batch, bool isInternal)
     {
@@ -40,7 +41,8 @@ internal sealed class ModelRules(StateLimits limits, SlotOwnership slots, Parsed
                 return refusal;
             }
 
-            if (batch[operation.Value].Length > limits.MaxValueBytes && !IsReserved(batch[operation.Key]))
+            bool isLimited = !IsReserved(batch[operation.Key]) || SystemKeys.KindOf(batch[operation.Key]) == SystemKind.Receipt;
+            if (isLimited && batch[operation.Value].Length > limits.MaxValueBytes)
             {
                 return RefusalReason.ValueTooLarge;
             }
@@ -75,7 +77,10 @@ internal sealed class ModelRules(StateLimits limits, SlotOwnership slots, Parsed
             return RefusalReason.None;
         }
 
-        bool isExempt = kind == SystemKind.Lease || (kind == SystemKind.Transaction && command.Transaction == 0);
+        bool isExempt =
+            kind == SystemKind.Lease
+            || (kind == SystemKind.Transaction && command.Transaction == 0)
+            || (kind == SystemKind.Receipt && Level >= FeatureLevels.Receipts);
         ReadOnlySpan<byte> plain = kind == SystemKind.Attachment ? SystemKeys.AttachedKey(key) : key;
         if (key.Length == 0 || (!isExempt && IsReserved(plain)))
         {
@@ -97,7 +102,7 @@ internal sealed class ModelRules(StateLimits limits, SlotOwnership slots, Parsed
         return slots.Owns(own) ? RefusalReason.None : RefusalReason.WrongGroup;
     }
 
-    private bool IsReserved(ReadOnlySpan<byte> key) => HasSystemRecords && SystemKeys.IsSystem(key);
+    private bool IsReserved(ReadOnlySpan<byte> key) => Level >= FeatureLevels.SystemRecords && SystemKeys.IsSystem(key);
 
     private RefusalReason WhyRefusedInternally(ReadOnlySpan<byte> batch)
     {

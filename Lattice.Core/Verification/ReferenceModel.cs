@@ -86,7 +86,7 @@ internal sealed class ReferenceModel
         else if (entry.Kind == EntryKind.Command && EntryPayload.TryDecode(entry.Data, out EntryPayload? payload))
         {
             _clockMs = Math.Max(_clockMs, payload.TimeMs);
-            (_rules.HasSystemRecords, _rewrittenBytes) = (payload.Level >= FeatureLevels.SystemRecords, 0);
+            (_rules.Level, _rewrittenBytes) = (payload.Level, 0);
             _changes.Begin();
             if (_slots.Table is not { Move: not null })
             {

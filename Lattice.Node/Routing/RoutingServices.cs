@@ -14,6 +14,7 @@ internal static class RoutingServices
                 provided.GetRequiredService<NodeInfo>().Node,
                 provided.GetRequiredService<GroupRoutes>()
             ))
+            .AddSingleton<ReachedRevisions>()
             .AddSingleton<ShardRouter>()
             .AddSingleton<SystemRecordStore>()
             .AddSingleton<GatewayDirectory>()

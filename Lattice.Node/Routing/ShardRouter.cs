@@ -17,7 +17,13 @@ namespace Lattice.Node.Routing;
 /// Routes client requests that arrive through shard grains or client connections: writes to the leader, reads to the local
 /// replica, or to one of the group's nodes if there is none.
 /// </summary>
-internal sealed class ShardRouter(ReplicaHost host, LeaderRouter leaders, RequestMetrics metrics, TimeProvider time) : IHostedService
+internal sealed class ShardRouter(
+    ReplicaHost host,
+    LeaderRouter leaders,
+    ReachedRevisions revisions,
+    RequestMetrics metrics,
+    TimeProvider time
+) : IHostedService
 {
     // Upper limit for the timeout that the caller requests.
     private static readonly TimeSpan LongestTimeout = TimeSpan.FromSeconds(25);
@@ -56,14 +62,26 @@ internal sealed class ShardRouter(ReplicaHost host, LeaderRouter leaders, Reques
     /// <inheritdoc cref="WriteAsync(uint, ShardRequest, ActivityContext)"/>
     public ValueTask<ShardReply> WriteAsync(uint group, ShardRequest request, ActivityContext caller, Func<bool>? isAdministrator)
     {
-        string? rejection =
-            group == SystemCatalog.Group || RequestCount.IsInternal(request.Payload.Span)
-                ? "Only the cluster's own nodes can write this. Nothing was done."
-                : ReservedRecords.Check(request.Payload, isAdministrator);
-        return rejection is null
+        if (group == SystemCatalog.Group || RequestCount.IsInternal(request.Payload.Span))
+        {
+            return Reject("Only the cluster's own nodes can write this. Nothing was done.");
+        }
+
+        if (ReservedRecords.Check(request.Payload, isAdministrator, out ulong revision) is { } rejection)
+        {
+            return Reject(rejection);
+        }
+
+        return revisions.IsKnownToBeReached(revision)
             ? WriteOwnAsync(group, request, caller)
-            : ValueTask.FromResult(new ShardReply { Status = ShardStatus.Malformed, Message = rejection });
+            : WriteIfReachedAsync(revision, group, request, caller);
+
+        static ValueTask<ShardReply> Reject(string message) =>
+            ValueTask.FromResult(new ShardReply { Status = ShardStatus.Malformed, Message = message });
     }
+
+    private async ValueTask<ShardReply> WriteIfReachedAsync(ulong revision, uint group, ShardRequest request, ActivityContext caller) =>
+        await revisions.CheckAsync(revision).ConfigureAwait(false) ?? await WriteOwnAsync(group, request, caller).ConfigureAwait(false);
 
     /// <summary>Executes a write batch of this node, which may change reserved records.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]

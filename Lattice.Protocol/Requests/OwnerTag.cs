@@ -22,7 +22,7 @@ internal readonly record struct OwnerTag(uint Value)
 
     public bool Owns(UInt128 transaction) => this == Of(transaction);
 
-    /// <summary>The beginning of the keys of the owner's leases or attachments.</summary>
+    /// <summary>The beginning of the keys of the owner's leases, attachments or receipts.</summary>
     public byte[] PrefixOf(SystemKind kind) =>
         [.. SystemKeys.Start(kind), .. Encoding.ASCII.GetBytes("{" + Value.ToString("x6", CultureInfo.InvariantCulture))];
 }

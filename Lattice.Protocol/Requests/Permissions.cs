@@ -4,10 +4,12 @@ using Lattice.Grains.Access;
 
 namespace Lattice.Grains.Requests;
 
-/// <summary>The keys that a token may read and write, including those of its own leases. Immutable.</summary>
+/// <summary>The keys that a token may read and write, including those of its own leases and receipts. Immutable.</summary>
 internal sealed class Permissions
 {
     private static readonly ConditionalWeakTable<TokenRecord, Permissions> Known = [];
+
+    private static readonly SystemKind[] OwnKinds = [SystemKind.Lease, SystemKind.Attachment, SystemKind.Receipt];
 
     // Health checks read it. No lease has this id.
     private static readonly byte[] Probe = SystemKeys.Lease(0);
@@ -16,10 +18,10 @@ internal sealed class Permissions
     {
         (Owner, IsAdministrator) = (OwnerTag.Of(token.Name), token.Role == LatticeRole.Admin);
         byte[][] written = [.. PrefixesOf(token, LatticeRole.Write)];
-        byte[][] leases = written.Length == 0 ? [] : [Owner.PrefixOf(SystemKind.Lease), Owner.PrefixOf(SystemKind.Attachment)];
-        Readable = token.Role >= LatticeRole.Read ? KeyRanges.All : RangesOf([.. PrefixesOf(token, LatticeRole.Read), .. leases, Probe]);
-        Writable = token.Role >= LatticeRole.Write ? KeyRanges.All : RangesOf([.. written, .. leases]);
-        Counted = [.. written.Where(prefix => !written.Any(other => other != prefix && prefix.AsSpan().StartsWith(other))), .. leases];
+        byte[][] own = written.Length == 0 ? [] : [.. OwnKinds.Select(Owner.PrefixOf)];
+        Readable = token.Role >= LatticeRole.Read ? KeyRanges.All : RangesOf([.. PrefixesOf(token, LatticeRole.Read), .. own, Probe]);
+        Writable = token.Role >= LatticeRole.Write ? KeyRanges.All : RangesOf([.. written, .. own]);
+        Counted = [.. written.Where(prefix => !written.Any(other => other != prefix && prefix.AsSpan().StartsWith(other))), .. own];
     }
 
     public OwnerTag Owner { get; }

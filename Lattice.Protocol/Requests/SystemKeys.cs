@@ -15,14 +15,15 @@ internal enum SystemKind : byte
     Changes = (byte)'c',
     Intent = (byte)'i',
     Lease = (byte)'l',
+    Receipt = (byte)'r',
     Transaction = (byte)'t',
     Topics = (byte)'w',
     Trimmed = (byte)'x',
 }
 
 /// <summary>
-/// Keys of the records behind leases, transactions and watches (<c>docs/internals/state-format.md</c>). As records, they are verified,
-/// included in snapshots and moved with their slots. Scans skip them.
+/// Keys of the records behind leases, transactions, watches and idempotency keys (<c>docs/internals/state-format.md</c>). As records, they
+/// are verified, included in snapshots and moved with their slots. Scans skip them.
 /// </summary>
 internal static class SystemKeys
 {
@@ -33,6 +34,7 @@ internal static class SystemKeys
 
     private const int HeaderLength = 11;
     private const int LeaseKeyLength = HeaderLength + 18;
+    private const int ReceiptKeyLength = HeaderLength + 40;
     private const int TaggedLength = HeaderLength + 5;
 
     private static readonly Lazy<int[]> Tags = new(FindTags);
@@ -89,6 +91,7 @@ internal static class SystemKeys
             SystemKind.Lease => key.Length == LeaseKeyLength && key.SequenceEqual(Lease(LeaseOf(key))),
             SystemKind.Attachment => key.Length > LeaseKeyLength && key.StartsWith(Attachment(LeaseOf(key), default)),
             SystemKind.Transaction => key.Length == TaggedLength + 16 && key.SequenceEqual(Transaction(TransactionOf(key))),
+            SystemKind.Receipt => key.Length == ReceiptKeyLength && key[HeaderLength] == '{' && key[^1] == '}',
             SystemKind.Intent => key.Length > TaggedLength,
             SystemKind.Changes => key.Length == HeaderLength + sizeof(ulong),
             SystemKind.Barrier or SystemKind.Topics or SystemKind.Trimmed => key.Length == HeaderLength,
@@ -136,6 +139,12 @@ internal static class SystemKeys
     }
 
     public static UInt128 TransactionOf(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadUInt128BigEndian(key[TaggedLength..]);
+
+    /// <summary>Key of the record that proves that a request with an idempotency key was executed.</summary>
+    /// <param name="owner">The token of the request.</param>
+    /// <param name="hash">Of the token's name and the idempotency key.</param>
+    public static byte[] Receipt(OwnerTag owner, UInt128 hash) =>
+        [.. owner.PrefixOf(SystemKind.Receipt), .. Encoding.ASCII.GetBytes(hash.ToString("x32", CultureInfo.InvariantCulture) + "}")];
 
     /// <summary>Key of the change record with a revision.</summary>
     public static byte[] Changes(ulong revision)

@@ -18,6 +18,9 @@ internal sealed class ArchivedNodes : IAsyncDisposable
 {
     public static readonly TimeSpan Deadline = TimeSpan.FromSeconds(120);
 
+    /// <summary>The clocks of one node do not differ.</summary>
+    public static readonly TimeSpan LongestWaitForCause = TimeSpan.FromSeconds(6);
+
     private readonly TestFolder _folder = new();
 
     private ArchivedNodes(string? target, bool encrypts, long maxLogBytes)
@@ -91,7 +94,10 @@ internal sealed class ArchivedNodes : IAsyncDisposable
         Timeline timeline = await TimelineSelection.AtAsync(await RangesOfAsync(target, keyFile), atMs);
         using RestoredState state = await new PointInTime(timeline, new PhysicalDisk(), scratch.Path, () =>
             RocksDbEngine.Open(scratch.File(Guid.NewGuid().ToString("N")), new RocksDbOptions())
-        ).RestoreAsync(atMs);
+        )
+        {
+            LongestWaitForCause = LongestWaitForCause,
+        }.RestoreAsync(atMs);
         return string.Join(
             ' ',
             state

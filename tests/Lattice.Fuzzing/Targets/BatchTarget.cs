@@ -19,6 +19,9 @@ internal sealed class BatchTarget : IFuzzTarget
     public const byte Write = (byte)'W';
     public const byte Query = (byte)'Q';
 
+    // A node rejects a revision that no group has reached.
+    private const ulong HighestRevision = 1UL << 53;
+
     private static readonly TokenRecord AdministratorToken = new("operator", LatticeRole.Admin, "", default, null, null);
 
     public static TokenRecord ShopToken { get; } =
@@ -72,7 +75,8 @@ internal sealed class BatchTarget : IFuzzTarget
         bool isRejected =
             BatchPermissions.CheckWrites(batch.Span, permissions) is not null
             || RequestCount.IsInternal(batch.Span)
-            || ReservedRecords.Check(batch, () => permissions.IsAdministrator) is not null;
+            || ReservedRecords.Check(batch, () => permissions.IsAdministrator, out ulong revision) is not null
+            || revision > HighestRevision;
         if (isRejected)
         {
             return null;

@@ -1,0 +1,109 @@
+using System.Text;
+using Lattice.Client;
+using Lattice.Cluster.Tests.Archiving;
+using Lattice.Grains;
+using Lattice.Grains.Requests;
+using Lattice.Node.Routing;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Lattice.Cluster.Tests.Requests;
+
+/// <summary>A client that does not follow the protocol of transactions must not harm the others.</summary>
+public sealed class InventedStepTests
+{
+    private static readonly byte[] Low = KeyOf(group: 1);
+    private static readonly byte[] High = KeyOf(group: 2);
+    private static readonly UInt128 Ticket = TransactionIds.TicketOf(TransactionIds.Create(1, 1, SlotHash.SlotOf(High)));
+
+    [Fact]
+    public async Task A_revision_that_no_group_has_reached_is_rejected()
+    {
+        const ulong Invented = 1UL << 53;
+        await using var cluster = new InProcessCluster(nodes: 1);
+        await cluster.StartAsync();
+        await using LatticeClient client = await cluster.ConnectAsync();
+        await BeginAsync(client);
+        byte[] record = TransactionStep.Of(TransactionPhase.Commit, Ticket, [Low], Invented).Encode();
+        Command[] steps =
+        [
+            DecisionOf(Invented),
+            new Command([], []) { Step = TransactionStep.Of(TransactionPhase.Commit, Ticket, [High], Invented) },
+            new Command([], [Operation.Put(SystemKeys.Transaction(Ticket), record)]) { Step = TransactionStep.Execute },
+        ];
+
+        foreach (Command step in steps)
+        {
+            var rejection = await Assert.ThrowsAsync<LatticeRequestException>(() => SendAsync(cluster, step));
+            Assert.Contains("which no group has reached", rejection.Message, StringComparison.Ordinal);
+        }
+
+        Assert.InRange(
+            (await client.ExecuteAsync(new Command([], [Operation.Put(Low, Low), Operation.Put(High, High)]))).Revision,
+            1UL,
+            1000UL
+        );
+    }
+
+    [Fact]
+    public async Task Transactions_go_on_after_a_client_has_raised_a_revision_as_far_as_it_may()
+    {
+        await using var cluster = new InProcessCluster(nodes: 1);
+        await cluster.StartAsync();
+        await using LatticeClient client = await cluster.ConnectAsync();
+        await BeginAsync(client);
+
+        ulong raised = (await SendAsync(cluster, DecisionOf(1UL << 40))).Revision;
+
+        for (ulong number = 1; number <= 3; number++)
+        {
+            CommandResult result = await client.ExecuteAsync(new Command([], [Operation.Put(Low, Low), Operation.Put(High, High)]));
+            Assert.InRange(result.Revision, (1UL << 40) + number, raised + 1000);
+        }
+    }
+
+    [Fact]
+    [Full(Part.Archive)]
+    public async Task A_decision_about_a_key_that_was_never_locked_does_not_end_the_archive()
+    {
+        await using ArchivedNodes nodes = await ArchivedNodes.StartAsync();
+        await BeginAsync(nodes.Client);
+        Assert.Equal(CommandStatus.Done, (await SendAsync(nodes.Cluster, DecisionOf(1))).Status);
+        await nodes.Client.PutAsync(High, "later"u8.ToArray());
+
+        // The tests' replay waits for a cause much less than a minute.
+        ulong atMs = await ArchivedNodes.MarkAsync() + (ulong)ArchivedNodes.LongestWaitForCause.TotalMilliseconds;
+        await nodes.WaitForAsync(atMs);
+
+        Assert.EndsWith("=later", await nodes.RestoreAsync(atMs), StringComparison.Ordinal);
+    }
+
+    private static byte[] KeyOf(int group) =>
+        Enumerable
+            .Range(0, 100)
+            .Select(number => Encoding.ASCII.GetBytes($"k/{number}"))
+            .First(key => 1 + (2 * SlotHash.SlotOf(key) / SlotHash.Slots) == group);
+
+    private static Task<CommandResult> BeginAsync(LatticeClient client) =>
+        client.ExecuteAsync(
+            new Command([], [Operation.Put(SystemKeys.Transaction(Ticket), default, TimeSpan.FromMinutes(1))])
+            {
+                Step = TransactionStep.Execute,
+            }
+        );
+
+    /// <summary>Sends a step to group 2, past the coordinator of the client library.</summary>
+    private static async Task<CommandResult> SendAsync(InProcessCluster cluster, Command step)
+    {
+        var request = new ShardRequest { Payload = WriteBatch.Encode([step]), TimeoutMs = 20_000 };
+        ShardReply reply = await cluster[1].Services.GetRequiredService<ShardRouter>().WriteAsync(2, request);
+        return reply.Status == ShardStatus.Ok
+            ? WriteBatch.DecodeResults(reply.Payload)[0]
+            : throw new LatticeRequestException(RefusalReason.Malformed, reply.Message);
+    }
+
+    private static Command DecisionOf(ulong revision) =>
+        new([], [Operation.Put(High, High)])
+        {
+            Step = TransactionStep.Of(TransactionPhase.Decide, TransactionIds.Numbered(Ticket, 1), [Low], revision),
+        };
+}
