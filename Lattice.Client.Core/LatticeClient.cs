@@ -168,8 +168,8 @@ public sealed partial class LatticeClient : ILatticeClient, ILimitedScans, IAsyn
         CancellationToken cancellation = default
     ) => ScanFromAsync(new ScanPage(from, to, 0, keysOnly), consistency, cancellation);
 
-    IAsyncEnumerable<ScannedRecord> ILimitedScans.ScanAsync(KeyRange range, uint wanted, CancellationToken cancellation) =>
-        ScanFromAsync(new ScanPage(range.From, range.To, wanted, KeysOnly: false), ReadConsistency.Linearizable, cancellation);
+    IAsyncEnumerable<ScannedRecord> ILimitedScans.ScanAsync(KeyRange range, uint wanted, bool keysOnly, CancellationToken cancellation) =>
+        ScanFromAsync(new ScanPage(range.From, range.To, wanted, keysOnly), ReadConsistency.Linearizable, cancellation);
 
     /// <inheritdoc/>
     public IAsyncEnumerable<ScannedRecord> ScanPrefixAsync(string prefix, CancellationToken cancellation = default)
@@ -184,7 +184,7 @@ public sealed partial class LatticeClient : ILatticeClient, ILimitedScans, IAsyn
         WatchToken? after = null,
         WatchOptions options = WatchOptions.None,
         CancellationToken cancellation = default
-    ) => _watches.WatchAsync(range, after, options, cancellation);
+    ) => _watches.WatchAsync(range, after, options, backlog: null, cancellation);
 
     /// <inheritdoc/>
     public Task<WatchToken> GetWatchTokenAsync(KeyRange range, CancellationToken cancellation = default) =>
@@ -216,6 +216,10 @@ public sealed partial class LatticeClient : ILatticeClient, ILimitedScans, IAsyn
 
     /// <summary>Waits until the keys of this client's transactions are unlocked. <see cref="DisposeAsync"/> does that too.</summary>
     internal Task DrainAsync() => _writer.DrainAsync();
+
+    /// <summary>A watch that reports its progress, and how much it holds for its reader.</summary>
+    internal IAsyncEnumerable<Change> WatchAsync(KeyRange range, WatchToken after, WatchBacklog backlog, CancellationToken cancellation) =>
+        _watches.WatchAsync(range, after, WatchOptions.ReportProgress, backlog, cancellation);
 
     internal TransactionBarrier CreateBarrier() => new(_map, _writer, _router.Value, _options);
 
@@ -271,7 +275,10 @@ public sealed partial class LatticeClient : ILatticeClient, ILimitedScans, IAsyn
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
 
     private Task<LatticeRecord?> ReadAsync(ReadOnlyMemory<byte> key, ReadConsistency consistency, CancellationToken cancellation) =>
-        _map.ReadAsync(known => Reader(known.GroupOf(SlotHash.SlotOf(key.Span)), consistency).GetAsync(key, known, cancellation), cancellation);
+        _map.ReadAsync(
+            known => Reader(known.GroupOf(SlotHash.SlotOf(key.Span)), consistency).GetAsync(key, known, cancellation),
+            cancellation
+        );
 
     private GroupReader Reader(uint group, ReadConsistency consistency) =>
         _readers.GetOrAdd(

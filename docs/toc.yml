@@ -28,6 +28,7 @@
         - { name: Call shards and grains of a node, href: orleans/calls.md }
     - { name: Aspire, href: aspire.md }
     - { name: HTTP API, href: http.md }
+    - { name: Proxies, href: proxies.md }
     - { name: Etcd's API, href: etcd.md }
     - { name: Data model, href: data-model.md }
     - { name: Verification, href: verification.md }

@@ -6,9 +6,15 @@ namespace Lattice.Client.Recipes;
 internal interface ILimitedScans
 {
     /// <summary>A linearizable scan whose pages have at most <paramref name="wanted"/> records.</summary>
-    IAsyncEnumerable<ScannedRecord> ScanAsync(KeyRange range, uint wanted, CancellationToken cancellation);
+    IAsyncEnumerable<ScannedRecord> ScanAsync(KeyRange range, uint wanted, bool keysOnly, CancellationToken cancellation);
 
-    static IAsyncEnumerable<ScannedRecord> Of(ILatticeClient client, KeyRange range, uint wanted, CancellationToken cancellation) =>
-        (client as ILimitedScans)?.ScanAsync(range, wanted, cancellation)
-        ?? client.ScanAsync(range.From, range.To, cancellation: cancellation);
+    static IAsyncEnumerable<ScannedRecord> Of(
+        ILatticeClient client,
+        KeyRange range,
+        uint wanted,
+        bool keysOnly,
+        CancellationToken cancellation
+    ) =>
+        (client as ILimitedScans)?.ScanAsync(range, wanted, keysOnly, cancellation)
+        ?? client.ScanAsync(range.From, range.To, keysOnly, cancellation: cancellation);
 }

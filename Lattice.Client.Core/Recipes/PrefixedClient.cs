@@ -53,8 +53,8 @@ internal sealed class PrefixedClient(ILatticeClient inner, ReadOnlyMemory<byte> 
         return Shortened(inner.ScanAsync(range.From, range.To, keysOnly, consistency, cancellation));
     }
 
-    public IAsyncEnumerable<ScannedRecord> ScanAsync(KeyRange range, uint wanted, CancellationToken cancellation) =>
-        Shortened(ILimitedScans.Of(inner, Full(range), wanted, cancellation));
+    public IAsyncEnumerable<ScannedRecord> ScanAsync(KeyRange range, uint wanted, bool keysOnly, CancellationToken cancellation) =>
+        Shortened(ILimitedScans.Of(inner, Full(range), wanted, keysOnly, cancellation));
 
     public IAsyncEnumerable<Change> WatchAsync(
         KeyRange range,

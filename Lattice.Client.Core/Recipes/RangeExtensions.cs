@@ -28,7 +28,7 @@ public static class RangeExtensions
         int limit,
         string? continuation = null,
         CancellationToken cancellation = default
-    ) => ReadPageAsync(client, range, limit, maxBytes: long.MaxValue, continuation, cancellation);
+    ) => ReadPageAsync(client, range, limit, maxBytes: long.MaxValue, keysOnly: false, continuation, cancellation);
 
     /// <summary>Reads a page that also ends with the record that exceeds a size.</summary>
     internal static async Task<RecordPage> ReadPageAsync(
@@ -36,6 +36,7 @@ public static class RangeExtensions
         KeyRange range,
         int limit,
         long maxBytes,
+        bool keysOnly,
         string? continuation,
         CancellationToken cancellation
     )
@@ -55,7 +56,13 @@ public static class RangeExtensions
         long bytes = 0;
 
         // One more record tells whether this page is the last.
-        IAsyncEnumerable<ScannedRecord> scan = ILimitedScans.Of(client, new KeyRange(from, range.To), (uint)limit + 1, cancellation);
+        IAsyncEnumerable<ScannedRecord> scan = ILimitedScans.Of(
+            client,
+            new KeyRange(from, range.To),
+            (uint)limit + 1,
+            keysOnly,
+            cancellation
+        );
         await foreach (ScannedRecord record in scan.ConfigureAwait(false))
         {
             if (records.Count == limit || bytes > maxBytes)

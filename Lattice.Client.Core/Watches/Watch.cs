@@ -8,12 +8,10 @@ namespace Lattice.Client.Watches;
 /// One running watch: its subscriptions, and the changes that its reader has not taken yet. A slot belongs to one subscription at a time,
 /// so the changes of a key stay in order. Guarded by <see cref="WatchHub.Gate"/>.
 /// </summary>
-internal sealed class Watch(WatchHub hub, KeyRange range, WatchOptions options, ulong cluster) : IThreadPoolWorkItem
+internal sealed class Watch(WatchHub hub, KeyRange range, WatchOptions options, ulong cluster, WatchBacklog? backlog) : IThreadPoolWorkItem
 {
     // With more unread changes, the subscriptions pause. The groups keep the further ones.
     private const int MaxUnreadBytes = 1 << 20;
-
-    private const int BytesPerChange = 256;
 
     private readonly int? _slot = range.Slot;
     private readonly List<Subscription> _subscriptions = [];
@@ -53,8 +51,10 @@ internal sealed class Watch(WatchHub hub, KeyRange range, WatchOptions options, 
     {
         UpdateToken(subscription);
         LatticeRecord? previous = options.HasFlag(WatchOptions.IncludePrevious) ? change.Previous : null;
-        _unread.Add(change with { Previous = previous, Token = new WatchToken(cluster, _cursors) });
-        _unreadBytes += BytesPerChange + change.Key.Length + (change.Record?.Value.Length ?? 0) + (previous?.Value.Length ?? 0);
+        Change own = change with { Previous = previous, Token = new WatchToken(cluster, _cursors) };
+        _unread.Add(own);
+        _unreadBytes += WatchBacklog.SizeOf(own);
+        backlog?.Add(own);
         Wake();
     }
 

@@ -37,10 +37,11 @@ internal sealed class WatchHub(ShardMap map, Lazy<GroupRouter> router, LatticeCl
         KeyRange range,
         WatchToken? after,
         WatchOptions wanted,
+        WatchBacklog? backlog,
         [EnumeratorCancellation] CancellationToken cancellation
     )
     {
-        Watch watch = await OpenAsync(range, after, wanted, cancellation).ConfigureAwait(false);
+        Watch watch = await OpenAsync(range, after, wanted, backlog, cancellation).ConfigureAwait(false);
         try
         {
             using CancellationTokenRegistration registration = cancellation.Register(() =>
@@ -49,9 +50,14 @@ internal sealed class WatchHub(ShardMap map, Lazy<GroupRouter> router, LatticeCl
             for (List<Change> changes = []; ; changes.Clear())
             {
                 changes = await watch.ReadAsync(changes, cancellation).ConfigureAwait(false);
-                foreach (Change change in changes)
+                for (int i = 0; i < changes.Count; i++)
                 {
                     cancellation.ThrowIfCancellationRequested();
+
+                    // The list must not keep the value in memory while a slow reader works on later ones.
+                    Change change = changes[i];
+                    changes[i] = null!;
+                    backlog?.Remove(change);
                     yield return change;
                 }
             }
@@ -152,14 +158,20 @@ internal sealed class WatchHub(ShardMap map, Lazy<GroupRouter> router, LatticeCl
         return new WatchCursor(group, page.Topic.ToArray(), known.SetOf(group), new ChangePosition(page.Next));
     }
 
-    private async Task<Watch> OpenAsync(KeyRange range, WatchToken? after, WatchOptions wanted, CancellationToken cancellation)
+    private async Task<Watch> OpenAsync(
+        KeyRange range,
+        WatchToken? after,
+        WatchOptions wanted,
+        WatchBacklog? backlog,
+        CancellationToken cancellation
+    )
     {
         Check(range, after);
         after ??= await GetTokenAsync(range, cancellation).ConfigureAwait(false);
 
         // Connects, or reports that the cluster is unavailable.
         await map.GetAsync(cancellation).ConfigureAwait(false);
-        var watch = new Watch(this, new KeyRange(range.From.ToArray(), range.To.ToArray()), wanted, after.Cluster);
+        var watch = new Watch(this, new KeyRange(range.From.ToArray(), range.To.ToArray()), wanted, after.Cluster, backlog);
         lock (Gate)
         {
             ObjectDisposedException.ThrowIf(_isClosed, typeof(LatticeClient));

@@ -144,6 +144,12 @@ internal sealed class JsonGateway(WebApplication app, CallRunner runner) : IMeth
                 try
                 {
                     http.Response.ContentType = ContentType;
+                    if (isStream)
+                    {
+                        // Asks nginx to pass each response on at once.
+                        http.Response.Headers["X-Accel-Buffering"] = "no";
+                    }
+
                     await handle(http);
                 }
                 catch (RpcException e)

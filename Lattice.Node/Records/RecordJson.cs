@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Numerics;
+using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -25,26 +27,34 @@ internal sealed partial class RecordJson : JsonSerializerContext
                 // Responses forbid browsers to take them for a page.
                 Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
                 AllowDuplicateProperties = false,
-                Converters = { new RevisionConverter() },
+                Converters = { new RevisionConverter(), new AmountConverter() },
             }
         );
 
-    /// <summary>Writes a string, because JavaScript rounds numbers above 2^53. Reads a string or a number.</summary>
+    /// <summary>Reads a number, or a string with one. Python writes a whole number that was computed as 1250.0.</summary>
+    private static T ReadWholeNumber<T>(ref Utf8JsonReader reader)
+        where T : IBinaryInteger<T>
+    {
+        const NumberStyles Styles = NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent;
+        string? text = reader.TokenType == JsonTokenType.Number ? Encoding.UTF8.GetString(reader.ValueSpan) : reader.GetString();
+        return T.TryParse(text, Styles, CultureInfo.InvariantCulture, out T? number) ? number : throw new JsonException();
+    }
+
+    /// <summary>Writes a string, because JavaScript rounds numbers above 2^53.</summary>
     private sealed class RevisionConverter : JsonConverter<ulong>
     {
-        public override ulong Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
-        {
-            if (reader.TokenType != JsonTokenType.String)
-            {
-                return reader.GetUInt64();
-            }
-
-            return ulong.TryParse(reader.GetString(), NumberStyles.None, CultureInfo.InvariantCulture, out ulong revision)
-                ? revision
-                : throw new JsonException();
-        }
+        public override ulong Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            ReadWholeNumber<ulong>(ref reader);
 
         public override void Write(Utf8JsonWriter writer, ulong value, JsonSerializerOptions options) =>
             writer.WriteStringValue(value.ToString(CultureInfo.InvariantCulture));
+    }
+
+    private sealed class AmountConverter : JsonConverter<long>
+    {
+        public override long Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            ReadWholeNumber<long>(ref reader);
+
+        public override void Write(Utf8JsonWriter writer, long value, JsonSerializerOptions options) => writer.WriteNumberValue(value);
     }
 }

@@ -15,11 +15,12 @@ internal sealed record RecordPageReport(IReadOnlyList<RecordReport> Records, str
         LatticeClient client,
         KeyRange range,
         int limit,
+        bool keysOnly,
         string? continuation,
         CancellationToken cancellation
     )
     {
-        RecordPage page = await RangeExtensions.ReadPageAsync(client, range, limit, MaxBytes, continuation, cancellation);
-        return new RecordPageReport([.. page.Records.Select(found => RecordReport.Of(found, hasValue: true))], page.Continuation);
+        RecordPage page = await RangeExtensions.ReadPageAsync(client, range, limit, MaxBytes, keysOnly, continuation, cancellation);
+        return new RecordPageReport([.. page.Records.Select(found => RecordReport.Of(found, hasValue: !keysOnly))], page.Continuation);
     }
 }

@@ -4,6 +4,16 @@ using RecordOperation = Lattice.Grains.Requests.OperationKind;
 
 namespace Lattice.Node.Records;
 
+/// <summary>The operations of a transaction for one outcome of its conditions.</summary>
+internal enum TransactionBranch : byte
+{
+    Then,
+    Else,
+}
+
+/// <summary>Executes the command of a branch.</summary>
+internal delegate Task<CommandResult> CommandRunner(Command command, TransactionBranch branch);
+
 /// <summary>A transaction: conditions, and operations for either outcome.</summary>
 /// <param name="Conditions">The conditions.</param>
 /// <param name="Then">Operations if all conditions hold.</param>
@@ -23,9 +33,9 @@ internal sealed record Transaction(IReadOnlyList<Condition> Conditions, IReadOnl
     public static Transaction Of(TransactionInput input)
     {
         var transaction = new Transaction(
-            [.. Each(input.Compare).SelectMany(c => c.ToConditions())],
-            [.. Each(input.Then).Select(o => o.ToOperation())],
-            [.. Each(input.Else).Select(o => o.ToOperation())]
+            [.. ConvertEach("compare", input.Compare, comparison => comparison.ToConditions().ToArray()).SelectMany(each => each)],
+            [.. ConvertEach("then", input.Then, operation => operation.ToOperation())],
+            [.. ConvertEach("else", input.Else, operation => operation.ToOperation())]
         );
         return transaction.Conditions.Count + transaction.Then.Count > 0
             ? transaction
@@ -39,11 +49,15 @@ internal sealed record Transaction(IReadOnlyList<Condition> Conditions, IReadOnl
     /// <exception cref="LatticeException">
     /// The transaction failed. After a <see cref="LatticeTimeoutException"/> its outcome is unknown.
     /// </exception>
-    public async Task<TransactionOutcome> RunAsync(ILatticeClient client, CancellationToken cancellation)
+    public Task<TransactionOutcome> RunAsync(ILatticeClient client, CancellationToken cancellation) =>
+        RunAsync((command, _) => client.ExecuteAsync(command, cancellation));
+
+    /// <inheritdoc cref="RunAsync(ILatticeClient, CancellationToken)"/>
+    public async Task<TransactionOutcome> RunAsync(CommandRunner execute)
     {
         for (int attempt = 0; attempt < MaxAttempts; attempt++)
         {
-            CommandResult first = await client.ExecuteAsync(new Command(Conditions, Then), cancellation);
+            CommandResult first = await execute(new Command(Conditions, Then), TransactionBranch.Then);
             if (first.Status == CommandStatus.Done || Else.Count == 0)
             {
                 return new TransactionOutcome(this, first, first.Status == CommandStatus.Done ? first : null);
@@ -53,8 +67,8 @@ internal sealed record Transaction(IReadOnlyList<Condition> Conditions, IReadOnl
             int failed = first.Held.TakeWhile(held => held).Count();
             Condition[]? looser = attempt > 0 ? GuardsOfFailure(Conditions[failed], first.Records[failed]) : null;
             Task<TransactionOutcome?> second = looser is null
-                ? RunElseIfUnchangedAsync(client, first, failed, cancellation)
-                : RunElseIfStillFailingAsync(client, first, failed, looser, cancellation);
+                ? RunElseIfUnchangedAsync(execute, first, failed)
+                : RunElseIfStillFailingAsync(execute, first, failed, looser);
             if (await second is { } outcome)
             {
                 return outcome;
@@ -89,30 +103,24 @@ internal sealed record Transaction(IReadOnlyList<Condition> Conditions, IReadOnl
             _ => null,
         };
 
-    private async Task<TransactionOutcome?> RunElseIfUnchangedAsync(
-        ILatticeClient client,
-        CommandResult compared,
-        int failed,
-        CancellationToken cancellation
-    )
+    private async Task<TransactionOutcome?> RunElseIfUnchangedAsync(CommandRunner execute, CommandResult compared, int failed)
     {
         ReadOnlyMemory<byte> key = Conditions[failed].Key;
         Condition still = compared.Records[failed] is { } seen ? Condition.HasRevision(key, seen.Revision) : Condition.IsAbsent(key);
-        CommandResult result = await client.ExecuteAsync(new Command([still], Else), cancellation);
+        CommandResult result = await execute(new Command([still], Else), TransactionBranch.Else);
         return result.Status == CommandStatus.Done ? new TransactionOutcome(this, compared, result) : null;
     }
 
     /// <summary>Also reads the compared record, so that the outcome shows it as 'else' has found it.</summary>
     private async Task<TransactionOutcome?> RunElseIfStillFailingAsync(
-        ILatticeClient client,
+        CommandRunner execute,
         CommandResult compared,
         int failed,
-        Condition[] guards,
-        CancellationToken cancellation
+        Condition[] guards
     )
     {
         Condition condition = Conditions[failed];
-        CommandResult result = await client.ExecuteAsync(new Command(guards, [.. Else, Operation.Get(condition.Key)]), cancellation);
+        CommandResult result = await execute(new Command(guards, [.. Else, Operation.Get(condition.Key)]), TransactionBranch.Else);
         if (result.Status != CommandStatus.Done || (ElseOnlyReads && Holds(condition, result.Records[^1])))
         {
             return null;
@@ -123,9 +131,25 @@ internal sealed record Transaction(IReadOnlyList<Condition> Conditions, IReadOnl
         return new TransactionOutcome(this, compared with { Records = records }, result);
     }
 
-    private static IEnumerable<T> Each<T>(IReadOnlyList<T?>? items)
-        where T : class =>
-        (items ?? []).Select(item => item ?? throw new FormatException($"A list contains null. Write it as {TransactionInput.Example}."));
+    /// <summary>Converts the items of a list, and adds its place to the error of an item.</summary>
+    private static List<TResult> ConvertEach<T, TResult>(string list, IReadOnlyList<T?>? items, Func<T, TResult> convert)
+        where T : class
+    {
+        var converted = new List<TResult>();
+        try
+        {
+            foreach (T? item in items ?? [])
+            {
+                converted.Add(convert(item ?? throw new FormatException($"The item is null. Write it as {TransactionInput.Example}.")));
+            }
+        }
+        catch (FormatException e)
+        {
+            throw new FormatException($"At $.{list}[{converted.Count}]: {e.Message}", e);
+        }
+
+        return converted;
+    }
 }
 
 /// <summary>The result of a transaction.</summary>

@@ -77,6 +77,11 @@ internal sealed record ComparisonInput
             throw new FormatException($"The comparison of '{ByteText.Excerpt(Key ?? KeyBase64!)}' is empty. Add revision, value or found.");
         }
 
+        if (Revision == 0)
+        {
+            throw new FormatException("No record has the revision 0. To require that a record does not exist, write \"found\":false.");
+        }
+
         if (hasValue)
         {
             yield return Condition.HasValue(key, InputBytes.Of(Value, ValueBase64, "value"));
@@ -120,7 +125,7 @@ internal sealed record OperationInput
             ),
             (null, { IsKeyOnly: true } delete, null, null, null) => Operation.Delete(delete.KeyBytes),
             (null, null, { IsKeyOnly: true } get, null, null) => Operation.Get(get.KeyBytes),
-            (null, null, null, { IsForPut: false } add, null) => Operation.Increment(add.KeyBytes, add.By ?? 1, add.TimeToLive),
+            (null, null, null, { IsForPut: false } add, null) => Operation.Increment(add.KeyBytes, add.Amount, add.TimeToLive),
             (null, null, null, null, { IsForPut: false, By: null } expire) => Operation.Expire(expire.KeyBytes, expire.TimeToLive),
             _ => throw new FormatException(
                 """An operation is one of {"put":{"key":"a","value":"1","ttl":"1h"}}, {"delete":{"key":"a"}}, {"get":{"key":"a"}}, """
@@ -133,6 +138,8 @@ internal sealed record OperationInput
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record RecordInput
 {
+    private bool _hasBy;
+
     public string? Key { get; init; }
 
     public string? KeyBase64 { get; init; }
@@ -148,7 +155,16 @@ internal sealed record RecordInput
 
     /// <summary>Amount of an increment.</summary>
     [JsonNumberHandling(JsonNumberHandling.AllowReadingFromString)]
-    public long? By { get; init; }
+    public long? By
+    {
+        get;
+        set => (field, _hasBy) = (value, true);
+    }
+
+    /// <summary>JavaScript writes NaN as null, so only an increment without the field adds 1.</summary>
+    [JsonIgnore]
+    public long Amount =>
+        _hasBy ? By ?? throw new FormatException("'increment.by' is null. Give a whole number, or leave the field out to add 1.") : 1;
 
     [JsonIgnore]
     public byte[] KeyBytes => InputBytes.Of(Key, KeyBase64, "key");
@@ -176,6 +192,7 @@ internal static class InputBytes
         {
             ({ }, null) => Encoding.UTF8.GetBytes(text),
             (null, { }) => Convert.FromBase64String(base64),
+            (null, null) => throw new FormatException($"'{what}' is missing or null. Give it as a string, or give '{what}Base64'."),
             _ => throw new FormatException($"Use either {what} or {what}Base64 for each {what}."),
         };
 }

@@ -45,6 +45,9 @@ public sealed record NodeSettings
     /// <summary><c>[network] max_connections</c></summary>
     public int MaxConnections { get; init; } = 10_000;
 
+    /// <summary><c>[network] proxies</c></summary>
+    internal string Proxies { get; init; } = "";
+
     /// <summary><c>[ai]</c></summary>
     public required AiSettings Ai { get; init; }
 
@@ -115,6 +118,13 @@ public sealed record NodeSettings
                         + "files for clients."
                 )
                 .In("MaxConnections"),
+            Optional(
+                    "network",
+                    "proxies",
+                    "IP addresses or networks of proxies, separated by commas, for example \"10.0.0.5, 10.0.1.0/24\". Each may use all "
+                        + "connections of a port, instead of half of them."
+                )
+                .In("Proxies"),
             Flag(
                     "network",
                     "gateway_on_all_addresses",

@@ -22,12 +22,25 @@ internal sealed class ConnectionMemory(long scarceBytes, long maxBytes)
 
     private bool IsScarce => Bytes > scarceBytes;
 
+    // The last quarter is left to the replies and watches that can no longer be rejected.
+    private bool HasRoomFor(long bytes) => Bytes + bytes <= maxBytes / 4 * 3;
+
     private void Add(long bytes)
     {
         if (Interlocked.Add(ref _bytes, bytes) > maxBytes && bytes > 0)
         {
-            _accounts.Keys.MaxBy(account => account.Bytes)?.Evict();
+            _accounts.Keys.MaxBy(account => account.Bytes + account.SharedBytes)?.Evict();
         }
+    }
+
+    /// <summary>Bytes that several connections send. They count once, for as long as any of them holds them.</summary>
+    public sealed class Shared(byte[] bytes)
+    {
+        private int _holders;
+
+        public byte[] Bytes => bytes;
+
+        internal int AddHolders(int change) => Interlocked.Add(ref _holders, change);
     }
 
     /// <summary>The share of one connection.</summary>
@@ -37,10 +50,35 @@ internal sealed class ConnectionMemory(long scarceBytes, long maxBytes)
         private const long Closed = long.MinValue / 2;
 
         private long _bytes;
+        private long _sharedBytes;
 
         public long Bytes => Volatile.Read(ref _bytes);
 
         public bool IsScarce => memory.IsScarce;
+
+        internal long SharedBytes => Volatile.Read(ref _sharedBytes);
+
+        /// <summary>Whether further bytes would bring no connection near to being closed.</summary>
+        public bool HasRoomFor(long bytes) => memory.HasRoomFor(bytes);
+
+        /// <summary>Counts shared bytes. The caller releases them, also if the connection is closed.</summary>
+        public void Hold(Shared shared)
+        {
+            Interlocked.Add(ref _sharedBytes, shared.Bytes.Length);
+            if (shared.AddHolders(1) == 1)
+            {
+                memory.Add(shared.Bytes.Length);
+            }
+        }
+
+        public void Release(Shared shared)
+        {
+            Interlocked.Add(ref _sharedBytes, -shared.Bytes.Length);
+            if (shared.AddHolders(-1) == 0)
+            {
+                memory.Add(-shared.Bytes.Length);
+            }
+        }
 
         /// <summary>Counts bytes, or releases them if the number is negative.</summary>
         public void Add(long bytes)

@@ -33,7 +33,7 @@ internal sealed record ConnectionLimits(int OpenFiles, int InUse, int MaxClients
 
     private int Free => Math.Max(OpenFiles - InUse, 0);
 
-    /// <summary>Returns the maximum number of connections of a port. One remote address may use half of them.</summary>
+    /// <summary>Returns the maximum number of connections of a port. An address that is no proxy may use half of them.</summary>
     public int Of(NodePort port) =>
         port switch
         {

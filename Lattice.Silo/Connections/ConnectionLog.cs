@@ -90,7 +90,7 @@ internal sealed partial class ConnectionLog
         LogRefused(remote, NameOf(port), Explain(port, reason, limits, owner), before);
     }
 
-    private static string Explain(NodePort port, RefusalReason reason, ConnectionLimits? limits, string? owner) =>
+    public static string Explain(NodePort port, RefusalReason reason, ConnectionLimits? limits, string? owner = null) =>
         reason switch
         {
             RefusalReason.Silent => "it sent nothing within 10 s",
@@ -103,8 +103,9 @@ internal sealed partial class ConnectionLog
             RefusalReason.Descriptors =>
                 $"the process may open {limits!.OpenFiles} files and reserves the last {limits!.Reserved} for its log, its "
                     + $"state and other nodes. {Remedy(port)}",
-            RefusalReason.Address =>
-                $"its address has {limits!.Of(port) / 2} connections, which is half of the port's limit. {Remedy(port)}",
+            RefusalReason.Address => $"its address has {limits!.Of(port) / 2} connections, which is half of the port's limit. "
+                + (port == NodePort.Nodes ? "" : "If it is a proxy, add it to [network] proxies. ")
+                + Remedy(port),
             _ => $"the port has {limits!.Of(port)} connections, which is its limit. {Remedy(port)}",
         };
 

@@ -19,21 +19,35 @@ internal sealed class PortGuard(NodePort port, ConnectionLimits limits, Connecti
 {
     private const int NetworkBytes = 8;
 
+    // Further ones are closed without an answer.
+    private const int MaxSurplusConnections = 256;
+
+    private static readonly TimeSpan SurplusLifetime = TimeSpan.FromSeconds(5);
+
     private readonly Lock _gate = new();
     private readonly Dictionary<IPAddress, int> _open = [];
     private readonly FairShare _shares = new(limits.Of(port));
     private int _total;
+    private int _surplus;
 
     /// <summary>Whether connections that no token or user has claimed in time are closed while the port is nearly full.</summary>
     public bool ClosesStrangers { get; init; }
+
+    /// <summary>Addresses that may use the whole port, because they carry the connections of many callers.</summary>
+    public IReadOnlyList<IPNetwork> Proxies { get; init; } = [];
 
     /// <summary>Handles a connection. Kestrel closes it when this method returns.</summary>
     public async Task OnConnectionAsync(ConnectionContext context, ConnectionDelegate next)
     {
         IPAddress remote = NetworkOf(context.RemoteEndPoint);
-        if (Enter(remote, context.Features.Get<IConnectionSocketFeature>()?.Socket) is { } reason)
+        if (Enter(remote, IsProxy(context.RemoteEndPoint), context.Features.Get<IConnectionSocketFeature>()?.Socket) is { } reason)
         {
             log.Refused(port, reason, context.RemoteEndPoint, limits);
+            if (port == NodePort.Api && reason != RefusalReason.Descriptors)
+            {
+                await ExplainAsync(context, next, reason).ConfigureAwait(false);
+            }
+
             return;
         }
 
@@ -79,6 +93,28 @@ internal sealed class PortGuard(NodePort port, ConnectionLimits limits, Connecti
         return new IPAddress(bytes);
     }
 
+    private bool IsProxy(EndPoint? remote) =>
+        remote is IPEndPoint { Address: var address } && Proxies.Any(proxy => proxy.Contains(address));
+
+    private async Task ExplainAsync(ConnectionContext context, ConnectionDelegate next, RefusalReason reason)
+    {
+        try
+        {
+            if (Interlocked.Increment(ref _surplus) <= MaxSurplusConnections)
+            {
+                context.Features.Set(new SurplusConnection(ConnectionLog.Explain(port, reason, limits)));
+                await using (new Timer(_ => context.Abort(), null, SurplusLifetime, Timeout.InfiniteTimeSpan).ConfigureAwait(false))
+                {
+                    await next(context).ConfigureAwait(false);
+                }
+            }
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _surplus);
+        }
+    }
+
     private void CloseIfStranger(ConnectionContext context, ConnectionShare share)
     {
         bool isNearlyFull = Volatile.Read(ref _total) * 10L > limits.Of(port) * 9L;
@@ -89,7 +125,7 @@ internal sealed class PortGuard(NodePort port, ConnectionLimits limits, Connecti
         }
     }
 
-    private RefusalReason? Enter(IPAddress remote, Socket? socket)
+    private RefusalReason? Enter(IPAddress remote, bool isProxy, Socket? socket)
     {
         if (socket is not null && limits.IsReserved(port, socket.Handle))
         {
@@ -105,7 +141,7 @@ internal sealed class PortGuard(NodePort port, ConnectionLimits limits, Connecti
                 return RefusalReason.Port;
             }
 
-            if (ofRemote >= Math.Max(most / 2, 1))
+            if (!isProxy && ofRemote >= Math.Max(most / 2, 1))
             {
                 return RefusalReason.Address;
             }

@@ -31,5 +31,9 @@ internal sealed class PortGuards(NodeSettings settings, ConnectionLog log)
     }
 
     public PortGuard Create(NodePort port, bool closesStrangers = false) =>
-        new(port, _limits, log, Silence) { ClosesStrangers = closesStrangers };
+        new(port, _limits, log, Silence)
+        {
+            ClosesStrangers = closesStrangers,
+            Proxies = port == NodePort.Nodes ? [] : ProxyList.Parse(settings.Proxies),
+        };
 }

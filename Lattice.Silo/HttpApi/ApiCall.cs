@@ -14,18 +14,26 @@ namespace Lattice.Silo.HttpApi;
 
 /// <summary>
 /// An admitted request. Its client acts with the permissions of the caller. Its body and its response count towards the memory of the
-/// node's client connections.
+/// node's client connections. It has no token name if callers need no token.
 /// </summary>
 internal sealed record ApiCall(
     HttpContext Http,
     LatticeClient Client,
+    string? TokenName,
     StateLimits Limits,
+    int FeatureLevel,
     ConnectionMemory.Account Memory,
     UnreadLimit Unread,
     CancellationToken Stopping
 )
 {
     public const string Json = "application/json";
+
+    // Smaller bodies are served also when memory is short.
+    private const int LargeBytes = 64 << 10;
+
+    /// <summary>Is cancelled when the caller has left.</summary>
+    public CancellationToken Aborted => Http.RequestAborted;
 
     /// <summary>Gives a route its call.</summary>
     public static ValueTask<ApiCall?> BindAsync(HttpContext http) => ValueTask.FromResult(http.Features.Get<ApiCall>());
@@ -71,7 +79,7 @@ internal sealed record ApiCall(
     }
 
     /// <summary>Reads the body. One whose stated length exceeds the limit is not read.</summary>
-    /// <exception cref="ProblemException">The body is too large, or is not the plain content.</exception>
+    /// <exception cref="ProblemException">The body is too large, is not the plain content, or finds no memory.</exception>
     public async ValueTask<byte[]> ReadBodyAsync(int maxBytes)
     {
         HttpRequest request = Http.Request;
@@ -93,6 +101,7 @@ internal sealed record ApiCall(
             try
             {
                 CheckSize(body.WrittenCount + part.Length, maxBytes);
+                CheckMemory(body.WrittenCount + part.Length);
                 Memory.Add(part.Length);
                 part.CopyTo(body.GetSpan((int)part.Length));
                 body.Advance((int)part.Length);
@@ -113,8 +122,20 @@ internal sealed record ApiCall(
 
     public Task ReplyAsync(ReadOnlyMemory<byte> body, string contentType)
     {
+        if (IsRead(Http.Request))
+        {
+            CheckMemory(body.Length);
+        }
+
         (Http.Response.ContentType, Http.Response.ContentLength) = (contentType, body.Length);
         return WriteAsync(body);
+    }
+
+    public Task ReplyAsync(WriteAnswer answer)
+    {
+        Http.Response.StatusCode = answer.Status;
+        Http.Response.Headers.ETag = answer.Revision == 0 ? null : Preconditions.TagOf(answer.Revision);
+        return ReplyAsync(answer.Body, answer.Status == StatusCodes.Status200OK ? Json : Problems.ContentType);
     }
 
     /// <summary>Sends a part of the response.</summary>
@@ -134,6 +155,14 @@ internal sealed record ApiCall(
         finally
         {
             Memory.Add(-part.Length);
+        }
+    }
+
+    private void CheckMemory(long bodyBytes)
+    {
+        if (bodyBytes > LargeBytes && !Memory.HasRoomFor(bodyBytes))
+        {
+            throw Problems.Overloaded("Large requests and answers fill this node's memory. Nothing was done. Repeat the request later.");
         }
     }
 

@@ -9,6 +9,7 @@ using Lattice.Node.Records;
 using Lattice.Protocol.Streams;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Connections;
+using Lattice.Silo.Monitoring;
 using Lattice.Silo.Requests;
 using Lattice.Silo.Security;
 using Microsoft.AspNetCore.Connections;
@@ -46,6 +47,7 @@ internal sealed partial class ApiMiddleware(
         ProblemReport problem;
         try
         {
+            RejectSurplusConnection(http);
             var target = RequestTarget.Parse(http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget);
             http.Request.Path = new PathString(target.Path);
             http.Request.Query = new QueryCollection(
@@ -76,20 +78,31 @@ internal sealed partial class ApiMiddleware(
             throw await NoRouteAsync(http).ConfigureAwait(false);
         }
 
-        if (route.RoutePattern.RawText == ApiRoutes.Document)
+        if (route.RoutePattern.RawText is ApiRoutes.Document or HealthListener.ReadyPath)
         {
             await next(http).ConfigureAwait(false);
             return;
         }
 
-        ClientIdentity identity = Identify(http, route);
+        ClientIdentity identity = Identify(http, route, out TokenRecord? bearer);
         CheckParameters(http.Request, route);
         using Activity? activity = StartActivity(http.Request, route);
         ConnectionContext connection = http.Features.GetRequiredFeature<ConnectionContext>();
         using ConnectionMemory.Account memory = gateway.Memory.Open(() => Close(connection, RefusalReason.Memory));
         var unread = new UnreadLimit(RequestConversation.PieceReadWithin, () => Close(connection, RefusalReason.Unread));
-        http.Features.Set(new ApiCall(http, clients.For(identity), host.Catalog.Limits, memory, unread, stopping));
+        http.Features.Set(
+            new ApiCall(http, clients.For(identity), bearer?.Name, host.Catalog.Limits, host.Level, memory, unread, stopping)
+        );
         await next(http).ConfigureAwait(false);
+    }
+
+    private static void RejectSurplusConnection(HttpContext http)
+    {
+        if (http.Features.Get<SurplusConnection>() is { } surplus)
+        {
+            http.Response.Headers.Connection = "close";
+            throw Problems.Overloaded($"The node has rejected this connection: {surplus.Reason}. Nothing was done.");
+        }
     }
 
     private static async Task<ProblemException> NoRouteAsync(HttpContext http)
@@ -132,6 +145,14 @@ internal sealed partial class ApiMiddleware(
                 throw new FormatException($"{name}={ByteText.Excerpt(text)} is no whole number, or far too large. Use one such as 100.");
             }
         }
+
+        foreach (string name in parameters.Where(p => p.ParameterType == typeof(bool?)).Select(p => p.Name!))
+        {
+            if (request.Query[name] is [{ } text] && !bool.TryParse(text, out _))
+            {
+                throw new FormatException($"{name}={ByteText.Excerpt(text)} is neither true nor false. Use one of them.");
+            }
+        }
     }
 
     private static Activity? StartActivity(HttpRequest request, RouteEndpoint route)
@@ -150,8 +171,9 @@ internal sealed partial class ApiMiddleware(
     }
 
     /// <summary>Checks that the caller has a valid token. The pipeline checks its grants later, with the keys.</summary>
-    private ClientIdentity Identify(HttpContext http, RouteEndpoint route)
+    private ClientIdentity Identify(HttpContext http, RouteEndpoint route, out TokenRecord? bearer)
     {
+        bearer = null;
         string header = http.Request.Headers.Authorization.ToString();
         string? token = header.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase) ? header[Bearer.Length..].Trim() : null;
         if (authorizer is null || token is null)
@@ -167,7 +189,7 @@ internal sealed partial class ApiMiddleware(
         // Without the port, so that the connections of one machine share a client.
         ClientIdentity identity = CertificateName.Identify(token, http.Features, http.Connection.RemoteIpAddress);
         var demand = new Demand($"{http.Request.Method} {route.RoutePattern.RawText}", LatticeRole.None);
-        if (authorizer.Authorize(identity, demand, out TokenRecord? bearer) is { } rejection)
+        if (authorizer.Authorize(identity, demand, out bearer) is { } rejection)
         {
             throw rejection;
         }
@@ -175,11 +197,7 @@ internal sealed partial class ApiMiddleware(
         if (http.Features.Get<ConnectionShare>() is { IsClaimed: false } share && !share.TryClaim($"token '{bearer!.Name}'"))
         {
             http.Response.Headers.Connection = "close";
-            throw new ProblemException(
-                StatusCodes.Status503ServiceUnavailable,
-                "overloaded",
-                "The token has too many connections to this node. Use fewer, or another node."
-            );
+            throw Problems.Overloaded("The token has too many connections to this node. Use fewer, or another node.");
         }
 
         return identity;

@@ -35,7 +35,7 @@ internal static class ApiRoutes
             .Describe<ChangeReport>(
                 "watch",
                 "Sends changes as server-sent events. The schema is that of their data.",
-                WatchRoute.ContentType
+                EventStream.ContentType
             );
         routes.MapPost("/v1/leases", LeaseRoutes.GrantAsync).Describe<LeaseReport>("grantLease", "Creates a lease.");
         routes

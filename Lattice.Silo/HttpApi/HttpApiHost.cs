@@ -3,8 +3,10 @@ using System.Net.Security;
 using System.Net.Sockets;
 using Lattice.Node.Admission;
 using Lattice.Node.Hosting;
+using Lattice.Node.Status;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Connections;
+using Lattice.Silo.Monitoring;
 using Lattice.Silo.Security;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
@@ -26,7 +28,7 @@ internal sealed class HttpApiHost(NodeSettings settings, IServiceProvider node, 
     : IHostedService,
         IAsyncDisposable
 {
-    // The position of a watch has about 50 characters for each group.
+    // A position of version 0.5.0 has about 50 characters for each group.
     private const int MaxPositionBytes = 64 << 10;
     private const int OtherHeaderBytes = 16 << 10;
     private const int MaxUnsentBytes = 64 << 10;
@@ -100,6 +102,7 @@ internal sealed class HttpApiHost(NodeSettings settings, IServiceProvider node, 
         app.UseRouting();
         app.Use(middleware.AdmitAsync);
         ApiRoutes.Map(app);
+        HealthListener.MapReadiness(app, node.GetRequiredService<Readiness>());
         return app;
     }
 
@@ -107,8 +110,8 @@ internal sealed class HttpApiHost(NodeSettings settings, IServiceProvider node, 
     {
         kestrel.AddServerHeader = false;
 
-        // A list names two keys. Each byte of the first may take three characters.
-        kestrel.Limits.MaxRequestLineSize = (5 * settings.Limits.MaxKeyBytes) + MaxPositionBytes;
+        // A list names up to three keys. Each byte of the first two may take three characters.
+        kestrel.Limits.MaxRequestLineSize = (8 * settings.Limits.MaxKeyBytes) + MaxPositionBytes;
         kestrel.Limits.MaxRequestHeadersTotalSize = MaxPositionBytes + OtherHeaderBytes;
 
         // Each route has a limit of its own. Kestrel would also close the connection, and a client that sends its whole body first would

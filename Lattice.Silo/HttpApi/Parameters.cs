@@ -7,7 +7,7 @@ internal static class Parameters
 {
     public const string Key = "The key, percent-encoded.";
     public const string Prefix = "Beginning of the keys. Without it: all keys.";
-    public const string Encoding = "base64: the key or prefix is in base64. That can name any bytes.";
+    public const string Encoding = "base64: the keys or the prefix are in base64. That can name any bytes.";
     public const string IfMatch = "The revision that the record must have, or * if it only has to exist.";
     public const string TimeToLive = "Time to live: seconds, or a number with the unit s, m, h or d.";
 

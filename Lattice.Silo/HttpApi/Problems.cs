@@ -55,6 +55,8 @@ internal static class Problems
 
     public static ProblemReport Unavailable(string detail) => NotApplied(Status503ServiceUnavailable, "unavailable", detail);
 
+    public static ProblemException Overloaded(string detail) => new(Status503ServiceUnavailable, "overloaded", detail);
+
     public static ProblemReport OfDefect() =>
         MayBeApplied(Status500InternalServerError, "defect", "The request failed on the node, whose log has the reason.");
 

@@ -27,7 +27,7 @@ internal static class RecordRoutes
     )
     {
         ReadOnlyMemory<byte> name = call.CheckKey(RequestTarget.Decode(key, encoding));
-        if (await call.Client.GetAsync(name).ConfigureAwait(false) is not { } record)
+        if (await call.Client.GetAsync(name, cancellation: call.Aborted).ConfigureAwait(false) is not { } record)
         {
             // Not thrown, because a missing record is as usual as one that exists.
             await ApiCall
@@ -38,7 +38,7 @@ internal static class RecordRoutes
 
         if (ifMatch is not null && !Preconditions.Names(ifMatch, record.Revision))
         {
-            await SendMismatchAsync(call, record).ConfigureAwait(false);
+            await call.ReplyAsync(WriteAnswer.OfMismatch(record)).ConfigureAwait(false);
             return;
         }
 
@@ -79,16 +79,16 @@ internal static class RecordRoutes
         ulong leaseId = lease is null ? 0 : LeaseText.Parse(lease);
         byte[] value = await call.ReadBodyAsync(call.Limits.MaxValueBytes).ConfigureAwait(false);
         Operation put = leaseId == 0 ? Operation.Put(name, value, timeToLive) : Operation.PutWithLease(name, value, leaseId);
-        CommandResult result = await call.Client.ExecuteAsync(new Command(conditions, [put])).ConfigureAwait(false);
-        if (result.Status != CommandStatus.Done)
+        await IdempotentWrite.ServeAsync(call, value, WriteAsync, (revision, _) => Written(revision)).ConfigureAwait(false);
+
+        async Task<WriteAnswer> WriteAsync(CommandRunner execute)
         {
-            await SendMismatchAsync(call, result.Records[0]).ConfigureAwait(false);
-            return;
+            CommandResult result = await execute(new Command(conditions, [put]), TransactionBranch.Then).ConfigureAwait(false);
+            return result.Status == CommandStatus.Done ? Written(result.Revision) : WriteAnswer.OfMismatch(result.Records[0]);
         }
 
-        call.Http.Response.Headers.ETag = Preconditions.TagOf(result.Revision);
-        RecordReport report = RecordReport.Of(name.Span) with { Revision = result.Revision };
-        await call.ReplyAsync(report, RecordJson.ForHttp.RecordReport).ConfigureAwait(false);
+        WriteAnswer Written(ulong revision) =>
+            WriteAnswer.Of(RecordReport.Of(name.Span) with { Revision = revision }, RecordJson.ForHttp.RecordReport, revision);
     }
 
     public static async Task DeleteAsync(
@@ -100,15 +100,17 @@ internal static class RecordRoutes
     {
         ReadOnlyMemory<byte> name = call.CheckKey(RequestTarget.Decode(key, encoding));
         Condition[] conditions = Preconditions.OfWrite(name, ifMatch, call.Http.Request.Headers.IfNoneMatch);
-        CommandResult result = await call.Client.ExecuteAsync(new Command(conditions, [Operation.Delete(name)])).ConfigureAwait(false);
-        if (result.Status != CommandStatus.Done)
+        await IdempotentWrite.ServeAsync(call, body: [], WriteAsync, (_, _) => Deleted(existed: null)).ConfigureAwait(false);
+
+        async Task<WriteAnswer> WriteAsync(CommandRunner execute)
         {
-            await SendMismatchAsync(call, result.Records[0]).ConfigureAwait(false);
-            return;
+            CommandResult result = await execute(new Command(conditions, [Operation.Delete(name)]), TransactionBranch.Then)
+                .ConfigureAwait(false);
+            return result.Status == CommandStatus.Done ? Deleted(result.Records[0] is not null) : WriteAnswer.OfMismatch(result.Records[0]);
         }
 
-        RecordReport report = RecordReport.Of(name.Span) with { Deleted = result.Records[0] is not null };
-        await call.ReplyAsync(report, RecordJson.ForHttp.RecordReport).ConfigureAwait(false);
+        WriteAnswer Deleted(bool? existed) =>
+            WriteAnswer.Of(RecordReport.Of(name.Span) with { Deleted = existed }, RecordJson.ForHttp.RecordReport);
     }
 
     public static async Task ListAsync(
@@ -116,7 +118,10 @@ internal static class RecordRoutes
         [FromQuery, Description(Parameters.Prefix)] string? prefix,
         [FromQuery, Description(Parameters.Encoding)] string? encoding,
         [FromQuery, Description("Maximum number of records, from 1 to 1,000. By default 100.")] int? limit,
-        [FromQuery, Description("The continuation of the previous page.")] string? continuation
+        [FromQuery, Description("The continuation of the previous page.")] string? continuation,
+        [FromQuery, Description("First key, inclusive, instead of a prefix.")] string? from,
+        [FromQuery, Description("Last key, exclusive, instead of a prefix.")] string? to,
+        [FromQuery, Description("true: the records have no values.")] bool? keysOnly
     )
     {
         if (limit is < 1 or > MaxLimit)
@@ -124,29 +129,24 @@ internal static class RecordRoutes
             throw new FormatException($"limit has to be from 1 to {MaxLimit}. Read further records with the continuation.");
         }
 
-        var range = KeyRange.Prefix(RequestTarget.Decode(prefix ?? "", encoding));
+        KeyRange range = (prefix, from ?? to) switch
+        {
+            (_, null) => KeyRange.Prefix(RequestTarget.Decode(prefix ?? "", encoding)),
+            (null, _) => new KeyRange(RequestTarget.Decode(from ?? "", encoding), RequestTarget.Decode(to ?? "", encoding)),
+            _ => throw new FormatException("A list has either a prefix, or 'from' and 'to'. Remove one of them."),
+        };
         RecordPageReport page;
         try
         {
             page = await RecordPageReport
-                .ReadAsync(call.Client, range, limit ?? UsualLimit, continuation, call.Http.RequestAborted)
+                .ReadAsync(call.Client, range, limit ?? UsualLimit, keysOnly == true, continuation, call.Aborted)
                 .ConfigureAwait(false);
         }
         catch (ArgumentException e) when (e.ParamName == nameof(continuation))
         {
-            throw new FormatException("The continuation is not from a page of this prefix. Send it with the prefix of its list.", e);
+            throw new FormatException("The continuation is not from a page of these keys. Send it with the parameters of its list.", e);
         }
 
         await call.ReplyAsync(page, RecordJson.ForHttp.RecordPageReport).ConfigureAwait(false);
-    }
-
-    private static Task SendMismatchAsync(ApiCall call, LatticeRecord? present)
-    {
-        call.Http.Response.Headers.ETag = present is null ? null : Preconditions.TagOf(present.Revision);
-        string state = present is null ? "does not exist" : $"has the revision {present.Revision}";
-        return ApiCall.SendAsync(
-            call.Http,
-            Problems.NotApplied(StatusCodes.Status412PreconditionFailed, "condition-failed", $"The record {state}. Nothing was done.")
-        );
     }
 }

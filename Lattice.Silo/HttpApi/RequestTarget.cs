@@ -9,11 +9,9 @@ namespace Lattice.Silo.HttpApi;
 /// <c>%252F</c> from <c>%2F</c>, or decode bytes that are no UTF-8.
 /// </summary>
 /// <param name="Path">The path. The key of a record is one segment, and still percent-encoded.</param>
-/// <param name="Query">The parameters. The value of <see cref="Prefix"/> is still percent-encoded.</param>
+/// <param name="Query">The parameters. Those that name keys are still percent-encoded.</param>
 internal sealed record RequestTarget(string Path, IReadOnlyDictionary<string, string> Query)
 {
-    public const string Prefix = "prefix";
-
     private const string Records = "/v1/records/";
 
     /// <exception cref="FormatException">The key is empty, or a parameter occurs twice.</exception>
@@ -68,7 +66,7 @@ internal sealed record RequestTarget(string Path, IReadOnlyDictionary<string, st
             string[] parts = parameter.Replace("+", "%20", StringComparison.Ordinal).Split('=', 2);
             string name = Uri.UnescapeDataString(parts[0]);
             string value = parts.ElementAtOrDefault(1) ?? "";
-            if (!parameters.TryAdd(name, name == Prefix ? value : Uri.UnescapeDataString(value)))
+            if (!parameters.TryAdd(name, name is "prefix" or "from" or "to" or "key" ? value : Uri.UnescapeDataString(value)))
             {
                 throw new FormatException($"The parameter '{ByteText.Excerpt(name)}' occurs twice. Remove one of them.");
             }

@@ -23,7 +23,8 @@ internal static class TransactionRoute
             throw new FormatException("A transaction has its conditions in 'compare'. Send it without If-Match and If-None-Match.");
         }
 
-        Transaction transaction = Parse(await call.ReadBodyAsync(MaxBytes).ConfigureAwait(false));
+        byte[] body = await call.ReadBodyAsync(MaxBytes).ConfigureAwait(false);
+        Transaction transaction = Parse(body);
         foreach (ReadOnlyMemory<byte> key in transaction.Keys)
         {
             call.CheckKey(key);
@@ -31,8 +32,19 @@ internal static class TransactionRoute
 
         CheckBranch("then", transaction.Conditions, transaction.Then, call);
         CheckBranch("else", transaction.Conditions, transaction.Else, call);
-        TransactionOutcome outcome = await transaction.RunAsync(call.Client, CancellationToken.None).ConfigureAwait(false);
-        await call.ReplyAsync(TransactionReport.Of(outcome), RecordJson.ForHttp.TransactionReport).ConfigureAwait(false);
+        await IdempotentWrite.ServeAsync(call, body, WriteAsync, (revision, branch) => Recall(branch, revision)).ConfigureAwait(false);
+
+        async Task<WriteAnswer> WriteAsync(CommandRunner execute)
+        {
+            TransactionOutcome outcome = await transaction.RunAsync(execute).ConfigureAwait(false);
+            return WriteAnswer.Of(TransactionReport.Of(outcome), RecordJson.ForHttp.TransactionReport) with
+            {
+                Shorten = () => Recall(outcome.Succeeded ? TransactionBranch.Then : TransactionBranch.Else, outcome.Done?.Revision),
+            };
+        }
+
+        WriteAnswer Recall(TransactionBranch branch, ulong? revision) =>
+            WriteAnswer.Of(TransactionReport.Recall(transaction, branch, revision), RecordJson.ForHttp.TransactionReport);
     }
 
     /// <exception cref="FormatException">The transaction is invalid.</exception>

@@ -1,9 +1,7 @@
 using System.ComponentModel;
-using System.Text;
-using System.Text.Json;
 using Lattice.Client;
 using Lattice.Node.Records;
-using Microsoft.AspNetCore.Http;
+using Lattice.Protocol.Threading;
 using Microsoft.AspNetCore.Mvc;
 
 namespace Lattice.Silo.HttpApi;
@@ -11,30 +9,38 @@ namespace Lattice.Silo.HttpApi;
 /// <summary><c>/v1/watch</c>: changes as server-sent events. The id of an event is the position after it, on any node.</summary>
 internal static class WatchRoute
 {
-    public const string ContentType = "text/event-stream";
-
-    // While its reader waits, a watch holds up to two lists of unread changes.
-    private const int HeldBytes = 2 << 20;
-
     // A watch reports its progress every two seconds. A node that is cut off would otherwise keep its watchers waiting for ever.
     private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(15);
+
+    // The unread changes of a slow watcher are counted again after this time.
+    private static readonly TimeSpan CountInterval = TimeSpan.FromMilliseconds(500);
 
     public static async Task WatchAsync(
         ApiCall call,
         [FromQuery, Description(Parameters.Prefix)] string? prefix,
         [FromQuery, Description(Parameters.Encoding)] string? encoding,
         [FromQuery, Description("Resumes after the event with this id.")] string? after,
-        [FromHeader(Name = "Last-Event-ID"), Description("Like 'after', which it overrides.")] string? lastEventId
+        [FromHeader(Name = "Last-Event-ID"), Description("Like 'after', which it overrides.")] string? lastEventId,
+        [FromQuery, Description("Watches only this key, instead of a prefix.")] string? key
     )
     {
-        var range = KeyRange.Prefix(RequestTarget.Decode(prefix ?? "", encoding));
+        KeyRange range = (prefix, key) switch
+        {
+            (_, null) => KeyRange.Prefix(RequestTarget.Decode(prefix ?? "", encoding)),
+            (null, _) => KeyRange.Key(call.CheckKey(RequestTarget.Decode(key, encoding))),
+            _ => throw new FormatException("A watch has either a prefix or a key. Remove one of them."),
+        };
         WatchToken? position = ParsePosition(string.IsNullOrEmpty(lastEventId) ? after : lastEventId);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(call.Http.RequestAborted, call.Stopping);
+        var events = new EventStream(call);
         ProblemReport problem;
         try
         {
-            await SendChangesAsync(call, range, position, end).ConfigureAwait(false);
-            return;
+            position ??= await BeginAsync(call, events, range, end).ConfigureAwait(false);
+            while (true)
+            {
+                position = await SendChangesAsync(call, events, range, position, end).ConfigureAwait(false);
+            }
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested && !call.Http.RequestAborted.IsCancellationRequested)
         {
@@ -47,10 +53,10 @@ internal static class WatchRoute
         }
         catch (ArgumentException e) when (e.ParamName == nameof(after))
         {
-            throw new FormatException("The position is from a watch of other keys. Send it with the prefix of its watch.", e);
+            throw new FormatException("The position is from a watch of other keys. Send it with the prefix or key of its watch.", e);
         }
 
-        await SendAsync(call, problem).ConfigureAwait(false);
+        await events.SendAsync(problem).ConfigureAwait(false);
     }
 
     /// <exception cref="FormatException">The text is no position.</exception>
@@ -66,59 +72,66 @@ internal static class WatchRoute
             : throw new FormatException("The position is not the id of an event, or it is incomplete.");
     }
 
-    /// <summary>The response begins with the first event, so that a watch that cannot begin gets an error status.</summary>
-    private static async Task SendChangesAsync(ApiCall call, KeyRange range, WatchToken? position, CancellationTokenSource end)
+    /// <summary>Sends the first position, so that a caller that loses its connection before the first change can resume too.</summary>
+    private static async Task<WatchToken> BeginAsync(ApiCall call, EventStream events, KeyRange range, CancellationTokenSource end)
     {
         end.CancelAfter(MaxSilence);
-        if (position is null)
-        {
-            // A caller that loses its connection before the first change can then resume too.
-            position = await call.Client.GetWatchTokenAsync(range, end.Token).ConfigureAwait(false);
-            await SendAsync(call, new Change(ChangeKind.Progress, default, 0) { Token = position }).ConfigureAwait(false);
-        }
+        WatchToken position = await call.Client.GetWatchTokenAsync(range, end.Token).ConfigureAwait(false);
+        await events.SendAsync(new Change(ChangeKind.Progress, default, 0) { Token = position }).ConfigureAwait(false);
+        return position;
+    }
 
-        await foreach (
-            Change change in call.Client.WatchAsync(range, position, WatchOptions.ReportProgress, end.Token).ConfigureAwait(false)
-        )
+    /// <summary>
+    /// Sends changes until the node has no memory for those that a slow watcher has not read. It then discards them, and returns the
+    /// position from which they are fetched again.
+    /// </summary>
+    private static async Task<WatchToken> SendChangesAsync(
+        ApiCall call,
+        EventStream events,
+        KeyRange range,
+        WatchToken position,
+        CancellationTokenSource end
+    )
+    {
+        end.CancelAfter(MaxSilence);
+        var watch = new CountedWatch(call.Client, range, position);
+        Task sending = Task.CompletedTask;
+        await foreach (Change change in watch.ReadAsync(end.Token).ConfigureAwait(false))
         {
-            Task sending = SendAsync(call, change);
+            (sending, position) = (events.SendAsync(change), change.Token!);
             if (!sending.IsCompleted)
             {
                 end.CancelAfter(Timeout.InfiniteTimeSpan);
-                call.Memory.Add(HeldBytes);
-                await sending.ConfigureAwait(false);
-                call.Memory.Add(-HeldBytes);
+                if (!await HoldBacklogAsync(call, watch, sending).ConfigureAwait(false))
+                {
+                    break;
+                }
             }
 
             await sending.ConfigureAwait(false);
             end.CancelAfter(MaxSilence);
         }
+
+        await sending.ConfigureAwait(false);
+        return position;
     }
 
-    // A change has no event name, so that it reaches 'onmessage'.
-    private static Task SendAsync(ApiCall call, Change change)
+    /// <summary>Counts the unread changes until an event is sent. Returns false if they cannot be kept that long.</summary>
+    private static async Task<bool> HoldBacklogAsync(ApiCall call, CountedWatch watch, Task sending)
     {
-        byte[] data = JsonSerializer.SerializeToUtf8Bytes(ChangeReport.Of(change with { Token = null }), RecordJson.ForHttp.ChangeReport);
-        return SendAsync(call, $"{(change.Kind == ChangeKind.Progress ? "event: progress\n" : "")}id: {change.Token}\n", data);
-    }
-
-    private static Task SendAsync(ApiCall call, ProblemReport problem) =>
-        call.Http.Response.HasStarted
-            ? SendAsync(call, "event: problem\n", JsonSerializer.SerializeToUtf8Bytes(problem, RecordJson.ForHttp.ProblemReport))
-            : ApiCall.SendAsync(call.Http, problem);
-
-    // JSON escapes line breaks, so the data is one line.
-    private static Task SendAsync(ApiCall call, string fields, byte[] data)
-    {
-        HttpResponse response = call.Http.Response;
-        if (!response.HasStarted)
+        while (!sending.IsCompleted)
         {
-            response.ContentType = ContentType;
+            long bytes = watch.BacklogBytes;
+            if (bytes > 0 && call.Memory.IsScarce)
+            {
+                return false;
+            }
 
-            // Asks nginx to pass each event on at once.
-            response.Headers["X-Accel-Buffering"] = "no";
+            call.Memory.Add(bytes);
+            await sending.WaitAtMostAsync(CountInterval, TimeProvider.System).ConfigureAwait(false);
+            call.Memory.Add(-bytes);
         }
 
-        return call.WriteAsync((byte[])[.. Encoding.ASCII.GetBytes($"{fields}data: "), .. data, .. "\n\n"u8]);
+        return true;
     }
 }

@@ -15,6 +15,8 @@ namespace Lattice.Silo.Monitoring;
 /// </summary>
 internal sealed class HealthListener
 {
+    public const string ReadyPath = "/health/ready";
+
     private static readonly HealthListener Mark = new();
 
     private HealthListener() { }
@@ -38,12 +40,16 @@ internal sealed class HealthListener
     public static void Map(WebApplication app, Readiness readiness)
     {
         app.MapGet("/health/live", () => Results.Text("live"));
-        app.MapGet("/health/ready", async () =>
+        MapReadiness(app, readiness);
+    }
+
+    /// <summary>The HTTP API has this route too, because most proxies check the port to which they forward.</summary>
+    public static void MapReadiness(WebApplication app, Readiness readiness) =>
+        app.MapMethods(ReadyPath, [HttpMethods.Get, HttpMethods.Head], async () =>
             await readiness.FindObstacleAsync().ConfigureAwait(false) is { } obstacle
                 ? Results.Text(obstacle, statusCode: StatusCodes.Status503ServiceUnavailable)
                 : Results.Text("ready")
         );
-    }
 
     /// <summary>Rejects all other paths on this listener.</summary>
     public static void Restrict(WebApplication app) =>

@@ -109,6 +109,9 @@ public sealed partial class ComparisonTests
             {
                 using var request = new HttpRequestMessage(HttpMethod.Post, $"{to.Url}/v3/{path}") { Content = new StringContent(body) };
                 using HttpResponseMessage response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+
+                // Without this header, nginx would keep the events of a watch in its buffers.
+                Assert.True(to == real.Connection || path != "watch" || response.Headers.Contains("X-Accel-Buffering"));
                 using var reader = new StreamReader(await response.Content.ReadAsStreamAsync());
                 string text = $"{(int)response.StatusCode} {response.Content.Headers.ContentType}";
                 for (int i = 0; i < lines; i++)

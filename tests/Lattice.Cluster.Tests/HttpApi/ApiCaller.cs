@@ -61,9 +61,12 @@ internal sealed class ApiCaller(string address, string? token = null) : IDisposa
         return await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
     }
 
-    public async IAsyncEnumerable<SseItem<string>> WatchAsync(string prefix, params string[] headers)
+    public IAsyncEnumerable<SseItem<string>> WatchAsync(string prefix, params string[] headers) =>
+        ReadEventsAsync($"prefix={prefix}", headers);
+
+    public async IAsyncEnumerable<SseItem<string>> ReadEventsAsync(string query, params string[] headers)
     {
-        using HttpResponseMessage response = await OpenAsync($"GET watch?prefix={prefix}", content: null, headers);
+        using HttpResponseMessage response = await OpenAsync($"GET watch?{query}", content: null, headers);
         Assert.Equal(HttpStatusCode.OK, response.StatusCode);
         using var deadline = new CancellationTokenSource(2 * Timeout);
         await foreach (SseItem<string> item in SseParser.Create(await response.Content.ReadAsStreamAsync()).EnumerateAsync(deadline.Token))

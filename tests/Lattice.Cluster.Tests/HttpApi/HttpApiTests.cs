@@ -6,6 +6,8 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Lattice.Client;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Streams;
+using Lattice.Silo.Configuration;
 using Lattice.Silo.Requests;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -14,7 +16,12 @@ namespace Lattice.Cluster.Tests.HttpApi;
 /// <summary>The routes of a node with two groups, beside a .NET client.</summary>
 public sealed class HttpApiTests(HttpApiTests.OpenNode node) : IClassFixture<HttpApiTests.OpenNode>
 {
+    // Far more than the buffers of both sockets hold.
+    private const int LargeChanges = 40;
+
     private ApiCaller Api => node.Api;
+
+    private ConnectionMemory Memory => node.Cluster[1].Services.GetRequiredService<RequestReceiver>().Memory;
 
     private LatticeClient Client => node.Client;
 
@@ -109,7 +116,12 @@ public sealed class HttpApiTests(HttpApiTests.OpenNode node) : IClassFixture<Htt
     [InlineData("GET record/bad", "", 404, "openapi.json")]
     [InlineData("GET records?limit=many", "", 400, "limit=many is no whole number")]
     [InlineData("GET records?prefix=a&continuation=Yg", "", 400, "continuation")]
+    [InlineData("GET records?prefix=a&to=b", "", 400, "either a prefix")]
+    [InlineData("GET records?keysOnly=yes", "", 400, "neither true nor false")]
     [InlineData("GET watch?after=nonsense", "", 400, "position")]
+    [InlineData("GET watch?prefix=a&key=a", "", 400, "either a prefix")]
+    [InlineData("GET watch?key=", "", 400, "0 bytes")]
+    [InlineData("PUT records/bad", "Idempotency-Key: \"\"", 400, "1 to 255")]
     [InlineData("POST leases", "", 400, "?ttl=30s")]
     [InlineData("POST transactions", "", 400, "Write it as")]
     public async Task A_bad_request_is_explained_and_writes_nothing(string line, string header, int status, string explanation)
@@ -177,6 +189,41 @@ public sealed class HttpApiTests(HttpApiTests.OpenNode node) : IClassFixture<Htt
         }
 
         Assert.Equal(keys.Chunk(perPage), pages);
+    }
+
+    [Fact]
+    public async Task A_list_takes_a_range_and_can_leave_the_values_out()
+    {
+        await Task.WhenAll(Enumerable.Range(0, 5).Select(number => Client.PutAsync($"range/{number}", "value")));
+
+        JsonNode first = (await Api.SendAsync("GET records?from=range%2F1&to=range/4&limit=2&keysOnly=true")).Json;
+        JsonNode second = (await Api.SendAsync($"GET records?from=range/1&to=range/4&continuation={first["continuation"]}")).Json;
+
+        Assert.Equal([("range/1", null), ("range/2", null)], RecordsOf(first));
+        Assert.Equal([("range/3", "value")], RecordsOf(second));
+
+        static IEnumerable<(string?, string?)> RecordsOf(JsonNode page) =>
+            page["records"]!.AsArray().Select(record => ((string?)record!["key"], (string?)record["value"]));
+    }
+
+    [Fact]
+    public async Task A_watch_of_one_key_ignores_the_keys_that_begin_with_it()
+    {
+        await using IAsyncEnumerator<SseItem<string>> events = Api.ReadEventsAsync("key=one%2Fa").GetAsyncEnumerator();
+        Assert.True(await events.MoveNextAsync());
+
+        await Client.PutAsync("one/ab", "");
+        await Client.PutAsync("one/a", "");
+
+        Assert.Equal("one/a", (string?)(await ReadChangeAsync(events))["key"]);
+    }
+
+    [Fact]
+    public async Task The_port_of_the_API_says_whether_the_node_is_ready()
+    {
+        using var http = new HttpClient { DefaultRequestHeaders = { Host = "a-proxy.example.org" } };
+
+        Assert.Equal("ready", await http.GetStringAsync(new Uri($"http://{node.Cluster.Settings(1).Http.Address}/health/ready")));
     }
 
     [Fact]
@@ -248,29 +295,95 @@ public sealed class HttpApiTests(HttpApiTests.OpenNode node) : IClassFixture<Htt
     [Fact]
     public async Task A_watcher_that_does_not_read_holds_little_memory_and_loses_nothing()
     {
-        const int Changes = 100;
-        var memory = node.Cluster[1].Services.GetRequiredService<RequestReceiver>().Memory;
         await using IAsyncEnumerator<SseItem<string>> events = Api.WatchAsync("slow/").GetAsyncEnumerator();
         Assert.True(await events.MoveNextAsync());
 
-        // Far more than the buffers of both sockets hold.
-        for (int number = 0; number < Changes; number++)
-        {
-            await Client.PutAsync("slow/a", $"{number} {new string('x', 300_000)}");
-        }
+        await WriteLargeChangesAsync("slow/a");
 
-        await Eventually.HoldsAsync(() => memory.Bytes > 2 << 20, ApiCaller.Timeout, "the node waits for the watcher");
-        Assert.InRange(memory.Bytes, 0, 3 << 20);
-        for (int number = 0; number < Changes && await events.MoveNextAsync(); )
+        await Eventually.HoldsAsync(() => Memory.Bytes > 1 << 20, ApiCaller.Timeout, "the node waits for the watcher");
+        Assert.InRange(Memory.Bytes, 0, 3 << 20);
+        await ReadLargeChangesAsync(events);
+    }
+
+    [Fact]
+    public async Task A_slow_watcher_gives_up_its_unread_changes_when_memory_is_short_and_gets_them_later()
+    {
+        await using IAsyncEnumerator<SseItem<string>> events = Api.WatchAsync("paused/").GetAsyncEnumerator();
+        Assert.True(await events.MoveNextAsync());
+        await WriteLargeChangesAsync("paused/a");
+        await Eventually.HoldsAsync(() => Memory.Bytes > 1 << 20, ApiCaller.Timeout, "the node waits for the watcher");
+
+        using ConnectionMemory.Account others = Memory.Open(() => { });
+        others.Add(MemoryBudget.Of(node.Cluster.Settings(1)).ConnectionBytes);
+
+        // Only the event that is on its way stays.
+        await Eventually.HoldsAsync(() => Memory.Bytes - others.Bytes < 400_000, ApiCaller.Timeout, "the unread changes are discarded");
+        await ReadLargeChangesAsync(events);
+    }
+
+    [Fact]
+    public async Task A_large_change_counts_once_for_all_its_watchers()
+    {
+        IAsyncEnumerator<SseItem<string>>[] watchers =
+        [
+            .. Enumerable.Range(0, 150).Select(_ => Api.WatchAsync("many/").GetAsyncEnumerator()),
+        ];
+        await Task.WhenAll(watchers.Select(async events => Assert.True(await events.MoveNextAsync())));
+
+        // The second report of progress shows that a watcher has caught up, and so shares the query of the others.
+        await Task.WhenAll(watchers.Select(async events => Assert.True(await events.MoveNextAsync())));
+        await Client.PutAsync("many/a", new string('x', 1_000_000));
+
+        await Eventually.HoldsAsync(() => Memory.Bytes > watchers.Length * (32 << 10), ApiCaller.Timeout, "all wait for their readers");
+        Assert.InRange(Memory.Bytes, 0, 10_000_000);
+        foreach (IAsyncEnumerator<SseItem<string>> events in watchers)
         {
+            Assert.Equal(1_000_000, ((string)(await ReadChangeAsync(events))["value"]!).Length);
+            await events.DisposeAsync();
+        }
+    }
+
+    [Fact]
+    public async Task Large_requests_are_rejected_when_memory_is_short_and_small_ones_are_served()
+    {
+        string large = new('x', 100_000);
+        await Client.PutAsync("short/large", large);
+        using ConnectionMemory.Account others = Memory.Open(() => { });
+        others.Add(3 * MemoryBudget.Of(node.Cluster.Settings(1)).ConnectionBytes);
+
+        Answer[] rejected = [await Api.SendAsync("PUT records/short/new", large), await Api.SendAsync("GET records/short/large")];
+
+        Assert.All(rejected, answer => answer.AssertNotApplied(503, "overloaded"));
+        Assert.All(rejected, answer => Assert.Equal("1", answer.Headers["Retry-After"]));
+        Assert.Equal(200, (await Api.SendAsync("PUT records/short/small", "x")).Status);
+        (await Api.SendAsync("GET records/short/new")).AssertNotApplied(404, "not-found");
+    }
+
+    private static async Task<JsonNode> ReadChangeAsync(IAsyncEnumerator<SseItem<string>> events)
+    {
+        do
+        {
+            Assert.True(await events.MoveNextAsync());
             Assert.NotEqual("problem", events.Current.EventType);
-            if (events.Current.EventType == SseParser.EventTypeDefault)
-            {
-                Assert.StartsWith($"{number++} ", (string?)JsonNode.Parse(events.Current.Data)!["value"], StringComparison.Ordinal);
-            }
-        }
+        } while (events.Current.EventType != SseParser.EventTypeDefault);
 
-        Assert.StartsWith($"{Changes - 1} ", (string?)JsonNode.Parse(events.Current.Data)!["value"], StringComparison.Ordinal);
+        return JsonNode.Parse(events.Current.Data)!;
+    }
+
+    private static async Task ReadLargeChangesAsync(IAsyncEnumerator<SseItem<string>> events)
+    {
+        for (int number = 0; number < LargeChanges; number++)
+        {
+            Assert.StartsWith($"{number} ", (string?)(await ReadChangeAsync(events))["value"], StringComparison.Ordinal);
+        }
+    }
+
+    private async Task WriteLargeChangesAsync(string key)
+    {
+        for (int number = 0; number < LargeChanges; number++)
+        {
+            await Client.PutAsync(key, $"{number} {new string('x', 300_000)}");
+        }
     }
 
     private async Task<TcpClient> SendRawAsync(string request)

@@ -1,6 +1,7 @@
 using System.Net.ServerSentEvents;
 using System.Text.Json.Nodes;
 using Lattice.Grains.Access;
+using Lattice.Silo.Configuration;
 
 namespace Lattice.Cluster.Tests.HttpApi;
 
@@ -23,6 +24,54 @@ public sealed class HttpFailureTests
         (await UntilRejectedAsync(ofSlow, "PUT records/slow/a", "")).AssertNotApplied(429, "request-quota");
         Answer[] renewals = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => ofSlow.SendAsync($"POST leases/{lease}/renew?ttl=1h")));
         Assert.All(renewals, answer => Assert.Equal(200, answer.Status));
+    }
+
+    [Fact]
+    public async Task Each_token_has_its_own_idempotency_keys_and_their_receipts_count_towards_its_quota()
+    {
+        const string Header = "Idempotency-Key: same";
+        await using TokenCluster cluster = await TokenCluster.StartAsync(configure: ApiCaller.SwitchOn());
+        string small = await cluster.CreateAsync("small", "write:small/", token => token with { QuotaBytes = 1000 });
+        using var ofSmall = ApiCaller.Of(cluster.Nodes, token: small);
+        using var ofOther = ApiCaller.Of(cluster.Nodes, token: await cluster.CreateAsync("other", "write:other/"));
+        Answer first = await ofSmall.SendAsync("PUT records/small/a", "", Header);
+        Assert.Equal((200, 200), (first.Status, (await ofOther.SendAsync("PUT records/other/a", "", Header)).Status));
+        (await ofOther.SendAsync("PUT records/small/a", "", Header)).AssertNotApplied(403, "forbidden");
+
+        Answer rejected = await Eventually.HoldsAsync(
+            () => ofSmall.SendAsync("PUT records/small/a", "", $"Idempotency-Key: {Guid.NewGuid()}"),
+            answer => answer.Status != 200,
+            ApiCaller.Timeout,
+            "the receipts fill the quota"
+        );
+
+        rejected.AssertNotApplied(507, "bytes-quota");
+        Assert.Equal(first.Text, (await ofSmall.SendAsync("PUT records/small/a", "", Header)).Text);
+    }
+
+    [Theory]
+    [InlineData("", 8, "[network] proxies")]
+    [InlineData("10.0.0.5, 127.0.0.0/8", 16, "max_connections")]
+    public async Task A_connection_beyond_the_limit_gets_the_reason(string proxies, int allowed, string remedy)
+    {
+        Func<NodeSettings, NodeSettings> switchOn = ApiCaller.SwitchOn();
+        await using var cluster = new InProcessCluster(nodes: 1)
+        {
+            ConfigureNode = s => switchOn(s) with { MaxConnections = 16, Proxies = proxies },
+        };
+        await cluster.StartAsync();
+        using var api = ApiCaller.Of(cluster);
+        IAsyncEnumerator<SseItem<string>>[] watchers =
+        [
+            .. Enumerable.Range(0, allowed).Select(_ => api.WatchAsync("w/").GetAsyncEnumerator()),
+        ];
+        await Assert.AllAsync(watchers, async events => Assert.True(await events.MoveNextAsync()));
+
+        Answer answer = await api.SendAsync("PUT records/a", "");
+
+        answer.AssertNotApplied(503, "overloaded");
+        Assert.Contains(remedy, (string?)answer.Json["detail"], StringComparison.Ordinal);
+        await Task.WhenAll(watchers.Select(events => events.DisposeAsync().AsTask()));
     }
 
     [Fact]

@@ -87,6 +87,10 @@ public sealed class OpenApiTests
         {
             (schema.Type, schema.Format) = (JsonSchemaType.String, null);
         }
+        else if (property.Name == "by")
+        {
+            schema.Type &= ~JsonSchemaType.Null;
+        }
         else if (property.Name == "ttl")
         {
             (schema.Type, schema.Description) = (JsonSchemaType.String, Parameters.TimeToLive);
@@ -115,6 +119,19 @@ public sealed class OpenApiTests
                 Schema = new OpenApiSchema { Type = JsonSchemaType.String },
             };
             ((OpenApiResponse)operation.Responses["200"]).Headers = new Dictionary<string, IOpenApiHeader> { ["ETag"] = tag };
+        }
+
+        if (context.Description.HttpMethod != "GET")
+        {
+            (operation.Parameters ??= []).Add(
+                new OpenApiParameter
+                {
+                    Name = IdempotencyKey.Header,
+                    In = ParameterLocation.Header,
+                    Description = IdempotencyKey.Description,
+                    Schema = new OpenApiSchema { Type = JsonSchemaType.String },
+                }
+            );
         }
 
         // A route that declared its body would reject other content types, such as the default of curl.

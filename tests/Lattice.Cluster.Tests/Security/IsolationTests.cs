@@ -90,12 +90,15 @@ public sealed class IsolationTests(IsolationTests.TwoApplications applications) 
     public async Task Every_kind_of_request_is_rejected_by_every_node_on_connections_and_by_shard_grains()
     {
         ReadOnlyMemory<byte> lease = SystemKeys.Lease(Lease);
+        byte[] decision = TransactionStep.Of(TransactionPhase.Commit, OfShop, [Key], 1).Encode();
         (Enum Kind, byte[] Batch)[] writes =
         [
             (OperationKind.Put, Write(Operation.Put(Key, Own))),
             (OperationKind.Put, Write(Operation.Put(lease, Own, Hour))),
             (OperationKind.Put, Write(Operation.Put(SystemKeys.Attachment(Lease, Own), default))),
             (OperationKind.Put, Write(Operation.Put(SystemKeys.Transaction(OfBank), Own))),
+            (OperationKind.Put, Write(Operation.Put(SystemKeys.Transaction(OfShop), decision))),
+            (OperationKind.Get, Write(Operation.Get(SystemKeys.Receipt(OwnerTag.Of("bank"), 7)))),
             (OperationKind.Put, Write(Operation.Put(SystemKeys.Barrier, default, Hour))),
             (OperationKind.Delete, Write(Operation.Delete(Key))),
             (OperationKind.Delete, Write(Operation.Delete(SystemKeys.Intent(Key)))),
@@ -117,6 +120,7 @@ public sealed class IsolationTests(IsolationTests.TwoApplications applications) 
             (TransactionPhase.Commit, Step(TransactionPhase.Commit, OfBank, Own)),
             (TransactionPhase.Abort, Step(TransactionPhase.Abort, OfBank, Own)),
             (TransactionPhase.Decide, Step(TransactionPhase.Decide, OfBank, Own)),
+            (TransactionPhase.Decide, Step(TransactionPhase.Decide, OfShop, Key)),
             (
                 TransactionPhase.Decide,
                 WriteBatch.Encode([new Command([], [Operation.Put(Key, Own)]) { Step = new(TransactionPhase.Decide, OfShop, []) }])
@@ -193,7 +197,9 @@ public sealed class IsolationTests(IsolationTests.TwoApplications applications) 
                 """{"compare":[{"key":"shop/a","found":true}],"else":[{"get":{"key":"bank/account"}}]}"""
             ),
             ("runTransaction", "POST transactions", $$$"""{"then":[{{{PutOwn}}},{"delete":{"key":"bank/account"}}]}"""),
+            ("listRecords", "GET records?from=shop/", null),
             ("watch", "GET watch", null),
+            ("watch", "GET watch?key=bank/account", null),
             ("watch", "GET watch?prefix=bank/", null),
             ("watch", $"GET watch?prefix=bank/&after={position}", null),
             ("renewLease", $"POST leases/{Lease:x}/renew?ttl=1", null),

@@ -34,18 +34,18 @@ internal sealed class HttpNodes : IDisposable
 
     public Task<LatticeClient> ConnectAsync() => LatticeClient.ConnectAsync(Cluster.ClientOptions());
 
-    /// <summary>Returns a code block of the page, with the addresses of these nodes. The first address is that of the given node.</summary>
-    public string Example(string heading, int block = 0, int firstNode = 1) =>
+    /// <summary>Returns a code block of a page, with the addresses of these nodes. The first address is that of the given node.</summary>
+    public string Example(string heading, int block = 0, int firstNode = 1, string page = "docs/http.md") =>
         Enumerable
             .Range(0, _addresses.Count)
-            .Aggregate(MarkdownPage.CodeBelow("docs/http.md", heading)[block], (code, i) =>
+            .Aggregate(MarkdownPage.CodeBelow(page, heading)[block], (code, i) =>
                 code.Replace($"127.0.0.1:{8101 + i}", _addresses[((firstNode - 1 + i) % _addresses.Count) + 1], StringComparison.Ordinal)
             );
 
     public ProcessStartInfo Start(string program, params string[] arguments)
     {
         var start = new ProcessStartInfo("env", [program, .. arguments]) { WorkingDirectory = Cluster.Root };
-        start.Environment["PATH"] = $"{NodeJs}/bin:/usr/bin:/bin";
+        start.Environment["PATH"] = $"{NodeJs}/bin:/usr/bin:/bin:/usr/sbin";
         return start;
     }
 

@@ -30,6 +30,7 @@ public sealed class HttpTests : IDisposable
         Assert.StartsWith("""{"succeeded":true""", _nodes.RunShell(_nodes.Example("## Transactions")), StringComparison.Ordinal);
         Assert.StartsWith("""{"succeeded":false""", _nodes.RunShell(_nodes.Example("## Transactions")), StringComparison.Ordinal);
         _nodes.RunShell(_nodes.Example("## Leases"));
+        Assert.Equal(_nodes.RunShell(_nodes.Example("## Retry safely")), _nodes.RunShell(_nodes.Example("## Retry safely", firstNode: 2)));
 
         string[] expected =
         [
@@ -43,6 +44,7 @@ public sealed class HttpTests : IDisposable
             "Put balance/ann 70",
             "Put workers/7 10.0.0.7",
             "Delete workers/7 ",
+            "Put balance/ann 65",
         ];
         using var deadline = new CancellationTokenSource(HttpNodes.Deadline);
         List<Change> changes = await client.WatchAsync(KeyRange.All, before).Take(expected.Length).ToListAsync(deadline.Token);

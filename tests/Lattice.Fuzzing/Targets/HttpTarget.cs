@@ -47,7 +47,7 @@ internal sealed class HttpTarget : IFuzzTarget
 
         string text = target.Path.StartsWith(Records, StringComparison.Ordinal)
             ? target.Path[Records.Length..]
-            : target.Query.GetValueOrDefault(RequestTarget.Prefix, "");
+            : target.Query.GetValueOrDefault("prefix", "");
         byte[] key = RequestTarget.Decode(text, target.Query.GetValueOrDefault("encoding"));
         Assert.Equal(key, RequestTarget.Decode(string.Concat(key.Select(value => $"%{value:X2}")), encoding: null));
         Assert.Equal(key, RequestTarget.Decode(Base64Url.EncodeToString(key), "base64"));

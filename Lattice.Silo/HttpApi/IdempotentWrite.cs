@@ -1,0 +1,199 @@
+using Lattice.Client;
+using Lattice.Grains.Requests;
+using Lattice.Node.Records;
+using Microsoft.AspNetCore.Http;
+using RecordOperation = Lattice.Grains.Requests.OperationKind;
+
+namespace Lattice.Silo.HttpApi;
+
+/// <summary>
+/// Executes a write once for its idempotency key (<c>docs/internals/transactions.md</c>). Its transaction also creates a receipt, and fails
+/// if that exists. An answer that depends on the records is added to the receipt by a second write.
+/// </summary>
+/// <param name="call">The request. Its work continues if its caller leaves, because the caller's repetition needs the answer.</param>
+/// <param name="key">Its key.</param>
+/// <param name="recall">Returns the answer to a write of which only the revision and the branch are known.</param>
+internal sealed class IdempotentWrite(ApiCall call, IdempotencyKey key, Func<ulong, TransactionBranch, WriteAnswer>? recall)
+{
+    public const string ReplayedHeader = "Idempotent-Replayed";
+
+    private static readonly TimeSpan Retention = TimeSpan.FromHours(1);
+
+    // The first request has this long to add its answer. After that, its node has probably failed.
+    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan AnswerPause = TimeSpan.FromMilliseconds(50);
+
+    // The receipt that this request has created together with its operations, and its revision.
+    private (Receipt Receipt, ulong Revision)? _created;
+
+    /// <summary>Answers a write of records, with or without an idempotency key.</summary>
+    /// <param name="call">The request.</param>
+    /// <param name="body">Its body.</param>
+    /// <param name="write">Makes the write, of which at most one command succeeds and changes records.</param>
+    /// <param name="recall">Returns the answer to a write of which only the revision and the branch are known.</param>
+    public static async Task ServeAsync(
+        ApiCall call,
+        byte[] body,
+        Func<CommandRunner, Task<WriteAnswer>> write,
+        Func<ulong, TransactionBranch, WriteAnswer> recall
+    )
+    {
+        Task<WriteAnswer> answer = IdempotencyKey.Of(call, body) is { } key
+            ? new IdempotentWrite(call, key, recall).WriteAsync(write)
+            : write((command, _) => call.Client.ExecuteAsync(command, call.Aborted));
+        await call.ReplyAsync(await answer.ConfigureAwait(false)).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Answers a request about a lease, with or without an idempotency key. Concurrent repetitions may each execute it, which does no harm:
+    /// all get the first answer, and an unused lease ends by itself.
+    /// </summary>
+    public static async Task ServeAsync(ApiCall call, Func<Task<WriteAnswer>> write)
+    {
+        Task<WriteAnswer> answer = IdempotencyKey.Of(call, body: []) is { } key
+            ? new IdempotentWrite(call, key, recall: null).WriteUnlessKnownAsync(write)
+            : write();
+        await call.ReplyAsync(await answer.ConfigureAwait(false)).ConfigureAwait(false);
+    }
+
+    private async Task<WriteAnswer> WriteAsync(Func<CommandRunner, Task<WriteAnswer>> write)
+    {
+        WriteAnswer answer;
+        try
+        {
+            answer = await write(ExecuteAsync).ConfigureAwait(false);
+        }
+        catch (RepetitionException repetition)
+        {
+            return await ReplayAsync(repetition.Found).ConfigureAwait(false);
+        }
+        catch (LatticeException e) when (e is LatticeQuotaException or LatticeDiskFullException or LatticeLeaseExpiredException)
+        {
+            // These rejections come before the receipt is compared, and the first attempt may have preceded their cause.
+            if (await FindAsync().ConfigureAwait(false) is { } found)
+            {
+                return await ReplayAsync(found).ConfigureAwait(false);
+            }
+
+            throw;
+        }
+
+        return _created switch
+        {
+            // Without a receipt, a delayed repetition could still succeed after the caller has learned that its condition failed.
+            null => await StoreAsync(answer, Condition.IsAbsent(key.Record)).ConfigureAwait(false),
+            ({ AwaitsAnswer: true }, var revision) => await StoreIfPossibleAsync(answer, Condition.HasRevision(key.Record, revision))
+                .ConfigureAwait(false),
+            _ => answer,
+        };
+    }
+
+    private async Task<WriteAnswer> WriteUnlessKnownAsync(Func<Task<WriteAnswer>> write)
+    {
+        if (await FindAsync().ConfigureAwait(false) is { } found)
+        {
+            return await ReplayAsync(found).ConfigureAwait(false);
+        }
+
+        WriteAnswer answer = await write().ConfigureAwait(false);
+        return await StoreIfPossibleAsync(answer, Condition.IsAbsent(key.Record)).ConfigureAwait(false);
+    }
+
+    /// <summary>Executes a command together with the creation of the receipt. The result is that of the command alone.</summary>
+    /// <exception cref="RepetitionException">The receipt exists, so nothing was done.</exception>
+    private async Task<CommandResult> ExecuteAsync(Command command, TransactionBranch branch)
+    {
+        if (command.Operations.All(operation => operation.Kind == RecordOperation.Get))
+        {
+            return await call.Client.ExecuteAsync(command).ConfigureAwait(false);
+        }
+
+        bool isAnsweredByRevision =
+            branch == TransactionBranch.Then && command.Operations.All(operation => operation.Kind == RecordOperation.Put);
+        var receipt = new Receipt(key.Request, branch, AwaitsAnswer: !isAnsweredByRevision);
+        CommandResult result = await SendAsync(
+                [.. command.Conditions, Condition.IsAbsent(key.Record)],
+                [.. command.Operations, Operation.Put(key.Record, receipt.Encode(), Retention)]
+            )
+            .ConfigureAwait(false);
+        if (result.Status == CommandStatus.Done)
+        {
+            _created = (receipt, result.Revision);
+        }
+        else if (result.Records[^1] is { } found)
+        {
+            throw new RepetitionException(found);
+        }
+
+        return result with
+        {
+            Records = [.. result.Records.SkipLast(1)],
+            Held = [.. result.Held.SkipLast(1)],
+        };
+    }
+
+    /// <summary>For a write that has been applied. Its caller has to learn that, whatever becomes of the receipt.</summary>
+    private async Task<WriteAnswer> StoreIfPossibleAsync(WriteAnswer answer, Condition unchanged)
+    {
+        try
+        {
+            return await StoreAsync(answer, unchanged).ConfigureAwait(false);
+        }
+        catch (LatticeException)
+        {
+            return answer;
+        }
+    }
+
+    /// <summary>Returns the answer, or that of a repetition that has been faster.</summary>
+    private async Task<WriteAnswer> StoreAsync(WriteAnswer answer, Condition unchanged)
+    {
+        byte[] value = Encode(answer);
+        if (value.Length > call.Limits.MaxValueBytes && answer.Shorten is { } shorten)
+        {
+            value = Encode(shorten());
+        }
+
+        CommandResult result = await SendAsync([unchanged], [Operation.Put(key.Record, value, Retention)]).ConfigureAwait(false);
+        return result is { Status: CommandStatus.ConditionFailed, Records: [{ } found] } && _created is null
+            ? await ReplayAsync(found).ConfigureAwait(false)
+            : answer;
+
+        byte[] Encode(WriteAnswer stored) => new Receipt(key.Request, TransactionBranch.Then, AwaitsAnswer: false, stored).Encode();
+    }
+
+    private async Task<WriteAnswer> ReplayAsync(LatticeRecord found)
+    {
+        Receipt receipt = Read(found);
+        for (TimeSpan waited = default; receipt.AwaitsAnswer && waited < AnswerTimeout; waited += AnswerPause)
+        {
+            await Task.Delay(AnswerPause, call.Aborted).ConfigureAwait(false);
+            found = await FindAsync().ConfigureAwait(false) ?? found;
+            receipt = Read(found);
+        }
+
+        call.Http.Response.Headers[ReplayedHeader] = "true";
+        return receipt.Answer ?? recall!(found.Revision, receipt.Branch);
+    }
+
+    /// <exception cref="ProblemException">The receipt is of another request.</exception>
+    private Receipt Read(LatticeRecord found) =>
+        Receipt.Decode(found.Value) is { } receipt && receipt.Request == key.Request
+            ? receipt
+            : throw new ProblemException(
+                StatusCodes.Status422UnprocessableEntity,
+                "idempotency-key-reused",
+                $"This {IdempotencyKey.Header} was used for another request. Nothing was done. Use a new one for each request."
+            );
+
+    private async Task<LatticeRecord?> FindAsync() => (await SendAsync([], [Operation.Get(key.Record)]).ConfigureAwait(false)).Records[0];
+
+    // Only a step of a transaction may name a system record.
+    private Task<CommandResult> SendAsync(Condition[] conditions, Operation[] operations) =>
+        call.Client.ExecuteAsync(new Command(conditions, operations) { Step = TransactionStep.Execute });
+
+    private sealed class RepetitionException(LatticeRecord found) : Exception("The idempotency key has a receipt.")
+    {
+        public LatticeRecord Found => found;
+    }
+}

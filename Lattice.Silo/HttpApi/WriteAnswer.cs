@@ -1,0 +1,28 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Lattice.Grains.Requests;
+using Lattice.Node.Records;
+using Microsoft.AspNetCore.Http;
+
+namespace Lattice.Silo.HttpApi;
+
+/// <summary>The response to a write that the cluster has decided. A repetition with the same idempotency key gets it again.</summary>
+/// <param name="Status">Its status.</param>
+/// <param name="Revision">For the ETag; 0: none.</param>
+/// <param name="Body">Its JSON.</param>
+internal sealed record WriteAnswer(int Status, ulong Revision, ReadOnlyMemory<byte> Body)
+{
+    /// <summary>Is stored instead if this answer is larger than a value.</summary>
+    public Func<WriteAnswer>? Shorten { get; init; }
+
+    public static WriteAnswer Of<T>(T report, JsonTypeInfo<T> type, ulong revision = 0) =>
+        new(StatusCodes.Status200OK, revision, JsonSerializer.SerializeToUtf8Bytes(report, type));
+
+    public static WriteAnswer OfMismatch(LatticeRecord? present)
+    {
+        const int Status = StatusCodes.Status412PreconditionFailed;
+        string state = present is null ? "does not exist" : $"has the revision {present.Revision}";
+        ProblemReport problem = Problems.NotApplied(Status, "condition-failed", $"The record {state}. Nothing was done.");
+        return Of(problem, RecordJson.ForHttp.ProblemReport, present?.Revision ?? 0) with { Status = Status };
+    }
+}
