@@ -81,9 +81,19 @@ internal sealed class SimulatedArchive
         return backups;
     }
 
-    public async Task WaitForHistoryAsync(ulong history)
+    private async Task WaitForHistoryAsync(ulong history)
     {
         while (!(await ListAsync()).Exists(range => range.HasSegments && IsOf(range.Timeline, history)))
+        {
+            await _cluster.DelayAsync(500);
+        }
+    }
+
+    /// <summary>Below the feature level of histories, a recovery shows only as a further timeline.</summary>
+    public async Task WaitForRecoveryAsync(History? history)
+    {
+        await WaitForHistoryAsync(history?.Id ?? 0);
+        while (history is null && (await ListAsync()).Count(range => range.HasSegments) < 2)
         {
             await _cluster.DelayAsync(500);
         }

@@ -1,6 +1,7 @@
 using Lattice.Client;
 using Lattice.Core.Consensus;
 using Lattice.Core.Histories;
+using Lattice.Core.Replication;
 using Lattice.NodeSimulation.Nodes;
 using Lattice.NodeSimulation.Operators;
 
@@ -25,8 +26,11 @@ internal sealed class Disaster(Silos silos, Writers writers, SeededRandom random
     /// <summary>Restores a stopped node from an earlier backup; null: the remaining nodes keep their data.</summary>
     public Action<Machine>? Restore { get; init; }
 
-    /// <summary>Waits until the archive has a history; null without an archive.</summary>
-    public Func<ulong, Task>? WaitForArchive { get; init; }
+    /// <summary>Waits until the archive shows the recovery that began a history; null without an archive.</summary>
+    public Func<History?, Task>? WaitForArchive { get; init; }
+
+    /// <summary>Whether the remaining nodes drop their whole logs before the others return, which then get snapshots.</summary>
+    public bool Compacts { get; init; }
 
     public async Task RunAsync()
     {
@@ -104,6 +108,7 @@ internal sealed class Disaster(Silos silos, Writers writers, SeededRandom random
             await ReturnToEachOtherAsync();
         }
 
+        await (Compacts ? CompactAsync() : Task.CompletedTask);
         await Task.WhenAll(_lost.Select(ReturnSoonAsync));
         await _cluster.DelayAsync(ContactMs);
         NoteKnowledge(_lost);
@@ -117,17 +122,50 @@ internal sealed class Disaster(Silos silos, Writers writers, SeededRandom random
         }
     }
 
+    private async Task CompactAsync()
+    {
+        _cluster.Coverage.Count("histories: returns after a compaction");
+
+        // Meanwhile the new logs grow beyond those of the lost nodes.
+        await _cluster.DelayAsync(10_000);
+        foreach (NodeProcess process in _left.Select(machine => machine.Process).OfType<NodeProcess>())
+        {
+            process.AfterForReplicas(0, () =>
+            {
+                process.Core.Checkpoints.Flush();
+                foreach (Replica replica in process.Core.Replicas)
+                {
+                    replica.Do(loop => loop.Compact(process.Core.Hold.Limit(replica.Group, replica.DurableIndex)));
+                }
+            });
+        }
+
+        await _cluster.DelayAsync(500);
+    }
+
     private async Task ReturnToEachOtherAsync()
     {
         // The lost nodes may take a restored cluster in their archive for a copy. Nor does a history end if no group was recovered.
         History? history = silos.Find(_left[0].Id)!.Host.History.Own;
-        bool learnsFromArchive = WaitForArchive is not null && Restore is null && history is { Branches: [_, ..] };
-        await (learnsFromArchive ? WaitForArchive!(history!.Id) : Task.CompletedTask);
+        bool learnsFromArchive = WaitForArchive is not null && Restore is null && history is null or { Branches: [_, ..] };
+        await (learnsFromArchive ? WaitForArchive!(history) : Task.CompletedTask);
         _cluster.Coverage.Count($"histories: returns that reach {(learnsFromArchive ? "only the archive" : "nothing")}");
         Array.ForEach(_lost, Start);
         await _cluster.DelayAsync(ContactMs);
         NoteKnowledge(learnsFromArchive ? _lost : []);
         await _cluster.DelayAsync(2_000);
+        Array.ForEach(_lost, lost => RequireSilenceOfFormerHistory(lost, history));
+    }
+
+    /// <summary>The check after the disaster comes too late for a node that halts when it meets the others.</summary>
+    private void RequireSilenceOfFormerHistory(Machine lost, History? present)
+    {
+        bool hasJoined = present is not null && silos.Find(lost.Id)?.Host.History.Id == present.Id;
+        long knowsSince = KnowsSince.GetValueOrDefault(lost.Id, long.MaxValue);
+        if (!hasJoined && writers.Acknowledged.Exists(write => write.Node == lost.Id && write.SentAt >= knowsSince))
+        {
+            throw new SimulationFailure($"Node {lost.Id} knew of the new history, and has acknowledged a write in the former one.");
+        }
     }
 
     private async Task ReturnSoonAsync(Machine lost)

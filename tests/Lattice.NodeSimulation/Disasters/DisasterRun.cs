@@ -24,6 +24,7 @@ internal sealed class DisasterRun
     private readonly OperatorConsole _console;
     private readonly Writers _writers;
     private readonly HashSet<string> _exported = [];
+    private readonly bool _compacts;
 
     private DisasterRun(RunOptions options)
     {
@@ -36,6 +37,7 @@ internal sealed class DisasterRun
         {
             HasOneHistory = false,
         };
+        _compacts = options.Seed % 4 == 0;
         _archive = options.Seed % 2 == 1 ? new SimulatedArchive(_cluster, profile.ClockSkew, _random.Fork()) : null;
         _silos = new Silos(_cluster, _random.Fork()) { Archive = _archive is null ? null : _archive.PolicyOf };
         _console = new OperatorConsole(_silos, _random.Fork());
@@ -66,7 +68,8 @@ internal sealed class DisasterRun
             var disaster = new Disaster(_silos, _writers, _random.Fork())
             {
                 Restore = _cluster.Profile.Replicas == 0 && _random.Chance(0.4) ? PrepareRestore() : null,
-                WaitForArchive = _archive is null ? null : _archive.WaitForHistoryAsync,
+                Compacts = _compacts,
+                WaitForArchive = _archive is null ? null : _archive.WaitForRecoveryAsync,
             };
             _cluster.Await("the disaster", disaster.RunAsync);
             stop.Cancel();
@@ -133,13 +136,19 @@ internal sealed class DisasterRun
     private async Task CheckAsync(Disaster disaster)
     {
         HashSet<string> stored = await _writers.ReadKeysAsync();
-        foreach (AcknowledgedWrite write in _writers.Acknowledged.Where(write => !stored.Contains(write.Key)))
+        List<AcknowledgedWrite> lost = [.. _writers.Acknowledged.Where(write => !stored.Contains(write.Key))];
+
+        // These come first, because a node that goes on serving has usually lost earlier writes too, which would hide them.
+        foreach (AcknowledgedWrite write in lost)
         {
             if (write.SentAt >= disaster.KnowsSince.GetValueOrDefault(write.Node, long.MaxValue))
             {
                 throw new SimulationFailure($"Node {write.Node} knew of the new history, and has acknowledged {write.Key}, which is lost.");
             }
+        }
 
+        foreach (AcknowledgedWrite write in lost)
+        {
             if (!_exported.Contains(write.Key))
             {
                 throw new SimulationFailure($"Node {write.Node} has acknowledged {write.Key}, and no node has kept a copy.");
