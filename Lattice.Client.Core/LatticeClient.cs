@@ -23,6 +23,7 @@ public sealed partial class LatticeClient : ILatticeClient, ILimitedScans, IAsyn
     private readonly Lazy<GroupRouter> _router;
     private readonly GatewayCalls _calls;
     private readonly ConcurrentDictionary<(uint Group, ReadConsistency Consistency), GroupReader> _readers = new();
+    private readonly PageQueue _pages;
     private readonly ShardMap _map;
     private readonly ClusterWriter _writer;
     private readonly ClusterLeases _leases;
@@ -35,6 +36,7 @@ public sealed partial class LatticeClient : ILatticeClient, ILimitedScans, IAsyn
         _options = options;
         _pool = pool ?? new GatewayPool(options);
         _calls = new GatewayCalls(_pool, options);
+        _pages = new PageQueue(options.Runtime.Time);
         _map = new ShardMap(_pool, _calls, new LockCauses(group => Reader(group, ReadConsistency.Linearizable), options), options);
         _router = new Lazy<GroupRouter>(() => new GroupRouter(_pool.Choose, options) { OnUnknownGroup = _map.Refresh });
         _writer = new ClusterWriter(_map, _router, options);
@@ -283,7 +285,7 @@ public sealed partial class LatticeClient : ILatticeClient, ILimitedScans, IAsyn
     private GroupReader Reader(uint group, ReadConsistency consistency) =>
         _readers.GetOrAdd(
             (group, consistency),
-            static (id, self) => new GroupReader(id.Group, id.Consistency, self._router.Value, self._options),
+            static (id, self) => new GroupReader(id.Group, id.Consistency, self._router.Value, self._pages, self._options),
             this
         );
 }

@@ -9,7 +9,10 @@ internal sealed class KeyQueue
     private readonly Dictionary<ReadOnlyMemory<byte>, TaskCompletionSource> _last = new(KeyComparer.Instance);
 
     /// <summary>Runs work after all earlier work with one of the keys. That has an earlier deadline, so the wait needs none.</summary>
-    public async Task<T> RunAsync<T>(IEnumerable<ReadOnlyMemory<byte>> keys, Func<Task<T>> work)
+    /// <param name="keys">The keys.</param>
+    /// <param name="work">The work.</param>
+    /// <param name="waits">Is called if there is such earlier work.</param>
+    public async Task<T> RunAsync<T>(IEnumerable<ReadOnlyMemory<byte>> keys, Func<Task<T>> work, Action waits)
     {
         var turns = keys.Distinct(KeyComparer.Instance).Select(key => (Key: key, Done: new TaskCompletionSource())).ToList();
         var earlier = new List<Task>();
@@ -26,7 +29,13 @@ internal sealed class KeyQueue
 
         try
         {
-            await Task.WhenAll(earlier).ConfigureAwait(false);
+            Task turn = Task.WhenAll(earlier);
+            if (!turn.IsCompleted)
+            {
+                waits();
+            }
+
+            await turn.ConfigureAwait(false);
             return await work().ConfigureAwait(false);
         }
         finally

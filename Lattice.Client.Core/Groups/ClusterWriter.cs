@@ -13,7 +13,7 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
     private const int LevelCheckIntervalMs = 60_000;
 
     // With more, their steps would wait behind each other until the tickets have expired.
-    private const int TransactionsAtOnce = 1024;
+    private const int TransactionsAtOnce = 512;
 
     // A cluster of an earlier feature level rejects a whole batch with a newer command, so these have batches of their own.
     private readonly ConcurrentDictionary<(uint Group, bool IsExtended), GroupWriter> _writers = new();
@@ -96,25 +96,55 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
 
     private Task<CommandResult> Start(Command command, Groups groups)
     {
-        Func<int, uint> groupOf = groups.Map;
         HashSet<int> slots = TransactionParts.SlotsOf(command.Keys);
-        if (!slots.Select(groupOf).Distinct().Skip(1).Any())
+        bool hasSeveralGroups = slots.Select(groups.Map).Distinct().Skip(1).Any();
+        return hasSeveralGroups ? AdmitAsync(command, slots, groups) : TransactionCoordinator.ExecuteAsync(groups, command);
+    }
+
+    /// <summary>Runs a transaction over groups when fewer than <see cref="TransactionsAtOnce"/> others do.</summary>
+    private async Task<CommandResult> AdmitAsync(Command command, HashSet<int> slots, Groups groups)
+    {
+        if (!await _running.EnterAsync(options.LongestQueueing - groups.Elapsed, groups.Cancellation).ConfigureAwait(false))
         {
-            return TransactionCoordinator.ExecuteAsync(groups, command);
+            groups.Cancellation.ThrowIfCancellationRequested();
+            throw new LatticeOverloadedException(BacklogMessage.Text);
         }
 
+        bool isCounted = true;
+        try
+        {
+            // One that waits for a key costs the cluster nothing. If it still counted, a hot key would stop all other transactions.
+            return await CommitAsync(command, slots, groups, waits: Leave).ConfigureAwait(false);
+        }
+        finally
+        {
+            Leave();
+        }
+
+        void Leave()
+        {
+            if (isCounted)
+            {
+                isCounted = false;
+                _running.Leave();
+            }
+        }
+    }
+
+    private Task<CommandResult> CommitAsync(Command command, HashSet<int> slots, Groups groups, Action waits)
+    {
         IEnumerable<ReadOnlyMemory<byte>> locked = command.Keys.Where(key => !SystemKeys.IsSystem(key.Span));
         if (!groups.HasDecisions || command.Step!.Keys.Count > 0)
         {
             CheckLevelNowAndThen(groups);
-            return _turns.RunAsync(locked, () => groups.ExecuteInTurnAsync(command, new TwoPhaseCommit(groups, command).TryAsync));
+            return _turns.RunAsync(locked, () => groups.ExecuteInTurnAsync(command, new TwoPhaseCommit(groups, command).TryAsync), waits);
         }
 
+        Func<int, uint> groupOf = groups.Map;
         int lastSlot = _uses.ChooseLast(slots, groupOf);
         var commit = new LastGroupCommit(groups, _tickets, command, lastSlot);
-        return _turns.RunAsync(locked.Where(key => groupOf(SlotHash.SlotOf(key.Span)) != groupOf(lastSlot)), () =>
-            groups.ExecuteInTurnAsync(command, commit.TryAsync)
-        );
+        locked = locked.Where(key => groupOf(SlotHash.SlotOf(key.Span)) != groupOf(lastSlot));
+        return _turns.RunAsync(locked, () => groups.ExecuteInTurnAsync(command, commit.TryAsync), waits);
     }
 
     /// <summary>Nothing else tells a client that the cluster's upgrade was finalized.</summary>
@@ -167,7 +197,9 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
 
         public bool HasDecisions => _known.HasDecisions;
 
-        private TimeSpan Elapsed => TimeSpan.FromMilliseconds(options.Runtime.NowMs - began);
+        public CancellationToken Cancellation => cancellation;
+
+        public TimeSpan Elapsed => TimeSpan.FromMilliseconds(options.Runtime.NowMs - began);
 
         public ulong NextRandom() => _known.Owner.Mark(options.Runtime.NextId());
 
@@ -184,21 +216,7 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
                 await PauseAsync(RefusalReason.Busy).ConfigureAwait(false);
             }
 
-            if (!await writer._running.EnterAsync(options.LongestQueueing - Elapsed, cancellation).ConfigureAwait(false))
-            {
-                await options.Runtime.Yield();
-                cancellation.ThrowIfCancellationRequested();
-                throw new LatticeOverloadedException(BacklogMessage.Text);
-            }
-
-            try
-            {
-                return await TransactionCoordinator.ExecuteAsync(this, command, tryCommit).ConfigureAwait(false);
-            }
-            finally
-            {
-                writer._running.Leave();
-            }
+            return await TransactionCoordinator.ExecuteAsync(this, command, tryCommit).ConfigureAwait(false);
         }
 
         public async Task<CommandResult> SendAsync(uint group, Command command)

@@ -7,8 +7,6 @@ namespace Lattice.Client.Groups;
 /// <summary>Reads from one group at one consistency. Gets are batched; each page of a scan is a call of its own.</summary>
 internal sealed class GroupReader
 {
-    private const int PageBytesAtOnce = 4 << 20;
-
     private readonly uint _group;
     private readonly ReadConsistency _consistency;
     private readonly GroupRouter _router;
@@ -25,7 +23,7 @@ internal sealed class GroupReader
         public bool IsLocked { get; set; }
     }
 
-    public GroupReader(uint group, ReadConsistency consistency, GroupRouter router, LatticeClientOptions options)
+    public GroupReader(uint group, ReadConsistency consistency, GroupRouter router, PageQueue pages, LatticeClientOptions options)
     {
         _group = group;
         _consistency = consistency;
@@ -33,7 +31,7 @@ internal sealed class GroupReader
         _options = options;
         _queue = new(options, SizeOf, SendAsync) { Drops = Pending.Drop };
         _urgent = new(() => new(options, SizeOf, SendAsync, yields: false));
-        _pages = new PageQueue(PageBytesAtOnce, options.Runtime.Time);
+        _pages = pages;
 
         static int SizeOf(Pending pending) => pending.Key.Length;
     }
@@ -66,17 +64,24 @@ internal sealed class GroupReader
     /// <param name="slots">Hash of the slots that the group has to own; null: any.</param>
     /// <param name="cancellation">Cancels the request.</param>
     public Task<ScanResult> ScanAsync(ScanPage page, ulong? slots, CancellationToken cancellation) =>
+        ScanAsync(page, slots, cancellation, cancellation);
+
+    /// <param name="page">The page.</param>
+    /// <param name="slots">Hash of the slots that the group has to own; null: any.</param>
+    /// <param name="unwanted">Ends only the wait behind other large pages.</param>
+    /// <param name="cancellation">Cancels the request.</param>
+    public Task<ScanResult> ScanAsync(ScanPage page, ulong? slots, CancellationToken unwanted, CancellationToken cancellation) =>
         ClientTelemetry.IsEnabled
-            ? ClientTelemetry.MeasureAsync("scan", _options.ClusterName, (Reader: this, page, slots, cancellation), static call =>
-                call.Reader.ReadPageAsync(call.page, call.slots, call.cancellation)
+            ? ClientTelemetry.MeasureAsync("scan", _options.ClusterName, (Reader: this, page, slots, unwanted, cancellation), static call =>
+                call.Reader.ReadPageAsync(call.page, call.slots, call.unwanted, call.cancellation)
             )
-            : ReadPageAsync(page, slots, cancellation);
+            : ReadPageAsync(page, slots, unwanted, cancellation);
 
     /// <summary>As a page of its own, the key waits in the group ahead of new locks, and holds up no batch.</summary>
     private async Task<LatticeRecord?> GetLockedAsync(ReadOnlyMemory<byte> key, Topology? known, CancellationToken cancellation)
     {
         var page = new ScanPage(key, KeyRange.Key(key).To, Limit: 1, KeysOnly: false);
-        return await ReadPageAsync(page, known?.SlotsOf(_group), cancellation).ConfigureAwait(false) switch
+        return await ReadPageAsync(page, known?.SlotsOf(_group), cancellation, cancellation).ConfigureAwait(false) switch
         {
             { Records: [var found] } => found.Record,
             { Next.IsEmpty: true } => null,
@@ -84,19 +89,19 @@ internal sealed class GroupReader
         };
     }
 
-    private async Task<ScanResult> ReadPageAsync(ScanPage page, ulong? slots, CancellationToken cancellation)
+    private async Task<ScanResult> ReadPageAsync(ScanPage page, ulong? slots, CancellationToken unwanted, CancellationToken cancellation)
     {
         EncodingLimits.Check(page.From);
         EncodingLimits.Check(page.To);
         long beganMs = _options.Runtime.NowMs;
         ShardReply? reply = await _pages
-            .ReadAsync(QueryBatch.EncodeScan(page, slots), CallGroupAsync, _options.RequestTimeout / 2, cancellation)
+            .ReadAsync(QueryBatch.EncodeScan(page, slots), CallGroupAsync, _options.RequestTimeout / 2, unwanted)
             .ConfigureAwait(false);
         if (reply is null)
         {
             cancellation.ThrowIfCancellationRequested();
             throw new LatticeOverloadedException(
-                $"More large pages wait for group {_group} than it serves in time. Nothing was done. "
+                "More large pages wait than the cluster serves in time. Nothing was done. "
                     + "Repeat the request later, or read fewer or smaller pages at once."
             );
         }

@@ -1,4 +1,3 @@
-using Lattice.Grains;
 using Lattice.Grains.Requests;
 
 namespace Lattice.Client.Groups;

@@ -27,7 +27,7 @@ internal sealed class MergedScan
         if (!_begun)
         {
             _begun = true;
-            await Task.WhenAll(_sources.Select(source => source.MoveNextAsync(cancellation))).ConfigureAwait(false);
+            await BeginAsync(cancellation).ConfigureAwait(false);
             foreach (Source source in _sources)
             {
                 Offer(source);
@@ -35,7 +35,7 @@ internal sealed class MergedScan
         }
         else if (_last is not null)
         {
-            await _last.MoveNextAsync(cancellation).ConfigureAwait(false);
+            await _last.MoveNextAsync(cancellation, cancellation).ConfigureAwait(false);
             Offer(_last);
         }
 
@@ -52,6 +52,29 @@ internal sealed class MergedScan
     {
         double mean = (double)wanted / groups;
         return (uint)Math.Min(wanted, Math.Ceiling(mean + (3 * Math.Sqrt(mean))) + 1);
+    }
+
+    /// <summary>The scan needs the first pages of all groups. If one is rejected, those that still wait would be read in vain.</summary>
+    private async Task BeginAsync(CancellationToken cancellation)
+    {
+        using var unwanted = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        await Task.WhenAll(_sources.Select(ReadFirstAsync)).ConfigureAwait(false);
+
+        async Task ReadFirstAsync(Source source)
+        {
+            try
+            {
+                await source.MoveNextAsync(unwanted.Token, cancellation).ConfigureAwait(false);
+            }
+            catch (LatticeOverloadedException)
+            {
+                Abandon();
+                throw;
+            }
+        }
+
+        // Not CancelAsync, which would continue on a thread that the simulator does not control.
+        void Abandon() => unwanted.Cancel();
     }
 
     private void Offer(Source source)
@@ -71,12 +94,12 @@ internal sealed class MergedScan
 
         public ScannedRecord? Current => _position < _records.Count ? _records[_position] : null;
 
-        public async Task MoveNextAsync(CancellationToken cancellation)
+        public async Task MoveNextAsync(CancellationToken unwanted, CancellationToken cancellation)
         {
             _position++;
             while (_position >= _records.Count && _next is { } wanted)
             {
-                ScanResult result = await reader.ScanAsync(wanted, slots, cancellation).ConfigureAwait(false);
+                ScanResult result = await reader.ScanAsync(wanted, slots, unwanted, cancellation).ConfigureAwait(false);
                 _records = result.Records;
                 _position = 0;
                 _next = result.Next.IsEmpty ? null : wanted with { From = result.Next, Limit = laterLimit };

@@ -1,5 +1,3 @@
-using Lattice.Grains.Requests;
-
 namespace Lattice.Client.Watches;
 
 /// <summary>The size of the changes that a watch has fetched, and its reader has not got yet. Thread-safe.</summary>

@@ -6,9 +6,6 @@ namespace Lattice.Node.Admission;
 /// <summary>Lets the large pages of all clients of this node take turns, and rejects those that would wait too long. Thread-safe.</summary>
 internal sealed class PageAdmission(RequestMetrics metrics, TimeProvider time)
 {
-    // A small read waits behind these in its replica.
-    private const int BytesAtOnce = 8 << 20;
-
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(10);
 
     private static readonly ShardReply Overloaded = new()
@@ -19,10 +16,9 @@ internal sealed class PageAdmission(RequestMetrics metrics, TimeProvider time)
             + "Repeat the request later, or read fewer or smaller pages at once.",
     };
 
-    private readonly PageQueue _queue = new(BytesAtOnce, time);
+    private readonly PageQueue _queue = new(time);
 
     public async ValueTask<ShardReply> ReadAsync(
-        uint group,
         ShardRequest page,
         Func<ShardRequest, ValueTask<ShardReply>> execute,
         CancellationToken callerLeft
@@ -36,8 +32,7 @@ internal sealed class PageAdmission(RequestMetrics metrics, TimeProvider time)
             return reply;
         }
 
-        metrics.ReadsBegin(1);
-        metrics.ReadsEnd(group, 1, ShardStatus.Overloaded, time.GetElapsedTime(arrivedAt));
+        metrics.CountOverloaded(isWrite: false);
         return Overloaded;
 
         Task<ShardReply> ExecuteAsync(ReadOnlyMemory<byte> batch)

@@ -99,7 +99,7 @@ internal sealed class RequestPipeline(
             : SendAsync(client, request, batch);
 
     private ValueTask<ShardReply> RoutePageAsync(Requester client, RequestFrame request, ShardRequest page) =>
-        pages.ReadAsync(request.Group, page, admitted => SendAsync(client, request, admitted), client.Left);
+        pages.ReadAsync(page, admitted => SendAsync(client, request, admitted), client.Left);
 
     private ValueTask<ShardReply> SendAsync(Requester client, RequestFrame request, ShardRequest batch) =>
         (IsWrite: request.Kind == RequestKind.Write, client.FollowsSlots) switch

@@ -95,6 +95,15 @@ internal sealed class RequestMetrics
         }
     }
 
+    /// <summary>Records a request that was rejected before it reached a group.</summary>
+    public void CountOverloaded(bool isWrite)
+    {
+        Kind kind = _kinds[isWrite ? 0 : 1];
+        Interlocked.Increment(ref kind.Counts[(int)ShardStatus.Overloaded]);
+        kind.NotDone.Add(1);
+        _tally.RecordFailures(1);
+    }
+
     private void End(Kind kind, uint group, int requests, ShardStatus how, TimeSpan took)
     {
         Interlocked.Add(ref kind.InFlight, -requests);

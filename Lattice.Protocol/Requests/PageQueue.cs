@@ -1,3 +1,4 @@
+using System.IO.Hashing;
 using Lattice.Protocol.Threading;
 
 namespace Lattice.Grains.Requests;
@@ -6,16 +7,20 @@ namespace Lattice.Grains.Requests;
 /// Limits how many large pages of scans are read at once, so that other requests pass them. The size of a page is unknown until it is read.
 /// So a page that finds no free turn is first tried as a small one, and waits only if it is large. Thread-safe.
 /// </summary>
-/// <param name="bytesAtOnce">The pages that run have about this size together.</param>
-/// <param name="time">The clock.</param>
-internal sealed class PageQueue(int bytesAtOnce, TimeProvider time)
+internal sealed class PageQueue(TimeProvider time)
 {
+    // A small read waits behind the pages that run, in its replica and on its connection.
+    private const int BytesAtOnce = 8 << 20;
+
     // Half of the requests that a node runs for one connection.
     private const int MaxTurns = 32;
     private const int MinTurns = 2;
     private const int UsualPageBytes = 1 << 20;
 
-    private readonly TurnQueue _turns = new(TurnsFor(bytesAtOnce, UsualPageBytes), time);
+    private readonly TurnQueue _turns = new(TurnsFor(UsualPageBytes), time);
+
+    // Many callers often read the same page, and its tries would cost too much.
+    private readonly LargeRequests _large = new();
 
     // A moving average. A lost update does no harm.
     private int _meanBytes = UsualPageBytes;
@@ -37,40 +42,53 @@ internal sealed class PageQueue(int bytesAtOnce, TimeProvider time)
             return await read(page).ConfigureAwait(false);
         }
 
+        ulong hash = XxHash3.HashToUInt64(page.Span);
         if (!_turns.TryEnter())
         {
-            ShardReply small = await read(PageQuery.AsSmall(page.Span)).ConfigureAwait(false);
-            if (small.Status != ShardStatus.Ok || PageQuery.IsAnsweredBy(page.Span, small.Payload))
+            if (!_large.Contains(hash) && await TryAsSmallAsync(page, hash, read).ConfigureAwait(false) is { } small)
             {
                 return small;
             }
 
-            if (!await _turns.EnterAsync(longestWait, cancellation).ConfigureAwait(false))
+            // With a margin, because a scan whose last page waits too long has read the others in vain.
+            if (_turns.TakesLongerThan(longestWait / 2) || !await _turns.EnterAsync(longestWait, cancellation).ConfigureAwait(false))
             {
                 return null;
             }
         }
 
-        try
-        {
-            ShardReply reply = await read(page).ConfigureAwait(false);
-            Measure(reply.Payload.Length);
-            return reply;
-        }
-        finally
-        {
-            _turns.Leave();
-        }
+        // A page without an answer no longer counts as large, so those of an unavailable group do not fill the queue.
+        Task<ShardReply> reading = await _turns.UseTurnAsync(() => read(page)).ConfigureAwait(false);
+        Measure(hash, reading.IsCompletedSuccessfully ? (await reading.ConfigureAwait(false)).Payload.Length : 0);
+        return await reading.ConfigureAwait(false);
     }
 
-    private static int TurnsFor(int bytesAtOnce, int pageBytes) => Math.Clamp(bytesAtOnce / pageBytes, MinTurns, MaxTurns);
+    private static int TurnsFor(int pageBytes) => Math.Clamp(BytesAtOnce / pageBytes, MinTurns, MaxTurns);
 
-    private void Measure(int bytes)
+    /// <summary>Returns null if the page is large.</summary>
+    private async Task<ShardReply?> TryAsSmallAsync(
+        ReadOnlyMemory<byte> page,
+        ulong hash,
+        Func<ReadOnlyMemory<byte>, Task<ShardReply>> read
+    )
     {
+        ShardReply small = await read(PageQuery.AsSmall(page.Span)).ConfigureAwait(false);
+        if (small.Status != ShardStatus.Ok || PageQuery.IsAnsweredBy(page.Span, small.Payload))
+        {
+            return small;
+        }
+
+        _large.Note(hash, isLarge: true);
+        return null;
+    }
+
+    private void Measure(ulong hash, int bytes)
+    {
+        _large.Note(hash, isLarge: bytes > PageQuery.SmallBytes);
         if (bytes > PageQuery.SmallBytes)
         {
             _meanBytes += (bytes - _meanBytes) / 8;
-            _turns.Turns = TurnsFor(bytesAtOnce, _meanBytes);
+            _turns.Turns = TurnsFor(_meanBytes);
         }
     }
 }

@@ -8,6 +8,8 @@ internal sealed class TurnQueue(int turns, TimeProvider time)
 {
     private const int MaxWaiting = 100_000;
 
+    private static readonly TimeSpan LongestUse = TimeSpan.FromSeconds(1);
+
     private readonly Lock _gate = new();
     private readonly LinkedList<TaskCompletionSource> _waiting = [];
     private readonly QueuePace _pace = new();
@@ -30,6 +32,15 @@ internal sealed class TurnQueue(int turns, TimeProvider time)
         }
     }
 
+    /// <summary>Whether a request would probably wait longer than this.</summary>
+    public bool TakesLongerThan(TimeSpan wait)
+    {
+        lock (_gate)
+        {
+            return _pace.TakesLongerThan(wait, _waiting.Count);
+        }
+    }
+
     /// <summary>Waits for a turn. Returns false if there is none in time, or if the wait is cancelled.</summary>
     public ValueTask<bool> EnterAsync(TimeSpan longestWait, CancellationToken cancellation)
     {
@@ -42,7 +53,8 @@ internal sealed class TurnQueue(int turns, TimeProvider time)
                 return ValueTask.FromResult(true);
             }
 
-            if (longestWait <= TimeSpan.Zero || _waiting.Count == MaxWaiting || _pace.TakesLongerThan(longestWait, _waiting.Count))
+            bool isTooLong = _waiting.Count == MaxWaiting || _pace.TakesLongerThan(longestWait, _waiting.Count);
+            if (isTooLong || longestWait <= TimeSpan.Zero || cancellation.IsCancellationRequested)
             {
                 return ValueTask.FromResult(false);
             }
@@ -51,6 +63,25 @@ internal sealed class TurnQueue(int turns, TimeProvider time)
         }
 
         return WaitAsync(place, longestWait, cancellation);
+    }
+
+    /// <summary>
+    /// Does the work of a turn, and ends the turn. Work that takes longer than a second waits for a group, and must not hold up the
+    /// requests of other groups, so its turn ends then.
+    /// </summary>
+    /// <returns>The task of the work, which may still run.</returns>
+    public async Task<Task<T>> UseTurnAsync<T>(Func<Task<T>> work)
+    {
+        try
+        {
+            Task<T> running = work();
+            await running.WaitAtMostAsync(LongestUse, time).ConfigureAwait(false);
+            return running;
+        }
+        finally
+        {
+            Leave();
+        }
     }
 
     /// <summary>Ends a turn. The next requests continue on this thread.</summary>

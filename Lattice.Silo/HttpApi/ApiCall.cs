@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
 using Lattice.Client;
 using Lattice.Core.Commands;
 using Lattice.Grains.Requests;
@@ -22,6 +21,7 @@ internal sealed record ApiCall(
     string? TokenName,
     StateLimits Limits,
     int FeatureLevel,
+    ListQueue Lists,
     ConnectionMemory.Account Memory,
     UnreadLimit Unread,
     CancellationToken Stopping
@@ -117,8 +117,6 @@ internal sealed record ApiCall(
             }
         }
     }
-
-    public Task ReplyAsync<T>(T report, JsonTypeInfo<T> type) => ReplyAsync(JsonSerializer.SerializeToUtf8Bytes(report, type), Json);
 
     public Task ReplyAsync(ReadOnlyMemory<byte> body, string contentType)
     {

@@ -6,6 +6,7 @@ using Lattice.Core.Telemetry;
 using Lattice.Grains.Access;
 using Lattice.Node.Admission;
 using Lattice.Node.Records;
+using Lattice.Node.Telemetry;
 using Lattice.Protocol.Streams;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Connections;
@@ -29,6 +30,8 @@ internal sealed partial class ApiMiddleware(
     ReplicaHost host,
     RequestReceiver gateway,
     ConnectionLog connections,
+    RequestMetrics metrics,
+    TimeProvider time,
     ILogger<HttpApiHost> logger,
     CancellationToken stopping,
     TokenAuthorizer? authorizer = null
@@ -39,6 +42,7 @@ internal sealed partial class ApiMiddleware(
     private static readonly ClientIdentity Anonymous = new(Token: null, Certificate: null, "the HTTP API");
 
     private readonly BrowserGuard _browsers = new(settings);
+    private readonly ListQueue _lists = new(metrics, time);
 
     /// <summary>Runs before the routing. Gives it the original path, and turns each failure into a problem.</summary>
     public async Task AnswerFailuresAsync(HttpContext http, RequestDelegate next)
@@ -67,6 +71,11 @@ internal sealed partial class ApiMiddleware(
             problem = Problems.Of(e, isWrite: !ApiCall.IsRead(http.Request)) ?? ReportDefect(e);
         }
 
+        if (problem.Code == Problems.OverloadedCode)
+        {
+            metrics.CountOverloaded(isWrite: !ApiCall.IsRead(http.Request));
+        }
+
         await ApiCall.SendAsync(http, problem).ConfigureAwait(false);
     }
 
@@ -91,7 +100,7 @@ internal sealed partial class ApiMiddleware(
         using ConnectionMemory.Account memory = gateway.Memory.Open(() => Close(connection, RefusalReason.Memory));
         var unread = new UnreadLimit(RequestConversation.PieceReadWithin, () => Close(connection, RefusalReason.Unread));
         http.Features.Set(
-            new ApiCall(http, clients.For(identity), bearer?.Name, host.Catalog.Limits, host.Level, memory, unread, stopping)
+            new ApiCall(http, clients.For(identity), bearer?.Name, host.Catalog.Limits, host.Level, _lists, memory, unread, stopping)
         );
         await next(http).ConfigureAwait(false);
     }

@@ -18,6 +18,7 @@ internal sealed class ProblemException(int status, string code, string detail) :
 internal static class Problems
 {
     public const string ContentType = "application/problem+json";
+    public const string OverloadedCode = "overloaded";
 
     private const string Invalid = "invalid-request";
 
@@ -47,7 +48,7 @@ internal static class Problems
                 "The cluster does not have all changes after this position. Begin a watch without one, and list the records again."
             ),
             LatticeDiskFullException e => NotApplied(Status507InsufficientStorage, "disk-full", e.Message),
-            LatticeOverloadedException e => NotApplied(Status503ServiceUnavailable, "overloaded", e.Message),
+            LatticeOverloadedException e => NotApplied(Status503ServiceUnavailable, OverloadedCode, e.Message),
             LatticeException e when e is LatticeUnavailableException || !isWrite => Unavailable(e.Message),
             LatticeException e => MayBeApplied(Status504GatewayTimeout, "timeout", e.Message),
             _ => null,
@@ -55,7 +56,7 @@ internal static class Problems
 
     public static ProblemReport Unavailable(string detail) => NotApplied(Status503ServiceUnavailable, "unavailable", detail);
 
-    public static ProblemException Overloaded(string detail) => new(Status503ServiceUnavailable, "overloaded", detail);
+    public static ProblemException Overloaded(string detail) => new(Status503ServiceUnavailable, OverloadedCode, detail);
 
     public static ProblemReport OfDefect() =>
         MayBeApplied(Status500InternalServerError, "defect", "The request failed on the node, whose log has the reason.");

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Globalization;
+using System.Text.Json;
 using Lattice.Client;
 using Lattice.Grains.Requests;
 using Lattice.Node.Records;
@@ -135,18 +136,22 @@ internal static class RecordRoutes
             (null, _) => new KeyRange(RequestTarget.Decode(from ?? "", encoding), RequestTarget.Decode(to ?? "", encoding)),
             _ => throw new FormatException("A list has either a prefix, or 'from' and 'to'. Remove one of them."),
         };
-        RecordPageReport page;
-        try
-        {
-            page = await RecordPageReport
-                .ReadAsync(call.Client, range, limit ?? UsualLimit, keysOnly == true, continuation, call.Aborted)
-                .ConfigureAwait(false);
-        }
-        catch (ArgumentException e) when (e.ParamName == nameof(continuation))
-        {
-            throw new FormatException("The continuation is not from a page of these keys. Send it with the parameters of its list.", e);
-        }
+        uint hash = (uint)HashCode.Combine(prefix, from, to, limit, keysOnly);
+        await call.Lists.ServeAsync(call, hash, ReadAsync).ConfigureAwait(false);
 
-        await call.ReplyAsync(page, RecordJson.ForHttp.RecordPageReport).ConfigureAwait(false);
+        async Task<byte[]> ReadAsync()
+        {
+            try
+            {
+                RecordPageReport page = await RecordPageReport
+                    .ReadAsync(call.Client, range, limit ?? UsualLimit, keysOnly == true, continuation, call.Aborted)
+                    .ConfigureAwait(false);
+                return JsonSerializer.SerializeToUtf8Bytes(page, RecordJson.ForHttp.RecordPageReport);
+            }
+            catch (ArgumentException e) when (e.ParamName == nameof(continuation))
+            {
+                throw new FormatException("The continuation is not from a page of these keys. Send it with the parameters of its list.", e);
+            }
+        }
     }
 }

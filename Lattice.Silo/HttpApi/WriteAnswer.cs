@@ -20,9 +20,12 @@ internal sealed record WriteAnswer(int Status, ulong Revision, ReadOnlyMemory<by
 
     public static WriteAnswer OfMismatch(LatticeRecord? present)
     {
-        const int Status = StatusCodes.Status412PreconditionFailed;
         string state = present is null ? "does not exist" : $"has the revision {present.Revision}";
-        ProblemReport problem = Problems.NotApplied(Status, "condition-failed", $"The record {state}. Nothing was done.");
-        return Of(problem, RecordJson.ForHttp.ProblemReport, present?.Revision ?? 0) with { Status = Status };
+        ProblemReport problem = Problems.NotApplied(
+            StatusCodes.Status412PreconditionFailed,
+            "condition-failed",
+            $"The record {state}. Nothing was done."
+        );
+        return Of(problem, RecordJson.ForHttp.ProblemReport, present?.Revision ?? 0) with { Status = problem.Status };
     }
 }

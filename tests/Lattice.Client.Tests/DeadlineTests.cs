@@ -39,7 +39,11 @@ public class DeadlineTests
         });
 
         Exception? failure = Run(() =>
-            new GroupReader(3, ReadConsistency.Linearizable, router, _options).GetAsync("a"u8.ToArray(), known: null, default)
+            new GroupReader(3, ReadConsistency.Linearizable, router, new PageQueue(_options.Runtime.Time), _options).GetAsync(
+                "a"u8.ToArray(),
+                known: null,
+                default
+            )
         );
 
         Assert.Contains("Node 3 did not answer", Assert.IsType<LatticeTimeoutException>(failure).Message, StringComparison.Ordinal);

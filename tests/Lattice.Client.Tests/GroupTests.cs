@@ -446,7 +446,13 @@ public class GroupTests
         new(3, new GroupRouter((_, _) => gateway, options), options);
 
     private static GroupReader Reader(uint group, FakeGateway gateway, LatticeClientOptions options) =>
-        new(group, ReadConsistency.Linearizable, new GroupRouter((_, _) => (IGateway)gateway, options), options);
+        new(
+            group,
+            ReadConsistency.Linearizable,
+            new GroupRouter((_, _) => (IGateway)gateway, options),
+            new PageQueue(TimeProvider.System),
+            options
+        );
 
     /// <summary>Groups of real state machines with small pages, on one RocksDB.</summary>
     private sealed class ServerGroups : IDisposable

@@ -50,7 +50,7 @@ public sealed class OverloadTests
     [Fact]
     public void Large_pages_beyond_the_capacity_are_rejected_and_none_is_read_twice()
     {
-        var reader = new GroupReader(1, ReadConsistency.Linearizable, _router, _options);
+        var reader = new GroupReader(1, ReadConsistency.Linearizable, _router, new PageQueue(_options.Runtime.Time), _options);
 
         List<Task> pages = Offer(perMillisecond: 1, () => reader.ScanAsync(Large, slots: null, default));
 
@@ -59,9 +59,21 @@ public sealed class OverloadTests
     }
 
     [Fact]
+    public void Under_overload_hardly_a_page_is_read_for_a_scan_whose_other_group_rejects_it()
+    {
+        var pages = new PageQueue(_clock);
+        var topology = new Topology(new ClusterTopology { Name = "", Slots = [new SlotRun(0, 1), new SlotRun(SlotHash.Slots / 2, 2)] });
+        GroupReader[] readers = [.. topology.Groups.Select(group => new GroupReader(group, default, _router, pages, _options))];
+
+        List<Task> scans = Offer(perMillisecond: 1, () => new MergedScan(topology, group => readers[group - 1], Large).NextAsync(default));
+
+        AssertOnlySurplusIsLost(scans, capacity: Seconds * 1000 / CallMs / 2);
+    }
+
+    [Fact]
     public void A_small_page_passes_the_large_ones()
     {
-        var reader = new GroupReader(1, ReadConsistency.Linearizable, _router, _options);
+        var reader = new GroupReader(1, ReadConsistency.Linearizable, _router, new PageQueue(_options.Runtime.Time), _options);
         Task[] large = [];
         Task small = null!;
 
@@ -102,7 +114,7 @@ public sealed class OverloadTests
     {
         var queue = new TurnQueue(turns: 1, _clock);
         Task<bool>[] burst = [.. Enumerable.Range(0, 1000).Select(_ => queue.EnterAsync(TimeSpan.FromSeconds(5), default).AsTask())];
-        Assert.Single(burst, turn => turn.IsCompleted);
+        Assert.Equal(1, burst.Count(turn => turn.IsCompleted));
         for (int turn = 0; turn < 150; turn++)
         {
             _clock.After(turn * CallMs * VirtualClock.Millisecond, queue.Leave);
@@ -111,7 +123,7 @@ public sealed class OverloadTests
         _clock.RunUntil(_clock.Now + (2 * VirtualClock.Second));
 
         // 850 wait, and 100 pass in a second.
-        Assert.True(queue.EnterAsync(TimeSpan.FromSeconds(8), default) is { IsCompletedSuccessfully: true, Result: false });
+        Assert.True(queue.EnterAsync(TimeSpan.FromSeconds(8), default).AsTask() is { IsCompletedSuccessfully: true, Result: false });
         Assert.False(queue.EnterAsync(TimeSpan.FromSeconds(9), default).AsTask().IsCompleted);
     }
 
