@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Lattice.Bench.Load;
+using Lattice.Bench.Overload;
 using Lattice.Bench.Peers.DotNextRaft;
 using Lattice.Bench.Peers.GrainStorage;
 
@@ -28,6 +29,16 @@ internal static class HiddenCommands
                     cancellation
                 )
         );
+        return command;
+    }
+
+    /// <summary>The light caller beside an overload.</summary>
+    public static Command Light()
+    {
+        var address = new Argument<string>("address");
+        var command = new Command("light") { address };
+        command.Hidden = true;
+        command.SetAction((parsed, _) => LightCaller.RunAsync(parsed.GetValue(address)!));
         return command;
     }
 

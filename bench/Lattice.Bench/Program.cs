@@ -14,6 +14,7 @@ return await new RootCommand("Measures Lattice, alone and in comparison with its
     GrantsCommand.Create(),
     GrainsCommand.Create(),
     NeighboursCommand.Create(),
+    OverloadCommand.Create(),
     WatchCommand.Create(),
     BalanceCommand.Create(),
     ScaleCommand.Create(),
@@ -23,6 +24,7 @@ return await new RootCommand("Measures Lattice, alone and in comparison with its
     LifeCommand.Create(),
     MemoryCommand.Create(),
     HiddenCommands.Load(),
+    HiddenCommands.Light(),
     HiddenCommands.Silo(),
     HiddenCommands.DotNext(),
 }

@@ -129,6 +129,8 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
 
     public string HttpAddress(int node) => $"127.0.0.1:{_ports[(4 * setup.Nodes) + node - 1]}";
 
+    public string MetricsAddress(int node) => $"127.0.0.1:{MetricsPort(node)}";
+
     /// <summary>Runs a command of the binary on this cluster, and returns its output.</summary>
     /// <exception cref="InvalidOperationException">The command failed; the message contains its output.</exception>
     public async Task<string> RunAsync(string[] arguments, CancellationToken cancellation)
