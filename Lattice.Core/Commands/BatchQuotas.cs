@@ -8,9 +8,30 @@ namespace Lattice.Core.Commands;
 /// </summary>
 internal static class BatchQuotas
 {
+    // The answer to a delete has its key.
+    private const int SmallReceiptBytes = 4 << 10;
+
     /// <summary>Returns the numbers of the commands that may add bytes, or of all that count as a request.</summary>
     public static List<int> FindLimited(ReadOnlySpan<byte> batch, bool onlyGrowing) =>
         onlyGrowing ? CommandSearch.Find(batch, Grows) : CommandSearch.Find(batch, CountsAsRequest);
+
+    /// <summary>Returns the numbers of the commands that add only a small receipt, as a delete with an idempotency key does.</summary>
+    public static List<int> FindReceipts(ReadOnlySpan<byte> batch) => CommandSearch.Find(batch, AddsOnlySmallReceipt);
+
+    private static bool AddsOnlySmallReceipt(ParsedCommand command, ReadOnlySpan<byte> batch)
+    {
+        foreach (ref readonly ParsedOperation operation in command.Operations)
+        {
+            bool isReceipt = SystemKeys.KindOf(batch[operation.Key]) == SystemKind.Receipt;
+            bool isSmallReceipt = isReceipt && batch[operation.Value].Length <= SmallReceiptBytes;
+            if (operation.Kind is OperationKind.Put or OperationKind.Increment && !isSmallReceipt)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
 
     private static bool CountsAsRequest(ParsedCommand command, ReadOnlySpan<byte> batch) =>
         Grows(command, batch) || (IsOtherRequest(command, batch) && !RenewsLock(command, batch));

@@ -9,7 +9,7 @@ namespace Lattice.Node.Admission;
 /// <summary>Counts the requests of tokens, and rejects those that exceed a quota.</summary>
 internal sealed class Quotas(LocalUsage usage)
 {
-    // Beyond this, a token cannot use records that look like those of the Orleans providers to escape its quota.
+    // Beyond this, a token cannot use receipts, or records that look like those of the Orleans providers, to escape its quota.
     private const long MaxExcessBytes = 256 << 20;
 
     /// <summary>Counts a batch; returns the rejection if a quota is reached.</summary>
@@ -76,7 +76,9 @@ internal sealed class Quotas(LocalUsage usage)
         }
 
         bool hasExceptions = usedBytes - quota < MaxExcessBytes;
-        List<int> excepted = hasExceptions ? [.. MembershipRequests.InWrites(batch), .. ProviderUpkeep.InWrites(batch)] : [];
+        List<int> excepted = hasExceptions
+            ? [.. MembershipRequests.InWrites(batch), .. ProviderUpkeep.InWrites(batch), .. BatchQuotas.FindReceipts(batch)]
+            : [];
         return [.. BatchQuotas.FindLimited(batch, onlyGrowing: true).Except(excepted)];
     }
 

@@ -3,7 +3,7 @@ namespace Lattice.Grains.Requests;
 /// <summary>Says what a group still accepts while its disk has less free space than the reserve, down to half of it.</summary>
 internal static class DiskReserve
 {
-    /// <summary>Reads and deletes pass. Over several groups, they need the record of their transaction.</summary>
+    /// <summary>Reads and deletes pass. They may need the record of their transaction, and the receipt of their idempotency key.</summary>
     public static bool Admits(OperationKind kind, ReadOnlySpan<byte> key) =>
-        kind is OperationKind.Delete or OperationKind.Get || SystemKeys.KindOf(key) == SystemKind.Transaction;
+        kind is OperationKind.Delete or OperationKind.Get || SystemKeys.KindOf(key) is SystemKind.Transaction or SystemKind.Receipt;
 }

@@ -1,4 +1,5 @@
 using Lattice.Client;
+using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
 using Lattice.Node.Records;
 using Microsoft.AspNetCore.Http;
@@ -80,8 +81,7 @@ internal sealed class IdempotentWrite(ApiCall call, IdempotencyKey key, Func<ulo
 
         return _created switch
         {
-            // Without a receipt, a delayed repetition could still succeed after the caller has learned that its condition failed.
-            null => await StoreAsync(answer, Condition.IsAbsent(key.Record)).ConfigureAwait(false),
+            null => await StoreVerdictAsync(answer).ConfigureAwait(false),
             ({ AwaitsAnswer: true }, var revision) => await StoreIfPossibleAsync(answer, Condition.HasRevision(key.Record, revision))
                 .ConfigureAwait(false),
             _ => answer,
@@ -130,6 +130,22 @@ internal sealed class IdempotentWrite(ApiCall call, IdempotencyKey key, Func<ulo
             Records = [.. result.Records.SkipLast(1)],
             Held = [.. result.Held.SkipLast(1)],
         };
+    }
+
+    /// <summary>Without this receipt, a delayed repetition could succeed after the caller has learned that its condition failed.</summary>
+    private async Task<WriteAnswer> StoreVerdictAsync(WriteAnswer answer)
+    {
+        try
+        {
+            return await StoreAsync(answer, Condition.IsAbsent(key.Record)).ConfigureAwait(false);
+        }
+        catch (LatticeQuotaException e) when (e.Quota == AccessRefusal.BytesQuota && answer.Shorten is { } shorten)
+        {
+            // A token at its quota can still read in a transaction, and store a small receipt.
+            WriteAnswer brief = shorten();
+            WriteAnswer stored = await StoreAsync(brief, Condition.IsAbsent(key.Record)).ConfigureAwait(false);
+            return ReferenceEquals(stored, brief) ? answer : stored;
+        }
     }
 
     /// <summary>For a write that has been applied. Its caller has to learn that, whatever becomes of the receipt.</summary>

@@ -47,6 +47,10 @@ public sealed class HttpFailureTests
 
         rejected.AssertNotApplied(507, "bytes-quota");
         Assert.Equal(first.Text, (await ofSmall.SendAsync("PUT records/small/a", "", Header)).Text);
+        await cluster.Operator.PutAsync("small/large", new string('x', 10_000));
+        Answer read = await ofSmall.SendAsync("POST transactions", """{"then":[{"get":{"key":"small/large"}}]}""", "Idempotency-Key: read");
+        Assert.Equal(10_000, ((string?)read.Json["results"]?[0]?["value"])?.Length);
+        Assert.True((bool?)(await ofSmall.SendAsync("DELETE records/small/a", null, "Idempotency-Key: delete")).Json["deleted"]);
     }
 
     [Theory]
@@ -106,6 +110,8 @@ public sealed class HttpFailureTests
         (await api.SendAsync("PUT records/a", "new")).AssertNotApplied(507, "disk-full");
         Assert.Equal("kept", (await api.SendAsync("GET records/a")).Text);
         Assert.Equal(200, (await api.SendAsync("DELETE records/a")).Status);
+        (await api.SendAsync("PUT records/a", "new", "Idempotency-Key: put")).AssertNotApplied(507, "disk-full");
+        Assert.Equal(200, (await api.SendAsync("DELETE records/a", null, "Idempotency-Key: delete")).Status);
     }
 
     [Fact]
