@@ -191,7 +191,7 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
         private Topology _known = known;
 
         // What the transaction has last waited for.
-        private string _obstacle = "Its attempts were too slow, or its conditions kept changing. Run fewer transactions at once.";
+        private string _obstacle = "A group has not answered in time, or the conditions kept changing. Check 'lattice status'.";
 
         public Func<int, uint> Map => _known.GroupOf;
 

@@ -34,7 +34,11 @@ internal static class BatchQuotas
     }
 
     private static bool CountsAsRequest(ParsedCommand command, ReadOnlySpan<byte> batch) =>
-        Grows(command, batch) || (IsOtherRequest(command, batch) && !RenewsLock(command, batch));
+        (Grows(command, batch) && !StoresAnswer(command, batch)) || (IsOtherRequest(command, batch) && !RenewsLock(command, batch));
+
+    /// <summary>Such a command completes a request that has been counted.</summary>
+    private static bool StoresAnswer(ParsedCommand command, ReadOnlySpan<byte> batch) =>
+        command.Operations is [var only] && SystemKeys.KindOf(batch[only.Key]) == SystemKind.Receipt;
 
     private static bool Grows(ParsedCommand command, ReadOnlySpan<byte> batch)
     {

@@ -20,7 +20,7 @@ internal sealed class CommandRules(StateLimits limits, SlotOwnership slots)
     public (RefusalReason Code, string Message) Check(ParsedCommand command, ReadOnlySpan<byte> batch, int level)
     {
         int most = limits.MaxTransactionOperations;
-        if (command.OperationCount > most || command.ConditionCount > most)
+        if (Math.Max(command.OperationCount, command.ConditionCount) > most + (HasReceipt(command, batch, level) ? 1 : 0))
         {
             return (
                 RefusalReason.TransactionTooLarge,
@@ -112,6 +112,20 @@ internal sealed class CommandRules(StateLimits limits, SlotOwnership slots)
                 $"An end of the range has {length} bytes; the limit of a key is {limits.MaxKeyBytes} (max_key_bytes)."
             )
             : default;
+    }
+
+    /// <summary>The node adds a receipt to a caller's transaction, which may have the whole limit itself.</summary>
+    private static bool HasReceipt(ParsedCommand command, ReadOnlySpan<byte> batch, int level)
+    {
+        foreach (ref readonly ParsedCondition condition in command.Conditions)
+        {
+            if (SystemKeys.KindOf(batch[condition.Key]) == SystemKind.Receipt)
+            {
+                return level >= FeatureLevels.Receipts;
+            }
+        }
+
+        return false;
     }
 
     private static bool MayExceedValueLimit(ReadOnlySpan<byte> key, int level) =>

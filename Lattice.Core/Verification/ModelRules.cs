@@ -18,7 +18,8 @@ internal sealed class ModelRules(StateLimits limits, SlotOwnership slots, Parsed
             return WhyRefusedInternally(batch);
         }
 
-        if (Math.Max(command.OperationCount, command.ConditionCount) > limits.MaxTransactionOperations)
+        int excess = Math.Max(command.OperationCount, command.ConditionCount) - limits.MaxTransactionOperations;
+        if (excess > 1 || (excess == 1 && !ComparesReceipt(batch)))
         {
             return RefusalReason.TransactionTooLarge;
         }
@@ -100,6 +101,17 @@ internal sealed class ModelRules(StateLimits limits, SlotOwnership slots, Parsed
 
         slot = own;
         return slots.Owns(own) ? RefusalReason.None : RefusalReason.WrongGroup;
+    }
+
+    private bool ComparesReceipt(ReadOnlySpan<byte> batch)
+    {
+        bool compares = false;
+        foreach (ParsedCondition condition in command.Conditions)
+        {
+            compares |= SystemKeys.KindOf(batch[condition.Key]) == SystemKind.Receipt;
+        }
+
+        return compares && Level >= FeatureLevels.Receipts;
     }
 
     private bool IsReserved(ReadOnlySpan<byte> key) => Level >= FeatureLevels.SystemRecords && SystemKeys.IsSystem(key);

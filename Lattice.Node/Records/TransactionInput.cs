@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -179,7 +180,13 @@ internal sealed record RecordInput
     public bool IsKeyOnly => !IsForPut && Ttl is null && By is null;
 
     [JsonIgnore]
-    public TimeSpan? TimeToLive => Ttl is { } ttl ? DurationText.ParseTimeToLive(ttl.ToString()) : null;
+    public TimeSpan? TimeToLive => Ttl is { } ttl ? DurationText.ParseTimeToLive(TextOf(ttl)) : null;
+
+    // Python writes a number of seconds that was computed as 60.0.
+    private static string TextOf(JsonElement ttl) =>
+        ttl.ValueKind == JsonValueKind.Number && ttl.TryGetDecimal(out decimal seconds) && decimal.IsInteger(seconds)
+            ? seconds.ToString("0", CultureInfo.InvariantCulture)
+            : ttl.ToString();
 }
 
 /// <summary>Decodes fields that are given as text or base64.</summary>

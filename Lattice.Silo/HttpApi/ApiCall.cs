@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using System.Text.Json;
 using Lattice.Client;
 using Lattice.Core.Commands;
+using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
 using Lattice.Node.Records;
 using Lattice.Protocol.Streams;
@@ -13,12 +14,12 @@ namespace Lattice.Silo.HttpApi;
 
 /// <summary>
 /// An admitted request. Its client acts with the permissions of the caller. Its body and its response count towards the memory of the
-/// node's client connections. It has no token name if callers need no token.
+/// node's client connections. It has no token if callers need no token.
 /// </summary>
 internal sealed record ApiCall(
     HttpContext Http,
     LatticeClient Client,
-    string? TokenName,
+    TokenRecord? Token,
     StateLimits Limits,
     int FeatureLevel,
     ListQueue Lists,

@@ -76,7 +76,8 @@ internal sealed partial class ApiMiddleware(
             metrics.CountOverloaded(isWrite: !ApiCall.IsRead(http.Request));
         }
 
-        await ApiCall.SendAsync(http, problem).ConfigureAwait(false);
+        bool mayBeRepeated = !ApiCall.IsRead(http.Request) && http.Request.Headers.ContainsKey(IdempotencyKey.Header);
+        await ApiCall.SendAsync(http, mayBeRepeated ? Problems.OfPossibleRepetition(problem) : problem).ConfigureAwait(false);
     }
 
     /// <summary>Runs after the routing. Identifies the caller, before anything of its body is read.</summary>
@@ -100,7 +101,7 @@ internal sealed partial class ApiMiddleware(
         using ConnectionMemory.Account memory = gateway.Memory.Open(() => Close(connection, RefusalReason.Memory));
         var unread = new UnreadLimit(RequestConversation.PieceReadWithin, () => Close(connection, RefusalReason.Unread));
         http.Features.Set(
-            new ApiCall(http, clients.For(identity), bearer?.Name, host.Catalog.Limits, host.Level, _lists, memory, unread, stopping)
+            new ApiCall(http, clients.For(identity), bearer, host.Catalog.Limits, host.Level, _lists, memory, unread, stopping)
         );
         await next(http).ConfigureAwait(false);
     }

@@ -45,8 +45,8 @@ internal sealed record IdempotencyKey(byte[] Record, UInt128 Request)
             );
         }
 
-        OwnerTag owner = call.TokenName is null ? default : OwnerTag.Of(call.TokenName);
-        return new IdempotencyKey(SystemKeys.Receipt(owner, Hash([call.TokenName, text], [])), Hash(MeaningOf(request), body));
+        OwnerTag owner = call.Token is null ? default : OwnerTag.Of(call.Token.Name);
+        return new IdempotencyKey(SystemKeys.Receipt(owner, Hash([call.Token?.Name, text], [])), Hash(MeaningOf(request), body));
     }
 
     private static string?[] MeaningOf(HttpRequest request) =>

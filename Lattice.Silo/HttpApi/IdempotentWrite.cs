@@ -18,6 +18,9 @@ internal sealed class IdempotentWrite(ApiCall call, IdempotencyKey key, Func<ulo
 {
     public const string ReplayedHeader = "Idempotent-Replayed";
 
+    // Each request of a proxy may have a receipt, and the results of gets would soon fill a quota.
+    private const int MaxReceiptBytes = 16 << 10;
+
     private static readonly TimeSpan Retention = TimeSpan.FromHours(1);
 
     // The first request has this long to add its answer. After that, its node has probably failed.
@@ -27,20 +30,25 @@ internal sealed class IdempotentWrite(ApiCall call, IdempotencyKey key, Func<ulo
     // The receipt that this request has created together with its operations, and its revision.
     private (Receipt Receipt, ulong Revision)? _created;
 
+    /// <summary>A repetition does not send the operations of 'else' again, so nothing else checks its grants for them.</summary>
+    private IReadOnlyList<Operation> Else { get; init; } = [];
+
     /// <summary>Answers a write of records, with or without an idempotency key.</summary>
     /// <param name="call">The request.</param>
     /// <param name="body">Its body.</param>
     /// <param name="write">Makes the write, of which at most one command succeeds and changes records.</param>
     /// <param name="recall">Returns the answer to a write of which only the revision and the branch are known.</param>
+    /// <param name="otherwise">The operations of its branch 'else'.</param>
     public static async Task ServeAsync(
         ApiCall call,
         byte[] body,
         Func<CommandRunner, Task<WriteAnswer>> write,
-        Func<ulong, TransactionBranch, WriteAnswer> recall
+        Func<ulong, TransactionBranch, WriteAnswer> recall,
+        IReadOnlyList<Operation>? otherwise = null
     )
     {
         Task<WriteAnswer> answer = IdempotencyKey.Of(call, body) is { } key
-            ? new IdempotentWrite(call, key, recall).WriteAsync(write)
+            ? new IdempotentWrite(call, key, recall) { Else = otherwise ?? [] }.WriteAsync(write)
             : write((command, _) => call.Client.ExecuteAsync(command, call.Aborted));
         await call.ReplyAsync(await answer.ConfigureAwait(false)).ConfigureAwait(false);
     }
@@ -141,7 +149,7 @@ internal sealed class IdempotentWrite(ApiCall call, IdempotencyKey key, Func<ulo
         }
         catch (LatticeQuotaException e) when (e.Quota == AccessRefusal.BytesQuota && answer.Shorten is { } shorten)
         {
-            // A token at its quota can still read in a transaction, and store a small receipt.
+            // A token at its quota can still store a small receipt.
             WriteAnswer brief = shorten();
             WriteAnswer stored = await StoreAsync(brief, Condition.IsAbsent(key.Record)).ConfigureAwait(false);
             return ReferenceEquals(stored, brief) ? answer : stored;
@@ -165,7 +173,7 @@ internal sealed class IdempotentWrite(ApiCall call, IdempotencyKey key, Func<ulo
     private async Task<WriteAnswer> StoreAsync(WriteAnswer answer, Condition unchanged)
     {
         byte[] value = Encode(answer);
-        if (value.Length > call.Limits.MaxValueBytes && answer.Shorten is { } shorten)
+        if (value.Length > Math.Min(MaxReceiptBytes, call.Limits.MaxValueBytes) && answer.Shorten is { } shorten)
         {
             value = Encode(shorten());
         }
@@ -175,7 +183,7 @@ internal sealed class IdempotentWrite(ApiCall call, IdempotencyKey key, Func<ulo
             ? await ReplayAsync(found).ConfigureAwait(false)
             : answer;
 
-        byte[] Encode(WriteAnswer stored) => new Receipt(key.Request, TransactionBranch.Then, AwaitsAnswer: false, stored).Encode();
+        byte[] Encode(WriteAnswer stored) => new Receipt(key.Request, answer.Branch, AwaitsAnswer: false, stored).Encode();
     }
 
     private async Task<WriteAnswer> ReplayAsync(LatticeRecord found)
@@ -186,6 +194,19 @@ internal sealed class IdempotentWrite(ApiCall call, IdempotencyKey key, Func<ulo
             await Task.Delay(AnswerPause, call.Aborted).ConfigureAwait(false);
             found = await FindAsync().ConfigureAwait(false) ?? found;
             receipt = Read(found);
+        }
+
+        if (
+            receipt.Branch == TransactionBranch.Else
+            && call.Token is { } token
+            && !Else.All(o => Permissions.Of(token).MayRead(o.Key.Span))
+        )
+        {
+            throw new ProblemException(
+                StatusCodes.Status403Forbidden,
+                "forbidden",
+                "The first request with this key has taken the branch 'else', whose keys the token may no longer read."
+            );
         }
 
         call.Http.Response.Headers[ReplayedHeader] = "true";

@@ -21,6 +21,7 @@ internal static class Problems
     public const string OverloadedCode = "overloaded";
 
     private const string Invalid = "invalid-request";
+    private const string KeysCount = $"Each {IdempotencyKey.Header} counts too, for an hour.";
 
     public static ProblemReport NotApplied(int status, string code, string detail) =>
         new(status, ReasonPhrases.GetReasonPhrase(status), code, ProblemReport.NotApplied, detail);
@@ -58,6 +59,23 @@ internal static class Problems
 
     public static ProblemException Overloaded(string detail) => new(Status503ServiceUnavailable, OverloadedCode, detail);
 
+    /// <summary>
+    /// A request with an idempotency key may be a repetition, which a proxy makes without its caller's knowledge. If the node could not
+    /// read its receipt, "nothing was done" would hold only for this attempt.
+    /// </summary>
+    public static ProblemReport OfPossibleRepetition(ProblemReport problem) =>
+        problem is { Outcome: ProblemReport.NotApplied, Status: Status503ServiceUnavailable or Status429TooManyRequests }
+            ? problem with
+            {
+                Outcome = ProblemReport.Unknown,
+                Detail =
+                    problem
+                        .Detail.Replace("nothing was done", "this attempt did nothing", StringComparison.Ordinal)
+                        .Replace("Nothing was done", "This attempt did nothing", StringComparison.Ordinal)
+                    + $" An earlier one with the same {IdempotencyKey.Header} may have been applied. Repeat the request with that key.",
+            }
+            : problem;
+
     public static ProblemReport OfDefect() =>
         MayBeApplied(Status500InternalServerError, "defect", "The request failed on the node, whose log has the reason.");
 
@@ -78,7 +96,7 @@ internal static class Problems
             ),
             AccessRefusal.RoleTooLow or AccessRefusal.OutsideGrant => NotApplied(Status403Forbidden, "forbidden", detail),
             AccessRefusal.RequestQuota => NotApplied(Status429TooManyRequests, "request-quota", detail),
-            AccessRefusal.BytesQuota => NotApplied(Status507InsufficientStorage, "bytes-quota", detail),
+            AccessRefusal.BytesQuota => NotApplied(Status507InsufficientStorage, "bytes-quota", $"{detail} {KeysCount}"),
             _ => NotApplied(Status401Unauthorized, "unauthenticated", detail),
         };
 

@@ -5,7 +5,7 @@ namespace Lattice.Silo.HttpApi;
 
 /// <summary>The value of the record that an idempotency key has (<c>docs/internals/state-format.md</c>).</summary>
 /// <param name="Request">Hash of the request.</param>
-/// <param name="Branch">Which operations were applied together with the receipt.</param>
+/// <param name="Branch">The branch that the request has taken.</param>
 /// <param name="AwaitsAnswer">Whether a second write is to add the answer, because it depends on the records.</param>
 /// <param name="Answer">Null if the revision of the receipt is all that is known.</param>
 internal sealed record Receipt(UInt128 Request, TransactionBranch Branch, bool AwaitsAnswer, WriteAnswer? Answer = null)

@@ -32,19 +32,34 @@ internal static class TransactionRoute
 
         CheckBranch("then", transaction.Conditions, transaction.Then, call);
         CheckBranch("else", transaction.Conditions, transaction.Else, call);
-        await IdempotentWrite.ServeAsync(call, body, WriteAsync, (revision, branch) => Recall(branch, revision)).ConfigureAwait(false);
+        if (transaction.Then.Concat(transaction.Else).All(operation => operation.Kind == RecordOperation.Get))
+        {
+            // Like any read, it can be repeated without a receipt.
+            WriteAnswer read = await WriteAsync((command, _) => call.Client.ExecuteAsync(command, call.Aborted)).ConfigureAwait(false);
+            await call.ReplyAsync(read).ConfigureAwait(false);
+            return;
+        }
+
+        await IdempotentWrite
+            .ServeAsync(call, body, WriteAsync, (revision, branch) => Recall(branch, revision), transaction.Else)
+            .ConfigureAwait(false);
 
         async Task<WriteAnswer> WriteAsync(CommandRunner execute)
         {
             TransactionOutcome outcome = await transaction.RunAsync(execute).ConfigureAwait(false);
+            TransactionBranch branch = outcome.Succeeded ? TransactionBranch.Then : TransactionBranch.Else;
             return WriteAnswer.Of(TransactionReport.Of(outcome), RecordJson.ForHttp.TransactionReport) with
             {
-                Shorten = () => Recall(outcome.Succeeded ? TransactionBranch.Then : TransactionBranch.Else, outcome.Done?.Revision),
+                Branch = branch,
+                Shorten = () => Recall(branch, outcome.Done?.Revision),
             };
         }
 
         WriteAnswer Recall(TransactionBranch branch, ulong? revision) =>
-            WriteAnswer.Of(TransactionReport.Recall(transaction, branch, revision), RecordJson.ForHttp.TransactionReport);
+            WriteAnswer.Of(TransactionReport.Recall(transaction, branch, revision), RecordJson.ForHttp.TransactionReport) with
+            {
+                Branch = branch,
+            };
     }
 
     /// <exception cref="FormatException">The transaction is invalid.</exception>

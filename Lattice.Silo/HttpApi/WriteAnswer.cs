@@ -12,7 +12,10 @@ namespace Lattice.Silo.HttpApi;
 /// <param name="Body">Its JSON.</param>
 internal sealed record WriteAnswer(int Status, ulong Revision, ReadOnlyMemory<byte> Body)
 {
-    /// <summary>Is stored instead if this answer is larger than a value.</summary>
+    /// <summary>The branch of a transaction whose results it has.</summary>
+    public TransactionBranch Branch { get; init; }
+
+    /// <summary>Is stored instead if this answer is too large.</summary>
     public Func<WriteAnswer>? Shorten { get; init; }
 
     public static WriteAnswer Of<T>(T report, JsonTypeInfo<T> type, ulong revision = 0) =>

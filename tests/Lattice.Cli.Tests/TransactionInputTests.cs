@@ -38,6 +38,10 @@ public sealed class TransactionInputTests
         Assert.Equal(amount, Assert.Single(Parse($$$"""{"then":[{"increment":{"key":"a"{{{field}}} }}]}""").Then).Delta);
 
     [Fact]
+    public void A_time_to_live_may_be_a_whole_number_with_a_point() =>
+        Assert.Equal(60_000UL, Assert.Single(Parse("""{"then":[{"expire":{"key":"a","ttl":60.0}}]}""").Then).TimeToLiveMs);
+
+    [Fact]
     public void A_generated_client_may_send_null_for_the_fields_that_it_does_not_use()
     {
         const string Put = """{"key":"a","keyBase64":null,"value":"1","valueBase64":null,"ttl":null,"lease":null,"by":null}""";

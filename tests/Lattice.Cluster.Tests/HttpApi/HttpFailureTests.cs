@@ -48,9 +48,31 @@ public sealed class HttpFailureTests
         rejected.AssertNotApplied(507, "bytes-quota");
         Assert.Equal(first.Text, (await ofSmall.SendAsync("PUT records/small/a", "", Header)).Text);
         await cluster.Operator.PutAsync("small/large", new string('x', 10_000));
-        Answer read = await ofSmall.SendAsync("POST transactions", """{"then":[{"get":{"key":"small/large"}}]}""", "Idempotency-Key: read");
+        const string DeleteOrRead = """
+            {"compare":[{"key":"small/large","found":false}],"then":[{"delete":{"key":"small/a"}}],"else":[{"get":{"key":"small/large"}}]}
+            """;
+        Answer read = await ofSmall.SendAsync("POST transactions", DeleteOrRead, "Idempotency-Key: read");
         Assert.Equal(10_000, ((string?)read.Json["results"]?[0]?["value"])?.Length);
         Assert.True((bool?)(await ofSmall.SendAsync("DELETE records/small/a", null, "Idempotency-Key: delete")).Json["deleted"]);
+    }
+
+    [Fact]
+    public async Task A_repetition_shows_no_record_that_its_token_may_no_longer_read()
+    {
+        const string Body = """
+            {"compare":[{"key":"shop/a","found":true}],"then":[{"delete":{"key":"shop/a"}}],"else":[{"get":{"key":"secret"}}]}
+            """;
+        await using TokenCluster cluster = await TokenCluster.StartAsync(configure: ApiCaller.SwitchOn());
+        await cluster.Operator.PutAsync("secret", "hidden value");
+        using var before = ApiCaller.Of(cluster.Nodes, token: await cluster.CreateAsync("shop", "write:shop/ read:secret"));
+        Answer first = await before.SendAsync("POST transactions", Body, "Idempotency-Key: same");
+        Assert.Contains("hidden value", first.Text, StringComparison.Ordinal);
+        Assert.Equal(first.Text, (await before.SendAsync("POST transactions", Body, "Idempotency-Key: same")).Text);
+
+        Assert.Equal(TokenOutcome.Done, (await cluster.Operator.Administration.RevokeTokenAsync("shop", "test")).Outcome);
+        using var after = ApiCaller.Of(cluster.Nodes, token: await cluster.CreateAsync("shop", "write:shop/"));
+
+        Assert.Equal(403, (await after.SendAsync("POST transactions", Body, "Idempotency-Key: same")).Status);
     }
 
     [Theory]
@@ -130,8 +152,11 @@ public sealed class HttpFailureTests
         await cluster.StopAsync(3);
 
         Assert.Equal("unavailable", await ReadProblemAsync(onStopping));
+        Task<Answer> repeated = last.SendAsync("PUT records/a", "", "Idempotency-Key: perhaps-sent-before");
         Answer[] answers = await Task.WhenAll(last.SendAsync("GET records/a"), last.SendAsync("PUT records/a", ""));
         Assert.All(answers, answer => answer.AssertNotApplied(503, "unavailable"));
+        Assert.Equal("unknown", (string?)(await repeated).Json["outcome"]);
+        Assert.DoesNotContain("nothing was done", (await repeated).Text, StringComparison.OrdinalIgnoreCase);
         Assert.Equal("unavailable", await ReadProblemAsync(onLast));
         await cluster.StartAsync(2, 3);
         await cluster.WaitUntilLedAsync();

@@ -69,7 +69,7 @@ public sealed class IdempotencyTests(HttpApiTests.OpenNode node) : IClassFixture
     [InlineData("PUT records/reused/a?ttl=1h", "body", "")]
     [InlineData("PUT records/reused/a", "body", "If-Match: *")]
     [InlineData("DELETE records/reused/a", null, "")]
-    [InlineData("POST transactions", """{"then":[{"get":{"key":"reused/a"}}]}""", "")]
+    [InlineData("POST transactions", """{"then":[{"delete":{"key":"reused/a"}}]}""", "")]
     [InlineData("POST leases?ttl=1h", null, "")]
     public async Task The_same_key_with_another_request_is_an_error(string line, string? body, string header)
     {
@@ -98,7 +98,7 @@ public sealed class IdempotencyTests(HttpApiTests.OpenNode node) : IClassFixture
     public async Task A_repetition_says_so_if_the_results_were_too_large_to_keep()
     {
         const string Body = """{"then":[{"increment":{"key":"big/count"}},{"get":{"key":"big/value"}}]}""";
-        await Client.PutAsync("big/value", new string('x', 1 << 20));
+        await Client.PutAsync("big/value", new string('x', 20_000));
         Answer first = await SendAsync("POST transactions", Body);
 
         Answer repeated = await SendAsync("POST transactions", Body);
@@ -106,6 +106,29 @@ public sealed class IdempotencyTests(HttpApiTests.OpenNode node) : IClassFixture
         Assert.Equal(2, first.Json["results"]!.AsArray().Count);
         Assert.Equal($$"""{"succeeded":true,"revision":"{{first.Json["revision"]}}","results":[],"resultsLost":true}""", repeated.Text);
         Assert.Equal("1", (await Client.GetAsync("big/count"))!.Text);
+    }
+
+    [Fact]
+    public async Task A_transaction_with_a_key_may_have_as_many_operations_as_one_without()
+    {
+        IEnumerable<string> puts = Enumerable.Range(0, 128).Select(number => $$$"""{"put":{"key":"{full}/{{{number}}}","value":""}}""");
+        string body = $$"""{"then":[{{string.Join(',', puts)}}]}""";
+
+        // Some of these receipts are in the group of the tag.
+        for (int number = 0; number < 12; number++)
+        {
+            Assert.Equal(200, (await node.Api.SendAsync("POST transactions", body, $"Idempotency-Key: full-{number}")).Status);
+        }
+    }
+
+    [Fact]
+    public async Task A_transaction_that_only_reads_leaves_no_receipt()
+    {
+        int before = (await ReadReceiptsAsync()).Count;
+
+        Assert.Equal(200, (await SendAsync("POST transactions", """{"then":[{"get":{"key":"any"}}]}""")).Status);
+
+        Assert.Equal(before, (await ReadReceiptsAsync()).Count);
     }
 
     [Fact]

@@ -87,10 +87,6 @@ public sealed class OpenApiTests
         {
             (schema.Type, schema.Format) = (JsonSchemaType.String, null);
         }
-        else if (property.Name == "by")
-        {
-            schema.Type &= ~JsonSchemaType.Null;
-        }
         else if (property.Name == "ttl")
         {
             (schema.Type, schema.Description) = (JsonSchemaType.String, Parameters.TimeToLive);
