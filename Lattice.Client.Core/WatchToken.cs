@@ -16,7 +16,7 @@ public sealed class WatchToken
     private const byte PlainVersion = 1;
     private const byte CompactVersion = 2;
 
-    // Version 0.5.0 reads only the plain form, so that is kept while proxies accept it: up to about 100 groups.
+    // Version 0.5.0 reads only the plain form, so that is kept while proxies accept it: up to about 80 groups.
     private const int LongestPlainBytes = 2400;
 
     internal WatchToken(ulong cluster, ImmutableList<WatchCursor?> cursors) => (Cluster, Cursors) = (cluster, cursors);
