@@ -22,6 +22,7 @@ internal sealed class ClusterReplay
     private readonly IStateEngine _engine;
     private readonly CausalOrder _order;
     private SystemCatalog _catalog = SystemCatalog.Empty;
+    private ulong _latestMs;
 
     /// <summary>Installs the snapshot in an empty engine.</summary>
     /// <exception cref="SnapshotCorruptException">The rows of a group do not have its digest.</exception>
@@ -46,6 +47,9 @@ internal sealed class ClusterReplay
     /// <summary>Gets each change of a record, with the time of its entry.</summary>
     public Action<ulong, Effect>? Changed { get; set; }
 
+    /// <summary>Entries that wait for no cause, because they have none in any log.</summary>
+    public required HashSet<(uint Group, ulong Index)> Invented { get; init; }
+
     /// <summary>Time of the latest entry that has changed the catalog or the owner of slots; 0: none.</summary>
     public ulong LayoutChangedMs { get; private set; }
 
@@ -64,6 +68,7 @@ internal sealed class ClusterReplay
         foreach (ArchivedEntry entry in segment.Entries)
         {
             GroupOf(entry.Group).Add(entry);
+            _latestMs = Math.Max(_latestMs, entry.TimeMs);
         }
     }
 
@@ -85,20 +90,19 @@ internal sealed class ClusterReplay
     }
 
     /// <summary>
-    /// Commits the oldest waiting entry if it is from before a time, and returns its group and time. Its cause is then in no log: a client
-    /// has broken the protocol of its own transaction, and must not end the archive for all others.
+    /// Adds the oldest waiting entry to <see cref="Invented"/> if it is overdue, and returns its group and time. A client has then broken
+    /// the protocol of its own transaction, and must not end the archive for all others.
     /// </summary>
-    public (uint Group, ulong TimeMs)? CommitWithoutCause(ulong beforeMs)
+    public (uint Group, ulong TimeMs)? FindInvented(ulong untilMs, ulong overdueMs)
     {
-        ReplayedGroup? oldest = Groups.Where(group => group.Next?.TimeMs < beforeMs).MinBy(group => group.Next!.Value.TimeMs);
-        if (oldest is null || oldest.Id == SystemCatalog.Group || _order.Allows(oldest))
+        // An entry that waits for its time may be the cause, however late that is: the clock of its leader may have been ahead.
+        if (_latestMs >= Moment.Before(untilMs, LastSteps))
         {
             return null;
         }
 
-        ulong timeMs = oldest.Next!.Value.TimeMs;
-        Commit(oldest);
-        return (oldest.Id, timeMs);
+        ReplayedGroup? oldest = Groups.Where(group => group.Next?.TimeMs < overdueMs).MinBy(group => group.Next!.Value.TimeMs);
+        return oldest?.Next is { } next && Invented.Add((oldest.Id, next.Position.Index)) ? (oldest.Id, next.TimeMs) : null;
     }
 
     private static byte[] LayoutKeyOf(uint group) => group == SystemCatalog.Group ? CatalogKey : [];
@@ -115,7 +119,7 @@ internal sealed class ClusterReplay
             return false;
         }
 
-        if (group.Id != SystemCatalog.Group && !_order.Allows(group))
+        if (group.Id != SystemCatalog.Group && !_order.Allows(group) && !Invented.Contains((group.Id, next.Position.Index)))
         {
             return false;
         }

@@ -18,6 +18,10 @@ internal sealed class PointInTime(Timeline timeline, IDisk disk, string scratch,
     // A consistent state may be earlier than the moment, by the difference of the leaders' clocks.
     private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(5);
 
+    // An entry waits for those of other groups until the archive is complete this far beyond it.
+    private static readonly TimeSpan LongestWaitForCause = TimeSpan.FromMinutes(1);
+
+    private readonly HashSet<(uint Group, ulong Index)> _invented = [];
     private long _bytes;
 
     /// <summary>Is called with the bytes that were read so far, and the moment that they reach.</summary>
@@ -29,37 +33,45 @@ internal sealed class PointInTime(Timeline timeline, IDisk disk, string scratch,
     /// <summary>Null: an interrupted replay begins again.</summary>
     public ReplayJournal? Journal { get; init; }
 
-    /// <summary>An entry waits for those of other groups until the archive is complete this far beyond it.</summary>
-    public TimeSpan LongestWaitForCause { get; init; } = TimeSpan.FromMinutes(1);
-
     private string SnapshotPath => Path.Combine(scratch, "archived.snap");
 
     /// <exception cref="ArchiveException">The moment cannot be restored. The message has the last one that can.</exception>
     public async Task<RestoredState> RestoreAsync(ulong atMs)
     {
         ReplayProgress fetched = await FetchSnapshotAsync(atMs);
-        (RestoredState state, ulong? movedMs) = await ReplayAsync(fetched, atMs, changed: null);
-        while (movedMs is { } changeOfSlotsMs)
+        RestoredState state = await ReplayToWholeLayoutAsync(fetched, atMs);
+        if (FallsShort(state, atMs))
         {
-            // The leaders' clocks differ, so the catalog was ahead of a move of slots or behind it. The moment before may be whole.
             state.Dispose();
-            (state, movedMs) = await ReplayAsync(fetched, changeOfSlotsMs - 1, changed: null);
+            state = await FindsInventedStepsAsync(fetched, atMs) ? await ReplayToWholeLayoutAsync(fetched, atMs) : throw Inconsistent();
         }
 
-        ulong reachedMs = state.Info.CreatedMs;
-        if (reachedMs < Moment.Before(atMs, Tolerance))
+        if (FallsShort(state, atMs))
         {
             state.Dispose();
-            throw Unreachable("The groups have no consistent state at that time.", Math.Max(reachedMs, fetched.Snapshot.TakenMs));
+            throw Inconsistent();
         }
 
         return state;
+
+        ArchiveException Inconsistent() =>
+            Unreachable("The groups have no consistent state at that time.", Math.Max(state.Info.CreatedMs, fetched.Snapshot.TakenMs));
     }
 
     /// <summary>Reports the changes of all records until a moment, from the last snapshot before another one.</summary>
     /// <exception cref="ArchiveException">The changes so far are not all, and the last of them may be wrong.</exception>
-    public async Task TraceAsync(ulong sinceMs, ulong untilMs, Action<ulong, Effect> changed) =>
-        (await ReplayAsync(await FetchSnapshotAsync(sinceMs), untilMs, changed)).State.Dispose();
+    public async Task TraceAsync(ulong sinceMs, ulong untilMs, Action<ulong, Effect> changed)
+    {
+        using RestoredState state = (await ReplayAsync(await FetchSnapshotAsync(sinceMs), untilMs, changed)).State;
+        if (FallsShort(state, untilMs))
+        {
+            Warn?.Invoke(
+                $"Changes after {Moment.Text(state.Info.CreatedMs)} may be missing: a transaction of that time depends on later entries."
+            );
+        }
+    }
+
+    private static bool FallsShort(RestoredState state, ulong atMs) => state.Info.CreatedMs < Moment.Before(atMs, Tolerance);
 
     private static ArchiveException Unreachable(string cause, ulong? lastMs, Exception? inner = null) =>
         new(
@@ -91,8 +103,7 @@ internal sealed class PointInTime(Timeline timeline, IDisk disk, string scratch,
     private void Advance(ClusterReplay replay, ulong untilMs, ulong completeMs)
     {
         replay.Advance(untilMs);
-        ulong overdueMs = Moment.Before(Math.Min(untilMs, completeMs), LongestWaitForCause);
-        while (replay.CommitWithoutCause(overdueMs) is var (group, timeMs))
+        while (replay.FindInvented(untilMs, Moment.Before(completeMs, LongestWaitForCause)) is var (group, timeMs))
         {
             Warn?.Invoke(
                 $"At {Moment.Text(timeMs)}, group {group} has executed a step of a transaction whose earlier steps are in no group. "
@@ -100,6 +111,36 @@ internal sealed class PointInTime(Timeline timeline, IDisk disk, string scratch,
             );
             replay.Advance(untilMs);
         }
+    }
+
+    private async Task<RestoredState> ReplayToWholeLayoutAsync(ReplayProgress fetched, ulong atMs)
+    {
+        (RestoredState state, ulong? movedMs) = await ReplayAsync(fetched, atMs, changed: null);
+        while (movedMs is { } changeOfSlotsMs)
+        {
+            // The leaders' clocks differ, so the catalog was ahead of a move of slots or behind it. The moment before may be whole.
+            state.Dispose();
+            (state, movedMs) = await ReplayAsync(fetched, changeOfSlotsMs - 1, changed: null);
+        }
+
+        return state;
+    }
+
+    /// <summary>Only a replay beyond a moment tells whether the entries that wait at that moment have a cause.</summary>
+    private async Task<bool> FindsInventedStepsAsync(ReplayProgress fetched, ulong atMs)
+    {
+        int known = _invented.Count;
+        try
+        {
+            ulong laterMs = atMs + (2 * (ulong)LongestWaitForCause.TotalMilliseconds);
+            (await ReplayAsync(fetched, laterMs, changed: null)).State.Dispose();
+        }
+        catch (ArchiveException)
+        {
+            // The timeline ends before that. What the replay has found until then holds.
+        }
+
+        return _invented.Count > known;
     }
 
     /// <summary>Fetches the newest snapshot up to a moment whose objects are intact.</summary>
@@ -176,7 +217,7 @@ internal sealed class PointInTime(Timeline timeline, IDisk disk, string scratch,
         try
         {
             using SnapshotFileReader file = SnapshotFile.Open(disk, path);
-            var replay = new ClusterReplay(engine.Engine, file, start) { Changed = changed };
+            var replay = new ClusterReplay(engine.Engine, file, start) { Changed = changed, Invented = _invented };
             for (ulong completeMs = start.CompleteMs; completeMs < untilMs; )
             {
                 provenMs = completeMs;

@@ -18,9 +18,6 @@ internal sealed class ArchivedNodes : IAsyncDisposable
 {
     public static readonly TimeSpan Deadline = TimeSpan.FromSeconds(120);
 
-    /// <summary>The clocks of one node do not differ.</summary>
-    public static readonly TimeSpan LongestWaitForCause = TimeSpan.FromSeconds(6);
-
     private readonly TestFolder _folder = new();
 
     private ArchivedNodes(string? target, bool encrypts, long maxLogBytes)
@@ -81,6 +78,27 @@ internal sealed class ArchivedNodes : IAsyncDisposable
         }
     }
 
+    /// <summary>Stops the node, and gives its archive other times: those of the entries, and idle minutes at the end.</summary>
+    public async Task StopAndRetimeAsync(Func<ArchivedEntry, ulong> timeOf, int idleMinutes)
+    {
+        await WaitForAsync(await MarkAsync());
+        await Cluster.StopAsync(1);
+        Timeline timeline = (await RootOf(Target, KeyFile).ListAsync(damaged: _ => { })).Single();
+        long last = (await timeline.FindLastAsync())!.Value;
+        Segment[] segments = await Task.WhenAll(Enumerable.Range(0, (int)last + 1).Select(number => timeline.ReadAsync(number)));
+        Directory.Delete(Directory.GetDirectories(Target, "log", SearchOption.AllDirectories).Single(), recursive: true);
+        foreach (Segment segment in segments)
+        {
+            await timeline.AppendAsync(segment with { Entries = [.. segment.Entries.Select(e => e with { TimeMs = timeOf(e) })] });
+        }
+
+        for (int idle = 1; idle <= 6 * idleMinutes; idle++)
+        {
+            ulong completeMs = segments[^1].CompleteMs + (10_000UL * (ulong)idle);
+            await timeline.AppendAsync(segments[^1] with { Number = last + idle, CompleteMs = completeMs, Entries = [] });
+        }
+    }
+
     public static ArchiveRoot RootOf(string target, string keyFile) =>
         new(new ObjectStore(new DirectoryTarget(target), TimeProvider.System, default), () => ArchiveKeys.Load(keyFile));
 
@@ -94,10 +112,7 @@ internal sealed class ArchivedNodes : IAsyncDisposable
         Timeline timeline = await TimelineSelection.AtAsync(await RangesOfAsync(target, keyFile), atMs);
         using RestoredState state = await new PointInTime(timeline, new PhysicalDisk(), scratch.Path, () =>
             RocksDbEngine.Open(scratch.File(Guid.NewGuid().ToString("N")), new RocksDbOptions())
-        )
-        {
-            LongestWaitForCause = LongestWaitForCause,
-        }.RestoreAsync(atMs);
+        ).RestoreAsync(atMs);
         return string.Join(
             ' ',
             state

@@ -1,4 +1,5 @@
 using System.Text;
+using Lattice.Archive.Format;
 using Lattice.Client;
 using Lattice.Cluster.Tests.Archiving;
 using Lattice.Grains;
@@ -61,20 +62,42 @@ public sealed class InventedStepTests
         }
     }
 
-    [Fact]
-    [Full(Part.Archive)]
-    public async Task A_decision_about_a_key_that_was_never_locked_does_not_end_the_archive()
+    [Theory]
+    [InlineData(30)]
+    [InlineData(120)]
+    public async Task A_decision_about_a_key_that_was_never_locked_does_not_end_the_archive(uint secondsLater)
     {
         await using ArchivedNodes nodes = await ArchivedNodes.StartAsync();
         await BeginAsync(nodes.Client);
         Assert.Equal(CommandStatus.Done, (await SendAsync(nodes.Cluster, DecisionOf(1))).Status);
         await nodes.Client.PutAsync(High, "later"u8.ToArray());
+        ulong writtenMs = await ArchivedNodes.MarkAsync();
+        await nodes.StopAndRetimeAsync(entry => entry.TimeMs, idleMinutes: 3);
 
-        // The tests' replay waits for a cause much less than a minute.
-        ulong atMs = await ArchivedNodes.MarkAsync() + (ulong)ArchivedNodes.LongestWaitForCause.TotalMilliseconds;
-        await nodes.WaitForAsync(atMs);
+        Assert.EndsWith("=later", await nodes.RestoreAsync(writtenMs + (1000 * secondsLater)), StringComparison.Ordinal);
+    }
 
-        Assert.EndsWith("=later", await nodes.RestoreAsync(atMs), StringComparison.Ordinal);
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task A_step_whose_cause_has_the_time_of_a_wrong_clock_is_not_taken_for_an_invented_one(uint groupAhead)
+    {
+        const ulong MinuteMs = 60_000;
+        await using ArchivedNodes nodes = await ArchivedNodes.StartAsync();
+        ulong beforeMs = await ArchivedNodes.MarkAsync();
+        await nodes.Client.ExecuteAsync(new Command([], [Operation.Put(Low, Low), Operation.Put(High, High)]));
+
+        // Reads wait until both groups have applied their part.
+        await Task.WhenAll(nodes.Client.GetAsync(Low), nodes.Client.GetAsync(High));
+        await nodes.StopAndRetimeAsync(
+            entry => entry.Group == groupAhead && entry.TimeMs > beforeMs ? entry.TimeMs + (4 * MinuteMs) : entry.TimeMs,
+            idleMinutes: 6
+        );
+
+        var failure = await Assert.ThrowsAsync<ArchiveException>(() => nodes.RestoreAsync(beforeMs + (3 * MinuteMs)));
+
+        Assert.StartsWith("The groups have no consistent state", failure.Message, StringComparison.Ordinal);
+        Assert.Equal(2, (await nodes.RestoreAsync(beforeMs + (5 * MinuteMs))).Split(' ').Length);
     }
 
     private static byte[] KeyOf(int group) =>
