@@ -46,6 +46,9 @@ public sealed record SystemCatalog
     /// <summary>Key of the record in the system group.</summary>
     public const string Key = "cluster/layout";
 
+    /// <summary>Key of the record in the system group that has Orleans' membership table.</summary>
+    public static ReadOnlySpan<byte> MembershipKey => "cluster/silos"u8;
+
     // Longer than any client retries a write.
     private const ulong RecentMs = 10 * 60 * 1000;
 

@@ -157,7 +157,10 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
     public bool DiskFull => _logDiskFull || Checkpoints.DiskFull || Space.IsShort;
 
     /// <inheritdoc/>
-    public bool HasSpaceForDeletions => !_logDiskFull && !Checkpoints.DiskFull && Space.Latest.FreeBytes >= Space.Latest.ReserveBytes / 2;
+    public bool CanWrite => !_logDiskFull && !Checkpoints.DiskFull;
+
+    /// <inheritdoc/>
+    public bool HasSpaceForDeletions => CanWrite && Space.Latest.FreeBytes >= Space.Latest.ReserveBytes / 2;
 
     /// <inheritdoc/>
     public bool IsLogStalled => Stall.IsStalled;

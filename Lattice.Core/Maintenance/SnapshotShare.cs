@@ -20,7 +20,7 @@ public static class SnapshotShare
     [
         Encoding.UTF8.GetBytes(NodeRegistry.Key),
         Encoding.UTF8.GetBytes(LeaderPreference.Key),
-        "cluster/silos"u8.ToArray(),
+        SystemCatalog.MembershipKey.ToArray(),
     ];
 
     /// <summary>Writes a snapshot file with the groups that a node stores.</summary>

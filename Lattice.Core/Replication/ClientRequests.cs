@@ -155,7 +155,7 @@ internal sealed class ClientRequests
             _writes.RefuseWaiting(
                 isLeaving ? OutcomeKind.NotLeader : OutcomeKind.DiskFull,
                 _raft.Leader,
-                exceptDeletions: !isLeaving && _context.HasSpaceForDeletions
+                except: isLeaving ? null : _diskSpace.MayUseReserve
             );
             Refused(waiting - _writes.WaitingCount, isLeaving ? RefusalCause.NotLeader : RefusalCause.DiskFull);
         }

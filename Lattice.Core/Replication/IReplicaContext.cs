@@ -13,6 +13,9 @@ internal interface IReplicaContext
     /// <summary>Whether the node's volume has too little free space for more writes.</summary>
     bool DiskFull { get; }
 
+    /// <summary>Whether the log and the state have had space for their last writes, if only that of the reserve.</summary>
+    bool CanWrite { get; }
+
     /// <summary>Whether deletions are accepted although <see cref="DiskFull"/>. They may use half of the reserve.</summary>
     bool HasSpaceForDeletions { get; }
 

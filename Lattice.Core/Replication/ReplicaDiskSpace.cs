@@ -1,5 +1,8 @@
 using System.Collections.Immutable;
+using Lattice.Core.Catalog;
+using Lattice.Core.Commands;
 using Lattice.Core.Consensus;
+using Lattice.Grains.Requests;
 
 namespace Lattice.Core.Replication;
 
@@ -8,7 +11,7 @@ namespace Lattice.Core.Replication;
 /// free space transfers leadership to a voter that has some. If there is none, or those with free space are no majority, the
 /// leader rejects writes, to preserve the remaining space.
 /// </summary>
-internal sealed class ReplicaDiskSpace(ReplicaSettings settings, IReplicaContext context)
+internal sealed class ReplicaDiskSpace(uint group, ReplicaSettings settings, IReplicaContext context)
 {
     private readonly HashSet<int> _full = [];
 
@@ -65,6 +68,23 @@ internal sealed class ReplicaDiskSpace(ReplicaSettings settings, IReplicaContext
         return true;
     }
 
+    /// <summary>Whether a batch is accepted although <see cref="MustRejectWrites"/>.</summary>
+    public bool MayUseReserve(ReadOnlySpan<byte> batch)
+    {
+        var command = new ParsedCommand();
+        bool isAdmitted = WriteBatchReader.TryReadHeader(batch, out WriteBatchReader reader);
+        for (int i = 0; isAdmitted && i < reader.Count; i++)
+        {
+            isAdmitted = reader.TryRead(command);
+            foreach (ref readonly ParsedOperation operation in command.Operations)
+            {
+                isAdmitted &= MayUseReserve(operation.Kind, batch[operation.Key]);
+            }
+        }
+
+        return isAdmitted && (group == SystemCatalog.Group ? context.CanWrite : context.HasSpaceForDeletions);
+    }
+
     /// <summary>Allows further transfers after a while. Called at every tick of a leader.</summary>
     public void Tick(RaftNode raft)
     {
@@ -83,6 +103,10 @@ internal sealed class ReplicaDiskSpace(ReplicaSettings settings, IReplicaContext
         _tried.Clear();
         _ticks = 0;
     }
+
+    /// <summary>Without the membership, nodes that have restarted would not find each other, and could not even pass deletes on.</summary>
+    private bool MayUseReserve(OperationKind kind, ReadOnlySpan<byte> key) =>
+        DiskReserve.Admits(kind, key) || (group == SystemCatalog.Group && key.SequenceEqual(SystemCatalog.MembershipKey));
 
     private bool HasMajority(ImmutableSortedSet<int> voters)
     {

@@ -53,7 +53,7 @@ internal sealed class ReplicaLoop : IDisposable
         (Raft, Log, State) = (components.Raft, components.Log, components.State);
         (_inbox, _gate, _context, _time, _timings) = (inbox, gate, context, time, components.Timings);
         _trace = new ReplicaTrace(components.Trace, components.Group);
-        _diskSpace = new ReplicaDiskSpace(settings, context);
+        _diskSpace = new ReplicaDiskSpace(Group, settings, context);
         _retention = new LogRetention(components, _diskSpace, Counters);
         _membership = new MembershipController(Group, context);
         var balancer = new LeaderBalancer(components.Group, settings, context, _diskSpace);

@@ -4,7 +4,6 @@ using Lattice.Core.Consensus;
 using Lattice.Core.State;
 using Lattice.Core.Telemetry;
 using Lattice.Core.Wire;
-using Lattice.Grains.Requests;
 
 namespace Lattice.Core.Replication;
 
@@ -212,12 +211,12 @@ internal sealed class WriteQueue(
     }
 
     /// <summary>Rejects all writes that are not in an entry yet.</summary>
-    /// <param name="exceptDeletions">Whether batches that store nothing go on waiting.</param>
-    public void RefuseWaiting(OutcomeKind kind, int leader, bool exceptDeletions = false)
+    /// <param name="except">Says which batches go on waiting.</param>
+    public void RefuseWaiting(OutcomeKind kind, int leader, Func<ReadOnlySpan<byte>, bool>? except = null)
     {
         for (int left = _waiting.Count; left > 0 && _waiting.TryDequeue(out Waiting write); left--)
         {
-            if (exceptDeletions && OnlyDeletes(write.Batch.Span))
+            if (except is not null && except(write.Batch.Span))
             {
                 _waiting.Enqueue(write);
                 continue;
@@ -226,22 +225,6 @@ internal sealed class WriteQueue(
             inbox.WriteDone(write.Batch.Length);
             write.Completed(Outcome.Failed(kind, leader));
         }
-    }
-
-    private static bool OnlyDeletes(ReadOnlySpan<byte> batch)
-    {
-        var command = new ParsedCommand();
-        bool deletes = WriteBatchReader.TryReadHeader(batch, out WriteBatchReader reader);
-        for (int i = 0; deletes && i < reader.Count; i++)
-        {
-            deletes = reader.TryRead(command);
-            foreach (ref readonly ParsedOperation operation in command.Operations)
-            {
-                deletes &= DiskReserve.Admits(operation.Kind, batch[operation.Key]);
-            }
-        }
-
-        return deletes;
     }
 
     private int TakeBatch()

@@ -29,7 +29,8 @@ internal static class ShardReplies
                 Leader = outcome.Leader,
                 Message =
                     $"{DescribeFullVolume(group, outcome.Leader, space)}; nothing was done. "
-                    + "Reads and deletes continue, and writes resume automatically when there is free space: try again later. "
+                    + "Reads continue, and so do deletes while half of the reserve is free. "
+                    + "Writes resume automatically when there is free space: try again later. "
                     + "'lattice status --verbose' shows the free space of each node. To free some, run 'lattice admin compact-log N 1000', "
                     + "remove old snapshots or enlarge the volume.",
             },

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Lattice.Core.Catalog;
 using Lattice.Node.Hosting;
 
 namespace Lattice.Silo.Membership;
@@ -13,7 +14,7 @@ internal sealed record SiloRecord
     private const int KeptGenerations = 3;
 
     /// <summary>Key of the record.</summary>
-    public static ReadOnlyMemory<byte> Key { get; } = "cluster/silos"u8.ToArray();
+    public static ReadOnlyMemory<byte> Key { get; } = SystemCatalog.MembershipKey.ToArray();
 
     /// <summary>The table before the first silo has joined.</summary>
     public static SiloRecord Empty { get; } = new();

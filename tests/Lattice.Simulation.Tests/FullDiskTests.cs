@@ -1,3 +1,4 @@
+using Lattice.Core.Catalog;
 using Lattice.Core.Replication;
 using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
@@ -84,6 +85,21 @@ public sealed class FullDiskTests
         _cluster.Machines.ToList().ForEach(machine => machine.Disk.Capacity = machine.Disk.Used + (Reserve / 4));
         _clock.RunUntil(_clock.Now + Timeout);
         Assert.Equal(ReplyStatus.DiskFull, Call(CallKind.Write, delete));
+    }
+
+    [Fact]
+    public void Only_the_membership_may_use_the_whole_reserve()
+    {
+        Start(1);
+        byte[] membership = new WriteBatchBuilder().Command().Put(SystemCatalog.MembershipKey, "silos"u8).Build();
+        byte[] other = new WriteBatchBuilder().Command().Put("cluster/other"u8, "value"u8).Build();
+
+        _cluster.Machines.ToList().ForEach(machine => machine.Disk.Capacity = machine.Disk.Used + (Reserve / 4));
+        _clock.RunUntil(_clock.Now + Timeout);
+
+        Assert.Equal(ReplyStatus.Ok, Call(CallKind.Write, membership, SystemCatalog.Group));
+        Assert.Equal(ReplyStatus.DiskFull, Call(CallKind.Write, other, SystemCatalog.Group));
+        Assert.Equal(ReplyStatus.DiskFull, Call(CallKind.Write, membership));
     }
 
     [Theory]
@@ -336,12 +352,12 @@ public sealed class FullDiskTests
     private ReplyStatus? Write() => Call(CallKind.Write, new WriteBatchBuilder().Command().Put("key"u8, "value"u8).Build());
 
     /// <summary>Calls the leader; null: there is none, or it does not answer.</summary>
-    private ReplyStatus? Call(CallKind kind, byte[] payload)
+    private ReplyStatus? Call(CallKind kind, byte[] payload, uint group = Group)
     {
         ReplyStatus? status = null;
-        if (_cluster.LeaderOf(Group, out int leader) is not null)
+        if (_cluster.LeaderOf(group, out int leader) is not null)
         {
-            _cluster.Call(leader, kind, Group, payload, reply => status = reply.Status);
+            _cluster.Call(leader, kind, group, payload, reply => status = reply.Status);
         }
 
         _clock.RunUntil(_clock.Now + (500 * VirtualClock.Millisecond), () => status is not null);
