@@ -20,7 +20,8 @@ internal sealed class CommandRules(StateLimits limits, SlotOwnership slots)
     public (RefusalReason Code, string Message) Check(ParsedCommand command, ReadOnlySpan<byte> batch, int level)
     {
         int most = limits.MaxTransactionOperations;
-        if (Math.Max(command.OperationCount, command.ConditionCount) > most + (HasReceipt(command, batch, level) ? 1 : 0))
+        int surplus = Math.Max(command.OperationCount, command.ConditionCount) - most;
+        if (surplus > 1 || (surplus == 1 && !HasReceipt(command, batch, level)))
         {
             return (
                 RefusalReason.TransactionTooLarge,

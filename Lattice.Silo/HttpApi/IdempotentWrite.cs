@@ -18,14 +18,7 @@ internal sealed class IdempotentWrite(ApiCall call, IdempotencyKey key, Func<ulo
 {
     public const string ReplayedHeader = "Idempotent-Replayed";
 
-    // Each request of a proxy may have a receipt, and the results of gets would soon fill a quota.
-    private const int MaxReceiptBytes = 16 << 10;
-
-    private static readonly TimeSpan Retention = TimeSpan.FromHours(1);
-
-    // The first request has this long to add its answer. After that, its node has probably failed.
-    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan AnswerPause = TimeSpan.FromMilliseconds(50);
+    private readonly ReceiptRecord _record = new(call, key);
 
     // The receipt that this request has created together with its operations, and its revision.
     private (Receipt Receipt, ulong Revision)? _created;
@@ -79,7 +72,7 @@ internal sealed class IdempotentWrite(ApiCall call, IdempotencyKey key, Func<ulo
         catch (LatticeException e) when (e is LatticeQuotaException or LatticeDiskFullException or LatticeLeaseExpiredException)
         {
             // These rejections come before the receipt is compared, and the first attempt may have preceded their cause.
-            if (await FindAsync().ConfigureAwait(false) is { } found)
+            if (await _record.FindAsync().ConfigureAwait(false) is { } found)
             {
                 return await ReplayAsync(found).ConfigureAwait(false);
             }
@@ -90,21 +83,20 @@ internal sealed class IdempotentWrite(ApiCall call, IdempotencyKey key, Func<ulo
         return _created switch
         {
             null => await StoreVerdictAsync(answer).ConfigureAwait(false),
-            ({ AwaitsAnswer: true }, var revision) => await StoreIfPossibleAsync(answer, Condition.HasRevision(key.Record, revision))
-                .ConfigureAwait(false),
+            ({ AwaitsAnswer: true }, var revision) => await StoreAppliedAsync(answer, revision).ConfigureAwait(false),
             _ => answer,
         };
     }
 
     private async Task<WriteAnswer> WriteUnlessKnownAsync(Func<Task<WriteAnswer>> write)
     {
-        if (await FindAsync().ConfigureAwait(false) is { } found)
+        if (await _record.FindAsync().ConfigureAwait(false) is { } found)
         {
             return await ReplayAsync(found).ConfigureAwait(false);
         }
 
         WriteAnswer answer = await write().ConfigureAwait(false);
-        return await StoreIfPossibleAsync(answer, Condition.IsAbsent(key.Record)).ConfigureAwait(false);
+        return await StoreAppliedAsync(answer, revision: null).ConfigureAwait(false);
     }
 
     /// <summary>Executes a command together with the creation of the receipt. The result is that of the command alone.</summary>
@@ -119,49 +111,39 @@ internal sealed class IdempotentWrite(ApiCall call, IdempotencyKey key, Func<ulo
         bool isAnsweredByRevision =
             branch == TransactionBranch.Then && command.Operations.All(operation => operation.Kind == RecordOperation.Put);
         var receipt = new Receipt(key.Request, branch, AwaitsAnswer: !isAnsweredByRevision);
-        CommandResult result = await SendAsync(
-                [.. command.Conditions, Condition.IsAbsent(key.Record)],
-                [.. command.Operations, Operation.Put(key.Record, receipt.Encode(), Retention)]
-            )
-            .ConfigureAwait(false);
+        (CommandResult result, LatticeRecord? found) = await _record.CreateWithAsync(command, receipt).ConfigureAwait(false);
         if (result.Status == CommandStatus.Done)
         {
             _created = (receipt, result.Revision);
         }
-        else if (result.Records[^1] is { } found)
-        {
-            throw new RepetitionException(found);
-        }
 
-        return result with
-        {
-            Records = [.. result.Records.SkipLast(1)],
-            Held = [.. result.Held.SkipLast(1)],
-        };
+        return found is null ? result : throw new RepetitionException(found);
     }
 
     /// <summary>Without this receipt, a delayed repetition could succeed after the caller has learned that its condition failed.</summary>
     private async Task<WriteAnswer> StoreVerdictAsync(WriteAnswer answer)
     {
+        LatticeRecord? faster;
         try
         {
-            return await StoreAsync(answer, Condition.IsAbsent(key.Record)).ConfigureAwait(false);
+            faster = await _record.StoreAsync(answer, revision: null).ConfigureAwait(false);
         }
         catch (LatticeQuotaException e) when (e.Quota == AccessRefusal.BytesQuota && answer.Shorten is { } shorten)
         {
             // A token at its quota can still store a small receipt.
-            WriteAnswer brief = shorten();
-            WriteAnswer stored = await StoreAsync(brief, Condition.IsAbsent(key.Record)).ConfigureAwait(false);
-            return ReferenceEquals(stored, brief) ? answer : stored;
+            faster = await _record.StoreAsync(shorten(), revision: null).ConfigureAwait(false);
         }
+
+        return faster is null ? answer : await ReplayAsync(faster).ConfigureAwait(false);
     }
 
     /// <summary>For a write that has been applied. Its caller has to learn that, whatever becomes of the receipt.</summary>
-    private async Task<WriteAnswer> StoreIfPossibleAsync(WriteAnswer answer, Condition unchanged)
+    private async Task<WriteAnswer> StoreAppliedAsync(WriteAnswer answer, ulong? revision)
     {
         try
         {
-            return await StoreAsync(answer, unchanged).ConfigureAwait(false);
+            LatticeRecord? faster = await _record.StoreAsync(answer, revision).ConfigureAwait(false);
+            return faster is null || revision is not null ? answer : await ReplayAsync(faster).ConfigureAwait(false);
         }
         catch (LatticeException)
         {
@@ -169,38 +151,10 @@ internal sealed class IdempotentWrite(ApiCall call, IdempotencyKey key, Func<ulo
         }
     }
 
-    /// <summary>Returns the answer, or that of a repetition that has been faster.</summary>
-    private async Task<WriteAnswer> StoreAsync(WriteAnswer answer, Condition unchanged)
-    {
-        byte[] value = Encode(answer);
-        if (value.Length > Math.Min(MaxReceiptBytes, call.Limits.MaxValueBytes) && answer.Shorten is { } shorten)
-        {
-            value = Encode(shorten());
-        }
-
-        CommandResult result = await SendAsync([unchanged], [Operation.Put(key.Record, value, Retention)]).ConfigureAwait(false);
-        return result is { Status: CommandStatus.ConditionFailed, Records: [{ } found] } && _created is null
-            ? await ReplayAsync(found).ConfigureAwait(false)
-            : answer;
-
-        byte[] Encode(WriteAnswer stored) => new Receipt(key.Request, answer.Branch, AwaitsAnswer: false, stored).Encode();
-    }
-
     private async Task<WriteAnswer> ReplayAsync(LatticeRecord found)
     {
-        Receipt receipt = Read(found);
-        for (TimeSpan waited = default; receipt.AwaitsAnswer && waited < AnswerTimeout; waited += AnswerPause)
-        {
-            await Task.Delay(AnswerPause, call.Aborted).ConfigureAwait(false);
-            found = await FindAsync().ConfigureAwait(false) ?? found;
-            receipt = Read(found);
-        }
-
-        if (
-            receipt.Branch == TransactionBranch.Else
-            && call.Token is { } token
-            && !Else.All(o => Permissions.Of(token).MayRead(o.Key.Span))
-        )
+        (Receipt receipt, ulong revision) = await _record.AwaitAnswerAsync(found).ConfigureAwait(false);
+        if (receipt.Branch == TransactionBranch.Else && !MayReadElse())
         {
             throw new ProblemException(
                 StatusCodes.Status403Forbidden,
@@ -210,24 +164,10 @@ internal sealed class IdempotentWrite(ApiCall call, IdempotencyKey key, Func<ulo
         }
 
         call.Http.Response.Headers[ReplayedHeader] = "true";
-        return receipt.Answer ?? recall!(found.Revision, receipt.Branch);
+        return receipt.Answer ?? recall!(revision, receipt.Branch);
     }
 
-    /// <exception cref="ProblemException">The receipt is of another request.</exception>
-    private Receipt Read(LatticeRecord found) =>
-        Receipt.Decode(found.Value) is { } receipt && receipt.Request == key.Request
-            ? receipt
-            : throw new ProblemException(
-                StatusCodes.Status422UnprocessableEntity,
-                "idempotency-key-reused",
-                $"This {IdempotencyKey.Header} was used for another request. Nothing was done. Use a new one for each request."
-            );
-
-    private async Task<LatticeRecord?> FindAsync() => (await SendAsync([], [Operation.Get(key.Record)]).ConfigureAwait(false)).Records[0];
-
-    // Only a step of a transaction may name a system record.
-    private Task<CommandResult> SendAsync(Condition[] conditions, Operation[] operations) =>
-        call.Client.ExecuteAsync(new Command(conditions, operations) { Step = TransactionStep.Execute });
+    private bool MayReadElse() => call.Token is not { } token || Else.All(operation => Permissions.Of(token).MayRead(operation.Key.Span));
 
     private sealed class RepetitionException(LatticeRecord found) : Exception("The idempotency key has a receipt.")
     {

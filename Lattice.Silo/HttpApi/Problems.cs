@@ -64,7 +64,7 @@ internal static class Problems
     /// read its receipt, "nothing was done" would hold only for this attempt.
     /// </summary>
     public static ProblemReport OfPossibleRepetition(ProblemReport problem) =>
-        problem is { Outcome: ProblemReport.NotApplied, Status: Status503ServiceUnavailable or Status429TooManyRequests }
+        problem.Outcome == ProblemReport.NotApplied && PrecedesReceipt(problem.Status)
             ? problem with
             {
                 Outcome = ProblemReport.Unknown,
@@ -72,12 +72,21 @@ internal static class Problems
                     problem
                         .Detail.Replace("nothing was done", "this attempt did nothing", StringComparison.Ordinal)
                         .Replace("Nothing was done", "This attempt did nothing", StringComparison.Ordinal)
-                    + $" An earlier one with the same {IdempotencyKey.Header} may have been applied. Repeat the request with that key.",
+                    + $" An earlier one with the same {IdempotencyKey.Header} may have been applied. Keep that key if you repeat the request.",
             }
             : problem;
 
     public static ProblemReport OfDefect() =>
         MayBeApplied(Status500InternalServerError, "defect", "The request failed on the node, whose log has the reason.");
+
+    /// <summary>Whether a request can get this status before its receipt is read, although an earlier attempt has not got it.</summary>
+    private static bool PrecedesReceipt(int status) =>
+        status
+            is Status401Unauthorized
+                or Status403Forbidden
+                or Status408RequestTimeout
+                or Status429TooManyRequests
+                or Status503ServiceUnavailable;
 
     private static ProblemReport MayBeApplied(int status, string code, string detail) =>
         NotApplied(status, code, detail) with

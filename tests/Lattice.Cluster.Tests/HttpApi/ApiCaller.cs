@@ -107,10 +107,14 @@ internal sealed record Answer(int Status, byte[] Body, IReadOnlyDictionary<strin
             response.Headers.NonValidated.Concat(response.Content.Headers.NonValidated).ToDictionary(h => h.Key, h => h.Value.ToString())
         );
 
-    public void AssertNotApplied(int status, string code)
+    public void AssertNotApplied(int status, string code) => AssertProblem(status, code, "not-applied");
+
+    public void AssertUnknown(int status, string code) => AssertProblem(status, code, "unknown");
+
+    private void AssertProblem(int status, string code, string outcome)
     {
         Assert.True(Status == status, $"{Status}: {Text}");
         Assert.Equal("application/problem+json", Headers["Content-Type"]);
-        Assert.Equal((status, code, "not-applied"), ((int)Json["status"]!, (string?)Json["code"], (string?)Json["outcome"]));
+        Assert.Equal((status, code, outcome), ((int)Json["status"]!, (string?)Json["code"], (string?)Json["outcome"]));
     }
 }

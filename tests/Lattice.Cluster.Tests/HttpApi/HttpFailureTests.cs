@@ -1,5 +1,6 @@
 using System.Net.ServerSentEvents;
 using System.Text.Json.Nodes;
+using Lattice.Client;
 using Lattice.Grains.Access;
 using Lattice.Silo.Configuration;
 
@@ -36,7 +37,7 @@ public sealed class HttpFailureTests
         using var ofOther = ApiCaller.Of(cluster.Nodes, token: await cluster.CreateAsync("other", "write:other/"));
         Answer first = await ofSmall.SendAsync("PUT records/small/a", "", Header);
         Assert.Equal((200, 200), (first.Status, (await ofOther.SendAsync("PUT records/other/a", "", Header)).Status));
-        (await ofOther.SendAsync("PUT records/small/a", "", Header)).AssertNotApplied(403, "forbidden");
+        (await ofOther.SendAsync("PUT records/small/a", "", Header)).AssertUnknown(403, "forbidden");
 
         Answer rejected = await Eventually.HoldsAsync(
             () => ofSmall.SendAsync("PUT records/small/a", "", $"Idempotency-Key: {Guid.NewGuid()}"),
@@ -72,7 +73,8 @@ public sealed class HttpFailureTests
         Assert.Equal(TokenOutcome.Done, (await cluster.Operator.Administration.RevokeTokenAsync("shop", "test")).Outcome);
         using var after = ApiCaller.Of(cluster.Nodes, token: await cluster.CreateAsync("shop", "write:shop/"));
 
-        Assert.Equal(403, (await after.SendAsync("POST transactions", Body, "Idempotency-Key: same")).Status);
+        (await after.SendAsync("POST transactions", Body, "Idempotency-Key: same")).AssertUnknown(403, "forbidden");
+        (await before.SendAsync("POST transactions", Body, "Idempotency-Key: same")).AssertUnknown(401, "unauthenticated");
     }
 
     [Theory]
@@ -120,6 +122,34 @@ public sealed class HttpFailureTests
     }
 
     [Fact]
+    public async Task After_a_restore_exactly_the_writes_that_it_has_undone_are_executed_again()
+    {
+        await using var cluster = new InProcessCluster(nodes: 1) { ConfigureNode = ApiCaller.SwitchOn() };
+        await cluster.StartAsync();
+        using var api = ApiCaller.Of(cluster);
+        string[] kept = await IncrementAsync("kept");
+        byte[] backup = await cluster.BackUpAsync();
+        await IncrementAsync("undone");
+
+        await cluster.RestoreAsync(backup);
+
+        Assert.Equal(kept, await IncrementAsync("kept"));
+        await IncrementAsync("undone");
+        Assert.Equal("16", (await api.SendAsync("GET records/count")).Text);
+
+        // Some of these receipts are in the other group. So the node has to accept the revisions that the restore has raised.
+        async Task<string[]> IncrementAsync(string name)
+        {
+            const string Body = """{"then":[{"increment":{"key":"count"}}]}""";
+            Answer[] answers = await Task.WhenAll(
+                Enumerable.Range(0, 8).Select(number => api.SendAsync("POST transactions", Body, $"Idempotency-Key: {name}-{number}"))
+            );
+            Assert.All(answers, answer => Assert.Equal(200, answer.Status));
+            return [.. answers.Select(answer => answer.Text)];
+        }
+    }
+
+    [Fact]
     public async Task A_full_disk_rejects_writes_and_serves_reads_and_deletes()
     {
         await using var cluster = new InProcessCluster(nodes: 1) { ConfigureNode = ApiCaller.SwitchOn() };
@@ -134,6 +164,28 @@ public sealed class HttpFailureTests
         Assert.Equal(200, (await api.SendAsync("DELETE records/a")).Status);
         (await api.SendAsync("PUT records/a", "new", "Idempotency-Key: put")).AssertNotApplied(507, "disk-full");
         Assert.Equal(200, (await api.SendAsync("DELETE records/a", null, "Idempotency-Key: delete")).Status);
+    }
+
+    [Fact]
+    public async Task Nodes_that_all_start_on_full_disks_find_each_other_and_each_serves_deletes()
+    {
+        await using var cluster = new InProcessCluster { ConfigureNode = ApiCaller.SwitchOn() };
+        await cluster.StartAsync();
+        await cluster.WaitUntilLedAsync();
+
+        await cluster.RestartAsync(isDiskFull: true);
+
+        await using LatticeClient client = await cluster.ConnectAsync();
+        await InProcessCluster.WaitForStatusAsync(client, status => status.Nodes.Count(node => node.HasNoRoom) == 3, "all nodes answer");
+        foreach (int node in cluster.Nodes)
+        {
+            using var api = ApiCaller.Of(cluster, node);
+            for (int key = 0; key < 8; key++)
+            {
+                Assert.Equal(200, (await api.SendAsync($"DELETE records/{key}")).Status);
+                (await api.SendAsync($"PUT records/{key}", "new")).AssertNotApplied(507, "disk-full");
+            }
+        }
     }
 
     [Fact]
