@@ -11,7 +11,7 @@ namespace Lattice.Bench;
 /// <summary><c>overload</c>: offers multiples of the capacity to three nodes with two groups, beside a caller that needs little.</summary>
 internal static class OverloadCommand
 {
-    private static readonly TimeSpan CapacityTime = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan CapacityTime = TimeSpan.FromSeconds(12);
     private static readonly TimeSpan MemoryInterval = TimeSpan.FromMilliseconds(200);
     private static readonly int[] Nodes = [1, 2, 3];
 
@@ -85,7 +85,7 @@ internal static class OverloadCommand
         public async Task MeasureAsync(FloodWork work, IFloodClient client)
         {
             // The first measurement only lets the JIT compiler finish.
-            await NewFlood().MeasureCapacityAsync(work.Callers, 4 * CapacityTime);
+            await NewFlood().MeasureCapacityAsync(work.Callers, 2 * CapacityTime);
             double capacity = await NewFlood().MeasureCapacityAsync(work.Callers, CapacityTime);
             foreach (int factor in factors)
             {

@@ -22,7 +22,7 @@ internal sealed record FloodWork(string Name, int Callers, Func<IFloodClient, Ta
 
     public static FloodWork[] All { get; } =
     [
-        new("writes", 2048, client => client.PutAsync($"key/{Random.Shared.Next(Keys)}", SmallValue)),
+        new("writes", 4000, client => client.PutAsync($"key/{Random.Shared.Next(Keys)}", SmallValue)),
         new("pages", 12, client => client.ListAsync(Catalog, PageRecords)),
         new("transfers", 512, client => client.TransferAsync(Pick(LowAccounts), Pick(HighAccounts))),
     ];

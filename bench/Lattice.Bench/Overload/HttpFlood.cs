@@ -42,11 +42,11 @@ internal sealed class HttpFlood(string address) : IFloodClient
             }
 
             string problem = await response.Content.ReadAsStringAsync();
-            return problem.Contains("\"overloaded\"", StringComparison.Ordinal) ? Verdict.Rejected : Verdict.Failed;
+            return problem.Contains("\"overloaded\"", StringComparison.Ordinal) ? Verdict.Rejected : Failures.Note(problem);
         }
         catch (Exception e) when (e is HttpRequestException or IOException or TaskCanceledException)
         {
-            return Verdict.Failed;
+            return Failures.Note(e.Message);
         }
     }
 }

@@ -25,7 +25,7 @@ internal sealed class LibraryFlood(LatticeClient client) : IFloodClient
         {
             null => Verdict.Completed,
             LatticeOverloadedException => Verdict.Rejected,
-            _ => Verdict.Failed,
+            var failure => Failures.Note(failure.Message),
         };
     }
 }
