@@ -48,7 +48,7 @@ internal sealed class ClusterReplay
     public Action<ulong, Effect>? Changed { get; set; }
 
     /// <summary>Entries that wait for no cause, because they have none in any log.</summary>
-    public required HashSet<(uint Group, ulong Index)> Invented { get; init; }
+    public HashSet<(uint Group, ulong Index)> Invented { get; init; } = [];
 
     /// <summary>Time of the latest entry that has changed the catalog or the owner of slots; 0: none.</summary>
     public ulong LayoutChangedMs { get; private set; }
