@@ -1,4 +1,5 @@
 using System.Text;
+using Lattice.Core.Catalog;
 using Lattice.Core.Consensus;
 using Lattice.Core.Replication;
 using Lattice.Core.Upgrade;
@@ -69,6 +70,7 @@ public sealed class ForcedElectionTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [InlineData(16)]
     public void The_later_of_two_forced_elections_wins(int seed)
     {
         LoseTheMajority(seed, elections: 0);
@@ -85,6 +87,14 @@ public sealed class ForcedElectionTests
         LogPosition acknowledged = ForceAndWrite(second);
 
         Return(_forced);
+
+        // The system group may make the node its second voter, before the data group stops it and the operator empties it.
+        _clock.RunUntil(_clock.Now + (Timeout / 4));
+        if (_cluster.LeaderOf(SystemCatalog.Group, out _) is null)
+        {
+            Assert.False(_forced.IsStranger);
+            _cluster.Do(second.Id, SystemCatalog.Group, replica => replica.Raft.ForceRecovery());
+        }
 
         AssertAllGet(acknowledged, [second, _forced]);
     }
@@ -118,6 +128,8 @@ public sealed class ForcedElectionTests
     /// <returns>The entry of the last write.</returns>
     private LogPosition ForceAndWrite(Machine machine)
     {
+        // A heartbeat of a lost leader that is still on its way would rightly cancel the forced election.
+        _clock.RunUntil(_clock.Now + VirtualClock.Second);
         _cluster.Monitor.Reset();
         Start(machine);
         foreach (uint group in _cluster.Groups)
@@ -125,6 +137,7 @@ public sealed class ForcedElectionTests
             _cluster.Do(machine.Id, group, replica => replica.Raft.ForceRecovery());
         }
 
+        Await("it leads all groups", () => _cluster.Groups.All(group => _cluster.LeaderOf(group, out _) is not null));
         for (int i = 0; i < 20; i++)
         {
             Write($"after the forced election, {i}");
