@@ -77,6 +77,17 @@ internal sealed class GroupReader
             )
             : ReadPageAsync(page, slots, unwanted, cancellation);
 
+    /// <summary>Whether a page would be rejected at once, because too many large ones wait.</summary>
+    public bool Rejects(ScanPage page, ulong? slots) => _pages.Rejects(() => QueryBatch.EncodeScan(page, slots), LongestWaitForTurn);
+
+    public static LatticeOverloadedException TooManyPages() =>
+        new(
+            "More large pages wait than the cluster serves in time. Nothing was done. "
+                + "Repeat the request later, or read fewer or smaller pages at once."
+        );
+
+    private TimeSpan LongestWaitForTurn => _options.RequestTimeout / 2;
+
     /// <summary>As a page of its own, the key waits in the group ahead of new locks, and holds up no batch.</summary>
     private async Task<LatticeRecord?> GetLockedAsync(ReadOnlyMemory<byte> key, Topology? known, CancellationToken cancellation)
     {
@@ -95,15 +106,12 @@ internal sealed class GroupReader
         EncodingLimits.Check(page.To);
         long beganMs = _options.Runtime.NowMs;
         ShardReply? reply = await _pages
-            .ReadAsync(QueryBatch.EncodeScan(page, slots), CallGroupAsync, _options.RequestTimeout / 2, unwanted)
+            .ReadAsync(QueryBatch.EncodeScan(page, slots), CallGroupAsync, LongestWaitForTurn, unwanted)
             .ConfigureAwait(false);
         if (reply is null)
         {
             cancellation.ThrowIfCancellationRequested();
-            throw new LatticeOverloadedException(
-                "More large pages wait than the cluster serves in time. Nothing was done. "
-                    + "Repeat the request later, or read fewer or smaller pages at once."
-            );
+            throw TooManyPages();
         }
 
         return QueryBatch.DecodeScan(reply.Payload);

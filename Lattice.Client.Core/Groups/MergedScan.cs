@@ -27,6 +27,13 @@ internal sealed class MergedScan
         if (!_begun)
         {
             _begun = true;
+
+            // Otherwise an exception would pass many methods for each group, which under overload costs more than the pages do.
+            if (_sources.Any(source => source.IsRejected))
+            {
+                throw GroupReader.TooManyPages();
+            }
+
             await BeginAsync(cancellation).ConfigureAwait(false);
             foreach (Source source in _sources)
             {
@@ -93,6 +100,8 @@ internal sealed class MergedScan
         private int _position = -1;
 
         public ScannedRecord? Current => _position < _records.Count ? _records[_position] : null;
+
+        public bool IsRejected => _next is { } wanted && reader.Rejects(wanted, slots);
 
         public async Task MoveNextAsync(CancellationToken unwanted, CancellationToken cancellation)
         {

@@ -63,6 +63,10 @@ internal sealed class PageQueue(TimeProvider time)
         return await reading.ConfigureAwait(false);
     }
 
+    /// <summary>Whether <see cref="ReadAsync"/> would reject a page at once. The page is encoded only if the queue is long.</summary>
+    public bool Rejects(Func<ReadOnlyMemory<byte>> page, TimeSpan longestWait) =>
+        _turns.TakesLongerThan(longestWait / 2) && _large.Contains(XxHash3.HashToUInt64(page().Span));
+
     private static int TurnsFor(int pageBytes) => Math.Clamp(BytesAtOnce / pageBytes, MinTurns, MaxTurns);
 
     /// <summary>Returns null if the page is large.</summary>

@@ -72,7 +72,7 @@ internal static class Problems
                     problem
                         .Detail.Replace("nothing was done", "this attempt did nothing", StringComparison.Ordinal)
                         .Replace("Nothing was done", "This attempt did nothing", StringComparison.Ordinal)
-                    + $" An earlier one with the same {IdempotencyKey.Header} may have been applied. Keep that key if you repeat the request.",
+                    + $" An earlier one with the same {IdempotencyKey.Header} may have been applied. Repeat it only with that key.",
             }
             : problem;
 
