@@ -23,6 +23,7 @@ internal static class StoreClients
         GrainStoragePeer.Lattice,
         GrainStoragePeer.Redis,
         GrainStoragePeer.PostgreSql,
+        GrainStoragePeer.PostgreSqlWithStandby,
         GrainStoragePeer.None,
     ];
 
@@ -39,8 +40,11 @@ internal static class StoreClients
             ValkeyPeer.PeerName => new ValkeyPeer(folder),
             RedisPeer.PeerName => new RedisPeer(folder),
             DotNextPeer.Unmodified or DotNextPeer.Synced => new DotNextPeer(name, folder),
-            GrainStoragePeer.Lattice or GrainStoragePeer.Redis or GrainStoragePeer.PostgreSql or GrainStoragePeer.None =>
-                new GrainStoragePeer(name, folder, lattice),
+            GrainStoragePeer.Lattice
+            or GrainStoragePeer.Redis
+            or GrainStoragePeer.PostgreSql
+            or GrainStoragePeer.PostgreSqlWithStandby
+            or GrainStoragePeer.None => new GrainStoragePeer(name, folder, lattice),
             _ => throw new ArgumentException($"There is no peer '{name}'; there are {string.Join(", ", Names)}.", nameof(name)),
         };
 

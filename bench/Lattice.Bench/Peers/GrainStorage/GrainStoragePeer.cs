@@ -4,7 +4,7 @@ using Lattice.Bench.Peers.Lattices;
 namespace Lattice.Bench.Peers.GrainStorage;
 
 /// <summary>
-/// Orleans grain storage on Lattice, on one Redis that syncs each write, or on one PostgreSQL. The last two have a single copy.
+/// Orleans grain storage on Lattice, on one Redis that syncs each write, or on PostgreSQL, alone or with a standby.
 /// <see cref="None"/> stores nothing, which shows what the silo and its client cost by themselves.
 /// </summary>
 internal sealed class GrainStoragePeer(string name, string folder, LatticeSetup lattice) : IPeer
@@ -12,6 +12,7 @@ internal sealed class GrainStoragePeer(string name, string folder, LatticeSetup 
     public const string Lattice = "orleans-lattice";
     public const string Redis = "orleans-redis";
     public const string PostgreSql = "orleans-postgresql";
+    public const string PostgreSqlWithStandby = "orleans-postgresql-standby";
 
     public const string None = "orleans-none";
 
@@ -19,7 +20,7 @@ internal sealed class GrainStoragePeer(string name, string folder, LatticeSetup 
     private const int DatabaseNumber = 1;
 
     private readonly LocalProcesses _processes = new();
-    private readonly int[] _ports = LocalProcesses.FreePorts(3);
+    private readonly int[] _ports = LocalProcesses.FreePorts(4);
     private PostgreSqlServer? _postgres;
     private LatticePeer? _nodes;
 
@@ -34,6 +35,7 @@ internal sealed class GrainStoragePeer(string name, string folder, LatticeSetup 
             Lattice => $"one silo, Lattice with {new LatticePeer(folder, lattice).Description}",
             Redis => "not replicated: one silo, one Redis with appendonly and appendfsync always",
             None => "one silo that stores nothing",
+            PostgreSqlWithStandby => "2 copies: one silo, PostgreSQL with its defaults and a synchronous standby",
             _ => "not replicated: one silo, one PostgreSQL with its defaults (fsync on, synchronous_commit on)",
         };
 
@@ -47,7 +49,7 @@ internal sealed class GrainStoragePeer(string name, string folder, LatticeSetup 
             Lattice => Shared?.Address ?? await StartLatticeAsync(cancellation).ConfigureAwait(false),
             Redis => StartRedis(),
             None => None,
-            _ => StartPostgreSql(),
+            _ => await StartPostgreSqlAsync(cancellation).ConfigureAwait(false),
         };
 
         // Starts this program again as the silo.
@@ -97,10 +99,15 @@ internal sealed class GrainStoragePeer(string name, string folder, LatticeSetup 
         return $"127.0.0.1:{Port(2)}";
     }
 
-    private string StartPostgreSql()
+    private async Task<string> StartPostgreSqlAsync(CancellationToken cancellation)
     {
         _postgres = new PostgreSqlServer(Path.Combine(folder, "postgresql"), _ports[2]);
         _postgres.CreateTables();
+        if (name == PostgreSqlWithStandby)
+        {
+            await _postgres.AddSynchronousStandbyAsync(_ports[3], cancellation).ConfigureAwait(false);
+        }
+
         return _postgres.Connection;
     }
 }

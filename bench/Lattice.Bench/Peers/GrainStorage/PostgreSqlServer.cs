@@ -14,13 +14,15 @@ internal sealed class PostgreSqlServer : IDisposable
 
     private readonly string _data;
     private readonly string _binaries;
+    private readonly int _port;
+    private readonly Stack<string> _running = new();
 
     public PostgreSqlServer(string folder, int port)
     {
         _binaries = Directory.Exists(Root)
             ? Directory.GetDirectories(Root).Select(version => Path.Combine(version, "bin")).Last()
             : throw new InvalidOperationException("PostgreSQL is not installed: install the Debian package postgresql.");
-        _data = Path.Combine(folder, "data");
+        (_data, _port) = (Path.Combine(folder, "data"), port);
         Connection = $"Host=127.0.0.1;Port={port};Database=postgres;Username=bench;Maximum Pool Size=100";
         Directory.CreateDirectory(folder);
         if (Environment.UserName == "root")
@@ -31,18 +33,7 @@ internal sealed class PostgreSqlServer : IDisposable
         }
 
         RunAsServer("initdb", "-D", _data, "-U", "bench", "-A", "trust", "-E", "UTF8");
-        RunAsServer(
-            "pg_ctl",
-            "-D",
-            _data,
-            "-w",
-            "-s",
-            "-l",
-            Path.Combine(folder, "log"),
-            "-o",
-            $"-p {port} -k {folder} -h 127.0.0.1",
-            "start"
-        );
+        Start(_data, port);
     }
 
     public string Connection { get; }
@@ -59,10 +50,37 @@ internal sealed class PostgreSqlServer : IDisposable
         tables.ExecuteNonQuery();
     }
 
+    /// <summary>Starts a second server. Returns when each commit waits until that one has synced it too.</summary>
+    public async Task AddSynchronousStandbyAsync(int port, CancellationToken cancellation)
+    {
+        string standby = _data + "-standby";
+        RunAsServer("pg_basebackup", "-D", standby, "-h", "127.0.0.1", "-p", $"{_port}", "-U", "bench", "-R", "--checkpoint=fast");
+        Start(standby, port);
+        await File.AppendAllTextAsync(Path.Combine(_data, "postgresql.auto.conf"), "synchronous_standby_names = '*'\n", cancellation);
+        RunAsServer("pg_ctl", "-D", _data, "-s", "reload");
+        await using NpgsqlDataSource primary = NpgsqlDataSource.Create(Connection);
+        await using NpgsqlCommand state = primary.CreateCommand("SELECT sync_state FROM pg_stat_replication WHERE sync_state = 'sync'");
+        await Patience.UntilAsync(
+            "The synchronous standby",
+            async () => (string?)await state.ExecuteScalarAsync(cancellation),
+            cancellation
+        );
+    }
+
     public void Dispose()
     {
         NpgsqlConnection.ClearAllPools();
-        RunAsServer("pg_ctl", "-D", _data, "-w", "-s", "-m", "fast", "stop");
+        while (_running.TryPop(out string? data))
+        {
+            RunAsServer("pg_ctl", "-D", data, "-w", "-s", "-m", "immediate", "stop");
+        }
+    }
+
+    private void Start(string data, int port)
+    {
+        string options = $"-p {port} -k {Path.GetDirectoryName(data)} -h 127.0.0.1";
+        RunAsServer("pg_ctl", "-D", data, "-w", "-s", "-l", data + ".log", "-o", options, "start");
+        _running.Push(data);
     }
 
     private static string Script(string name)
