@@ -16,8 +16,7 @@ internal sealed class LocalGroup(Replica replica, SlotTable initial, Func<Task> 
 
     public Task NextTickAsync() => nextTick();
 
-    /// <inheritdoc cref="CopyPace.AfterPageAsync"/>
-    public Task PaceAsync() => pace.AfterPageAsync();
+    public CopyPace Pace => pace;
 
     /// <summary>Runs an action in the group's loop, even if the node no longer leads the group.</summary>
     public void Do(Action<ReplicaLoop> action) => replica.Do(action);

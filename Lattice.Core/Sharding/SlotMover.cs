@@ -284,8 +284,7 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
                 return null;
             }
 
-            List<Operation> page = await ReadAsync(group => SlotReader.ReadRecords(group.State, journal)).ConfigureAwait(false);
-            receiving = await ImportAsync(receiving, journal, page).ConfigureAwait(false);
+            receiving = await CopyNextPagesAsync(receiving, journal).ConfigureAwait(false);
             if (receiving is not null)
             {
                 List<Operation> changes = await ReadChangesAsync(journal, _ => journal.Pages <= ManyPages).ConfigureAwait(false);
@@ -293,11 +292,30 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
             }
 
             receiving = await CopyChangesAsync(receiving, journal, new CatchUp(journal, MaxPages).IsDone).ConfigureAwait(false);
-            await source.PaceAsync().ConfigureAwait(false);
+            await source.Pace.AfterPageAsync().ConfigureAwait(false);
         }
 
         return receiving;
     }
+
+    private async Task<SlotTable?> CopyNextPagesAsync(SlotTable receiving, MoveJournal journal)
+    {
+        List<TableChange> pages = [];
+        while (journal.Next is not null && source.Pace.HasRoomAfter(pages.ConvertAll(page => page.Operations)))
+        {
+            List<Operation> records = await ReadAsync(group => SlotReader.ReadRecords(group.State, journal)).ConfigureAwait(false);
+            pages.Add(new TableChange(WithDigestOf(journal, receiving), records));
+        }
+
+        pages.RemoveAll(page => page.Operations.Count == 0);
+        return pages.Count == 0 ? receiving : await target.ReplaceAsync(receiving, pages).ConfigureAwait(false);
+    }
+
+    private static SlotTable WithDigestOf(MoveJournal journal, SlotTable receiving) =>
+        receiving with
+        {
+            Move = receiving.Move! with { Digest = journal.Digest },
+        };
 
     /// <summary>Copies changed records again until a condition holds in the source's loop.</summary>
     private async Task<SlotTable?> CopyChangesAsync(SlotTable? receiving, MoveJournal journal, Func<ReplicaLoop, bool> isDone)
@@ -328,11 +346,10 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
     }
 
     /// <summary>Writes records to the target. Returns its new table; null if the move was interrupted.</summary>
-    private async Task<SlotTable?> ImportAsync(SlotTable receiving, MoveJournal journal, List<Operation> records)
-    {
-        SlotTable next = receiving with { Move = receiving.Move! with { Digest = journal.Digest } };
-        return records.Count == 0 ? receiving : await target.ReplaceAsync(receiving, next, records).ConfigureAwait(false);
-    }
+    private async Task<SlotTable?> ImportAsync(SlotTable receiving, MoveJournal journal, List<Operation> records) =>
+        records.Count == 0
+            ? receiving
+            : await target.ReplaceAsync(receiving, WithDigestOf(journal, receiving), records).ConfigureAwait(false);
 
     /// <summary>Publishes the new owner first, so that clients find the slots. Then the source can delete the records.</summary>
     /// <returns>False if the table of the source has changed. It may be that of a later move by now.</returns>

@@ -107,16 +107,22 @@ internal sealed class SlotMoves(IGroupWriter? writer, INodeScheduler scheduler, 
         byte[]? next = [];
         while (next is not null)
         {
-            byte[] at = next;
-            SlotPage page = await group.RunAsync(loop => SlotReader.ReadLeftovers(loop.State, table, at)).ConfigureAwait(false);
-            if (page.Operations.Count > 0 && !await group.Table.ExecuteAsync(table, page.Operations).ConfigureAwait(false))
+            List<IReadOnlyList<Operation>> pages = [];
+            while (next is { } at && group.Pace.HasRoomAfter(pages))
+            {
+                SlotPage page = await group.RunAsync(loop => SlotReader.ReadLeftovers(loop.State, table, at)).ConfigureAwait(false);
+                pages.Add(page.Operations);
+                next = page.Next;
+            }
+
+            pages.RemoveAll(page => page.Count == 0);
+            if (pages.Count > 0 && !await group.Table.ExecuteAsync(table, pages).ConfigureAwait(false))
             {
                 // The slots have changed meanwhile.
                 return;
             }
 
-            next = page.Next;
-            await group.PaceAsync().ConfigureAwait(false);
+            await group.Pace.AfterPageAsync().ConfigureAwait(false);
         }
 
         await group.Table.ReplaceAsync(table, table with { HasLeftovers = false }, []).ConfigureAwait(false);

@@ -14,6 +14,9 @@ internal sealed class SlotMoveException(string message, Exception? cause = null)
     public bool IsCancelled { get; init; }
 }
 
+/// <summary>A table, and the operations that are executed together with its write.</summary>
+internal sealed record TableChange(SlotTable Table, IReadOnlyList<Operation> Operations);
+
 /// <summary>
 /// Reads and replaces the <see cref="SlotTable"/> of a group. A change requires the table that it replaces, and no table occurs twice. So
 /// a change that is sent again has no further effect, nor has one of an earlier attempt that arrives late.
@@ -39,8 +42,14 @@ internal sealed class SlotTableClient(SlotTable initial, Func<ReadOnlyMemory<byt
     /// table again with a time to live that never ends, and subtracts that from its expiry.
     /// </summary>
     public async Task<ulong?> ReadClockAsync(SlotTable expected) =>
-        await ExecuteAsync(expected, [Operation.Put(Key, expected.Encode(), Ages)]).ConfigureAwait(false)
-        && await GetAsync(Key).ConfigureAwait(false) is { ExpiresAt: { } expiry }
+        await ExecuteAsync(
+                expected,
+                pages:
+                [
+                    [Operation.Put(Key, expected.Encode(), Ages)],
+                ]
+            )
+            .ConfigureAwait(false) && await GetAsync(Key).ConfigureAwait(false) is { ExpiresAt: { } expiry }
             ? (ulong)(expiry - Ages).ToUnixTimeMilliseconds()
             : null;
 
@@ -57,26 +66,36 @@ internal sealed class SlotTableClient(SlotTable initial, Func<ReadOnlyMemory<byt
         }
     }
 
-    /// <summary>Executes the operations if the group has a certain table, and leaves the table as it is.</summary>
+    /// <summary>Executes pages of operations if the group has a certain table, and leaves the table as it is.</summary>
     /// <returns>False if the group has another table.</returns>
-    public async Task<bool> ExecuteAsync(SlotTable expected, IReadOnlyList<Operation> operations) =>
-        (await ExecuteAsync(new Command([Is(expected)], operations)).ConfigureAwait(false)).Status == CommandStatus.Done;
+    public async Task<bool> ExecuteAsync(SlotTable expected, IEnumerable<IReadOnlyList<Operation>> pages) =>
+        (await ExecuteAsync([.. pages.Select(page => new Command([Is(expected)], page))]).ConfigureAwait(false)).Status
+        == CommandStatus.Done;
 
     /// <summary>Executes the operations and replaces the table, if the group has the expected one.</summary>
     /// <returns>The new table; null if the group has another one, or another condition does not hold.</returns>
-    public async Task<SlotTable?> ReplaceAsync(
+    public Task<SlotTable?> ReplaceAsync(
         SlotTable expected,
         SlotTable next,
         IReadOnlyList<Operation> operations,
         params Condition[] also
-    )
+    ) => ReplaceAsync(expected, [new TableChange(next, operations)], also);
+
+    /// <summary>Makes several such changes in one batch. Each requires the table of the one before it.</summary>
+    public async Task<SlotTable?> ReplaceAsync(SlotTable expected, IEnumerable<TableChange> changes, params Condition[] also)
     {
-        next = next with { Version = expected.Version + 1 };
-        CommandResult result = await ExecuteAsync(new Command([Is(expected), .. also], [.. operations, Operation.Put(Key, next.Encode())]))
-            .ConfigureAwait(false);
+        List<Command> commands = [];
+        SlotTable last = expected;
+        foreach ((SlotTable table, IReadOnlyList<Operation> operations) in changes)
+        {
+            SlotTable next = table with { Version = last.Version + 1 };
+            commands.Add(new Command([Is(last), .. also], [.. operations, Operation.Put(Key, next.Encode())]));
+            last = next;
+        }
 
         // An earlier attempt may have succeeded without an answer.
-        return result.Status == CommandStatus.Done || Found(result) == next ? next : null;
+        CommandResult result = await ExecuteAsync([.. commands]).ConfigureAwait(false);
+        return result.Status == CommandStatus.Done || Found(result) == last ? last : null;
     }
 
     private static Condition Is(SlotTable table) => table.Version == 0 ? Condition.IsAbsent(Key) : Condition.HasValue(Key, table.Encode());
@@ -89,18 +108,19 @@ internal sealed class SlotTableClient(SlotTable initial, Func<ReadOnlyMemory<byt
             ? SlotTable.TryDecode(record.Value.Span)!
             : initial;
 
-    private async Task<CommandResult> ExecuteAsync(Command command)
+    /// <summary>Returns the result of the last command.</summary>
+    private async Task<CommandResult> ExecuteAsync(params Command[] commands)
     {
-        byte[] batch = WriteBatch.EncodeInternal(command);
+        byte[] batch = WriteBatch.EncodeInternal(commands);
         for (; ; )
         {
             Outcome outcome = await send(batch).ConfigureAwait(false);
             if (outcome.Kind == OutcomeKind.Done)
             {
-                CommandResult result = WriteBatch.DecodeResults(outcome.Result)[0];
-                return result.Status != CommandStatus.Refused
-                    ? result
-                    : throw new SlotMoveException($"A change of the slot table was rejected. {result.Message}");
+                IReadOnlyList<CommandResult> results = WriteBatch.DecodeResults(outcome.Result);
+                return results.FirstOrDefault(result => result.Status == CommandStatus.Refused) is { } refused
+                    ? throw new SlotMoveException($"A change of the slot table was rejected. {refused.Message}")
+                    : results[^1];
             }
 
             if (outcome.Kind == OutcomeKind.Malformed)

@@ -199,6 +199,35 @@ public sealed class SlotMoveTests
         }
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Without_clients_several_pages_share_an_entry_also_when_a_leader_dies(uint groupOfKilled)
+    {
+        const int Records = 8000;
+        string tag = Enumerable.Range(0, 100).Select(i => $"{{{i}}}").First(k => SlotHash.SlotOf(Encoding.UTF8.GetBytes(k)) > 9000);
+        byte[][] keys = [.. Enumerable.Range(0, Records).Select(number => Encoding.UTF8.GetBytes($"{tag}{number:0000}"))];
+        SimulatedCluster cluster = QuietCluster.Start(1, _clock);
+        Until(() => cluster.Catalog.IsBootstrapped && cluster.Machines.All(m => m.Process!.Core.Level >= 3), "the cluster is ready");
+        foreach (byte[][] chunk in keys.Chunk(100))
+        {
+            cluster.WriteUntilDone(_clock, 1, WriteBatch.Encode([new Command([], [.. chunk.Select(key => Operation.Put(key, key))])]));
+        }
+
+        cluster.Order(_clock, (catalog, members) => ShardPlan.Split(catalog, 1, at: null, members, id: 1));
+
+        Until(() => cluster.LeaderOf(2, out _)?.Slots?.Version > 12, "several pages have arrived at once");
+        Assert.InRange(cluster.LeaderOf(2, out _)!.Applied.Index, 0UL, cluster.LeaderOf(2, out _)!.Slots!.Version);
+        cluster.ProcessDied(cluster[cluster.LeaderOf(_clock, groupOfKilled)], "killed");
+
+        Until(() => cluster.Catalog.LastMove == 1 && cluster.LeaderOf(1, out _)?.Slots is { HasLeftovers: false }, "the slots have moved");
+        Assert.All(keys, key => Assert.Equal(key, StateOf(2).Get(key)));
+        Assert.All(keys, key => Assert.Null(StateOf(1).Get(key)));
+
+        StateMachine StateOf(uint group) => cluster[cluster.LeaderOf(_clock, group)].Process!.Core.Find(group)!.Loop.State;
+    }
+
     [Fact]
     public void A_restarted_leader_does_not_rewrite_the_slot_table_for_leftovers_that_are_gone()
     {
