@@ -30,4 +30,34 @@ public sealed class ScrubThrottleTests
 
         await read.WaitAsync(TimeSpan.FromMinutes(1));
     }
+
+    [Theory]
+    [InlineData(true, 0, 4)]
+    [InlineData(false, 0, 1)]
+    [InlineData(true, 6L * 3600 << 20, 1)]
+    public void A_busy_node_scrubs_more_slowly_unless_the_round_would_miss_its_deadline(bool isBusy, long stateBytes, int slowdown)
+    {
+        var time = new SteppingClock();
+        var throttle = new ScrubThrottle(1 << 20, time, CancellationToken.None)
+        {
+            ProcessorTime = () => isBusy ? time.Elapsed * Environment.ProcessorCount : TimeSpan.Zero,
+        };
+        throttle.Begin(stateBytes, yields: true);
+        throttle.Read(1 << 17);
+        TimeSpan before = time.Elapsed;
+
+        throttle.Read(1 << 17);
+
+        Assert.InRange((time.Elapsed - before).TotalMilliseconds, 125 * slowdown, (125 * slowdown) + 300);
+    }
+
+    /// <summary>Advances with each look at it, so that no delay of the test changes what it measures.</summary>
+    private sealed class SteppingClock : TimeProvider
+    {
+        public TimeSpan Elapsed { get; private set; }
+
+        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+        public override long GetTimestamp() => (Elapsed += TimeSpan.FromMilliseconds(50)).Ticks;
+    }
 }
