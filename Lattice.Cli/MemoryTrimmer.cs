@@ -67,9 +67,14 @@ internal sealed class MemoryTrimmer : IDisposable
         }
     }
 
-    private static void Trim()
+    /// <summary>The part of .NET's heap that a collection may have to copy. The heads of the records are pinned.</summary>
+    private static long MovableBytes() =>
+        GC.GetTotalMemory(forceFullCollection: false) - GC.GetGCMemoryInfo().GenerationInfo[^1].SizeAfterBytes;
+
+    /// <param name="isUrgent">Whether the process may be stopped for it.</param>
+    private static void Trim(bool isUrgent)
     {
-        if (GC.GetTotalMemory(forceFullCollection: false) <= LargestCompactedHeap)
+        if (isUrgent && MovableBytes() <= LargestCompactedHeap)
         {
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
         }
@@ -93,11 +98,11 @@ internal sealed class MemoryTrimmer : IDisposable
             if (used > threshold)
             {
                 long began = Stopwatch.GetTimestamp();
-                Trim();
+                Trim(isUrgent: used > _budget * 9 / 10);
                 pause = PauseFactor * Stopwatch.GetElapsedTime(began);
 
                 // What remains is in use. Another attempt is only worth it after the process has grown.
-                threshold = Math.Max(usualThreshold, AnonymousBytes() + (_budget / 8));
+                threshold = Math.Max(usualThreshold, AnonymousBytes() + (_budget / 16));
             }
             else if (used < _budget / 2)
             {

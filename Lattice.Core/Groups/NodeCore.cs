@@ -127,6 +127,8 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
     /// <summary>Records in memory.</summary>
     public RecordCache Cache => _factory.Cache;
 
+    public HeadTable Heads => _factory.Heads;
+
     public BootCheck BootCheck => _factory.BootCheck;
 
     /// <summary>Frames of peers that were dropped since the start: damaged, or of another version.</summary>

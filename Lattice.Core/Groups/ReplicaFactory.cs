@@ -31,6 +31,8 @@ internal sealed class ReplicaFactory(
     /// <summary>Records in memory, shared by all groups.</summary>
     public RecordCache Cache { get; } = new(options.CacheSize, options.CacheBytes);
 
+    public HeadTable Heads { get; } = new(options.HeadTableBytes, seed: startup.Identity.Incarnation);
+
     public BootCheck BootCheck { get; } = new(options, devices);
 
     /// <summary>Creates the replica of the system group.</summary>
@@ -55,7 +57,7 @@ internal sealed class ReplicaFactory(
         foreach (GroupRecord record in records)
         {
             bool isFirstMember = IsInitialMember(record) && !logged.Contains(record.Id);
-            var state = new StateMachine(engine, record.Id, catalog.Limits, Cache, slot => catalog.FirstGroupOf(slot) == record.Id);
+            var state = new StateMachine(engine, record.Id, catalog.Limits, Cache, Heads, slot => catalog.FirstGroupOf(slot) == record.Id);
             if (isFirstMember && state.Applied.Index == 0)
             {
                 state.Bootstrap(catalog.FirstMembersOf(record), GroupRecord.FirstEntry);

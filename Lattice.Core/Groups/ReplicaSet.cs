@@ -113,6 +113,7 @@ internal sealed class ReplicaSet(
         {
             log.RemoveGroup(group);
             factory.Cache.RemoveGroup(group);
+            factory.Heads.Close(group);
             EpochCleanup.DropGroup(engine, group);
             engine.Flush();
             _erased[group] = log.AppendedSequence;

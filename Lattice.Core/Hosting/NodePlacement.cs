@@ -145,6 +145,7 @@ public sealed class NodePlacement : IDisposable
     private bool MeasureSizes()
     {
         _engine.AdaptToFreeSpace(_core.Space.Latest.FreeBytes);
+        _engine.AdaptToFreeMemory();
         _core.Sizes.Refresh();
         return true;
     }

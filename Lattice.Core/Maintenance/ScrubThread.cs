@@ -14,8 +14,8 @@ using Lattice.Core.Verification;
 namespace Lattice.Core.Maintenance;
 
 /// <summary>
-/// Continuously verifies the node's data in the background: rows against their checksums and digests, cached records and log
-/// entries, sealed log segments, and snapshot files. Limits its read rate, and runs at low priority.
+/// Continuously verifies the node's data in the background: rows against their checksums and digests, cached records, heads and
+/// log entries, sealed log segments, and snapshot files. Limits its read rate, and runs at low priority.
 /// </summary>
 internal sealed class ScrubThread : IDisposable
 {
@@ -169,7 +169,9 @@ internal sealed class ScrubThread : IDisposable
         int parts = replicas.Length + 2;
         ulong before = _applied;
         _applied = 0;
-        _throttle.Begin(_core.Sizes.TotalBytes);
+
+        // The first round completes the check of the start, and gives the writes their heads.
+        _throttle.Begin(_core.Sizes.TotalBytes, yields: _status.Completed > 0);
         for (int i = 0; i < replicas.Length; i++)
         {
             Begin($"group {replicas[i].Group}", i, parts);
@@ -178,6 +180,7 @@ internal sealed class ScrubThread : IDisposable
         }
 
         _throttle.IsHurried = false;
+        _core.Heads.Sweep();
         if (_core.Layer?.Verify() is { } finding)
         {
             Found(finding);
@@ -216,7 +219,7 @@ internal sealed class ScrubThread : IDisposable
     {
         try
         {
-            if (Open(replica) is not ({ } state, var entries))
+            if (Open(replica) is not var (state, entries, heads))
             {
                 return;
             }
@@ -224,7 +227,7 @@ internal sealed class ScrubThread : IDisposable
             using (state)
             {
                 _applied += state.Header.Meta.Applied.Index;
-                StateCheck.Run(state, DivergencePhase.Scrub, _throttle.Read);
+                StateCheck.Run(state, DivergencePhase.Scrub, _throttle.Read, heads);
             }
 
             _core.BootCheck.Checked(replica.Group);
@@ -242,26 +245,25 @@ internal sealed class ScrubThread : IDisposable
 
     /// <summary>
     /// Opens a snapshot of the group's state and copies its cached log entries, in the group's loop. Both are immutable, so they
-    /// can be verified concurrently. The state is null if the group has moved away.
+    /// can be verified concurrently. Returns null if the group has moved away.
     /// </summary>
-    private (GroupSnapshot? State, IReadOnlyList<Entry> Entries) Open(Replica replica)
+    private OpenedGroup? Open(Replica replica)
     {
-        var opening = new TaskCompletionSource<(GroupSnapshot? State, IReadOnlyList<Entry> Entries)>(
-            TaskCreationOptions.RunContinuationsAsynchronously
-        );
+        var opening = new TaskCompletionSource<OpenedGroup?>(TaskCreationOptions.RunContinuationsAsynchronously);
         replica.Do(
             r =>
             {
                 try
                 {
-                    opening.SetResult((r.State.OpenSnapshot(), [.. r.Log.Cached]));
+                    HeadFiller? heads = r.State.Records.Heads?.BeginFill(fill => replica.Do(_ => fill()));
+                    opening.SetResult(new OpenedGroup(r.State.OpenSnapshot(), [.. r.Log.Cached], heads));
                 }
                 catch (Exception e)
                 {
                     opening.SetException(e);
                 }
             },
-            ifRetired: () => opening.SetResult((null, []))
+            ifRetired: () => opening.SetResult(null)
         );
         try
         {
@@ -271,7 +273,7 @@ internal sealed class ScrubThread : IDisposable
         {
             // The snapshot may still be opened later, and must be disposed.
             _ = opening.Task.ContinueWith(
-                static t => t.Result.State?.Dispose(),
+                static t => t.Result?.State.Dispose(),
                 CancellationToken.None,
                 TaskContinuationOptions.OnlyOnRanToCompletion,
                 TaskScheduler.Default
@@ -279,6 +281,8 @@ internal sealed class ScrubThread : IDisposable
             throw;
         }
     }
+
+    private sealed record OpenedGroup(GroupSnapshot State, IReadOnlyList<Entry> Entries, HeadFiller? Heads);
 
     private void ScrubLog()
     {

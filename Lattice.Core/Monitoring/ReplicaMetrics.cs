@@ -78,6 +78,13 @@ internal static class ReplicaMetrics
             "Share of client reads answered from the record cache since the start. 0 before the first read."
         );
         meter.CreateObservableGauge("lattice_cache_records", () => core().Cache.Count, "{record}", "Records in the cache.");
+        meter.CreateObservableGauge(
+            "lattice_cache_heads",
+            () => core().Heads.Count,
+            "{record}",
+            "Records whose head is in memory. A write of another record has to read it first."
+        );
+        meter.CreateObservableGauge("lattice_cache_heads_bytes", () => core().Heads.Bytes, "By", "Memory used by those heads.");
 
         void Gauge(string name, string? unit, string meaning, Func<Replica, long> value, Func<IEnumerable<long>, long> ofSeveral) =>
             meter.CreateObservableGauge(name, () => OfEach(core().Replicas, value, ofSeveral), unit, meaning);

@@ -214,6 +214,7 @@ internal sealed class ClientRequests
     {
         _writes.Tick();
         _reservations.Tick();
+        _state.Records.Prefetched.Tick();
         _queries.Tick(_raft.Leader);
     }
 

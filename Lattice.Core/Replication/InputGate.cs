@@ -71,7 +71,7 @@ internal sealed class InputGate(
             return true;
         }
 
-        Prefetch? prefetch = context.Prefetcher.Begin(input, components.State.Keys, schedule);
+        Prefetch? prefetch = context.Prefetcher.Begin(input, components.State, schedule);
         bool mustWait = prefetch is not null || (queue == _writes && (queue.Count > 0 || MustWaitForEngine()));
         if (mustWait)
         {

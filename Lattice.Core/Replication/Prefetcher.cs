@@ -1,11 +1,12 @@
 using Lattice.Core.Divergences;
+using Lattice.Core.State;
 using Lattice.Core.Storage;
 
 namespace Lattice.Core.Replication;
 
 /// <summary>
-/// Reads the records of an input on many threads before the loop needs them, which then finds them in the engine's cache. The rows are
-/// discarded, so no result depends on this. While the records are in memory anyway, it does nothing. Thread-safe.
+/// Reads the rows that an input needs on other threads, and passes them to the group's loop (<see cref="PrefetchedRows"/>). While the rows
+/// are in memory anyway, it does nothing. Thread-safe.
 /// </summary>
 /// <param name="engine">The state of the node.</param>
 /// <param name="runReads">Runs an action on one of the node's reading threads.</param>
@@ -14,35 +15,33 @@ internal sealed class Prefetcher(BufferedStateEngine engine, Action<Action> runR
     /// <summary>Reads that a node has its disk work on at a time.</summary>
     public const int Readers = 32;
 
-    // More rows would push each other out of the cache.
+    // To wake a thread costs more than to read several rows from memory.
+    private const int SmallestShare = 8;
+
     private const int MaxPendingKeys = 4 * InputKeys.MaxKeys;
 
     private int _pendingKeys;
 
+    private readonly record struct WantedRow(byte[] Place, bool NeedsValue, PrefetchedRow Result);
+
     /// <param name="input">A write, a query, or entries from the leader.</param>
-    /// <param name="group">Keys of the group's rows.</param>
-    /// <param name="completed">Called on another thread when all records are read.</param>
+    /// <param name="state">State of the group, whose loop calls this.</param>
+    /// <param name="completed">Called on another thread when all rows are read.</param>
     /// <returns>Null: nothing is read.</returns>
-    public Prefetch? Begin(ReplicaInput input, StateKeys group, Action completed)
+    public Prefetch? Begin(ReplicaInput input, StateMachine state, Action completed)
     {
-        if (!engine.Reads.WaitsForDisk || Volatile.Read(ref _pendingKeys) >= MaxPendingKeys || InputKeys.Of(input) is not [_, ..] keys)
+        if (!engine.Reads.WaitsForDisk || Volatile.Read(ref _pendingKeys) >= MaxPendingKeys || Announce(input, state) is not [_, ..] rows)
         {
             return null;
         }
 
-        bool needsValues = input.Kind is ReplicaInputKind.Query or ReplicaInputKind.LocalQuery;
-        return Begin(keys, group.Start(RowKind.Record), needsValues, completed);
-    }
-
-    private Prefetch Begin(List<ReadOnlyMemory<byte>> keys, byte[] prefix, bool needsValues, Action completed)
-    {
-        var prefetch = new Prefetch(keys.Count, completed);
-        Interlocked.Add(ref _pendingKeys, keys.Count);
-        foreach (ReadOnlyMemory<byte>[] share in keys.Chunk((keys.Count + Readers - 1) / Readers))
+        var prefetch = new Prefetch(rows.Count, completed);
+        Interlocked.Add(ref _pendingKeys, rows.Count);
+        foreach (WantedRow[] share in rows.Chunk(Math.Max(SmallestShare, (rows.Count + Readers - 1) / Readers)))
         {
             runReads(() =>
             {
-                Array.ForEach(share, key => Read([.. prefix, .. key.Span], needsValues));
+                Read(share);
                 Interlocked.Add(ref _pendingKeys, -share.Length);
                 prefetch.Count(share.Length);
             });
@@ -51,15 +50,44 @@ internal sealed class Prefetcher(BufferedStateEngine engine, Action<Action> runR
         return prefetch;
     }
 
-    private void Read(byte[] row, bool needsValue)
+    private List<WantedRow> Announce(ReplicaInput input, StateMachine state)
+    {
+        var rows = new List<WantedRow>();
+        foreach ((ReadOnlyMemory<byte> key, bool isRead) in InputKeys.Of(input))
+        {
+            // Watchers get the value that a write replaces.
+            bool needsValue = isRead || state.SystemRecords.History.Topics.Covers(key.Span);
+            if (!needsValue && state.Records.Heads?.Find(key.Span) is { Exists: true })
+            {
+                engine.Reads.CountHit();
+            }
+            else if (state.Records.Prefetched.Announce(key.Span) is { } result)
+            {
+                rows.Add(new WantedRow(state.Keys.Record(key.Span).ToArray(), needsValue, result));
+            }
+        }
+
+        return rows;
+    }
+
+    private void Read(WantedRow[] share)
     {
         try
         {
-            _ = needsValue ? RecordRows.Get(engine, row) : engine.Get(row);
+            byte[]?[] rows = engine.GetMany(Array.ConvertAll(share, wanted => wanted.Place));
+            foreach ((WantedRow wanted, byte[]? row) in share.Zip(rows))
+            {
+                wanted.Result.Set(row);
+                if (wanted.NeedsValue && row is not null)
+                {
+                    // A large value is stored apart. The loop finds it in the system's cache.
+                    RecordRows.Whole(engine, wanted.Place, row);
+                }
+            }
         }
         catch (StateDivergenceException)
         {
-            // The loop reads the same row, and reports the damage with its circumstances.
+            // The loop reads the same rows, and reports the damage with its circumstances.
         }
     }
 }

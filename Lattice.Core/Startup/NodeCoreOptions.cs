@@ -41,6 +41,9 @@ public sealed record NodeCoreOptions
     /// <summary>Size of those records at most.</summary>
     public long CacheBytes { get; init; } = 160 << 20;
 
+    /// <summary>Size of the <see cref="State.HeadTable"/> at most.</summary>
+    public long HeadTableBytes { get; init; } = 4 << 20;
+
     /// <summary>Size of the writes that may wait in all data groups together; more are rejected.</summary>
     public long WaitingWriteBytes { get; init; } = 256 << 20;
 

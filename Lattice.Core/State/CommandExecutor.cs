@@ -133,7 +133,7 @@ internal sealed class CommandExecutor(StateLimits limits, SlotOwnership slots, U
     private static bool TryAdd(StateRecord counter, ReadOnlySpan<byte> amount, out long sum)
     {
         long before = 0;
-        bool isNumber = !counter.Exists || CounterValue.TryParse(counter.ValueStart, out before);
+        bool isNumber = !counter.Exists || (counter.IsWhole && CounterValue.TryParse(counter.ValueSpan, out before));
         long delta = BinaryPrimitives.ReadInt64LittleEndian(amount);
         sum = unchecked(before + delta);
         return isNumber && (sum < before) == (delta < 0);
@@ -213,6 +213,11 @@ internal sealed class CommandExecutor(StateLimits limits, SlotOwnership slots, U
         {
             // Each operation sees the records as they were before the command, so all are read before any is changed.
             operation.Stored = records.Read(batch[operation.Key]);
+            if (operation is { Kind: OperationKind.Increment, Stored.ValueLength: <= CounterValue.MaxLength })
+            {
+                operation.Stored = records.Whole(batch[operation.Key], operation.Stored);
+            }
+
             StateRecord found = operation.Stored.VisibleAt(ClockMs);
             reads |= operation.Kind == OperationKind.Get;
             writes |=

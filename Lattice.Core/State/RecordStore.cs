@@ -4,7 +4,7 @@ using Lattice.Core.Telemetry;
 
 namespace Lattice.Core.State;
 
-/// <summary>The committed records of one epoch of a group: a cache in front of the engine. Used by the group's loop.</summary>
+/// <summary>The committed records of one epoch of a group: caches in front of the engine. Used by the group's loop.</summary>
 internal sealed class RecordStore(IStateEngine engine, StateKeys keys, RecordCache cache, CacheReads reads)
 {
     // The snapshot to read from; null to read the current state.
@@ -12,12 +12,17 @@ internal sealed class RecordStore(IStateEngine engine, StateKeys keys, RecordCac
 
     private readonly ulong _scope = ((ulong)keys.Group << 32) | keys.Epoch;
 
-    // Rows that commands have read from the engine since the last commit, until the reference model takes them.
+    // Rows that commands have read from the engine since the last commit, which the reference model does not read again.
     private Dictionary<byte[], byte[]?>? _shared;
 
     public StateKeys Keys => keys;
 
     public IStateEngine Engine => engine;
+
+    /// <summary>Null: every write reads the row that it replaces.</summary>
+    public GroupHeads? Heads { get; init; }
+
+    public PrefetchedRows Prefetched { get; } = new();
 
     private IStateReader Reader => _snapshot is null ? engine : _snapshot;
 
@@ -42,8 +47,13 @@ internal sealed class RecordStore(IStateEngine engine, StateKeys keys, RecordCac
         }
 
         reads.Miss();
-        byte[]? row = ReadStored(key);
-        if (row is not null && (alwaysCache || cache.Admits(_scope, key)))
+        if (CheckedWhole(key, ReadRow(key)) is not { } row)
+        {
+            return default;
+        }
+
+        Heads?.Set(key, new StateRecord(row));
+        if (alwaysCache || cache.Admits(_scope, key))
         {
             cache.Set(_scope, key.ToArray(), row);
         }
@@ -52,40 +62,38 @@ internal sealed class RecordStore(IStateEngine engine, StateKeys keys, RecordCac
     }
 
     /// <summary>
-    /// Like <see cref="Read"/>, for a command, but does not add the record to the cache. The newest rows are in memory anyway,
-    /// and cached records that are soon replaced cost the garbage collector the most.
+    /// Like <see cref="Read"/>, for a command. The record may lack its value (<see cref="Complete"/>), and is not added to the cache. The
+    /// newest rows are in memory anyway, and cached records that are soon replaced cost the garbage collector the most.
     /// </summary>
-    public StateRecord ReadToWrite(ReadOnlySpan<byte> key)
-    {
-        if (ReadCached(key) is { } cached)
-        {
-            return new StateRecord(cached);
-        }
-
-        byte[]? row = engine.Get(keys.Record(key));
-        _shared?[key.ToArray()] = row;
-        return Checked(key, row);
-    }
+    public StateRecord ReadToWrite(ReadOnlySpan<byte> key) =>
+        ReadCached(key) is { } cached ? new StateRecord(cached)
+        : Heads?.Find(key) is { Exists: true } head ? head
+        : Checked(key, ReadShared(key));
 
     /// <summary>
-    /// Like <see cref="ReadStored"/>, but returns only the beginning of a large value. For the reference model: a row that a command has
-    /// just read from the engine is not read again, but its hash is checked again.
+    /// Like <see cref="ReadToWrite"/>, without the cache of records. For the reference model: a row that a command has just read from the
+    /// engine is not read again, but its hash is checked again.
     /// </summary>
-    /// <exception cref="StateDivergenceException">The stored record is damaged.</exception>
+    /// <exception cref="StateDivergenceException">The stored record or its head is damaged.</exception>
     public StateRecord ReadStoredToWrite(ReadOnlySpan<byte> key)
     {
         _shared ??= new(ByteKeyComparer.Instance);
-        bool isRead = _shared.GetAlternateLookup<ReadOnlySpan<byte>>().Remove(key, out _, out byte[]? row);
-        return Checked(key, isRead ? row : engine.Get(keys.Record(key)));
+        return _shared.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out byte[]? row) ? Checked(key, row)
+            : Heads?.Find(key) is { Exists: true } head ? head
+            : Checked(key, ReadRow(key));
+    }
+
+    /// <summary>Returns the whole row of a committed record of which a command has only the head.</summary>
+    /// <exception cref="StateDivergenceException">The stored record is damaged, or is not the one with this hash.</exception>
+    public byte[] Complete(ReadOnlySpan<byte> key, UInt128 hash)
+    {
+        byte[]? row = CheckedWhole(key, ReadShared(key));
+        return row is not null && new RowView(row).Hash == hash ? row : throw RecordDamage.OfHead(keys, key, row);
     }
 
     /// <summary>Returns the row of a record from the engine, without the cache; null if there is none.</summary>
     /// <exception cref="StateDivergenceException">The stored record is damaged.</exception>
-    public byte[]? ReadStored(ReadOnlySpan<byte> key)
-    {
-        byte[]? row = RecordRows.Get(Reader, keys.Record(key));
-        return row is null || StateRecord.IsSound(keys.Group, key, row) ? row : throw StoredDamaged(key, row);
-    }
+    public byte[]? ReadStored(ReadOnlySpan<byte> key) => CheckedWhole(key, Reader.Get(keys.Record(key)));
 
     /// <summary>Verifies the row at a cursor before it is returned to a client.</summary>
     /// <exception cref="StateDivergenceException">The row is damaged.</exception>
@@ -117,7 +125,7 @@ internal sealed class RecordStore(IStateEngine engine, StateKeys keys, RecordCac
     {
         if (FindDamagedInCache() is { } damaged)
         {
-            throw CacheDamaged(DivergencePhase.Scrub, damaged.Key, damaged.Row);
+            throw RecordDamage.OfCached(engine, keys, DivergencePhase.Scrub, damaged.Key, damaged.Row);
         }
     }
 
@@ -134,17 +142,21 @@ internal sealed class RecordStore(IStateEngine engine, StateKeys keys, RecordCac
     }
 
     /// <summary>
-    /// Forgets the copies of records that were written. Updating the cache is not worth the cost, since the newest rows are in
+    /// Called after a record was written to the engine. Updating the cache of records is not worth the cost, since the newest rows are in
     /// memory anyway.
     /// </summary>
-    public void Invalidate(IEnumerable<byte[]> written)
+    /// <param name="key">Its key.</param>
+    /// <param name="now">No record: it was deleted.</param>
+    public void Written(byte[] key, StateRecord now)
     {
-        _shared?.Clear();
-        foreach (byte[] key in written)
-        {
-            cache.Remove(_scope, key);
-        }
+        _shared?.Remove(key);
+        cache.Remove(_scope, key);
+        Prefetched.Withdraw(key);
+        Heads?.Set(key, now);
     }
+
+    /// <summary>Called when entries are committed.</summary>
+    public void ForgetReads() => _shared?.Clear();
 
     /// <summary>Flips a bit of a cached record, for fault injection; returns its key.</summary>
     public byte[]? FlipCachedBit(Random random) => cache.FlipBit(_scope, random);
@@ -152,10 +164,29 @@ internal sealed class RecordStore(IStateEngine engine, StateKeys keys, RecordCac
     /// <summary>Overwrites a stored record without updating its digest or the indexes, for fault injection.</summary>
     public void Overwrite(byte[] key, byte[] row)
     {
-        Invalidate([key]);
+        Written(key, default);
         using StateBatch batch = engine.CreateBatch();
         RecordRows.Put(batch, keys, key, row, wasLarge: true);
         engine.Write(batch);
+    }
+
+    private byte[]? ReadRow(ReadOnlySpan<byte> key) => Prefetched.TryTake(key, out byte[]? row) ? row : engine.Get(keys.Record(key));
+
+    private byte[]? ReadShared(ReadOnlySpan<byte> key)
+    {
+        if (_shared is null)
+        {
+            return ReadRow(key);
+        }
+
+        var shared = _shared.GetAlternateLookup<ReadOnlySpan<byte>>();
+        return shared.TryGetValue(key, out byte[]? row) ? row : shared[key] = ReadRow(key);
+    }
+
+    private byte[]? CheckedWhole(ReadOnlySpan<byte> key, byte[]? stored)
+    {
+        byte[]? row = stored is null ? null : RecordRows.Whole(Reader, keys.Record(key), stored);
+        return row is null || StateRecord.IsSound(keys.Group, key, row) ? row : throw StoredDamaged(key, row);
     }
 
     private StateRecord Checked(ReadOnlySpan<byte> key, byte[]? row) =>
@@ -167,47 +198,7 @@ internal sealed class RecordStore(IStateEngine engine, StateKeys keys, RecordCac
     private byte[]? ReadCached(ReadOnlySpan<byte> key) =>
         !cache.TryGet(_scope, key, out byte[]? row) ? null
         : StateRecord.IsSound(keys.Group, key, row) ? row
-        : throw CacheDamaged(DivergencePhase.Read, key, row);
+        : throw RecordDamage.OfCached(engine, keys, DivergencePhase.Read, key, row);
 
-    private StateDivergenceException CacheDamaged(DivergencePhase phase, ReadOnlySpan<byte> key, byte[] row)
-    {
-        // Not the shared keys: their buffer belongs to the group's loop.
-        byte[]? stored = RecordRows.Get(engine, new StateKeys(keys.Group, keys.Epoch).Record(key));
-        bool storedIsSound = stored is not null && StateRecord.IsSound(keys.Group, key, stored);
-        return new StateDivergenceException(
-            new Divergence
-            {
-                Kind = DivergenceKind.CacheChecksum,
-                Phase = phase,
-                Group = keys.Group,
-                Message = $"A cached record of group {keys.Group} is damaged: its checksum does not match.",
-                Buckets = [new DivergentBucket(DigestTable.BucketOf(key))],
-                Records = [new DivergentRecord(key.ToArray(), row, stored, storedIsSound)],
-                Checks = new DivergenceChecks
-                {
-                    ReadRepeatedAgrees = storedIsSound,
-                    CacheAgreesWithStore = row.AsSpan().SequenceEqual(stored),
-                    RecordChecksumsHold = storedIsSound,
-                },
-            }
-        );
-    }
-
-    private StateDivergenceException StoredDamaged(ReadOnlySpan<byte> key, byte[] row)
-    {
-        byte[]? again = RecordRows.Get(Reader, keys.Record(key));
-        bool isSoundNow = again is not null && StateRecord.IsSound(keys.Group, key, again);
-        return new StateDivergenceException(
-            new Divergence
-            {
-                Kind = DivergenceKind.RecordChecksum,
-                Phase = DivergencePhase.Read,
-                Group = keys.Group,
-                Message = $"A stored record of group {keys.Group} is damaged: its checksum does not match.",
-                Buckets = [new DivergentBucket(DigestTable.BucketOf(key))],
-                Records = [new DivergentRecord(key.ToArray(), row, isSoundNow ? again : null, isSoundNow)],
-                Checks = new DivergenceChecks { ReadRepeatedAgrees = isSoundNow, RecordChecksumsHold = false },
-            }
-        );
-    }
+    private StateDivergenceException StoredDamaged(ReadOnlySpan<byte> key, byte[] row) => RecordDamage.OfStored(Reader, keys, key, row);
 }

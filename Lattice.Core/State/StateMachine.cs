@@ -17,6 +17,7 @@ public sealed class StateMachine
     private readonly IStateEngine _engine;
     private readonly StateLimits _limits;
     private readonly RecordCache _cache;
+    private readonly HeadTable? _headTable;
     private readonly SlotOwnership _slots;
     private readonly QueryExecutor _queries;
     private readonly WireWriter _metaRow = new(64);
@@ -38,7 +39,18 @@ public sealed class StateMachine
     /// </exception>
     /// <exception cref="StateDivergenceException">The state is damaged.</exception>
     public StateMachine(IStateEngine engine, uint group, StateLimits limits, RecordCache cache, Func<int, bool>? ownsInitially = null)
+        : this(engine, group, limits, cache, headTable: null, ownsInitially) { }
+
+    internal StateMachine(
+        IStateEngine engine,
+        uint group,
+        StateLimits limits,
+        RecordCache cache,
+        HeadTable? headTable,
+        Func<int, bool>? ownsInitially
+    )
     {
+        _headTable = headTable;
         _engine = engine;
         Group = group;
         _limits = limits;
@@ -51,7 +63,7 @@ public sealed class StateMachine
         _lastEpoch = root is null ? 1 : GroupMeta.DecodeRoot(group, root);
         Configuration = Configuration.Empty;
         EpochCleanup.DropAllBut(engine, group, _isNew ? null : _lastEpoch);
-        _parts = Load(_lastEpoch, cache);
+        _parts = Load(_lastEpoch, cache, headTable?.Open(group));
     }
 
     public uint Group { get; }
@@ -213,15 +225,15 @@ public sealed class StateMachine
     {
         ThrowIfBroken();
         _pending = null;
-        _parts = Load(Keys.Epoch, _cache, SystemRecords, ExpiryFloorMs);
+        _parts = Load(Keys.Epoch, _cache, Records.Heads, SystemRecords, ExpiryFloorMs);
     }
 
     /// <summary>
-    /// Executes uncommitted entries again, from the stored state and without the cache, and leaves no trace. This tells a
+    /// Executes uncommitted entries again, from the stored state and without the caches, and leaves no trace. This tells a
     /// transient fault from a reproducible one.
     /// </summary>
     internal ExecutedEntries ExecuteAgain(IReadOnlyList<Entry> entries) =>
-        Load(Keys.Epoch, new RecordCache(0), SystemRecords).Execute(_meta, entries, applyConfiguration: null);
+        Load(Keys.Epoch, new RecordCache(0), heads: null, SystemRecords).Execute(_meta, entries, applyConfiguration: null);
 
     /// <summary>Answers a query batch from the applied state.</summary>
     /// <returns>A query result (<c>docs/internals/wire-format.md</c>); a refusal if the batch is malformed.</returns>
@@ -322,7 +334,7 @@ public sealed class StateMachine
         _broken = null;
         Journal = null;
         Usage.Restart();
-        _parts = Load(installed.Keys.Epoch, _cache, installed.SystemRecords);
+        _parts = Load(installed.Keys.Epoch, _cache, _headTable?.Open(Group), installed.SystemRecords);
     }
 
     private void WriteMeta(StateBatch batch, GroupMeta written, Configuration? configuration)
@@ -352,10 +364,10 @@ public sealed class StateMachine
         return bytes;
     }
 
-    private StateParts Load(uint epoch, RecordCache cached, SystemRecordIndex? index = null, ulong expiryFloorMs = 0)
+    private StateParts Load(uint epoch, RecordCache cached, GroupHeads? heads, SystemRecordIndex? index = null, ulong expiryFloorMs = 0)
     {
         var keys = new StateKeys(Group, epoch);
-        var store = new RecordStore(_engine, keys, cached, CacheReads);
+        var store = new RecordStore(_engine, keys, cached, CacheReads) { Heads = heads };
         var digests = new DigestTable(Group);
         var records = new UncommittedRecords(store, digests);
         var expiries = new ExpiryIndex(store);

@@ -31,7 +31,7 @@ internal sealed class UncommittedRecords
     /// <summary>All changes, in order.</summary>
     public IReadOnlyList<Effect> Effects => _effects;
 
-    /// <summary>Returns the record of a key, even if it has expired. Of a large value, it may have only the beginning.</summary>
+    /// <summary>Returns the record of a key, even if it has expired. It may lack its value, or a part of it.</summary>
     public StateRecord Read(ReadOnlySpan<byte> key) => _lookup.TryGetValue(key, out Change change) ? change.Now : _store.ReadToWrite(key);
 
     /// <summary>Returns the intent that locks a key, if there is one.</summary>
@@ -40,7 +40,7 @@ internal sealed class UncommittedRecords
 
     /// <summary>Returns a record from <see cref="Read"/> with its whole value.</summary>
     public StateRecord Whole(ReadOnlySpan<byte> key, StateRecord record) =>
-        record.IsWhole ? record : new StateRecord(_store.ReadStored(key));
+        record.IsWhole ? record : new StateRecord(_store.Complete(key, record.Hash));
 
     /// <param name="before">The record that <see cref="Read"/> returned last for the key.</param>
     public void Put(byte[] key, StateRecord before, ulong revision, ulong expiryMs, ReadOnlySpan<byte> value) =>
@@ -85,7 +85,12 @@ internal sealed class UncommittedRecords
     /// <summary>Called when the batch is written.</summary>
     public void Committed()
     {
-        _store.Invalidate(_changes.Keys);
+        _store.ForgetReads();
+        foreach ((byte[] key, Change change) in _changes)
+        {
+            _store.Written(key, change.Now);
+        }
+
         _changes.Clear();
         _effects.Clear();
     }

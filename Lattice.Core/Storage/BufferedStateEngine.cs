@@ -113,11 +113,26 @@ internal sealed class BufferedStateEngine : IStateEngine
     }
 
     /// <inheritdoc/>
-    public byte[]? Get(ReadOnlySpan<byte> key)
+    public byte[]? Get(ReadOnlySpan<byte> key) => TryGetBuffered(key, out byte[]? value) ? value : Reads.Get(_inner, key);
+
+    /// <inheritdoc/>
+    public byte[]?[] GetMany(byte[][] keys)
+    {
+        byte[]?[] values = new byte[keys.Length][];
+        int[] unknown = [.. Enumerable.Range(0, keys.Length).Where(i => !TryGetBuffered(keys[i], out values[i]))];
+        foreach ((int i, byte[]? value) in unknown.Zip(Reads.GetMany(_inner, Array.ConvertAll(unknown, i => keys[i]))))
+        {
+            values[i] = value;
+        }
+
+        return values;
+    }
+
+    private bool TryGetBuffered(ReadOnlySpan<byte> key, out byte[]? value)
     {
         var hashed = new HashedKey(key);
         bool isKnown = false;
-        byte[]? value = null;
+        value = null;
         lock (_gate)
         {
             for (int i = 0; i < _memTables.Length && !isKnown; i++)
@@ -136,7 +151,7 @@ internal sealed class BufferedStateEngine : IStateEngine
             Reads.CountHit();
         }
 
-        return isKnown ? value : Reads.Get(_inner, key);
+        return isKnown;
     }
 
     /// <inheritdoc/>

@@ -13,6 +13,9 @@ public interface IStateEngine : IStateReader, IDisposable
     /// <summary>Applies a batch atomically. It is visible at once, and durable after the next <see cref="Flush"/>.</summary>
     void Write(StateBatch batch);
 
+    /// <summary>Returns the value of each key; null where there is none.</summary>
+    byte[]?[] GetMany(byte[][] keys) => Array.ConvertAll(keys, key => Get(key));
+
     /// <summary>Opens a consistent view of everything written so far.</summary>
     IStateSnapshot Snapshot();
 
@@ -24,6 +27,9 @@ public interface IStateEngine : IStateReader, IDisposable
 
     /// <summary>Lets the engine keep its own compactions within the free space. Called by one thread, at intervals.</summary>
     void AdaptToFreeSpace(long freeBytes) { }
+
+    /// <summary>Gives the engine's cache the memory that the rest of the process leaves. Called by one thread, at intervals.</summary>
+    void AdaptToFreeMemory() { }
 
     /// <summary>
     /// Estimates the size of a group's rows in one epoch, in bytes; 0 if the engine cannot tell or is closed. Large values count

@@ -14,6 +14,7 @@ internal sealed class ReadLatency(TimeProvider time)
 
     // Above a read from memory, and below most of those from a disk.
     private static readonly TimeSpan Slow = TimeSpan.FromMicroseconds(120);
+    private static readonly TimeSpan FromMemory = TimeSpan.FromMicroseconds(20);
 
     private int _reads;
     private int _slowReads;
@@ -36,7 +37,21 @@ internal sealed class ReadLatency(TimeProvider time)
         return row;
     }
 
-    /// <summary>Counts a read that a memtable has answered.</summary>
+    /// <summary>Reads several rows. As many count as slow as explain the time that they took beyond reads from memory.</summary>
+    public byte[]?[] GetMany(IStateEngine from, byte[][] keys)
+    {
+        long began = time.GetTimestamp();
+        byte[]?[] rows = from.GetMany(keys);
+        int slow = (int)((time.GetElapsedTime(began) - (keys.Length * FromMemory)) / Slow);
+        for (int i = 0; i < keys.Length; i++)
+        {
+            Count(isSlow: i < slow);
+        }
+
+        return rows;
+    }
+
+    /// <summary>Counts a read that a memtable or a head has answered.</summary>
     public void CountHit() => Count(isSlow: false);
 
     private void Count(bool isSlow)

@@ -23,9 +23,9 @@ internal static class RecordRows
     private const int ShownSize = StateRecord.HeaderSize + HeadValueBytes;
     private const int TailSize = sizeof(int) + StateRecord.HashSize;
 
-    // The highest bit of the revision (little-endian, behind the hash). Only heads have it set.
-    private const int MarkAt = StateRecord.HashSize + sizeof(ulong) - 1;
-    private const byte Mark = 0x80;
+    /// <summary>The highest bit of the revision (little-endian, behind the hash). Only heads have it set.</summary>
+    public const int MarkAt = StateRecord.HashSize + sizeof(ulong) - 1;
+    public const byte Mark = 0x80;
 
     /// <summary>Whether a record with a value of this size is large.</summary>
     public static bool IsLarge(int valueBytes) => valueBytes >= LargeValueBytes;
@@ -128,7 +128,8 @@ internal static class RecordRows
             head[..^StateRecord.HashSize]
         );
 
-    private static byte[] Whole(IStateReader from, ReadOnlySpan<byte> place, byte[] row)
+    /// <summary>Like <see cref="Get"/>, for a row that was read from its place already.</summary>
+    public static byte[] Whole(IStateReader from, ReadOnlySpan<byte> place, byte[] row)
     {
         if (!IsHead(place, row))
         {

@@ -17,6 +17,7 @@ public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
 
     private readonly RocksDbHandle _handle;
     private readonly nint _db;
+    private readonly RocksDbBlockCache _cache;
     private readonly nint _writeOptions = RocksDbLibrary.CreateWriteOptions();
     private readonly nint _readOptions = RocksDbLibrary.CreateReadOptions();
     private readonly nint _flushOptions = RocksDbLibrary.CreateFlushOptions();
@@ -28,9 +29,9 @@ public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
     private bool _isSpaceScarce;
     private double _blobCutoff = RocksDbOptions.SmallestBlobCutoff;
 
-    private RocksDbEngine(nint db)
+    private RocksDbEngine(nint db, RocksDbBlockCache cache)
     {
-        _db = db;
+        (_db, _cache) = (db, cache);
         _handle = new RocksDbHandle(db);
         RocksDbLibrary.DisableWal(_writeOptions, disable: 1);
 
@@ -61,15 +62,19 @@ public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
     {
         nint defaults = RocksDbLibrary.CreateOptions();
         nint native = RocksDbLibrary.CreateOptions();
+        RocksDbBlockCache? cache = new(options);
         try
         {
             Directory.CreateDirectory(path);
+            cache.AddTo(defaults);
             RocksDbLibrary.ReadOptions(defaults, options.Text, native, out byte* error);
             RocksDbLibrary.Check(error);
             RocksDbLibrary.CompactOnDeletion(native, windowSize: 0, deletionsInWindow: 0, RocksDbOptions.CompactedDeletionRatio);
             nint opened = RocksDbLibrary.Open(native, path, out error);
             RocksDbLibrary.Check(error);
-            return new RocksDbEngine(opened);
+            var engine = new RocksDbEngine(opened, cache);
+            cache = null;
+            return engine;
         }
         catch (RocksDbException e)
         {
@@ -84,6 +89,7 @@ public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
         }
         finally
         {
+            cache?.Dispose();
             RocksDbLibrary.DestroyOptions(defaults);
             RocksDbLibrary.DestroyOptions(native);
         }
@@ -111,6 +117,9 @@ public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
 
     /// <inheritdoc/>
     public byte[]? Get(ReadOnlySpan<byte> key) => Get(key, _readOptions);
+
+    /// <inheritdoc/>
+    public byte[]?[] GetMany(byte[][] keys) => keys.Length == 0 ? [] : RocksDbMultiGet.Run(_db, _readOptions, keys);
 
     /// <inheritdoc/>
     public IStateCursor Cursor(ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) => new RocksDbCursor(_handle, snapshot: 0, from, to);
@@ -181,6 +190,23 @@ public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
     }
 
     /// <inheritdoc/>
+    public void AdaptToFreeMemory()
+    {
+        IEngineStatistics figures = this;
+        long others =
+            GC.GetGCMemoryInfo().TotalCommittedBytes
+            + figures.GetStatistic("rocksdb.size-all-mem-tables")
+            + figures.GetStatistic("rocksdb.estimate-table-readers-mem");
+        lock (_estimating)
+        {
+            if (!_disposed)
+            {
+                _cache.Adapt(others);
+            }
+        }
+    }
+
+    /// <inheritdoc/>
     long IEngineStatistics.GetStatistic(string name)
     {
         lock (_disposing)
@@ -219,6 +245,7 @@ public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
                 RocksDbLibrary.DestroyWriteOptions(_writeOptions);
                 RocksDbLibrary.DestroyReadOptions(_readOptions);
                 RocksDbLibrary.DestroyFlushOptions(_flushOptions);
+                _cache.Dispose();
                 _handle.Dispose();
             }
     }

@@ -44,6 +44,27 @@ internal static unsafe partial class RocksDbLibrary
     [LibraryImport(Name, EntryPoint = "rocksdb_options_destroy")]
     public static partial void DestroyOptions(nint options);
 
+    [LibraryImport(Name, EntryPoint = "rocksdb_cache_create_lru")]
+    public static partial nint CreateCache(nuint capacity);
+
+    [LibraryImport(Name, EntryPoint = "rocksdb_cache_set_capacity")]
+    public static partial void SetCacheCapacity(nint cache, nuint capacity);
+
+    [LibraryImport(Name, EntryPoint = "rocksdb_cache_destroy")]
+    public static partial void DestroyCache(nint cache);
+
+    [LibraryImport(Name, EntryPoint = "rocksdb_block_based_options_create")]
+    public static partial nint CreateTableOptions();
+
+    [LibraryImport(Name, EntryPoint = "rocksdb_block_based_options_set_block_cache")]
+    public static partial void SetBlockCache(nint tableOptions, nint cache);
+
+    [LibraryImport(Name, EntryPoint = "rocksdb_options_set_block_based_table_factory")]
+    public static partial void SetTableOptions(nint options, nint tableOptions);
+
+    [LibraryImport(Name, EntryPoint = "rocksdb_block_based_options_destroy")]
+    public static partial void DestroyTableOptions(nint tableOptions);
+
     [LibraryImport(Name, EntryPoint = "rocksdb_open", StringMarshalling = StringMarshalling.Utf8)]
     public static partial nint Open(nint options, string path, out byte* error);
 
@@ -173,6 +194,18 @@ internal static unsafe partial class RocksDbLibrary
 
     [LibraryImport(Name, EntryPoint = "rocksdb_get_pinned")]
     public static partial nint GetPinned(nint db, nint options, byte* key, nuint length, out byte* error);
+
+    [LibraryImport(Name, EntryPoint = "rocksdb_multi_get")]
+    public static partial void MultiGet(
+        nint db,
+        nint options,
+        nuint count,
+        byte** keys,
+        nuint* keyLengths,
+        byte** values,
+        nuint* valueLengths,
+        byte** errors
+    );
 
     [LibraryImport(Name, EntryPoint = "rocksdb_pinnableslice_value")]
     public static partial byte* PinnedValue(nint pinned, out nuint length);

@@ -11,8 +11,11 @@ public sealed record RocksDbOptions
     /// <summary>Maximum number of memtables, including those being flushed. If all are full, writers wait.</summary>
     public int Memtables { get; init; } = 2;
 
-    /// <summary>Size of the block cache. Indexes and filters need further memory, about 20 MB for 10 million records.</summary>
+    /// <summary>Size of the block cache at least. Indexes and filters need further memory, about 20 MB for 10 million records.</summary>
     public long BlockCacheBytes { get; init; } = 32 << 20;
+
+    /// <summary>The block cache grows into what .NET's heap and RocksDB's memtables, indexes and filters leave of this.</summary>
+    public long SharedBytes { get; init; }
 
     public int MaxOpenFiles { get; init; } = 256;
 
@@ -87,13 +90,12 @@ public sealed record RocksDbOptions
     // Indexes and filters are outside of the cache: every read needs them, and looking for them in the cache takes as long as the rest of
     // the read. Index entries between two restart points are delta-encoded, so more of the index fits into the CPU cache.
     // The format is pinned: the previous release has to read the files after a rollback, also if RocksDB's default changes.
-    private string Table =>
+    private static string Table =>
         string.Create(
             CultureInfo.InvariantCulture,
             $$"""
             {
             format_version=7;
-            block_cache={{BlockCacheBytes}};
             block_size={{4 << 10}};
             block_restart_interval=4;
             index_block_restart_interval=8;

@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace Lattice.Core.Storage;
 
 /// <summary>
-/// A record of the state, or the absence of one. Immutable: the cache, effects and answers share its bytes. Of a large record
-/// that a command replaces, it may hold only the beginning of the value.
+/// A record of the state, or the absence of one. Immutable: the cache, effects and answers share its bytes. Of a record that a
+/// command replaces, it may hold only the beginning of the value, or nothing of it.
 /// </summary>
 public readonly struct StateRecord
 {
@@ -61,7 +61,7 @@ public readonly struct StateRecord
 
     internal ReadOnlySpan<byte> ValueSpan => Value.Span;
 
-    /// <summary>The value, or at least 32 bytes of a large one.</summary>
+    /// <summary>Of a system record: the value, or at least 32 bytes of a large one.</summary>
     internal ReadOnlySpan<byte> ValueStart => _row is null ? default : _row.AsSpan(HeaderSize);
 
     /// <summary>The record as clients see it at a time: an expired one does not exist, even if it is not removed yet.</summary>

@@ -53,7 +53,7 @@ public sealed record EntryWrites(ulong First, ulong Last, IReadOnlyList<EntryWri
         {
             bool isWritten = mine.TryGetValue(key, out EntryWrite done);
             bool isDue = expected.TryGetValue(key, out EntryWrite due);
-            if (isWritten && isDue && !done.Before.Span.SequenceEqual(due.Before.Span))
+            if (isWritten && isDue && !EvidenceRow.Agree(done.Before.Span, due.Before.Span))
             {
                 // The record already differed before, and no remembered entry caused that.
                 different.Add(new DivergentRecord(key, done.Before, due.Before, IsExpectedKnown: true));
@@ -63,7 +63,7 @@ public sealed record EntryWrites(ulong First, ulong Last, IReadOnlyList<EntryWri
             // A replica that did not write the record still has its previous row.
             ReadOnlyMemory<byte> row = isWritten ? done.Row : due.Before;
             ReadOnlyMemory<byte> right = isDue ? due.Row : done.Before;
-            if (!row.Span.SequenceEqual(right.Span))
+            if (!EvidenceRow.Agree(row.Span, right.Span))
             {
                 different.Add(new DivergentRecord(key, row, right, IsExpectedKnown: true));
             }

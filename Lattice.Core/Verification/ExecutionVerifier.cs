@@ -119,7 +119,11 @@ internal sealed class ExecutionVerifier(StateMachine state)
                 && own.Revision == expected.Revision
                 && own.ExpiryMs == expected.ExpiryMs
                 && own.ValueLength == expected.ValueLength
-                && own.Row.Span[StateRecord.HeaderSize..].SequenceEqual(expected.Value.Span);
+                && BeginAlike(own.Row.Span[StateRecord.HeaderSize..], expected.Value.Span);
+
+    /// <summary>Of a replaced record, either execution may have only the head. A written one has its whole value in both.</summary>
+    private static bool BeginAlike(ReadOnlySpan<byte> own, ReadOnlySpan<byte> expected) =>
+        own.StartsWith(expected) || expected.StartsWith(own);
 
     private static bool AreSame(IReadOnlyList<ReadOnlyMemory<byte>> own, IReadOnlyList<IReadOnlyList<ModelResult>> expected)
     {
@@ -254,7 +258,7 @@ internal sealed class ExecutionVerifier(StateMachine state)
         return new ReportedEffect(ReportedKey.Of(key.Span), machine, plain);
     }
 
-    private static ReadOnlyMemory<byte>? RowOf(StateRecord record) => record.Exists ? record.Row : null;
+    private static ReadOnlyMemory<byte>? RowOf(StateRecord record) => record.Exists ? EvidenceRow.Of(record) : null;
 
     private static ReadOnlyMemory<byte>? RowOf(ModelRecord? record)
     {
@@ -269,7 +273,7 @@ internal sealed class ExecutionVerifier(StateMachine state)
         writer.U64(record.Revision);
         writer.U64(record.ExpiryMs);
         writer.Raw(record.Value.Span);
-        return writer.ToArray();
+        return EvidenceRow.Of(new StateRecord(writer.ToArray(), record.ValueLength));
     }
 
     /// <summary>Records that the entry reads or writes, and whose cached copy differs from the stored one.</summary>

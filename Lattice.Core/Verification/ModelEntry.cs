@@ -4,7 +4,7 @@ namespace Lattice.Core.Verification;
 
 /// <summary>A record in the reference model.</summary>
 /// <param name="ExpiryMs">Expiry time; 0: never.</param>
-/// <param name="Value">The value; of a large stored value only the first bytes.</param>
+/// <param name="Value">The value; of a stored record perhaps only the first bytes, or none.</param>
 /// <param name="ValueLength">Bytes of the complete value.</param>
 internal sealed record ModelRecord(ulong Revision, ulong ExpiryMs, ReadOnlyMemory<byte> Value, int ValueLength, UInt128 Hash);
 

@@ -7,8 +7,8 @@ using Lattice.Grains.Requests;
 namespace Lattice.Core.Verification;
 
 /// <summary>
-/// The records of the reference model. It reads stored records, never the cache, and each record once. Records that it has read or changed
-/// shadow the stored ones until <see cref="Committed"/>.
+/// The records of the reference model. It reads stored records or their heads, never the cache of records, and each record once. Records
+/// that it has read or changed shadow the stored ones until <see cref="Committed"/>.
 /// </summary>
 internal sealed class ModelRecords
 {
@@ -75,9 +75,14 @@ internal sealed class ModelRecords
 
     public ModelRecord? IntentOf(ReadOnlySpan<byte> key) => SystemKeys.CanBeLocked(key) ? Find(SystemKeys.Intent(key)) : null;
 
-    /// <summary>Completes the value of a large record.</summary>
+    /// <summary>Completes a record of which only the head was read.</summary>
     public ModelRecord? Whole(ReadOnlySpan<byte> key, ModelRecord? record) =>
-        record is null || record.Value.Length == record.ValueLength ? record : record with { Value = _store.ReadStored(key).AsMemory(32) };
+        record is null || record.Value.Length == record.ValueLength
+            ? record
+            : record with
+            {
+                Value = _store.Complete(key, record.Hash).AsMemory(32),
+            };
 
     /// <summary>Removes expired records that are not locked, the earliest first and then by key, up to the limit of one entry.</summary>
     public void RemoveExpired(ulong clockMs)

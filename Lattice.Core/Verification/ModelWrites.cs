@@ -10,7 +10,8 @@ internal sealed class ModelWrites(ModelRecords records, ParsedCommand command)
 
     /// <summary>The counter after an increment; null if that is impossible.</summary>
     public static long? Sum(ModelRecord? counter, ReadOnlySpan<byte> amount) =>
-        CounterValue.TryParse(counter is null ? "0"u8 : counter.Value.Span, out long value)
+        counter is not { ValueLength: > CounterValue.MaxLength }
+        && CounterValue.TryParse(counter is null ? "0"u8 : counter.Value.Span, out long value)
         && (Int128)value + BitConverter.ToInt64(amount) is var sum
         && sum >= long.MinValue
         && sum <= long.MaxValue

@@ -66,7 +66,7 @@ internal sealed class RecentWrites
                 Effect done = executed.Effects[effect];
                 _latest.Writes.U64(executed.Entries[i].Index);
                 _latest.Writes.Bytes32(done.Key.Span);
-                _latest.Writes.Bytes32(EvidenceRow.Truncate(RecordRows.Replaced(done.Before).Span));
+                _latest.Writes.Bytes32(EvidenceRow.OfReplaced(done.Before));
                 _latest.Writes.Bytes32(EvidenceRow.Truncate(done.After.Row.Span));
             }
 

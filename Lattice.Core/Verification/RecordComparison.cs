@@ -30,7 +30,7 @@ public static class RecordComparison
             Checksum = redact ? RedactedHash.OfChecksum(checksum) : checksum,
             Revision = new RowView(bytes).Revision,
             ExpiryMs = new RowView(bytes).ExpiryMs,
-            ValueLength = IsBeginning(value) ? null : value.Length,
+            ValueLength = IsBeginning(row.Span) ? null : value.Length,
             Value = redact ? null : Convert.ToBase64String(shown),
             ValueHash = redact ? RedactedHash.Of(shown) : null,
         };
@@ -59,7 +59,7 @@ public static class RecordComparison
         }
 
         return record.Own is { } mine && record.Expected is { } right
-            ? WithDifferences(difference, Whole(mine.Span), Whole(right.Span))
+            ? WithDifferences(difference, TruncateLike(right.Span, mine.Span), TruncateLike(mine.Span, right.Span))
             : difference with
             {
                 Fields = record.Own is null && record.Expected is null ? [] : [RecordField.Presence],
@@ -73,8 +73,8 @@ public static class RecordComparison
     {
         const int Revision = StateRecord.HashSize;
         const int Expiry = Revision + sizeof(ulong);
-        ReadOnlySpan<byte> value = TruncateLike(expected, own);
-        ReadOnlySpan<byte> right = TruncateLike(own, expected);
+        ReadOnlySpan<byte> value = own[StateRecord.HeaderSize..];
+        ReadOnlySpan<byte> right = expected[StateRecord.HeaderSize..];
         long checksumBits = BitsBetween(own[..Revision], expected[..Revision]);
         long revisionBits = BitsBetween(own[Revision..Expiry], expected[Revision..Expiry]);
         long expiryBits = BitsBetween(own[Expiry..StateRecord.HeaderSize], expected[Expiry..StateRecord.HeaderSize]);
@@ -141,21 +141,18 @@ public static class RecordComparison
         return (bytes, offsets);
     }
 
-    // Other replicas truncate values, and of a large record that was replaced only the head is known.
-    private static bool IsBeginning(ReadOnlySpan<byte> value) => value.Length is MaxValueBytes or RecordRows.HeadValueBytes;
+    // Other replicas truncate values, and of a record that was replaced only the head may be known.
+    private static bool IsBeginning(ReadOnlySpan<byte> row) =>
+        row.Length - StateRecord.HeaderSize is MaxValueBytes or RecordRows.HeadValueBytes || EvidenceRow.LacksValue(row);
 
-    // The value of a row, truncated to the known length of the other row's value.
-    private static ReadOnlySpan<byte> TruncateLike(ReadOnlySpan<byte> other, ReadOnlySpan<byte> row)
-    {
-        ReadOnlySpan<byte> known = other[StateRecord.HeaderSize..];
-        ReadOnlySpan<byte> value = row[StateRecord.HeaderSize..];
-        return IsBeginning(known) && value.Length > known.Length ? value[..known.Length] : value;
-    }
+    // A row, truncated to the known length of the other one.
+    private static ReadOnlySpan<byte> TruncateLike(ReadOnlySpan<byte> other, ReadOnlySpan<byte> row) =>
+        IsBeginning(other) && row.Length > other.Length ? row[..other.Length] : Whole(row);
 
     // The hash of a truncated row cannot be verified.
     private static bool? ChecksumHolds(uint group, ReadOnlySpan<byte> key, ReadOnlySpan<byte> row) =>
         StateRecord.IsSound(group, key, row) ? true
-        : IsBeginning(Whole(row)[StateRecord.HeaderSize..]) ? null
+        : IsBeginning(row) ? null
         : false;
 
     private static ReadOnlyMemory<byte>? OrNone(ReadOnlyMemory<byte>? row) => row is { IsEmpty: false } ? row : null;
@@ -165,7 +162,7 @@ public static class RecordComparison
     {
         if (row.Length >= StateRecord.HeaderSize)
         {
-            return row;
+            return EvidenceRow.Unmarked(row);
         }
 
         byte[] padded = new byte[StateRecord.HeaderSize];

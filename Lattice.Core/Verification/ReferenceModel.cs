@@ -279,7 +279,13 @@ internal sealed class ReferenceModel
         bool changes = _command.Transaction != 0 || _command.StepKeys.Count != 0 || _command.DecidedKeys.Count != 0;
         foreach (ParsedOperation operation in _command.Operations)
         {
-            ModelRecord? found = IfVisible(_records.Find(batch.Span[operation.Key]));
+            ReadOnlySpan<byte> key = batch.Span[operation.Key];
+            ModelRecord? found = IfVisible(_records.Find(key));
+            if (operation.Kind == OperationKind.Increment && found?.ValueLength <= CounterValue.MaxLength)
+            {
+                found = _records.Whole(key, found);
+            }
+
             _visible.Add(found);
             size += found?.ValueLength ?? 0;
             rewritten += operation.Kind == OperationKind.Expire ? found?.ValueLength ?? 0 : 0;

@@ -11,8 +11,9 @@ namespace Lattice.Core.Verification;
 internal static class StateCheck
 {
     /// <param name="pace">Called with the size in bytes of each row; may block to limit the read rate.</param>
+    /// <param name="heads">Gets the intact records.</param>
     /// <exception cref="StateDivergenceException">The rows do not match the stored digests.</exception>
-    public static void Run(GroupSnapshot view, DivergencePhase phase, Action<int>? pace = null)
+    public static void Run(GroupSnapshot view, DivergencePhase phase, Action<int>? pace = null, HeadFiller? heads = null)
     {
         SnapshotHeader header = view.Header;
         if (header.Meta.Applied.Index == 0)
@@ -43,10 +44,16 @@ internal static class StateCheck
                     lives[DigestTable.BucketOf(key)] += HashOfLife(header.Group, key, expiry);
                 }
 
+                if (kind == RowKind.Record)
+                {
+                    heads?.Add(key, cursor.Value);
+                }
+
                 pace?.Invoke(cursor.Key.Length + cursor.Value.Length);
             }
         }
 
+        heads?.Flush();
         AddExpiryIndex(view, lives, pace);
 
         DigestTable stored = view.ReadDigests();

@@ -31,6 +31,7 @@ internal static class ReplicaOptions
                 FinalizeAfter = settings.Cluster.FinalizeUpgradeAfter,
                 CacheSize = settings.Performance.CacheSize,
                 CacheBytes = memory.RecordCacheBytes,
+                HeadTableBytes = memory.HeadTableBytes,
                 WaitingWriteBytes = memory.WaitingWriteBytes,
                 MemTableBytes = memory.MemTableBytes,
                 MaxHeldEntries = memory.MaxHeldEntries,

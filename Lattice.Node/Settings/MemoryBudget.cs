@@ -18,6 +18,9 @@ internal readonly record struct MemoryBudget(long Bytes)
 
     public long RecordCacheBytes => Math.Max(Bytes / 32, 4 * MiB);
 
+    /// <summary>The table takes this only as the records grow. A head needs about 60 bytes.</summary>
+    public long HeadTableBytes => Math.Max(4 * MiB, (Bytes - (256 * MiB)) / 3);
+
     /// <summary>Writes that wait in all data groups together.</summary>
     public long WaitingWriteBytes => Math.Max(Bytes / 16, 16 * MiB);
 
@@ -42,6 +45,9 @@ internal readonly record struct MemoryBudget(long Bytes)
         {
             MemtableBytes = Math.Clamp(Bytes / 32, 8 * MiB, 64 * MiB),
             BlockCacheBytes = Math.Max(8 * MiB, (Bytes - (256 * MiB)) / 8),
+
+            // The runtime and its code take about 128 MiB. The last quarter is for queues that fill faster than the cache can shrink.
+            SharedBytes = (Bytes * 3 / 4) - (192 * MiB),
 
             // An open file of 64 MiB keeps its index and filter in memory: half a MiB with records of 256 bytes.
             MaxOpenFiles = (int)Math.Min(Math.Max(64, Bytes / (2 * MiB)), descriptors / 8),

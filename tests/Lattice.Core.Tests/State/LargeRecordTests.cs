@@ -108,7 +108,7 @@ public class LargeRecordTests
     [Fact]
     public void A_command_that_replaces_a_large_record_detects_a_changed_head()
     {
-        using var f = new StateFixture();
+        using var f = new StateFixture(keepsHeads: false);
         f.Put("a", Large);
         byte[] place = f.Machine.Keys.Record(B("a")).ToArray();
         byte[] head = f.Engine.Get(place)!;

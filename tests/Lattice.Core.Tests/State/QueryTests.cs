@@ -240,7 +240,7 @@ public class QueryTests
     [Fact]
     public void Executed_but_uncommitted_effects_are_invisible()
     {
-        using var f = new StateFixture();
+        using var f = new StateFixture(keepsHeads: false);
         f.Put("a", "1");
         ExecutedEntries executed = f.Machine.Execute([
             f.NextEntry(new WriteBatchBuilder().Command().Put(B("a"), B("2")).Command().Delete(B("a")).Build()),

@@ -15,14 +15,21 @@ internal sealed class StateFixture : IDisposable
     private readonly TestFolder _folder = new();
     private readonly Func<int, bool>? _ownsSlot;
 
-    public StateFixture(StateLimits? limits = null, int cache = 1000, Func<int, bool>? ownsSlot = null, uint group = 7)
+    public StateFixture(
+        StateLimits? limits = null,
+        int cache = 1000,
+        Func<int, bool>? ownsSlot = null,
+        uint group = 7,
+        bool keepsHeads = true
+    )
     {
+        Heads = keepsHeads ? new HeadTable(1 << 20, seed: 1) : null;
         Limits = limits ?? new StateLimits();
         _ownsSlot = ownsSlot;
         Group = group;
         Cache = new RecordCache(cache);
         Engine = RocksDbEngine.Open(_folder.Path, new RocksDbOptions());
-        Machine = new StateMachine(Engine, group, Limits, Cache, ownsSlot);
+        Machine = new StateMachine(Engine, group, Limits, Cache, Heads, ownsSlot);
     }
 
     public StateLimits Limits { get; }
@@ -30,6 +37,8 @@ internal sealed class StateFixture : IDisposable
     public uint Group { get; }
 
     public RecordCache Cache { get; private set; }
+
+    public HeadTable? Heads { get; }
 
     public RocksDbEngine Engine { get; private set; }
 
@@ -107,7 +116,7 @@ internal sealed class StateFixture : IDisposable
         Engine.Dispose();
         Engine = RocksDbEngine.Open(_folder.Path, new RocksDbOptions());
         Cache = new RecordCache(1000);
-        Machine = new StateMachine(Engine, Group, Limits, Cache, _ownsSlot);
+        Machine = new StateMachine(Engine, Group, Limits, Cache, Heads, _ownsSlot);
     }
 
     public void Dispose()

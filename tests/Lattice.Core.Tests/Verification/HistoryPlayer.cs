@@ -271,7 +271,10 @@ internal sealed class HistoryPlayer : IDisposable
         }
     }
 
-    private StateMachine Open() => new(_engine, Group, _history.Limits, new RecordCache(_history.CacheSize), slot => slot != ForeignSlot);
+    private StateMachine Open() =>
+        new(_engine, Group, _history.Limits, new RecordCache(_history.CacheSize), new HeadTable(1 << 20, seed: 1), slot =>
+            slot != ForeignSlot
+        );
 
     private byte[] Payload(GeneratedEntry entry, ulong index) =>
         EntryPayload.Encode(

@@ -14,8 +14,9 @@ namespace Lattice.Core.Tests.Verification;
 /// </summary>
 public sealed class RecentWritesTests : IDisposable
 {
-    private readonly StateFixture _wrong = new();
-    private readonly StateFixture _healthy = new();
+    // Replicas that read the rows which they replace. HeadTableTests has those that know only the heads.
+    private readonly StateFixture _wrong = new(keepsHeads: false);
+    private readonly StateFixture _healthy = new(keepsHeads: false);
     private readonly RecentWrites _here = new();
     private readonly RecentWrites _there = new();
 

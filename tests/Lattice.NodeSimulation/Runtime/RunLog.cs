@@ -59,8 +59,12 @@ internal sealed class RunLog(SimulatedCluster cluster, Machine machine) : ILogge
     private bool IsAboutBadNode(string error) =>
         error.StartsWith("Incident", StringComparison.Ordinal)
         && cluster.Machines.Any(m =>
-            ((m.WasStranger || m.WasCorrupted) && error.Contains($"-node{m.Id}-", StringComparison.Ordinal))
+            ((m.WasStranger || m.WasCorrupted) && NamesNode(error, m.Id))
             // A verifier that reaches only the bad node and one other cannot tell which of them is wrong.
             || ((m.IsStranger || m.WasCorrupted) && error.Contains("-undecided-", StringComparison.Ordinal))
         );
+
+    /// <summary>The id of an incident ends with the node, unless it concerns one group.</summary>
+    private static bool NamesNode(string error, int node) =>
+        error.Contains($"-node{node}-", StringComparison.Ordinal) || error.Contains($"-node{node} ", StringComparison.Ordinal);
 }

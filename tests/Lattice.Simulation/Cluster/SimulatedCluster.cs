@@ -172,6 +172,9 @@ internal sealed class SimulatedCluster : ICluster
                 Replica = Profile.Replica,
                 Log = Profile.Log,
                 CacheSize = Profile.CacheSize,
+
+                // With the small cache it has one bucket, which overflows.
+                HeadTableBytes = 100L * Profile.CacheSize,
                 MemTableBytes = Profile.MemTableBytes,
                 SnapshotInterval = Profile.SnapshotInterval,
                 ReserveBytes = Profile.ReserveBytes,

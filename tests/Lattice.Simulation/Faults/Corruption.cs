@@ -12,6 +12,7 @@ internal static class CorruptionKinds
     public const string LostRow = "a stored row is lost";
     public const string AppliedIndex = "the applied index is ahead of the data";
     public const string CachedBit = "a bit of a cached record flips";
+    public const string HeadBit = "a bit of a head in memory flips";
     public const string ExecutedBit = "a bit of an executed record flips";
     public const string Command = "a command does something else on one node";
     public const string EntryBit = "a bit of an entry in memory flips";
@@ -24,6 +25,7 @@ internal static class CorruptionKinds
         (LostRow, "state"),
         (AppliedIndex, "state"),
         (CachedBit, "cache"),
+        (HeadBit, "cache"),
         (ExecutedBit, "execution"),
         (Command, "execution"),
         (EntryBit, "log"),

@@ -12,11 +12,14 @@ namespace Lattice.Simulation.Faults;
 /// <summary>Corrupts memory and disks, one machine at a time. A node that detects it stops and loses what it had acknowledged.</summary>
 internal static class CorruptionFaults
 {
+    private const long LateHeads = 300 * VirtualClock.Millisecond;
+
     public static IEnumerable<Fault> All =>
         [
             new(CorruptionKinds.StoredBit, FlipStoredBit),
             new(CorruptionKinds.LostRow, LoseRow),
             new(CorruptionKinds.CachedBit, (cluster, random) => Drill(cluster, random, CorruptionKinds.CachedBit, FaultKind.Cache)),
+            new(CorruptionKinds.HeadBit, FlipHeadBit),
             new(CorruptionKinds.ExecutedBit, (cluster, random) => Drill(cluster, random, CorruptionKinds.ExecutedBit, FaultKind.Memory)),
             new(CorruptionKinds.Command, (cluster, random) => Drill(cluster, random, CorruptionKinds.Command, FaultKind.Command)),
             new(CorruptionKinds.Message, (cluster, random) => Drill(cluster, random, CorruptionKinds.Message, FaultKind.Protocol)),
@@ -40,8 +43,13 @@ internal static class CorruptionFaults
                 {
                     if (process.Core.Find(group) is { } replica)
                     {
+                        // The heads arrive late, so that writes overtake them.
+                        HeadFiller? heads = replica.Loop.State.Records.Heads?.BeginFill(fill =>
+                            cluster.Clock.After(LateHeads, () => process.Enter(() => replica.Do(_ => fill())))
+                        );
                         using GroupSnapshot view = replica.Loop.State.OpenSnapshot();
-                        StateCheck.Run(view, DivergencePhase.Scrub);
+                        StateCheck.Run(view, DivergencePhase.Scrub, heads: heads);
+                        process.Core.Heads.Sweep();
                         replica.Loop.State.Records.CheckCached();
                         replica.Loop.Log.ThrowIfDamaged([.. replica.Loop.Log.Cached]);
                     }
@@ -80,6 +88,37 @@ internal static class CorruptionFaults
         return machine.Store.LoseRecord(random) is { } isThere
             ? Start(cluster, random, machine, new Corruption(CorruptionKinds.LostRow, isThere))
             : Healing.None;
+    }
+
+    private static Healing? FlipHeadBit(SimulatedCluster cluster, SeededRandom random)
+    {
+        if (
+            Pick(cluster, random) is not { Process: { Paused: false } process } machine
+            || !process.Core.Heads.FlipBit(new Random(random.Next(int.MaxValue)))
+        )
+        {
+            return null;
+        }
+
+        return Start(
+            cluster,
+            random,
+            machine,
+            new Corruption(CorruptionKinds.HeadBit, () => ReferenceEquals(machine.Process, process) && IsDamaged(process.Core.Heads))
+        );
+    }
+
+    private static bool IsDamaged(HeadTable heads)
+    {
+        try
+        {
+            heads.Sweep();
+            return false;
+        }
+        catch (StateDivergenceException)
+        {
+            return true;
+        }
     }
 
     private static Healing? Drill(SimulatedCluster cluster, SeededRandom random, string name, FaultKind kind)
