@@ -67,7 +67,7 @@ internal sealed class ClusterReplay
     {
         foreach (ArchivedEntry entry in segment.Entries)
         {
-            GroupOf(entry.Group).Add(entry);
+            GroupOf(entry.Group).Add(entry, segment.Number);
             _latestMs = Math.Max(_latestMs, entry.TimeMs);
         }
     }
@@ -101,8 +101,11 @@ internal sealed class ClusterReplay
             return null;
         }
 
-        ReplayedGroup? oldest = Groups.Where(group => group.Next?.TimeMs < overdueMs).MinBy(group => group.Next!.Value.TimeMs);
-        return oldest?.Next is { } next && Invented.Add((oldest.Id, next.Position.Index)) ? (oldest.Id, next.TimeMs) : null;
+        // The others may wait for entries behind it. The segments tell better than the leaders' clocks which one was first.
+        ReplayedGroup? oldest = Groups.Where(group => group.Next is not null).MinBy(group => (group.NextSegment, group.Next!.Value.TimeMs));
+        return oldest?.Next is { } next && next.TimeMs < overdueMs && Invented.Add((oldest.Id, next.Position.Index))
+            ? (oldest.Id, next.TimeMs)
+            : null;
     }
 
     private static byte[] LayoutKeyOf(uint group) => group == SystemCatalog.Group ? CatalogKey : [];

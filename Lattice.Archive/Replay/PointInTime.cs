@@ -42,7 +42,9 @@ internal sealed class PointInTime(Timeline timeline, IDisk disk, string scratch,
         RestoredState state = await ReplayToWholeLayoutAsync(fetched, atMs);
         if (FallsShort(state, atMs))
         {
+            // The replay may have replaced the checkpoint from which it began.
             state.Dispose();
+            fetched = fetched with { Checkpoint = null };
             state = await FindsInventedStepsAsync(fetched, atMs) ? await ReplayToWholeLayoutAsync(fetched, atMs) : throw Inconsistent();
         }
 
@@ -132,7 +134,8 @@ internal sealed class PointInTime(Timeline timeline, IDisk disk, string scratch,
         int known = _invented.Count;
         try
         {
-            ulong laterMs = atMs + (2 * (ulong)LongestWaitForCause.TotalMilliseconds);
+            // Far enough for several segments, which may be a minute apart.
+            ulong laterMs = atMs + (5 * (ulong)LongestWaitForCause.TotalMilliseconds);
             (await ReplayAsync(fetched, laterMs, changed: null)).State.Dispose();
         }
         catch (ArchiveException)

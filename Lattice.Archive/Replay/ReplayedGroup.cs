@@ -7,7 +7,7 @@ namespace Lattice.Archive.Replay;
 /// <summary>The state of one group during a replay, and the entries that wait for their turn.</summary>
 internal sealed class ReplayedGroup(uint id)
 {
-    private readonly Queue<ArchivedEntry> _waiting = new();
+    private readonly Queue<(ArchivedEntry Entry, long Segment)> _waiting = new();
     private ExecutedEntries? _executed;
 
     public uint Id => id;
@@ -15,16 +15,19 @@ internal sealed class ReplayedGroup(uint id)
     /// <summary>Null until the catalog has the group.</summary>
     public StateMachine? State { get; set; }
 
-    public ArchivedEntry? Next => _waiting.TryPeek(out ArchivedEntry next) ? next : null;
+    public ArchivedEntry? Next => _waiting.TryPeek(out var next) ? next.Entry : null;
+
+    /// <summary>Number of the segment that has the <see cref="Next"/> entry.</summary>
+    public long NextSegment => _waiting.Peek().Segment;
 
     /// <summary>Whether the state has the digest that the cluster recorded for it.</summary>
     public bool IsProven { get; private set; } = true;
 
-    public void Add(ArchivedEntry entry)
+    public void Add(ArchivedEntry entry, long segment)
     {
         if (State is null || entry.Position.Index > State.Applied.Index)
         {
-            _waiting.Enqueue(entry);
+            _waiting.Enqueue((entry, segment));
         }
         else if (entry.Position.Index == State.Applied.Index)
         {
@@ -38,7 +41,7 @@ internal sealed class ReplayedGroup(uint id)
     {
         if (_executed is null)
         {
-            ArchivedEntry next = _waiting.Peek();
+            ArchivedEntry next = _waiting.Peek().Entry;
             if (next.Position.Index != State!.Applied.Index + 1)
             {
                 throw new ArchiveException($"Entry {State.Applied.Index + 1} of group {id} is missing.");
@@ -55,7 +58,7 @@ internal sealed class ReplayedGroup(uint id)
     {
         State!.Commit(Execute());
         _executed = null;
-        IsProven = _waiting.Dequeue().Digest is not null;
+        IsProven = _waiting.Dequeue().Entry.Digest is not null;
     }
 
     private void Compare(ArchivedEntry entry, UInt128 digest)

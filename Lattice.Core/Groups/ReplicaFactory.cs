@@ -31,7 +31,7 @@ internal sealed class ReplicaFactory(
     /// <summary>Records in memory, shared by all groups.</summary>
     public RecordCache Cache { get; } = new(options.CacheSize, options.CacheBytes);
 
-    public HeadTable Heads { get; } = new(options.HeadTableBytes, seed: startup.Identity.Incarnation);
+    public HeadTable Heads { get; } = new(options.HeadTableBytes, options.HeadSeed);
 
     public BootCheck BootCheck { get; } = new(options, devices);
 

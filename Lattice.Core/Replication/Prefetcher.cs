@@ -50,6 +50,19 @@ internal sealed class Prefetcher(BufferedStateEngine engine, Action<Action> runR
         return prefetch;
     }
 
+    private static bool HasHead(StateMachine state, ReadOnlySpan<byte> key)
+    {
+        try
+        {
+            return state.Records.Heads?.Find(key) is { Exists: true };
+        }
+        catch (StateDivergenceException)
+        {
+            // The input is in no queue now, and would get no answer. Its execution reports the damage.
+            return false;
+        }
+    }
+
     private List<WantedRow> Announce(ReplicaInput input, StateMachine state)
     {
         var rows = new List<WantedRow>();
@@ -57,7 +70,7 @@ internal sealed class Prefetcher(BufferedStateEngine engine, Action<Action> runR
         {
             // Watchers get the value that a write replaces.
             bool needsValue = isRead || state.SystemRecords.History.Topics.Covers(key.Span);
-            if (!needsValue && state.Records.Heads?.Find(key.Span) is { Exists: true })
+            if (!needsValue && HasHead(state, key.Span))
             {
                 engine.Reads.CountHit();
             }

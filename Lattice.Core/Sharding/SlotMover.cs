@@ -38,7 +38,7 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
     private const ulong ClockToleranceMs = 500;
 
     // Each look for an operator's cancellation costs an entry of the system group.
-    private const int PagesPerLook = 32;
+    private const int BatchesPerLook = 32;
 
     private readonly SlotSet _slots = SlotSet.Of(order.Contains);
 
@@ -277,9 +277,9 @@ internal sealed class SlotMover(LocalGroup source, SlotTableClient target, Catal
     /// <summary>Copies all records once. Returns the target's new table; null if the move was interrupted or cancelled.</summary>
     private async Task<SlotTable?> CopyAsync(SlotTable? receiving, MoveJournal journal)
     {
-        for (long pages = 1; journal.Next is not null && receiving is not null; pages++)
+        for (long batches = 1; journal.Next is not null && receiving is not null; batches++)
         {
-            if (pages % PagesPerLook == 0 && await catalog.IsCancelledAsync(order).ConfigureAwait(false))
+            if (batches % BatchesPerLook == 0 && await catalog.IsCancelledAsync(order).ConfigureAwait(false))
             {
                 return null;
             }

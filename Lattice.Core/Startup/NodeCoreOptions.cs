@@ -44,6 +44,9 @@ public sealed record NodeCoreOptions
     /// <summary>Size of the <see cref="State.HeadTable"/> at most.</summary>
     public long HeadTableBytes { get; init; } = 4 << 20;
 
+    /// <summary>Seeds the hashes of its keys. A client that knew it could stop the node with two keys of the same hash.</summary>
+    public ulong HeadSeed { get; init; }
+
     /// <summary>Size of the writes that may wait in all data groups together; more are rejected.</summary>
     public long WaitingWriteBytes { get; init; } = 256 << 20;
 

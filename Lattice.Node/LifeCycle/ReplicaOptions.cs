@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Lattice.Core.Commands;
 using Lattice.Core.Log;
 using Lattice.Core.Replication;
@@ -32,6 +33,7 @@ internal static class ReplicaOptions
                 CacheSize = settings.Performance.CacheSize,
                 CacheBytes = memory.RecordCacheBytes,
                 HeadTableBytes = memory.HeadTableBytes,
+                HeadSeed = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))),
                 WaitingWriteBytes = memory.WaitingWriteBytes,
                 MemTableBytes = memory.MemTableBytes,
                 MaxHeldEntries = memory.MaxHeldEntries,
