@@ -42,10 +42,14 @@ internal sealed class PointInTime(Timeline timeline, IDisk disk, string scratch,
         RestoredState state = await ReplayToWholeLayoutAsync(fetched, atMs);
         if (FallsShort(state, atMs))
         {
-            // The replay may have replaced the checkpoint from which it began.
             state.Dispose();
-            fetched = fetched with { Checkpoint = null };
-            state = await FindsInventedStepsAsync(fetched, atMs) ? await ReplayToWholeLayoutAsync(fetched, atMs) : throw Inconsistent();
+            if (!await FindsInventedStepsAsync(fetched, atMs))
+            {
+                throw Inconsistent();
+            }
+
+            // The first replay may have replaced the checkpoint from which it began.
+            state = await ReplayToWholeLayoutAsync(fetched with { Checkpoint = null }, atMs);
         }
 
         if (FallsShort(state, atMs))

@@ -149,13 +149,12 @@ internal sealed class RecordStore(IStateEngine engine, StateKeys keys, RecordCac
     /// <param name="now">No record: it was deleted.</param>
     public void Written(byte[] key, StateRecord now)
     {
-        _shared?.Remove(key);
         cache.Remove(_scope, key);
         Prefetched.Withdraw(key);
         Heads?.Set(key, now);
     }
 
-    /// <summary>Called when entries are committed.</summary>
+    /// <summary>Called when records were written to the engine.</summary>
     public void ForgetReads() => _shared?.Clear();
 
     /// <summary>Flips a bit of a cached record, for fault injection; returns its key.</summary>
@@ -164,6 +163,7 @@ internal sealed class RecordStore(IStateEngine engine, StateKeys keys, RecordCac
     /// <summary>Overwrites a stored record without updating its digest or the indexes, for fault injection.</summary>
     public void Overwrite(byte[] key, byte[] row)
     {
+        ForgetReads();
         Written(key, default);
         using StateBatch batch = engine.CreateBatch();
         RecordRows.Put(batch, keys, key, row, wasLarge: true);

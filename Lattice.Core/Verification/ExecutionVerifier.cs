@@ -89,6 +89,8 @@ internal sealed class ExecutionVerifier(StateMachine state)
                 !own.Effect(i).Key.Span.SequenceEqual(effect.Key.Span)
                 || !IsSame(own.Effect(i).Before, effect.Before)
                 || !IsSame(own.Effect(i).After, effect.After)
+                || !own.Effect(i).After.IsWhole
+                || effect.After?.Value.Length != effect.After?.ValueLength
             )
             {
                 return false;
@@ -121,7 +123,7 @@ internal sealed class ExecutionVerifier(StateMachine state)
                 && own.ValueLength == expected.ValueLength
                 && BeginAlike(own.Row.Span[StateRecord.HeaderSize..], expected.Value.Span);
 
-    /// <summary>Of a replaced record, either execution may have only the head. A written one has its whole value in both.</summary>
+    /// <summary>Of a replaced record, either execution may have only the head.</summary>
     private static bool BeginAlike(ReadOnlySpan<byte> own, ReadOnlySpan<byte> expected) =>
         own.StartsWith(expected) || expected.StartsWith(own);
 

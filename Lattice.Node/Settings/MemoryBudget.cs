@@ -18,7 +18,7 @@ internal readonly record struct MemoryBudget(long Bytes)
 
     public long RecordCacheBytes => Math.Max(Bytes / 32, 4 * MiB);
 
-    /// <summary>The table takes this only as the records grow. A head needs about 60 bytes.</summary>
+    /// <summary>The table takes this only as the records grow. A head needs 60 to 110 bytes.</summary>
     public long HeadTableBytes => Math.Max(4 * MiB, (Bytes - (256 * MiB)) / 3);
 
     /// <summary>Writes that wait in all data groups together.</summary>
