@@ -1,4 +1,6 @@
+using Lattice.Archive.Format;
 using Lattice.Core.Commands;
+using Lattice.Core.Consensus;
 using Lattice.Core.State;
 using Lattice.Core.Storage;
 using Lattice.Core.Wire;
@@ -35,27 +37,21 @@ internal sealed class CausalOrder(IReadOnlyDictionary<uint, ReplayedGroup> group
     public static SlotTable? TableOf(StateRecord record) => record.Exists ? SlotTable.TryDecode(record.ValueSpan) : null;
 
     /// <summary>Whether the next entry of a data group may be committed.</summary>
-    public bool Allows(ReplayedGroup group)
+    public bool Allows(ReplayedGroup group) => !EffectsWithoutCause(group).Any();
+
+    /// <summary>Whether a cause that the next entry of a data group lacks may be among the entries that wait in other groups.</summary>
+    public bool MayGetCause(ReplayedGroup group)
     {
-        // Only moves of slots and transactions over groups depend on other groups, and most entries have neither.
-        Effect[] effects = [.. group.Execute().Effects.Where(effect => ChangesSlotTable(effect) || SystemKeys.IsSystem(effect.Key.Span))];
-        if (effects.Length == 0)
+        Effect[] lacking = [.. EffectsWithoutCause(group)];
+
+        // Only nodes move slots, so such a step is never invented.
+        if (lacking.Any(ChangesSlotTable))
         {
             return true;
         }
 
-        if (!effects.Where(ChangesSlotTable).All(MoveEndsAfterTheOtherGroupIsReady))
-        {
-            return false;
-        }
-
-        var appliedTransactions = new Lazy<HashSet<UInt128>>(() => AppliedBy(group.Next!.Value.Data));
-        return OwnEffects(group.State!, effects)
-            .All(effect =>
-                AllKeysAreLockedBeforeTheCommit(effect)
-                && IntentIsAppliedAfterTheCommit(effect, appliedTransactions)
-                && RecordEndsAfterItsIntents(effect)
-            );
+        HashSet<(TransactionPhase, UInt128)> causes = [.. lacking.Select(CauseOf)];
+        return groups.Values.Where(other => other != group).SelectMany(other => other.Waiting).SelectMany(StepsOf).Any(causes.Contains);
     }
 
     /// <summary>A group stores its table of slots as the record with the empty key.</summary>
@@ -65,6 +61,45 @@ internal sealed class CausalOrder(IReadOnlyDictionary<uint, ReplayedGroup> group
 
     /// <summary>The record of an undecided transaction has a time to live. The commit replaces it by one that does not expire.</summary>
     private static bool IsCommitted(StateRecord transaction) => transaction is { Exists: true, ExpiryMs: 0 };
+
+    private static TransactionStep CommitOf(StateRecord transaction)
+    {
+        var reader = new FieldReader(transaction.Value);
+        return TransactionStep.Read(ref reader);
+    }
+
+    /// <summary>Returns the step that an effect waits for, if it breaks a rule of transactions.</summary>
+    private static (TransactionPhase Phase, UInt128 Transaction) CauseOf(Effect effect)
+    {
+        if (Changes(effect, SystemKind.Intent))
+        {
+            return (TransactionPhase.Decide, Intent.TransactionOf(effect.Before.ValueStart));
+        }
+
+        return IsCommitted(effect.After)
+            ? (TransactionPhase.Prepare, CommitOf(effect.After).Id)
+            : (TransactionPhase.Commit, CommitOf(effect.Before).Id);
+    }
+
+    /// <summary>Returns the effects of the next entry that break a rule.</summary>
+    private IEnumerable<Effect> EffectsWithoutCause(ReplayedGroup group)
+    {
+        // Only moves of slots and transactions over groups depend on other groups, and most entries have neither.
+        Effect[] effects = [.. group.Execute().Effects.Where(effect => ChangesSlotTable(effect) || SystemKeys.IsSystem(effect.Key.Span))];
+        if (effects.Length == 0)
+        {
+            return [];
+        }
+
+        var appliedTransactions = new Lazy<HashSet<UInt128>>(() => AppliedBy(group.Next!.Value));
+        IEnumerable<Effect> moves = effects.Where(effect => ChangesSlotTable(effect) && !MoveEndsAfterTheOtherGroupIsReady(effect));
+        return moves.Concat(OwnEffects(group.State!, effects).Where(effect => !ObeysRulesOfTransactions(effect, appliedTransactions)));
+    }
+
+    private bool ObeysRulesOfTransactions(Effect effect, Lazy<HashSet<UInt128>> appliedTransactions) =>
+        AllKeysAreLockedBeforeTheCommit(effect)
+        && IntentIsAppliedAfterTheCommit(effect, appliedTransactions)
+        && RecordEndsAfterItsIntents(effect);
 
     /// <summary>
     /// A restored cluster completes a committed transaction by applying its intents. Without this rule, a group could still lack its
@@ -129,8 +164,7 @@ internal sealed class CausalOrder(IReadOnlyDictionary<uint, ReplayedGroup> group
     /// <summary>Returns for each key of a committed transaction whether it has locked it.</summary>
     private bool[] LocksOf(StateRecord transaction)
     {
-        var reader = new FieldReader(transaction.Value);
-        TransactionStep commit = TransactionStep.Read(ref reader);
+        TransactionStep commit = CommitOf(transaction);
         return
         [
             .. commit
@@ -140,22 +174,27 @@ internal sealed class CausalOrder(IReadOnlyDictionary<uint, ReplayedGroup> group
     }
 
     /// <summary>Returns the transactions whose intents an entry applies. It may discard those of others at any time.</summary>
-    private HashSet<UInt128> AppliedBy(ReadOnlyMemory<byte> entry)
+    private HashSet<UInt128> AppliedBy(ArchivedEntry entry) =>
+        [.. StepsOf(entry).Where(step => step.Phase == TransactionPhase.Commit).Select(step => step.Transaction)];
+
+    private List<(TransactionPhase Phase, UInt128 Transaction)> StepsOf(ArchivedEntry entry)
     {
-        var applied = new HashSet<UInt128>();
-        foreach (ReadOnlyMemory<byte> batch in EntryPayload.Decode(entry).Batches)
+        List<(TransactionPhase, UInt128)> steps = [];
+        if (entry.Kind != EntryKind.Command)
+        {
+            return steps;
+        }
+
+        foreach (ReadOnlyMemory<byte> batch in EntryPayload.Decode(entry.Data).Batches)
         {
             int commands = WriteBatchReader.TryOpen(batch.Span, _command, out WriteBatchReader reader, out int count) ? count : 0;
             for (; commands > 0 && reader.TryRead(_command); commands--)
             {
-                if (_command.Phase == TransactionPhase.Commit)
-                {
-                    applied.Add(_command.Transaction);
-                }
+                steps.Add((_command.Phase, _command.Decided != 0 ? _command.Decided : _command.Transaction));
             }
         }
 
-        return applied;
+        return steps;
     }
 
     /// <summary>Reads a record from the group that owns its slot, or else from the one that has given it up.</summary>

@@ -90,7 +90,7 @@ internal sealed class ClusterReplay
     }
 
     /// <summary>
-    /// Adds the oldest waiting entry to <see cref="Invented"/> if it is overdue, and returns its group and time. A client has then broken
+    /// Adds an entry that has no cause to <see cref="Invented"/> if it is overdue, and returns its group and time. A client has then broken
     /// the protocol of its own transaction, and must not end the archive for all others.
     /// </summary>
     public (uint Group, ulong TimeMs)? FindInvented(ulong untilMs, ulong overdueMs)
@@ -101,10 +101,17 @@ internal sealed class ClusterReplay
             return null;
         }
 
-        // The others may wait for entries behind it. The segments tell better than the leaders' clocks which one was first.
-        ReplayedGroup? oldest = Groups.Where(group => group.Next is not null).MinBy(group => (group.NextSegment, group.Next!.Value.TimeMs));
-        return oldest?.Next is { } next && next.TimeMs < overdueMs && Invented.Add((oldest.Id, next.Position.Index))
-            ? (oldest.Id, next.TimeMs)
+        if (WaitingMs is not { } waitingMs || waitingMs >= overdueMs)
+        {
+            return null;
+        }
+
+        // A valid entry may wait for one behind the invented one. The segments tell better than the leaders' clocks which was first.
+        ReplayedGroup? suspect = Groups
+            .Where(group => group.Next is not null)
+            .MinBy(group => (_order.MayGetCause(group), group.NextSegment, group.Next!.Value.TimeMs));
+        return suspect?.Next is { } next && next.TimeMs < overdueMs && Invented.Add((suspect.Id, next.Position.Index))
+            ? (suspect.Id, next.TimeMs)
             : null;
     }
 

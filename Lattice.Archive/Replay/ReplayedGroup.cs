@@ -17,6 +17,8 @@ internal sealed class ReplayedGroup(uint id)
 
     public ArchivedEntry? Next => _waiting.TryPeek(out var next) ? next.Entry : null;
 
+    public IEnumerable<ArchivedEntry> Waiting => _waiting.Select(waiting => waiting.Entry);
+
     /// <summary>Number of the segment that has the <see cref="Next"/> entry.</summary>
     public long NextSegment => _waiting.Peek().Segment;
 

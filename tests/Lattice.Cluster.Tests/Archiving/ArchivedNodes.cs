@@ -79,7 +79,10 @@ internal sealed class ArchivedNodes : IAsyncDisposable
     }
 
     /// <summary>Stops the node, and gives its archive other times: those of the entries, and idle minutes at the end.</summary>
-    public async Task StopAndRetimeAsync(Func<ArchivedEntry, ulong> timeOf, int idleMinutes)
+    /// <param name="timeOf">Returns the new time of an entry.</param>
+    /// <param name="idleMinutes">How far the archive reaches beyond its last entry.</param>
+    /// <param name="joinAfterMs">All entries after this moment get into one segment.</param>
+    public async Task StopAndRetimeAsync(Func<ArchivedEntry, ulong> timeOf, int idleMinutes, ulong joinAfterMs = ulong.MaxValue)
     {
         await WaitForAsync(await MarkAsync());
         await Cluster.StopAsync(1);
@@ -87,6 +90,12 @@ internal sealed class ArchivedNodes : IAsyncDisposable
         long last = (await timeline.FindLastAsync())!.Value;
         Segment[] segments = await Task.WhenAll(Enumerable.Range(0, (int)last + 1).Select(number => timeline.ReadAsync(number)));
         Directory.Delete(Directory.GetDirectories(Target, "log", SearchOption.AllDirectories).Single(), recursive: true);
+        if (Array.FindIndex(segments, segment => segment.Entries.Any(entry => entry.TimeMs > joinAfterMs)) is >= 0 and int first)
+        {
+            Segment joined = segments[first] with { Entries = [.. segments[first..].SelectMany(segment => segment.Entries)] };
+            segments = [.. segments[..first], joined, .. segments[(first + 1)..].Select(segment => segment with { Entries = [] })];
+        }
+
         foreach (Segment segment in segments)
         {
             await timeline.AppendAsync(segment with { Entries = [.. segment.Entries.Select(e => e with { TimeMs = timeOf(e) })] });

@@ -100,6 +100,30 @@ public sealed class InventedStepTests
         Assert.Equal(2, (await nodes.RestoreAsync(beforeMs + (5 * MinuteMs))).Split(' ').Length);
     }
 
+    [Fact]
+    public async Task A_step_that_waits_for_one_behind_an_invented_one_is_not_taken_for_invented_under_a_wrong_clock()
+    {
+        const ulong MinuteMs = 60_000;
+        await using ArchivedNodes nodes = await ArchivedNodes.StartAsync();
+        ulong beforeMs = await ArchivedNodes.MarkAsync();
+        await BeginAsync(nodes.Client);
+        await SendAsync(nodes.Cluster, DecisionOf(1));
+
+        // Group 2 decides it, after the invented step.
+        await nodes.Client.ExecuteAsync(new Command([], [Operation.Put(Low, Low), Operation.Put(High, High)]));
+        await Task.WhenAll(nodes.Client.GetAsync(Low), nodes.Client.GetAsync(High));
+        await nodes.StopAndRetimeAsync(
+            entry => entry.Group == 2 && entry.TimeMs > beforeMs ? entry.TimeMs + (4 * MinuteMs) : entry.TimeMs,
+            idleMinutes: 9,
+            joinAfterMs: beforeMs
+        );
+
+        var failure = await Assert.ThrowsAsync<ArchiveException>(() => nodes.RestoreAsync(beforeMs + (3 * MinuteMs)));
+
+        Assert.StartsWith("The groups have no consistent state", failure.Message, StringComparison.Ordinal);
+        Assert.Equal(2, (await nodes.RestoreAsync(beforeMs + (6 * MinuteMs))).Split(' ').Length);
+    }
+
     private static byte[] KeyOf(int group) =>
         Enumerable
             .Range(0, 100)
