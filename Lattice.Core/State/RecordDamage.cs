@@ -7,12 +7,12 @@ namespace Lattice.Core.State;
 internal static class RecordDamage
 {
     /// <summary>The head in memory and the stored row are both intact, but one of them is outdated, or the row is lost.</summary>
-    public static StateDivergenceException OfHead(StateKeys keys, ReadOnlySpan<byte> key, byte[]? stored) =>
+    public static StateDivergenceException OfHead(StateKeys keys, DivergencePhase phase, ReadOnlySpan<byte> key, byte[]? stored) =>
         new(
             new Divergence
             {
                 Kind = DivergenceKind.CacheDifference,
-                Phase = DivergencePhase.Apply,
+                Phase = phase,
                 Group = keys.Group,
                 Message = $"A stored record of group {keys.Group} is missing, or is not the one whose head the node has in memory.",
                 Buckets = [new DivergentBucket(DigestTable.BucketOf(key))],

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Lattice.Core.Divergences;
 using Lattice.Core.Storage;
 using Lattice.Core.Telemetry;
@@ -47,7 +48,15 @@ internal sealed class RecordStore(IStateEngine engine, StateKeys keys, RecordCac
         }
 
         reads.Miss();
-        if (CheckedWhole(key, ReadRow(key)) is not { } row)
+        byte[]? row = CheckedWhole(key, ReadRow(key));
+
+        // The hash of a row cannot show that the disk has returned an outdated one, or none.
+        if (Heads?.Find(key) is { Exists: true } head && !HasHash(row, head.Hash))
+        {
+            throw RecordDamage.OfHead(keys, DivergencePhase.Read, key, row);
+        }
+
+        if (row is null)
         {
             return default;
         }
@@ -88,7 +97,7 @@ internal sealed class RecordStore(IStateEngine engine, StateKeys keys, RecordCac
     public byte[] Complete(ReadOnlySpan<byte> key, UInt128 hash)
     {
         byte[]? row = CheckedWhole(key, ReadShared(key));
-        return row is not null && new RowView(row).Hash == hash ? row : throw RecordDamage.OfHead(keys, key, row);
+        return HasHash(row, hash) ? row : throw RecordDamage.OfHead(keys, DivergencePhase.Apply, key, row);
     }
 
     /// <summary>Returns the row of a record from the engine, without the cache; null if there is none.</summary>
@@ -169,6 +178,8 @@ internal sealed class RecordStore(IStateEngine engine, StateKeys keys, RecordCac
         RecordRows.Put(batch, keys, key, row, wasLarge: true);
         engine.Write(batch);
     }
+
+    private static bool HasHash([NotNullWhen(true)] byte[]? row, UInt128 hash) => row is not null && new RowView(row).Hash == hash;
 
     private byte[]? ReadRow(ReadOnlySpan<byte> key) => Prefetched.TryTake(key, out byte[]? row) ? row : engine.Get(keys.Record(key));
 

@@ -124,6 +124,18 @@ public sealed class HeadTableTests
     }
 
     [Fact]
+    public void A_read_notices_that_the_row_of_a_head_is_lost()
+    {
+        using var state = new StateFixture(cache: 0);
+        state.Put("key", "value");
+        LoseRow(state, "key");
+
+        var failure = Assert.Throws<StateDivergenceException>(() => state.Machine.Records.Read("key"u8));
+
+        Assert.Equal((DivergenceKind.CacheDifference, DivergencePhase.Read), (failure.Divergence.Kind, failure.Divergence.Phase));
+    }
+
+    [Fact]
     public void A_prefetched_row_is_used_unless_its_record_was_written_meanwhile()
     {
         using var state = new StateFixture(cache: 0);
