@@ -24,7 +24,24 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
     private readonly Resolutions _resolutions = new(options.Runtime);
     private long _levelCheckedAtMs = options.Runtime.NowMs;
 
-    public async Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancellation)
+    public Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancellation)
+    {
+        // Under overload most transactions end here. Thrown through several methods, the exception would cost as much as their work.
+        bool isSurplus = _running.TakesLongerThan(options.LongestQueueing) && HasSeveralGroups(command);
+        return isSurplus ? Task.FromException<CommandResult>(Overloaded()) : SendAsync(command, cancellation);
+    }
+
+    /// <inheritdoc cref="Resolutions.DrainAsync"/>
+    public Task DrainAsync() => _resolutions.DrainAsync();
+
+    private static LatticeOverloadedException Overloaded() => new(BacklogMessage.Text);
+
+    private bool HasSeveralGroups(Command command) =>
+        map.Known is { } known && HasSeveralGroups(TransactionParts.SlotsOf(command.Keys), known.GroupOf);
+
+    private static bool HasSeveralGroups(HashSet<int> slots, Func<int, uint> groupOf) => slots.Select(groupOf).Distinct().Skip(1).Any();
+
+    private async Task<CommandResult> SendAsync(Command command, CancellationToken cancellation)
     {
         int slot = command.Step is null ? command.Slot : -1;
         bool isPlain = IsPlain(command, slot);
@@ -48,9 +65,6 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
             await map.PauseAsync(result.Reason, result.Message, known, began, cancellation).ConfigureAwait(false);
         }
     }
-
-    /// <inheritdoc cref="Resolutions.DrainAsync"/>
-    public Task DrainAsync() => _resolutions.DrainAsync();
 
     /// <summary>Whether every feature level can execute the command: puts, deletes and gets in one slot.</summary>
     private static bool IsPlain(Command command, int slot)
@@ -97,8 +111,9 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
     private Task<CommandResult> Start(Command command, Groups groups)
     {
         HashSet<int> slots = TransactionParts.SlotsOf(command.Keys);
-        bool hasSeveralGroups = slots.Select(groups.Map).Distinct().Skip(1).Any();
-        return hasSeveralGroups ? AdmitAsync(command, slots, groups) : TransactionCoordinator.ExecuteAsync(groups, command);
+        return HasSeveralGroups(slots, groups.Map)
+            ? AdmitAsync(command, slots, groups)
+            : TransactionCoordinator.ExecuteAsync(groups, command);
     }
 
     /// <summary>Runs a transaction over groups when fewer than <see cref="TransactionsAtOnce"/> others do.</summary>
@@ -107,7 +122,7 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
         if (!await _running.EnterAsync(options.LongestQueueing - groups.Elapsed, groups.Cancellation).ConfigureAwait(false))
         {
             groups.Cancellation.ThrowIfCancellationRequested();
-            throw new LatticeOverloadedException(BacklogMessage.Text);
+            throw Overloaded();
         }
 
         bool isCounted = true;

@@ -30,6 +30,9 @@ internal sealed class ShardMap(IGatewayPool pool, GatewayCalls calls, LockCauses
     // Of concurrent calls, one fetches the map.
     private Task _fetching = Task.CompletedTask;
 
+    /// <summary>Null until the map is fetched.</summary>
+    public Topology? Known => _known;
+
     /// <summary>Returns the map.</summary>
     /// <exception cref="LatticeException">No gateway answered in time, or the cluster is not bootstrapped.</exception>
     public ValueTask<Topology> GetAsync(CancellationToken cancellation)

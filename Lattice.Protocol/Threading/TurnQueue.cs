@@ -35,6 +35,12 @@ internal sealed class TurnQueue(int turns, TimeProvider time)
     /// <summary>Whether a request would probably wait longer than this.</summary>
     public bool TakesLongerThan(TimeSpan wait)
     {
+        // Every write asks, and seldom does one wait.
+        if (_waiting.Count == 0)
+        {
+            return false;
+        }
+
         lock (_gate)
         {
             return _pace.TakesLongerThan(wait, _waiting.Count);
