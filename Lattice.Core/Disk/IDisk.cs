@@ -106,7 +106,7 @@ public interface IDiskFile : IDisposable
     /// <exception cref="DiskFullException">The volume is full.</exception>
     void Preallocate(long length);
 
-    /// <summary>Allocates disk space without writing to it, for a ballast file.</summary>
+    /// <summary>Allocates disk space that reads as zeros, without writing to it. Some file systems leave the file as it is.</summary>
     /// <exception cref="DiskFullException">The volume is full.</exception>
     void Reserve(long length) => Preallocate(length);
 

@@ -8,6 +8,9 @@ namespace Lattice.Core.Log;
 /// </summary>
 internal sealed class LogFlusher(SegmentFiles files, LogOptions options, PendingRecords pending, Lock pendingGate)
 {
+    private const int LargeWriteBytes = 96 << 10;
+    private const int WritesInAverage = 32;
+
     private readonly Queue<PendingChunk> _writing = new();
     private DiskFailedException? _failure;
     private ulong _chain;
@@ -15,6 +18,7 @@ internal sealed class LogFlusher(SegmentFiles files, LogOptions options, Pending
     private long _writtenPlace;
     private long _synced;
     private long _syncedPlace;
+    private long _averageWriteBytes;
 
     /// <summary>Held while writing or syncing.</summary>
     public Lock Gate { get; } = new();
@@ -32,6 +36,12 @@ internal sealed class LogFlusher(SegmentFiles files, LogOptions options, Pending
 
     /// <summary>Segment in which the synced part of the log ends.</summary>
     public uint SyncedSegment => (uint)(Volatile.Read(ref _syncedPlace) >> 32);
+
+    /// <summary>
+    /// Whether the latest writes were large. In space that is only reserved, each sync also commits the file system's journal. For large
+    /// writes that costs less than to write zeros first, which doubles the bytes.
+    /// </summary>
+    public bool HasLargeWrites => Volatile.Read(ref _averageWriteBytes) >= LargeWriteBytes;
 
     public DiskFailedException? Failure => Volatile.Read(ref _failure);
 
@@ -116,6 +126,7 @@ internal sealed class LogFlusher(SegmentFiles files, LogOptions options, Pending
         ulong chain = chunk.Finish(_synced, _chain, LogRecord.Seed(files.LogId, chunk.Segment));
         segment.File.Append(chunk.Offset, chunk.Bytes);
         _chain = chain;
+        Volatile.Write(ref _averageWriteBytes, _averageWriteBytes + ((chunk.Length - _averageWriteBytes) / WritesInAverage));
         lock (pendingGate)
         {
             pending.Written(chunk.Length);

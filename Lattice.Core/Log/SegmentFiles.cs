@@ -177,7 +177,7 @@ internal sealed class SegmentFiles(IDisk disk, string directory) : IDisposable
         {
             lock (_making)
             {
-                segment = Find(number) ?? Create(number, length);
+                segment = Find(number) ?? Create(number, length, isForLargeWrites: false);
             }
         }
 
@@ -191,8 +191,11 @@ internal sealed class SegmentFiles(IDisk disk, string directory) : IDisposable
     }
 
     /// <summary>Creates the segment if its number is the highest so far; returns false otherwise.</summary>
+    /// <param name="number">Its number.</param>
+    /// <param name="length">Its length.</param>
+    /// <param name="isForLargeWrites">Whether its space is only reserved. It reads as zeros too, but they are not written.</param>
     /// <exception cref="DiskFullException">No free space; nothing has changed.</exception>
-    public bool TryCreate(uint number, long length)
+    public bool TryCreate(uint number, long length, bool isForLargeWrites)
     {
         lock (_making)
         {
@@ -201,7 +204,7 @@ internal sealed class SegmentFiles(IDisk disk, string directory) : IDisposable
                 return false;
             }
 
-            Create(number, length);
+            Create(number, length, isForLargeWrites);
             return true;
         }
     }
@@ -239,7 +242,7 @@ internal sealed class SegmentFiles(IDisk disk, string directory) : IDisposable
 
     public string PathOf(uint number) => Path.Combine(directory, number.ToString("D16", CultureInfo.InvariantCulture) + Extension);
 
-    private Segment Create(uint number, long length)
+    private Segment Create(uint number, long length, bool isForLargeWrites)
     {
         string path = PathOf(number);
         string unfinished = Path.Combine(directory, number.ToString("D16", CultureInfo.InvariantCulture) + UnfinishedExtension);
@@ -248,6 +251,12 @@ internal sealed class SegmentFiles(IDisk disk, string directory) : IDisposable
         try
         {
             file = disk.Open(unfinished, DiskFileMode.Create);
+            if (isForLargeWrites)
+            {
+                file.Reserve(length);
+            }
+
+            // This does nothing after a reservation, unless the file system has none.
             file.Preallocate(length);
             byte[] header = ArrayPool<byte>.Shared.Rent(SegmentHeader.Bytes);
             new SegmentHeader(number, LogId).Write(header);

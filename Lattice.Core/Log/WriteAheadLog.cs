@@ -293,7 +293,7 @@ public sealed class WriteAheadLog : IDisposable
             return false;
         }
 
-        return _files.TryCreate(next, _options.SegmentBytes);
+        return _files.TryCreate(next, _options.SegmentBytes, _flusher.HasLargeWrites);
     }
 
     /// <summary>

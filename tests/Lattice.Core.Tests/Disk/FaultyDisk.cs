@@ -36,6 +36,9 @@ internal sealed class FaultyDisk : IDisk
 
     public Action<string>? Writing { get; set; }
 
+    /// <summary>Zeros that a real disk would have written.</summary>
+    public long PreallocatedBytes { get; private set; }
+
     /// <summary>Number of operations that changed something.</summary>
     public long Changes { get; private set; }
 
@@ -308,6 +311,15 @@ internal sealed class FaultyDisk : IDisk
         }
 
         public void Preallocate(long length)
+        {
+            lock (disk._gate)
+            {
+                disk.PreallocatedBytes += Math.Max(0, length - Length);
+                Reserve(length);
+            }
+        }
+
+        public void Reserve(long length)
         {
             lock (disk._gate)
             {

@@ -321,6 +321,34 @@ public sealed class WriteAheadLogTests
         Assert.Equal(SegmentPath(1), e.File);
     }
 
+    [Theory]
+    [InlineData(70_000, true)]
+    [InlineData(150_000, false)]
+    public void Zeros_are_written_in_advance_only_for_small_writes(int entryBytes, bool writesZeros)
+    {
+        LogOptions options = Options with { SegmentBytes = 16 << 20 };
+        WriteAheadLog log = Open(_disk, options);
+        ulong last = 0;
+        AppendUntil(() => log.WantsNextSegment);
+        long before = _disk.PreallocatedBytes;
+
+        Assert.True(log.PrepareNextSegment());
+
+        Assert.Equal(writesZeros ? options.SegmentBytes : 0, _disk.PreallocatedBytes - before);
+        AppendUntil(() => log.WrittenOffset >> 32 == 2);
+        _disk.Crash(_ => false);
+        Assert.Equal(last, Open(_disk, options).Group(1).LastIndex);
+
+        void AppendUntil(Func<bool> isDone)
+        {
+            while (!isDone())
+            {
+                log.Group(1).Append([Entry(++last, 1, entryBytes)], null);
+                log.Flush();
+            }
+        }
+    }
+
     [Fact]
     public void The_next_segment_can_be_prepared_while_the_writer_runs()
     {
