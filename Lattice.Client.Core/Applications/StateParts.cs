@@ -31,8 +31,7 @@ internal sealed class StateParts(byte[] prefix)
         (state, bool isCompressed) = (packed ?? state, packed is not null);
         string id = StateValue.NewId();
         int parts = (state.Length - 1) / MaxBytes;
-        byte[] first = KeyOf(key, 1);
-        if (parts is < 1 or > StateValue.MaxParts || first.Length > RecordKey.MaxBytes || SlotHash.SlotOf(first) != SlotHash.SlotOf(key))
+        if (parts is < 1 or > StateValue.MaxParts || !CanHaveParts(key))
         {
             // Small. Or too large, or with an unusual key: then the cluster reports its limit.
             return ([Operation.Put(key, StateValue.Of(state.Span, parts: 0, id, isCompressed), timeToLive)], 0);
@@ -107,6 +106,12 @@ internal sealed class StateParts(byte[] prefix)
         return Array.IndexOf(key, (byte)'{') < 0
             ? [.. prefix, (byte)'{', .. key, .. "}/"u8, .. number]
             : [.. prefix, .. key, (byte)'/', .. number];
+    }
+
+    private bool CanHaveParts(byte[] key)
+    {
+        byte[] first = KeyOf(key, 1);
+        return first.Length <= RecordKey.MaxBytes && SlotHash.SlotOf(first) == SlotHash.SlotOf(key);
     }
 
     private static ReadOnlyMemory<byte> Expand(LatticeRecord first, ReadOnlyMemory<byte> state) =>

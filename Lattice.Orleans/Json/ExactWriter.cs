@@ -12,6 +12,8 @@ namespace Lattice.Orleans.Json;
 /// </param>
 internal sealed class ExactWriter(TypeShapes shapes, EmbeddedStates? embedded)
 {
+    private static readonly string NameOfBytes = TypeNames.Format(typeof(byte[]));
+
     private readonly ExactNotes _notes = new() { HasEmbeddedStates = embedded is not null };
     private readonly Dictionary<object, Written> _written = new(ReferenceEqualityComparer.Instance);
     private readonly List<(string? Name, int Index)> _path = [];
@@ -125,9 +127,13 @@ internal sealed class ExactWriter(TypeShapes shapes, EmbeddedStates? embedded)
         {
             converter.WriteJson(_json, value, Orleans());
         }
-        else if (shape is not ValueShape { HasConverter: false } || value is byte[])
+        else if (shape is not ValueShape { HasConverter: false })
         {
             Orleans().Serialize(_json, value, position.Declared);
+        }
+        else if (value is byte[] bytes)
+        {
+            WriteBytes(bytes);
         }
         else if (value is decimal number)
         {
@@ -138,6 +144,16 @@ internal sealed class ExactWriter(TypeShapes shapes, EmbeddedStates? embedded)
         {
             _json.WriteValue(value);
         }
+    }
+
+    /// <summary>Orleans' JSON serializer writes the same, but formats the name of the type each time.</summary>
+    private void WriteBytes(byte[] bytes)
+    {
+        _json.WriteStartObject();
+        WriteMetadata(Metadata.TypeName, NameOfBytes);
+        _json.WritePropertyName(Metadata.ValueName, escape: false);
+        _json.WriteValue(bytes);
+        _json.WriteEndObject();
     }
 
     private JsonSerializer Orleans()

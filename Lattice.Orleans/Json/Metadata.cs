@@ -13,6 +13,7 @@ internal readonly record struct Metadata(string? Id, string? Reference, string? 
     public const string ReferenceName = "$ref";
     public const string TypeName = "$type";
     public const string ItemsName = "$values";
+    public const string ValueName = "$value";
 
     /// <summary>The id of the root. It marks JSON as exact, because Orleans' JSON serializer numbers all objects.</summary>
     public const string RootId = "exact";

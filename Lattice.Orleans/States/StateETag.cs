@@ -23,11 +23,12 @@ internal readonly record struct StateETag(ulong? Revision, int Parts)
             return default;
         }
 
-        string[] numbers = etag.Split('+');
+        int plus = etag.IndexOf('+', StringComparison.Ordinal);
+        ReadOnlySpan<char> revisionText = plus < 0 ? etag : etag.AsSpan(0, plus);
+        ReadOnlySpan<char> partsText = plus < 0 ? "0" : etag.AsSpan(plus + 1);
         return
-            numbers.Length <= 2
-            && ulong.TryParse(numbers[0], NumberStyles.None, CultureInfo.InvariantCulture, out ulong revision)
-            && int.TryParse(numbers.ElementAtOrDefault(1) ?? "0", NumberStyles.None, CultureInfo.InvariantCulture, out int parts)
+            ulong.TryParse(revisionText, NumberStyles.None, CultureInfo.InvariantCulture, out ulong revision)
+            && int.TryParse(partsText, NumberStyles.None, CultureInfo.InvariantCulture, out int parts)
             && parts <= StateValue.MaxParts
             ? new StateETag(revision, parts)
             : new StateETag(NoRevision, Parts: 0);

@@ -39,21 +39,39 @@ internal sealed partial class StateWriter(
         IReadOnlyList<Operation> writes,
         OutboxItem[] items,
         CancellationToken cancellation
-    ) =>
-        items is [] && indexes.Layout.AllowsWrites && indexes.Of(typeof(T)) is []
-            ? WriteAsync(id, grainState, writes, entries: [], items, cancellation)
-            : PrepareAndWriteAsync(id, grainState, stored, writes, items, cancellation);
-
-    private async Task<ulong> PrepareAndWriteAsync<T>(
-        StateId id,
-        IGrainState<T> grainState,
-        object? stored,
-        IReadOnlyList<Operation> writes,
-        OutboxItem[] items,
-        CancellationToken cancellation
     )
     {
+        var write = new StateWrite
+        {
+            Id = id,
+            Owner = grainState,
+            Records = writes,
+            TimeToLive = options.TimeToLiveOf(typeof(T)),
+            Items = items,
+            UnstoredItems = items,
+            Expected = StateETag.Parse(grainState.ETag),
+        };
         StateIndex[] own = indexes.Of(typeof(T));
+        bool isPlain = items is [] && own is [] && indexes.Layout.AllowsWrites;
+        return isPlain ? WriteAsync(write, cancellation) : PrepareAndWriteAsync(write, own, stored, cancellation);
+    }
+
+    private static InconsistentStateException Conflict(StateWrite write, LatticeRecord? present)
+    {
+        string cause =
+            present is null && write.TimeToLive is not null
+                ? "has expired, or was deleted"
+                : "was changed by another activation, an overlapping write or a restore";
+        return new InconsistentStateException(
+            $"The state '{write.Id.Name}' of the grain {write.Id.Grain} {cause}. Nothing was written.",
+            StateETag.Of(present).ToString(),
+            write.Expected.ToString()
+        );
+    }
+
+    private async Task<ulong> PrepareAndWriteAsync(StateWrite write, StateIndex[] own, object? stored, CancellationToken cancellation)
+    {
+        StateId id = write.Id;
         if (stored is not null && StateSet.Decode(own[0].LocalKinds, id.Encode()) is null)
         {
             throw new InvalidOperationException(
@@ -63,7 +81,7 @@ internal sealed partial class StateWriter(
         }
 
         // Without a new state, other indexes only keep a stale entry. So a full disk, which refuses announcements, can be freed.
-        if (writes[0].Kind != OperationKind.Delete)
+        if (write.First.Kind != OperationKind.Delete)
         {
             await indexes.Layout.RequireAnnouncedAsync(cancellation).ConfigureAwait(false);
         }
@@ -72,10 +90,10 @@ internal sealed partial class StateWriter(
             await indexes.Layout.RequireFollowedAsync(cancellation).ConfigureAwait(false);
         }
 
-        (StateIndex, byte[]?)[] entries = own.Length == 0 ? [] : [.. own.Select(index => (index, index.EntryOf(id, stored)))];
-        return await (items is [] ? Write() : EventRoutes.WriteAsync(items, Write, cancellation)).ConfigureAwait(false);
+        write.Entries = [.. own.Select(index => (index, index.EntryOf(id, stored)))];
+        return await (write.Items is [] ? Write() : EventRoutes.WriteAsync(write.Items, Write, cancellation)).ConfigureAwait(false);
 
-        Task<ulong> Write() => WriteAsync(id, grainState, writes, entries, items, cancellation);
+        Task<ulong> Write() => WriteAsync(write, cancellation);
     }
 
     private KnownState? Recall(object grainState) => _known.TryGetValue(grainState, out KnownState? known) ? known : null;
@@ -83,104 +101,124 @@ internal sealed partial class StateWriter(
     /// <summary>Writes the state's records if the first one is as the grain knows it.</summary>
     /// <returns>The new revision.</returns>
     /// <exception cref="InconsistentStateException">Another activation has changed the record.</exception>
-    private async Task<ulong> WriteAsync<T>(
-        StateId id,
-        IGrainState<T> state,
-        IReadOnlyList<Operation> writes,
-        (StateIndex Index, byte[]? Entry)[] entries,
-        OutboxItem[] items,
-        CancellationToken cancellation
-    )
+    private async Task<ulong> WriteAsync(StateWrite write, CancellationToken cancellation)
     {
-        foreach (OutboxItem item in items)
+        foreach (OutboxItem item in write.Items)
         {
             await sameCluster.RequireAsync(item.Provider, cancellation).ConfigureAwait(false);
         }
 
-        OutboxItem[] unstored = items;
         ILatticeClient lattice = await states.ConnectAsync().ConfigureAwait(false);
-        (Operation write, TimeSpan? timeToLive) = (writes[0], options.TimeToLiveOf(typeof(T)));
-        var known = StateETag.Parse(state.ETag);
-        KnownState? memory = entries.Length + items.Length > 0 ? _known.GetOrCreateValue(state) : Recall(state);
         while (true)
         {
-            Condition unchanged = known.Matches(write.Key);
-            IEnumerable<Operation> deletes = Enumerable
-                .Range(writes.Count, Math.Max(0, known.Parts + 1 - writes.Count))
-                .Select(part => Operation.Delete(states.Parts.KeyOf(write.Key.ToArray(), part)));
-            (OutboxRelay Relay, SavedEvent[] Events)[] saved = items is []
-                ? []
-                : await memory!.Events.PrepareAsync(states, write.Key, known.Revision, items, unstored, cancellation).ConfigureAwait(false);
-            IEnumerable<Operation> events = saved.SelectMany(queue => queue.Events).Select(e => Operation.Put(e.Key, e.Value));
-            var command = new Command([unchanged], [.. writes, .. deletes, .. events]);
-            EntryChange[] changes =
-                entries.Length == 0
-                    ? []
-                    : await memory!
-                        .Entries.ChangesAsync(states, id, known.Revision, entries, timeToLive, cancellation)
-                        .ConfigureAwait(false);
-            if (changes.Length > 0)
-            {
-                await indexes.RequireDecidedAsync(changes, cancellation).ConfigureAwait(false);
-            }
-
+            await PrepareEventsAsync(write, cancellation).ConfigureAwait(false);
+            await PrepareEntriesAsync(write, cancellation).ConfigureAwait(false);
             CommandResult result;
             try
             {
-                result = await (
-                    changes.Length + unstored.Length == 0
-                        ? lattice.ExecuteAsync(command, cancellation)
-                        : StateCommit.ExecuteAsync(lattice, command, changes, unstored, cancellation)
-                ).ConfigureAwait(false);
+                result = await ExecuteAsync(lattice, write, cancellation).ConfigureAwait(false);
             }
             catch (Exception e) when (UnconfirmedWrites.IsUnconfirmed(e))
             {
-                _known.GetOrCreateValue(state).Unconfirmed.Add(write);
-
-                // Also for the items of an earlier attempt: this write may have replaced the id which showed that they are stored.
-                Array.ForEach(items, item => item.Attempts.Add(StateValue.IdOf(write.Value)));
-                LogUnconfirmed(id.Name, id.Grain, e.Message);
+                NoteUnconfirmed(write, e);
                 throw;
             }
 
             if (result.Status == CommandStatus.Done)
             {
-                // Earlier writes can no longer be applied, unless the record did not exist and still does not.
-                if (write.Kind == OperationKind.Put || unchanged.Kind == ConditionKind.RevisionEquals)
-                {
-                    Recall(state)?.Unconfirmed.Clear();
-                }
-
-                ulong? stored = write.Kind == OperationKind.Put ? result.Revision : null;
-                memory?.Events.Relay(known.Revision, stored, saved);
-                if (entries.Length > 0)
-                {
-                    memory!.Entries.Note(stored, [.. entries.Select(entry => entry.Entry)], expires: timeToLive is not null);
-                }
-
+                NoteDone(write, result.Revision);
                 return result.Revision;
             }
 
-            LatticeRecord? present = result.Records[0];
-            if (Recall(state)?.Unconfirmed.Explain(present) != true)
-            {
-                throw new InconsistentStateException(
-                    $"The state '{id.Name}' of the grain {id.Grain} "
-                        + (
-                            present is null && timeToLive is not null
-                                ? "has expired, or was deleted."
-                                : "was changed by another activation, an overlapping write or a restore."
-                        )
-                        + " Nothing was written.",
-                    StateETag.Of(present).ToString(),
-                    known.ToString()
-                );
-            }
-
-            LogExplained(id.Name, id.Grain);
-            known = StateETag.Of(present);
-            unstored = Array.FindAll(unstored, item => !item.Attempts.Contains(present is null ? null : StateValue.IdOf(present.Value)));
+            ContinueFromOwnWrite(write, result.Records[0]);
         }
+    }
+
+    private async ValueTask PrepareEventsAsync(StateWrite write, CancellationToken cancellation)
+    {
+        if (write.Items is [])
+        {
+            return;
+        }
+
+        write.SavedEvents = await _known
+            .GetOrCreateValue(write.Owner)
+            .Events.PrepareAsync(states, write.First.Key, write.Expected.Revision, write.Items, write.UnstoredItems, cancellation)
+            .ConfigureAwait(false);
+    }
+
+    private async ValueTask PrepareEntriesAsync(StateWrite write, CancellationToken cancellation)
+    {
+        if (write.Entries is [])
+        {
+            return;
+        }
+
+        write.EntryChanges = await _known
+            .GetOrCreateValue(write.Owner)
+            .Entries.ChangesAsync(states, write.Id, write.Expected.Revision, write.Entries, write.TimeToLive, cancellation)
+            .ConfigureAwait(false);
+        if (write.EntryChanges.Length > 0)
+        {
+            await indexes.RequireDecidedAsync(write.EntryChanges, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    private Task<CommandResult> ExecuteAsync(ILatticeClient lattice, StateWrite write, CancellationToken cancellation)
+    {
+        Command command = write.ToCommand(states.Parts);
+        return write is { EntryChanges: [], UnstoredItems: [] }
+            ? lattice.ExecuteAsync(command, cancellation)
+            : StateCommit.ExecuteAsync(lattice, command, write.EntryChanges, write.UnstoredItems, cancellation);
+    }
+
+    private void NoteUnconfirmed(StateWrite write, Exception failure)
+    {
+        _known.GetOrCreateValue(write.Owner).Unconfirmed.Add(write.First);
+
+        // Also for the items of an earlier attempt: this write may have replaced the id which showed that they are stored.
+        foreach (OutboxItem item in write.Items)
+        {
+            item.Attempts.Add(StateValue.IdOf(write.First.Value));
+        }
+
+        LogUnconfirmed(write.Id.Name, write.Id.Grain, failure.Message);
+    }
+
+    private void NoteDone(StateWrite write, ulong revision)
+    {
+        if (Recall(write.Owner) is not { } known)
+        {
+            return;
+        }
+
+        // Earlier writes can no longer be applied, unless the record did not exist and still does not.
+        ulong? stored = write.First.Kind == OperationKind.Put ? revision : null;
+        if (stored is not null || write.Expected.Revision is not null)
+        {
+            known.Unconfirmed.Clear();
+        }
+
+        known.Events.Relay(write.Expected.Revision, stored, write.SavedEvents);
+        if (write.Entries.Length > 0)
+        {
+            known.Entries.Note(stored, [.. write.Entries.Select(entry => entry.Entry)], expires: write.TimeToLive is not null);
+        }
+    }
+
+    /// <summary>Lets the next attempt replace the present record, if an unconfirmed write of this activation has left it.</summary>
+    /// <exception cref="InconsistentStateException">None has.</exception>
+    private void ContinueFromOwnWrite(StateWrite write, LatticeRecord? present)
+    {
+        if (Recall(write.Owner)?.Unconfirmed.Explain(present) != true)
+        {
+            throw Conflict(write, present);
+        }
+
+        LogExplained(write.Id.Name, write.Id.Grain);
+        string? applied = present is null ? null : StateValue.IdOf(present.Value);
+        write.Expected = StateETag.Of(present);
+        write.UnstoredItems = Array.FindAll(write.UnstoredItems, item => !item.Attempts.Contains(applied));
     }
 
     [LoggerMessage(

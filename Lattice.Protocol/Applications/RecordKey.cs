@@ -36,9 +36,8 @@ internal static class RecordKey
     /// <param name="name">Name of the grain's record, if it has several.</param>
     public static byte[] Of(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> grain, string? name = null)
     {
-        byte[] escaped = name is null ? [] : Prefix(name);
-        byte[] rest = [.. escaped, .. grain];
-        return prefix.Length + rest.Length <= MaxBytes ? [.. prefix, .. rest] : [.. prefix, .. Hash(rest)];
+        byte[] key = name is null ? [.. prefix, .. grain] : [.. prefix, .. Encoding.UTF8.GetBytes(Escape(name)), (byte)'/', .. grain];
+        return key.Length <= MaxBytes ? key : [.. prefix, .. Hash(key.AsSpan(prefix.Length))];
     }
 
     /// <summary>

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Globalization;
-using System.Security.Cryptography;
 using System.Text;
 
 namespace Lattice.Protocol.Applications;
@@ -73,8 +72,8 @@ internal static class StateValue
     public static string? IdOf(ReadOnlyMemory<byte> value) =>
         HasTrailer(value.Span) ? Encoding.ASCII.GetString(value.Span[^IdLength..]) : null;
 
-    /// <summary>Returns a random id for a write.</summary>
-    public static string NewId() => RandomNumberGenerator.GetHexString(IdLength, lowercase: true);
+    /// <summary>Returns a random id for a write. It is no secret.</summary>
+    public static string NewId() => Random.Shared.GetHexString(IdLength, lowercase: true);
 
     private static byte[] Trailer(int parts, string id, bool isCompressed) =>
         Encoding.ASCII.GetBytes(
