@@ -110,7 +110,8 @@ internal static class Comparison
         }
     }
 
-    private static async Task<RoundResult> MeasureAsync(
+    /// <summary>Runs one round, and measures what it costs the servers.</summary>
+    public static async Task<RoundResult> MeasureAsync(
         IPeer peer,
         IStoreClient store,
         Work work,

@@ -20,7 +20,7 @@ return await new RootCommand("Measures Lattice, alone and in comparison with its
     ScaleCommand.Create(),
     GroupsCommand.Create(),
     MachinesCommand.Create(),
-    SplitCommand.Create(),
+    LargeCommand.Create(),
     LifeCommand.Create(),
     MemoryCommand.Create(),
     HiddenCommands.Load(),

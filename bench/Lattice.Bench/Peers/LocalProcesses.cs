@@ -26,6 +26,9 @@ internal sealed partial class LocalProcesses : IAsyncDisposable
     /// <summary>Anonymous memory of the largest process in MiB. It leaves out mapped files, which the system can drop.</summary>
     public double LargestMemory => _running.Values.Max(process => AnonymousBytes(process.Id)) / (double)(1 << 20);
 
+    /// <summary>Bytes that the average process has written to the disk since its start.</summary>
+    public double WrittenBytes => _running.Values.Average(process => WrittenBytesOf(process.Id));
+
     public static long AnonymousBytes(int process)
     {
         try
@@ -111,6 +114,13 @@ internal sealed partial class LocalProcesses : IAsyncDisposable
         {
             await KillAsync(number).ConfigureAwait(false);
         }
+    }
+
+    private static long WrittenBytesOf(int process)
+    {
+        const string Name = "write_bytes:";
+        string line = File.ReadLines($"/proc/{process}/io").First(l => l.StartsWith(Name, StringComparison.Ordinal));
+        return long.Parse(line.AsSpan(Name.Length), CultureInfo.InvariantCulture);
     }
 
     [LibraryImport("libc", EntryPoint = "kill")]

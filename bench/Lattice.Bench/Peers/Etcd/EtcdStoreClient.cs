@@ -24,6 +24,19 @@ internal sealed class EtcdStoreClient : IOrderedClient
         return CallAsync(client => client.PutAsync(request, cancellationToken: cancellation));
     }
 
+    /// <summary>Writes up to 128 records in one transaction.</summary>
+    public Task WriteAsync(IEnumerable<(byte[] Key, byte[] Value)> records, CancellationToken cancellation)
+    {
+        var request = new TxnRequest();
+        foreach ((byte[] key, byte[] value) in records)
+        {
+            var put = new PutRequest { Key = ByteString.CopyFrom(key), Value = ByteString.CopyFrom(value) };
+            request.Success.Add(new RequestOp { RequestPut = put });
+        }
+
+        return CallAsync(client => client.TxnAsync(request, cancellationToken: cancellation));
+    }
+
     public Task ReadAsync(byte[] key, CancellationToken cancellation)
     {
         var request = new RangeRequest { Key = UnsafeByteOperations.UnsafeWrap(key) };
