@@ -3,7 +3,6 @@ using Lattice.Client;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.Indexes;
 using Lattice.Orleans.States;
-using Lattice.Orleans.Streams;
 using Lattice.Protocol.Applications;
 using Microsoft.Extensions.Logging;
 using Orleans.Storage;
