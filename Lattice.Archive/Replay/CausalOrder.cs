@@ -191,10 +191,24 @@ internal sealed class CausalOrder(IReadOnlyDictionary<uint, ReplayedGroup> group
             for (; commands > 0 && reader.TryRead(_command); commands--)
             {
                 steps.Add((_command.Phase, _command.Decided != 0 ? _command.Decided : _command.Transaction));
+                AddCommitsOfRecords(steps, batch.Span);
             }
         }
 
         return steps;
+    }
+
+    /// <summary>A two-phase commit has no step that decides. It puts the transaction's record, without a time to live.</summary>
+    private void AddCommitsOfRecords(List<(TransactionPhase, UInt128)> steps, ReadOnlySpan<byte> batch)
+    {
+        foreach (ref readonly ParsedOperation operation in _command.Operations)
+        {
+            ReadOnlySpan<byte> key = batch[operation.Key];
+            if (SystemKeys.KindOf(key) == SystemKind.Transaction && operation is { Kind: OperationKind.Put, TimeToLiveMs: 0 })
+            {
+                steps.Add((TransactionPhase.Decide, SystemKeys.TransactionOf(key)));
+            }
+        }
     }
 
     /// <summary>Reads a record from the group that owns its slot, or else from the one that has given it up.</summary>

@@ -18,6 +18,10 @@ internal sealed class ClusterReplay
     private static readonly TimeSpan LastSteps = TimeSpan.FromSeconds(10);
 
     private readonly SortedDictionary<uint, ReplayedGroup> _groups = [];
+
+    // An invented step can make entries wait for each other, and then a valid one may have to go first. That is safe here, since its cause
+    // is before the moment too. A replay to an earlier moment could end between both, so these are not Invented.
+    private readonly HashSet<(uint Group, ulong Index)> _aheadOfCause = [];
     private readonly RecordCache _cache = new(0);
     private readonly IStateEngine _engine;
     private readonly CausalOrder _order;
@@ -90,7 +94,7 @@ internal sealed class ClusterReplay
     }
 
     /// <summary>
-    /// Adds an entry that has no cause to <see cref="Invented"/> if it is overdue, and returns its group and time. A client has then broken
+    /// Lets an overdue entry go without its cause, and returns its group and time. A client has then broken
     /// the protocol of its own transaction, and must not end the archive for all others.
     /// </summary>
     public (uint Group, ulong TimeMs)? FindInvented(ulong untilMs, ulong overdueMs)
@@ -110,9 +114,13 @@ internal sealed class ClusterReplay
         ReplayedGroup? suspect = Groups
             .Where(group => group.Next is not null)
             .MinBy(group => (_order.MayGetCause(group), group.NextSegment, group.Next!.Value.TimeMs));
-        return suspect?.Next is { } next && next.TimeMs < overdueMs && Invented.Add((suspect.Id, next.Position.Index))
-            ? (suspect.Id, next.TimeMs)
-            : null;
+        if (suspect?.Next is not { } next || next.TimeMs >= overdueMs)
+        {
+            return null;
+        }
+
+        HashSet<(uint, ulong)> passed = _order.MayGetCause(suspect) ? _aheadOfCause : Invented;
+        return passed.Add((suspect.Id, next.Position.Index)) ? (suspect.Id, next.TimeMs) : null;
     }
 
     private static byte[] LayoutKeyOf(uint group) => group == SystemCatalog.Group ? CatalogKey : [];
@@ -129,7 +137,7 @@ internal sealed class ClusterReplay
             return false;
         }
 
-        if (group.Id != SystemCatalog.Group && !_order.Allows(group) && !Invented.Contains((group.Id, next.Position.Index)))
+        if (group.Id != SystemCatalog.Group && !_order.Allows(group) && !NeedsNoCause((group.Id, next.Position.Index)))
         {
             return false;
         }
@@ -137,6 +145,8 @@ internal sealed class ClusterReplay
         // Earlier steps do not wait: the entries that they need are all before the moment, and a rare order could block them for ever.
         return next.TimeMs < Moment.Before(untilMs, LastSteps) || !BreaksLayout(group);
     }
+
+    private bool NeedsNoCause((uint Group, ulong Index) entry) => Invented.Contains(entry) || _aheadOfCause.Contains(entry);
 
     /// <summary>
     /// Whether the next entry would put a group ahead of the catalog, or the catalog ahead of a group, in a move of slots.

@@ -100,8 +100,14 @@ public sealed class InventedStepTests
         Assert.Equal(2, (await nodes.RestoreAsync(beforeMs + (5 * MinuteMs))).Split(' ').Length);
     }
 
-    [Fact]
-    public async Task A_step_that_waits_for_one_behind_an_invented_one_is_not_taken_for_invented_under_a_wrong_clock()
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public async Task A_step_that_waits_for_one_behind_an_invented_one_is_not_taken_for_invented_under_a_wrong_clock(
+        bool hasTwoPhases,
+        bool locksAfterwards
+    )
     {
         const ulong MinuteMs = 60_000;
         await using ArchivedNodes nodes = await ArchivedNodes.StartAsync();
@@ -110,8 +116,17 @@ public sealed class InventedStepTests
         await SendAsync(nodes.Cluster, DecisionOf(1));
 
         // Group 2 decides it, after the invented step.
-        await nodes.Client.ExecuteAsync(new Command([], [Operation.Put(Low, Low), Operation.Put(High, High)]));
+        await (
+            hasTwoPhases
+                ? CommitInTwoPhasesAsync(nodes)
+                : nodes.Client.ExecuteAsync(new Command([], [Operation.Put(Low, Low), Operation.Put(High, High)]))
+        );
         await Task.WhenAll(nodes.Client.GetAsync(Low), nodes.Client.GetAsync(High));
+        if (locksAfterwards)
+        {
+            await SendAsync(nodes.Cluster, PreparationOf(TransactionIds.Numbered(Ticket, 1)), group: 1);
+        }
+
         await nodes.StopAndRetimeAsync(
             entry => entry.Group == 2 && entry.TimeMs > beforeMs ? entry.TimeMs + (4 * MinuteMs) : entry.TimeMs,
             idleMinutes: 9,
@@ -138,11 +153,24 @@ public sealed class InventedStepTests
             }
         );
 
-    /// <summary>Sends a step to group 2, past the coordinator of the client library.</summary>
-    private static async Task<CommandResult> SendAsync(InProcessCluster cluster, Command step)
+    private static Command PreparationOf(UInt128 transaction) =>
+        new([], [Operation.Put(Low, Low)]) { Step = new TransactionStep(TransactionPhase.Prepare, transaction, []) };
+
+    private static async Task CommitInTwoPhasesAsync(ArchivedNodes nodes)
+    {
+        UInt128 id = TransactionIds.Create(2, 2, SlotHash.SlotOf(High));
+        CommandResult locked = await SendAsync(nodes.Cluster, PreparationOf(id), group: 1);
+        var commit = TransactionStep.Of(TransactionPhase.Commit, id, [Low], locked.Revision + 1);
+        Operation record = Operation.Put(SystemKeys.Transaction(id), commit.Encode());
+        await SendAsync(nodes.Cluster, new Command([], [record]) { Step = TransactionStep.Execute });
+        await SendAsync(nodes.Cluster, new Command([], []) { Step = commit }, group: 1);
+    }
+
+    /// <summary>Sends a step past the coordinator of the client library.</summary>
+    private static async Task<CommandResult> SendAsync(InProcessCluster cluster, Command step, uint group = 2)
     {
         var request = new ShardRequest { Payload = WriteBatch.Encode([step]), TimeoutMs = 20_000 };
-        ShardReply reply = await cluster[1].Services.GetRequiredService<ShardRouter>().WriteAsync(2, request);
+        ShardReply reply = await cluster[1].Services.GetRequiredService<ShardRouter>().WriteAsync(group, request);
         return reply.Status == ShardStatus.Ok
             ? WriteBatch.DecodeResults(reply.Payload)[0]
             : throw new LatticeRequestException(RefusalReason.Malformed, reply.Message);
