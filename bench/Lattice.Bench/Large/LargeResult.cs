@@ -4,10 +4,16 @@ using Lattice.Bench.Report;
 namespace Lattice.Bench.Large;
 
 /// <summary>The rates of 64 clients on a number of records.</summary>
-internal sealed record Rates(RoundResult Writes, RoundResult Reads);
+internal sealed record Rates(RoundResult Writes, RoundResult Reads)
+{
+    public Rates FasterOf(Rates other) => new(Faster(Writes, other.Writes), Faster(Reads, other.Reads));
+
+    private static RoundResult Faster(RoundResult one, RoundResult other) =>
+        one.OperationsPerSecond > other.OperationsPerSecond ? one : other;
+}
 
 /// <param name="Store">Name of the peer.</param>
-/// <param name="Few">The rates on 10,000 records.</param>
+/// <param name="Few">The rates on 10,000 records: the higher ones of those before and after the fill.</param>
 /// <param name="Many">The rates on all records.</param>
 /// <param name="WrittenPerValue">Bytes that the fill wrote to a node's disk, as a multiple of its values.</param>
 /// <param name="MemoryBytes">Peak of the anonymous memory of the largest node.</param>

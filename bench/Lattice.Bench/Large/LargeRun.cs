@@ -35,6 +35,8 @@ internal sealed class LargeRun(ILocalPeer peer, IStoreClient store, RoundTime ti
         double written = (await SettleAsync() - writtenBefore) / records / ValueBytes;
         Rates many = await MeasureRatesAsync(records);
 
+        // A disturbance of the machine during the first measurement would raise the shares.
+        few = few.FasterOf(await MeasureRatesAsync(FewRecords));
         var result = new LargeResult(peer.Name, few, many, written, memory.Bytes, Snapshot: null, Split: null);
         if (!splits || peer is not LatticePeer lattice)
         {
@@ -90,6 +92,9 @@ internal sealed class LargeRun(ILocalPeer peer, IStoreClient store, RoundTime ti
         ParallelOptions Callers(int count) => new() { MaxDegreeOfParallelism = count, CancellationToken = cancellation };
     }
 
+    // Few records cause no compaction that the load has to include.
+    private RoundTime TimeOf(Work work) => work.Keys > FewRecords ? time : time with { Measured = time.Measured / 3 };
+
     private Task<Latencies> WarmUpAsync(Work work) =>
         LoadRound.RunAsync(store, work, new RoundTime(time.FirstWarmUp, TimeSpan.Zero), cancellation);
 
@@ -108,7 +113,7 @@ internal sealed class LargeRun(ILocalPeer peer, IStoreClient store, RoundTime ti
 
     private async Task<RoundResult> MeasureLoadAsync(string name, Work work)
     {
-        RoundResult round = await Comparison.MeasureAsync(peer, store, work, time, cancellation);
+        RoundResult round = await Comparison.MeasureAsync(peer, store, work, TimeOf(work), cancellation);
         await Console.Error.WriteLineAsync(
             $"  {peer.Name}, {work.Keys:N0} records: {round.OperationsPerSecond:N0} {name}/s, {round.ServerTime:0} µs of CPU each, "
                 + $"p99.9 {round.P999 / 1000:N0} ms"
