@@ -27,7 +27,8 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
     public Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancellation)
     {
         // Under overload most transactions end here. Thrown through several methods, the exception would cost as much as their work.
-        bool isSurplus = _running.TakesLongerThan(options.LongestQueueing) && HasSeveralGroups(command);
+        bool isSurplus =
+            _running.TakesLongerThan(options.LongestQueueing) && !cancellation.IsCancellationRequested && HasSeveralGroups(command);
         return isSurplus ? Task.FromException<CommandResult>(Overloaded()) : SendAsync(command, cancellation);
     }
 

@@ -30,8 +30,8 @@ internal sealed class ShardMap(IGatewayPool pool, GatewayCalls calls, LockCauses
     // Of concurrent calls, one fetches the map.
     private Task _fetching = Task.CompletedTask;
 
-    /// <summary>Null until the map is fetched.</summary>
-    public Topology? Known => _known;
+    /// <summary>Null until the map is fetched, and after the client is disposed.</summary>
+    public Topology? Known => pool.IsDisposed ? null : _known;
 
     /// <summary>Returns the map.</summary>
     /// <exception cref="LatticeException">No gateway answered in time, or the cluster is not bootstrapped.</exception>
