@@ -15,8 +15,8 @@ internal sealed class Segment(uint number, string path, IDiskFile file)
 
 /// <summary>
 /// The segment files of a log: <c>%016d.wal</c>, numbered from 1 without gaps. A segment gets this name only after it was filled
-/// with zeros, given its header and synced, so a file with such a name is complete. Old segments are not reused: recovery finds
-/// the end of the log by the zeros behind it. Thread-safe.
+/// with zeros or reserved, given its header and synced, so a file with such a name is complete. Old segments are not reused: recovery
+/// finds the end of the log by the zeros behind it. Thread-safe.
 /// </summary>
 internal sealed class SegmentFiles(IDisk disk, string directory) : IDisposable
 {

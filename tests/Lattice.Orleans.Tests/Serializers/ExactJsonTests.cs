@@ -153,6 +153,14 @@ public sealed class ExactJsonTests : IDisposable
     }
 
     [Fact]
+    public void Bytes_have_the_JSON_of_Orleans()
+    {
+        byte[] bytes = [0, 1, 254, 255];
+
+        Assert.Equal(_silo.Configured.Serialize(bytes).ToString(), Write(bytes));
+    }
+
+    [Fact]
     public void A_record_of_version_0_5_0_is_read_as_before()
     {
         BinaryData stored = _silo.Configured.Serialize(Customer.Paying());
