@@ -91,6 +91,9 @@ internal sealed class MemoryTrimmer : IDisposable
         // The rest is for what a load allocates until the next look.
         long usualThreshold = _budget * 3 / 4;
         long threshold = usualThreshold;
+
+        // With the smallest budget and full caches, a node uses up to nine tenths between two trims.
+        long urgentThreshold = _budget * 19 / 20;
         for (TimeSpan pause = LongPause; !_stop.Wait(pause); )
         {
             long used = AnonymousBytes();
@@ -98,7 +101,7 @@ internal sealed class MemoryTrimmer : IDisposable
             if (used > threshold)
             {
                 long began = Stopwatch.GetTimestamp();
-                Trim(isUrgent: used > _budget * 9 / 10);
+                Trim(isUrgent: used > urgentThreshold);
                 pause = PauseFactor * Stopwatch.GetElapsedTime(began);
 
                 // What remains is in use. Another attempt is only worth it after the process has grown.
