@@ -108,14 +108,9 @@ internal sealed class Timeline(ObjectStore store, Func<ArchiveKeys> keys, int nu
     public async Task<ulong?> FindEndUntilAsync(ulong untilMs)
     {
         ulong? found = null;
-        foreach ((long first, long last) in await ListSegmentsAsync(0))
+        foreach (SegmentRun run in await ListSegmentsAsync(0))
         {
-            for ((long low, long high) = (first, last); low <= high; )
-            {
-                long middle = low + ((high - low) / 2);
-                ulong completeMs = (await ReadAsync(middle)).CompleteMs;
-                (low, high, found) = completeMs <= untilMs ? (middle + 1, high, completeMs) : (low, middle - 1, found);
-            }
+            found = await FindEndUntilAsync(run, untilMs) ?? found;
         }
 
         return found;
@@ -234,6 +229,29 @@ internal sealed class Timeline(ObjectStore store, Func<ArchiveKeys> keys, int nu
 
     private static long[] SegmentsOf(long folder, long[] positions) =>
         Array.ConvertAll(positions, position => (folder * SegmentsInFolder) + position);
+
+    /// <summary>A binary search, because the times of consecutive segments only grow.</summary>
+    private async Task<ulong?> FindEndUntilAsync(SegmentRun run, ulong untilMs)
+    {
+        ulong? found = null;
+        (long low, long high) = run;
+        while (low <= high)
+        {
+            long middle = low + ((high - low) / 2);
+            ulong completeMs = (await ReadAsync(middle)).CompleteMs;
+            if (completeMs <= untilMs)
+            {
+                found = completeMs;
+                low = middle + 1;
+            }
+            else
+            {
+                high = middle - 1;
+            }
+        }
+
+        return found;
+    }
 
     private async Task DeleteBeforeAsync(SnapshotName oldest, ulong partsBeforeMs)
     {

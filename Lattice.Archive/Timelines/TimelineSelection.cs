@@ -106,15 +106,19 @@ internal static class TimelineSelection
     /// </summary>
     private static async Task RequireRightClocksAsync(Timeline timeline, Timeline correction, ulong atMs)
     {
-        if (await timeline.FindEndUntilAsync(correction.Header.BeganMs) is var rightMs && !(atMs <= rightMs))
+        ulong correctedMs = correction.Header.BeganMs;
+        ulong? lastCertainMs = await timeline.FindEndUntilAsync(correctedMs);
+        if (lastCertainMs is not null && atMs <= lastCertainMs)
         {
-            throw new ArchiveException(
-                $"The clocks of the cluster may have been wrong at {Moment.Text(atMs)}, so writes before that moment may have later times. "
-                    + (rightMs is { } last ? $"The last certain moment before it is {Moment.Text(last)}. " : "")
-                    + $"The clocks were set back to {Moment.Text(correction.Header.BeganMs)}. To restore by their times anyway, add "
-                    + $"--timeline {timeline.Number}."
-            );
+            return;
         }
+
+        string alternative = lastCertainMs is { } certain ? $"The last certain moment before it is {Moment.Text(certain)}. " : "";
+        throw new ArchiveException(
+            $"The clocks of the cluster may have been wrong at {Moment.Text(atMs)}, so writes before that moment may have later times. "
+                + $"{alternative}The clocks were set back to {Moment.Text(correctedMs)}. To restore by their times anyway, add "
+                + $"--timeline {timeline.Number}."
+        );
     }
 
     private static ArchiveException Ambiguous(

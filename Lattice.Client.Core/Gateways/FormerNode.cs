@@ -13,6 +13,10 @@ internal class FormerNode(string address)
 {
     protected string Address => address;
 
+    /// <summary>
+    /// Finds the override by its name. A registration would never run in a released program that only calls
+    /// <c>LatticeClient.ConnectAsync</c>, because that program executes no code of the other assembly.
+    /// </summary>
     public static FormerNode Create(string address, IPEndPoint endpoint, LatticeClientOptions options, ConnectionActivity activity) =>
         Type.GetType("Lattice.Client.Compatibility.OrleansCalls, Lattice.Client") is { } type
             ? (FormerNode)Activator.CreateInstance(type, address, endpoint, options, activity)!
