@@ -1,5 +1,7 @@
 using System.Runtime.CompilerServices;
+using Lattice.Silo;
 using Lattice.Silo.Configuration;
+using Lattice.Silo.Embedding;
 
 // Applications that were compiled with version 0.4.0 or older expect these types in this assembly.
 [assembly: TypeForwardedTo(typeof(AiProvider))]
@@ -20,3 +22,28 @@ using Lattice.Silo.Configuration;
 [assembly: TypeForwardedTo(typeof(TelemetrySettings))]
 [assembly: TypeForwardedTo(typeof(TlsSettings))]
 [assembly: TypeForwardedTo(typeof(VerificationSettings))]
+
+// And those that were compiled with version 0.5.0 or older expect these.
+[assembly: TypeForwardedTo(typeof(AiOptions))]
+[assembly: TypeForwardedTo(typeof(ArchiveOptions))]
+[assembly: TypeForwardedTo(typeof(ConsensusOptions))]
+[assembly: TypeForwardedTo(typeof(EtcdOptions))]
+[assembly: TypeForwardedTo(typeof(HttpOptions))]
+[assembly: TypeForwardedTo(typeof(LatticeBackup))]
+[assembly: TypeForwardedTo(typeof(LatticeNodeExtensions))]
+[assembly: TypeForwardedTo(typeof(LatticeOptions))]
+[assembly: TypeForwardedTo(typeof(LatticePeer))]
+[assembly: TypeForwardedTo(typeof(LatticePeers))]
+[assembly: TypeForwardedTo(typeof(LatticeRestoreOptions))]
+[assembly: TypeForwardedTo(typeof(LatticeRestoreResult))]
+[assembly: TypeForwardedTo(typeof(LimitOptions))]
+[assembly: TypeForwardedTo(typeof(MembershipOptions))]
+[assembly: TypeForwardedTo(typeof(NetworkOptions))]
+[assembly: TypeForwardedTo(typeof(OptionsSection))]
+[assembly: TypeForwardedTo(typeof(PerformanceOptions))]
+[assembly: TypeForwardedTo(typeof(SecurityOptions))]
+[assembly: TypeForwardedTo(typeof(SettingsError))]
+[assembly: TypeForwardedTo(typeof(SettingsResult))]
+[assembly: TypeForwardedTo(typeof(Lattice.Silo.SiloBuilderExtensions))]
+[assembly: TypeForwardedTo(typeof(StorageOptions))]
+[assembly: TypeForwardedTo(typeof(VerificationOptions))]

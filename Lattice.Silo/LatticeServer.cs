@@ -29,19 +29,19 @@ namespace Lattice.Silo;
 public static class LatticeServer
 {
     /// <summary>Exit code after a requested stop.</summary>
-    public const int Stopped = 0;
+    public const int Stopped = ExitCodes.Stopped;
 
     /// <summary>Exit code if the node could not start.</summary>
     public const int CannotStart = 1;
 
     /// <summary>Exit code after a fatal failure: a failed disk, a violated invariant or a damaged file.</summary>
-    public const int Failed = 70;
+    public const int Failed = ExitCodes.Failed;
 
     /// <summary>
     /// Exit code after a state divergence. An operator must clear it before the next start (systemd:
     /// <c>RestartPreventExitStatus</c>).
     /// </summary>
-    public const int Diverged = 65;
+    public const int Diverged = ExitCodes.UnusableData;
 
     /// <summary>
     /// Exit code if the node's data is damaged or has an unsupported version. As after <see cref="Diverged"/>, a restart does not
@@ -368,7 +368,7 @@ public static class LatticeServer
         builder.Services.AddSingleton<ISystemdNotifier, SystemdNotifier>();
         builder.Services.AddSingleton<IHostLifetime, NodeLifetime>();
         builder.Services.AddSingleton(process.Watchdog);
-        builder.Services.AddSingleton(process.Restarts);
+        builder.Services.AddSingleton(process.Restarts).AddSingleton<IRestartPolicy>(process.Restarts);
         builder.Services.AddSingleton<IRebuildParticipant>(process.Analysis);
         NodeTelemetry.AddTo(builder, settings);
         OperatorPage.AddTo(builder.Services);
@@ -378,7 +378,8 @@ public static class LatticeServer
         {
             silo.Services.AddSingleton(ClientMessageLimit.OfServer);
             silo.AddOutgoingGrainCallFilter<FarewellCallFilter>();
-            OrleansDashboard.AddTo(silo.AddPreparedLattice(settings, pageAddress: HttpEndpoint.AddressForOthers(settings)), settings);
+            silo.AddPreparedLattice(settings, new HostingFeatures(), pageAddress: HttpEndpoint.AddressForOthers(settings));
+            OrleansDashboard.AddTo(silo, settings);
             if (NodeTelemetry.IsOn(builder, settings))
             {
                 silo.AddActivityPropagation();

@@ -6,7 +6,7 @@
 #   windows   this version for Wine, which cannot run a single file. The samples that the tests run there lie beside it
 #   next      this version with a higher version number and feature level
 #   packages  a folder with the packages, after 'dotnet build Lattice.sln -c Release'
-#   0.5.0     a former release, from its commit. It is built once, into the user's cache, with a client and an Orleans application
+#   0.5.0     a former release, from its commit. It is built once, into the user's cache, with a client and Orleans applications
 set -euo pipefail
 cd "$(dirname "$0")/.."
 kind=${1:?Usage: build-binary.sh test|release|windows|next|packages|VERSION}
@@ -64,6 +64,7 @@ build_release() {
         publish Lattice.Cli "${options[@]}" -r "$platform" -p:PublishReadyToRun=false -o ../built/lattice
         publish tests/Lattice.FormerClient "${options[@]}" -o ../built/client
         [ ! -d tests/Lattice.TestApplication ] || publish tests/Lattice.TestApplication "${options[@]}" -o ../built/application
+        [ "$kind" != 0.5.0 ] || publish samples/EmbeddedGrains "${options[@]}" -o ../built/embedded
     )
     # Another run may have been faster.
     mv -T "$work/built" "$into" || [ -d "$into" ]
@@ -100,7 +101,8 @@ case $kind in
         ;;
     *)
         commit=${releases[$kind]:?is no release. Choose test, release, windows, next, packages or one of ${!releases[*]}}
-        cached=${XDG_CACHE_HOME:-$HOME/.cache}/lattice-tests/$commit-$(cat tests/Lattice.FormerClient/*.{cs,csproj} | cksum | cut -d' ' -f1)
+        recipe=$({ declare -f build_release; cat tests/Lattice.FormerClient/*.{cs,csproj}; } | cksum | cut -d' ' -f1)
+        cached=${XDG_CACHE_HOME:-$HOME/.cache}/lattice-tests/$commit-$recipe
         [ -d "$cached" ] || build_release "$commit" "$cached"
         folder=$cached/lattice
         ;;

@@ -11,6 +11,9 @@ internal interface IEtcdHost
     /// <summary>Why the journal cannot be loaded; null if it can, or if this node has not tried.</summary>
     string? Damage { get; }
 
+    /// <summary>Why this node has no layer, with the remedy, once another node has needed it; otherwise null.</summary>
+    string? Absence => null;
+
     /// <summary>Whether the key space has the alarm NOSPACE, and so rejects all puts.</summary>
     bool IsFull { get; }
 

@@ -78,6 +78,11 @@ internal sealed class NodeProblems(
             yield return $"etcd's keys cannot be loaded. {damage} Restore the cluster from a backup.";
         }
 
+        if (etcd.Absence is { } absence)
+        {
+            yield return absence;
+        }
+
         if (etcd.IsFull)
         {
             yield return "etcd's key space has reached [etcd] quota_mb, and rejects all puts. Delete keys or compact the history with "

@@ -8,6 +8,25 @@ internal static class ConnectionText
 {
     private const string Hidden = "***";
 
+    /// <summary>Checks the connection string of a database. Calling this loads the libraries of both databases.</summary>
+    public static string? FindMistake(MembershipSettings membership)
+    {
+        try
+        {
+            return membership.Provider == MembershipProvider.PostgreSql
+                ? new NpgsqlConnectionStringBuilder(membership.Connection).Host is null or ""
+                    ? "names no host; PostgreSQL needs one, for example \"Host=db;Database=lattice;Username=lattice;Password=...\"."
+                    : null
+                : new SqliteConnectionStringBuilder(membership.Connection).DataSource is "" or ":memory:"
+                    ? "names no file; SQLite needs one, for example \"Data Source=/var/lib/lattice/membership.db\"."
+                    : null;
+        }
+        catch (ArgumentException e)
+        {
+            return $"is not a connection string of this provider: {e.Message}";
+        }
+    }
+
     /// <summary>
     /// Masks the passwords in the connection string. The provider's own parser finds them: keys have several spellings, and
     /// values may be quoted.

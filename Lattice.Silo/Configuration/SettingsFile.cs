@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Lattice.Silo.Configuration;
 
 /// <summary>Reads and validates configuration files. Reports all errors at once.</summary>
@@ -57,71 +55,5 @@ public static class SettingsFile
 
     /// <summary>Parses and validates the text of a file.</summary>
     public static SettingsResult Parse(string text, string path, int? node, LatticePaths paths) =>
-        Read(TomlDocument.Parse(text), path, node, paths);
-
-    /// <summary>Validates a document and returns its settings.</summary>
-    internal static SettingsResult Read(TomlDocument document, string path, int? node, LatticePaths paths)
-    {
-        var errors = new List<SettingsError>();
-        errors.AddRange(document.Mistakes.Select(m => new SettingsError(path, m.Line, "", m.Message)));
-        var values = new SettingsValues(path, document, errors);
-        IReadOnlyList<PeerSettings> peers = PeerReader.Read(path, document, errors);
-        int id = node ?? NodeOf(path) ?? (peers.Count > 0 ? peers[0].Id : 1);
-        NodeSettings settings = Build(path, id, peers, values, paths);
-        SettingsRules.Check(settings, values, paths, errors);
-        string written = (string)values.Get("storage", "data_dir", id, paths);
-        errors.Sort((a, b) => a.Line.CompareTo(b.Line));
-        return errors.Count > 0
-            ? new SettingsResult(null, errors)
-            : new SettingsResult(settings, [])
-            {
-                Warnings =
-                [
-                    .. SecurityRules.Warnings(settings),
-                    .. LoopbackNameCheck.Warnings(settings),
-                    .. PathWarnings(written, settings),
-                ],
-            };
-    }
-
-    /// <summary>Started from another directory, such a node would find no data, and a restore would put the data elsewhere.</summary>
-    private static IEnumerable<string> PathWarnings(string dataDirectory, NodeSettings settings)
-    {
-        if (!Path.IsPathFullyQualified(dataDirectory))
-        {
-            yield return $"storage.data_dir: \"{dataDirectory}\" depends on the current directory, and is {settings.Storage.DataDirectory} "
-                + "from here. Write an absolute path; ~ and environment variables are not expanded.";
-        }
-    }
-
-    private static int? NodeOf(string path)
-    {
-        string name = Path.GetFileNameWithoutExtension(path);
-        return
-            name.StartsWith("node", StringComparison.Ordinal)
-            && int.TryParse(name.AsSpan(4).TrimStart('-'), NumberStyles.None, CultureInfo.InvariantCulture, out int node)
-            ? node
-            : null;
-    }
-
-    private static NodeSettings Build(string path, int node, IReadOnlyList<PeerSettings> peers, SettingsValues values, LatticePaths paths)
-    {
-        object Get(string section, string key) => values.Get(section, key, node, paths);
-        NodeSettings bound = SettingBinding.Bind(setting => Get(setting.Section, setting.Key));
-
-        // A file with a connection but without a provider dates from version 0.1, whose default was SQLite.
-        bool impliesSqlite = values.LineOf("membership.provider") == 0 && values.LineOf("membership.connection") > 0;
-        bool hasTls = bound.Security.Tls is { CertificateFile.Length: > 0, KeyFile.Length: > 0, AuthorityFile.Length: > 0 };
-        long? splitBytes = values.Contains(ClusterSettings.SplitKey) ? bound.Cluster.SplitBytes : null;
-        return bound with
-        {
-            Node = node,
-            File = path,
-            Cluster = bound.Cluster with { Peers = peers, GivenSplitBytes = splitBytes },
-            Membership = impliesSqlite ? bound.Membership with { Provider = MembershipProvider.Sqlite } : bound.Membership,
-            Storage = bound.Storage with { DataDirectory = Path.GetFullPath(bound.Storage.DataDirectory) },
-            Security = hasTls ? bound.Security : bound.Security with { Tls = null },
-            Bootstrap = BootstrapSettings.Given(values, Get),
-        };
-    }
+        SettingsReader.Read(TomlParser.Parse(text), path, node, paths, ConnectionText.FindMistake);
 }

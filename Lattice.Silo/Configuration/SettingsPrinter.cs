@@ -23,7 +23,7 @@ public static class SettingsPrinter
                     text.Append("# ");
                 }
 
-                text.AppendLine(CultureInfo.InvariantCulture, $"{definition.Key} = {SettingsTemplate.Quote(values[definition.Name])}");
+                text.AppendLine(CultureInfo.InvariantCulture, $"{definition.Key} = {TomlValue.Quote(values[definition.Name])}");
             }
 
             if (section.Key == "cluster")
@@ -33,8 +33,8 @@ public static class SettingsPrinter
                     text.AppendLine()
                         .AppendLine("[[cluster.peers]]")
                         .AppendLine(CultureInfo.InvariantCulture, $"id = {peer.Id}")
-                        .AppendLine(CultureInfo.InvariantCulture, $"address = {SettingsTemplate.Quote(peer.Address)}")
-                        .AppendLine(CultureInfo.InvariantCulture, $"gateway = {SettingsTemplate.Quote(peer.Gateway)}");
+                        .AppendLine(CultureInfo.InvariantCulture, $"address = {TomlValue.Quote(peer.Address)}")
+                        .AppendLine(CultureInfo.InvariantCulture, $"gateway = {TomlValue.Quote(peer.Gateway)}");
                 }
             }
         }

@@ -75,14 +75,6 @@ public static class SettingsTemplate
 
     internal static string NameOf(MembershipProvider provider) => provider.ToString().ToLowerInvariant();
 
-    internal static string Quote(object value) =>
-        value switch
-        {
-            bool flag => flag ? "true" : "false",
-            string text => $"\"{text.Replace("\\", @"\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"",
-            _ => string.Create(CultureInfo.InvariantCulture, $"{value}"),
-        };
-
     private static void Append(
         StringBuilder text,
         SettingDefinition definition,
@@ -99,7 +91,7 @@ public static class SettingsTemplate
         }
         else if (definition.Values.Count > 0)
         {
-            text.Append(CultureInfo.InvariantCulture, $" ({string.Join(" or ", definition.Values.Select(Quote))})");
+            text.Append(CultureInfo.InvariantCulture, $" ({string.Join(" or ", definition.Values.Select(TomlValue.Quote))})");
         }
 
         text.AppendLine();
@@ -112,7 +104,7 @@ public static class SettingsTemplate
         bool isDefault = given is null;
         text.AppendLine(
             CultureInfo.InvariantCulture,
-            $"{(isDefault ? "# " : "")}{definition.Key} = {Quote(given ?? definition.Default(node, paths))}"
+            $"{(isDefault ? "# " : "")}{definition.Key} = {TomlValue.Quote(given ?? definition.Default(node, paths))}"
         );
     }
 
@@ -127,8 +119,8 @@ public static class SettingsTemplate
         {
             text.AppendLine("[[cluster.peers]]")
                 .AppendLine(CultureInfo.InvariantCulture, $"id = {peer.Id}")
-                .AppendLine(CultureInfo.InvariantCulture, $"address = {Quote(peer.Address)}")
-                .AppendLine(CultureInfo.InvariantCulture, $"gateway = {Quote(peer.Gateway)}");
+                .AppendLine(CultureInfo.InvariantCulture, $"address = {TomlValue.Quote(peer.Address)}")
+                .AppendLine(CultureInfo.InvariantCulture, $"gateway = {TomlValue.Quote(peer.Gateway)}");
         }
     }
 }

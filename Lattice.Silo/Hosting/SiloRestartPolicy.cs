@@ -5,7 +5,7 @@ namespace Lattice.Silo.Hosting;
 /// declared the silo dead while it was paused or disconnected. That cause is over by then, and not every node has a service
 /// manager. After its first restart, the node also retries failed starts. So does a diverged node that waits for a majority.
 /// </summary>
-internal sealed class SiloRestartPolicy(TimeProvider time)
+internal sealed class SiloRestartPolicy(TimeProvider time) : IRestartPolicy
 {
     /// <summary>
     /// Maximum number of silo failures within <see cref="Window"/> that lead to a restart. After more, the process exits.

@@ -13,15 +13,14 @@ internal sealed partial class MembershipDatabaseWatch : BackgroundService
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
-    private readonly MovableMembershipTable? _table;
+    private readonly MovableMembershipTable _table;
     private readonly IClusterMembershipService _membership;
     private readonly ILocalSiloDetails _self;
     private readonly BackgroundTimeProvider _time;
     private readonly ILogger _logger;
 
-    /// <summary>Creates the watch, which is inactive if the membership is not in a database.</summary>
     public MembershipDatabaseWatch(
-        IMembershipTable table,
+        MovableMembershipTable table,
         IClusterMembershipService membership,
         ILocalSiloDetails self,
         LatticeMeter meter,
@@ -29,27 +28,18 @@ internal sealed partial class MembershipDatabaseWatch : BackgroundService
         ILogger<MembershipDatabaseWatch> logger
     )
     {
-        _table = table as MovableMembershipTable;
-        (_membership, _self, _time, _logger) = (membership, self, time, logger);
-        if (_table is { } database)
-        {
-            meter.CreateObservableGauge(
-                "lattice_membership_database_up",
-                () => database.Failure is null ? 1 : 0,
-                unit: null,
-                "1: the node can use its membership database. While it is 0, no node can start. Absent without such a database."
-            );
-        }
+        (_table, _membership, _self, _time, _logger) = (table, membership, self, time, logger);
+        meter.CreateObservableGauge(
+            "lattice_membership_database_up",
+            () => table.Failure is null ? 1 : 0,
+            unit: null,
+            "1: the node can use its membership database. While it is 0, no node can start. Absent without such a database."
+        );
     }
 
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        if (_table is null)
-        {
-            return;
-        }
-
         using var timer = new PeriodicTimer(Interval, _time);
         try
         {
@@ -57,7 +47,7 @@ internal sealed partial class MembershipDatabaseWatch : BackgroundService
             {
                 if (!_table.IsReachable)
                 {
-                    await TryAsync(_table, stoppingToken).ConfigureAwait(false);
+                    await TryAsync(stoppingToken).ConfigureAwait(false);
                 }
             }
         }
@@ -67,14 +57,14 @@ internal sealed partial class MembershipDatabaseWatch : BackgroundService
         }
     }
 
-    private async Task TryAsync(MovableMembershipTable table, CancellationToken stopping)
+    private async Task TryAsync(CancellationToken stopping)
     {
         try
         {
             await _membership.Refresh(cancellationToken: stopping).ConfigureAwait(false);
 
             // Other silos consider a silo stale if its IAmAlive time is old, and ignore its vote.
-            await table
+            await _table
                 .UpdateIAmAliveAsync(
                     new MembershipEntry { SiloAddress = _self.SiloAddress, IAmAliveTime = _time.GetUtcNow().UtcDateTime },
                     stopping

@@ -1,4 +1,3 @@
-using Lattice.Node.Hosting;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -19,13 +18,12 @@ internal sealed partial class MovableMembershipTable(
     MembershipRestorer restorer,
     IHostApplicationLifetime lifetime,
     ILogger<MovableMembershipTable> logger
-) : ICancellableMembershipTable, IMembershipDatabase, IDisposable
+) : ICancellableMembershipTable, IMovableMembershipTable, IDisposable
 {
     private readonly SemaphoreSlim _settling = new(1);
     private volatile Place _place;
     private volatile bool _replicasRun;
 
-    /// <summary>Raised after the table has moved.</summary>
     public event Action? Moved;
 
     private enum Place
@@ -49,7 +47,6 @@ internal sealed partial class MovableMembershipTable(
     /// <summary>Whether the last access to the database succeeded. True if the database is not in use.</summary>
     public bool IsReachable => !IsInUse || database.IsReachable;
 
-    /// <summary>Determines where the table is, before the silo uses it.</summary>
     public async Task LocateAsync(CancellationToken cancellation)
     {
         // Orleans initializes only the current table.
@@ -58,7 +55,6 @@ internal sealed partial class MovableMembershipTable(
         (_place, HasMoved) = (IsOdd(moves) ? Place.Cluster : Place.Database, moves > 0);
     }
 
-    /// <summary>Called when the replicas of the node run. From then on, they report moves.</summary>
     public void OnReplicasStarted() => _replicasRun = true;
 
     public async Task MoveAsync(bool toDatabase, CancellationToken cancellation)

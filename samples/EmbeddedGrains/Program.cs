@@ -1,7 +1,6 @@
 using EmbeddedGrains;
 using Lattice.Client;
 using Lattice.Grains.Requests;
-using Lattice.Silo;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

@@ -4,7 +4,7 @@ using Lattice.Cluster.Tests.Harness;
 
 namespace Lattice.Cluster.Tests;
 
-/// <summary>Dependencies have one direction: Cli, Silo, Grains, Node, Core.</summary>
+/// <summary>Dependencies have one direction: Cli, Silo, Embedded, Grains, Node, Core.</summary>
 public sealed class ArchitectureTests
 {
     // The projects of this repository that each project may reference.
@@ -19,7 +19,8 @@ public sealed class ArchitectureTests
         ["Lattice.Grains.Abstractions"] = ["Lattice.Protocol"],
         ["Lattice.Grains"] = ["Lattice.Node", "Lattice.Grains.Abstractions"],
         ["Lattice.Etcd"] = ["Lattice.Node"],
-        ["Lattice.Silo"] = ["Lattice.Client", "Lattice.Etcd", "Lattice.Grains"],
+        ["Lattice.Embedded"] = ["Lattice.Client", "Lattice.Grains"],
+        ["Lattice.Silo"] = ["Lattice.Embedded", "Lattice.Etcd"],
         ["Lattice.Client.Core"] = ["Lattice.Protocol"],
         ["Lattice.Client"] = ["Lattice.Client.Core", "Lattice.Grains.Abstractions"],
         ["Lattice.Orleans"] = ["Lattice.Client"],
@@ -44,9 +45,8 @@ public sealed class ArchitectureTests
         ["Lattice.Grains.Abstractions"] = "Access Connections",
         ["Lattice.Grains"] = "Placement",
         ["Lattice.Etcd"] = "Mvcc Snapshots Storage Keys Sequencing Services Transport Hosting",
-        ["Lattice.Silo"] =
-            "Configuration Connections Security Peers Requests Membership Analysis Logging Page Monitoring Etcd HttpApi "
-            + "Hosting Embedding",
+        ["Lattice.Embedded"] = "Configuration Connections Security Peers Requests Membership Hosting Embedding",
+        ["Lattice.Silo"] = "Configuration Connections Security Membership Analysis Logging Page Monitoring Etcd HttpApi Hosting",
         ["Lattice.Client.Core"] = "Gateways Commits Groups Watches Recipes Coordination InMemory Applications",
         ["Lattice.Client"] = "Compatibility",
         ["Lattice.Orleans"] =

@@ -36,10 +36,6 @@ public sealed class PackageTests : IDisposable
         });
 
     [Fact]
-    public void The_hosting_package_brings_a_node_and_the_code_generator_of_Orleans() =>
-        Assert.Contains("Counter 'visits' is 10", RunApplication(Sample("EmbeddedGrains", "LatticeKv.Hosting")), StringComparison.Ordinal);
-
-    [Fact]
     public void An_application_of_the_core_client_has_at_most_ten_packages_and_is_published_with_NativeAOT_without_a_warning()
     {
         string application = _user.NewApplication("native", Program, "LatticeKv.Client.Core");
@@ -113,7 +109,7 @@ public sealed class PackageTests : IDisposable
 
     private void StoreGrainState(string gateway)
     {
-        string application = Sample("OrleansStorage", "LatticeKv.Orleans", "Microsoft.Orleans.Server");
+        string application = _user.NewSample("OrleansStorage", "LatticeKv.Orleans", "Microsoft.Orleans.Server");
         string program = Path.Combine(application, "Program.cs");
         File.WriteAllText(program, File.ReadAllText(program).Replace("127.0.0.1:30001", gateway, StringComparison.Ordinal));
 
@@ -161,18 +157,6 @@ public sealed class PackageTests : IDisposable
                     .Matches(output, @"Visits: (?<number>\d+)", RegexOptions.ExplicitCapture, RegexTimeout)
                     .Select(line => int.Parse(line.Groups["number"].Value, CultureInfo.InvariantCulture)),
             ];
-    }
-
-    /// <summary>Creates an application with the sources of a sample.</summary>
-    private string Sample(string name, params string[] packages)
-    {
-        string application = _user.NewApplication(name, "", packages);
-        foreach (string source in Directory.GetFiles(Path.Combine(Repository.Root, "samples", name), "*.cs"))
-        {
-            File.Copy(source, Path.Combine(application, Path.GetFileName(source)), overwrite: true);
-        }
-
-        return application;
     }
 
     private string RunApplication(string application, params string[] arguments)

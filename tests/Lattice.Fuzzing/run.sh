@@ -23,7 +23,7 @@ cp -r tests/Lattice.Fuzzing/bin/Release/net10.0 "$program"
 
 # Instrumented code runs only under the fuzzer, so the examples come first.
 dotnet "$program/Lattice.Fuzzing.dll" examples "$target" "$examples"
-for assembly in Lattice.Protocol Lattice.Core Lattice.Archive Lattice.Client.Core Lattice.Node Lattice.Etcd Lattice.Silo lattice; do
+for assembly in Lattice.Protocol Lattice.Core Lattice.Archive Lattice.Client.Core Lattice.Node Lattice.Etcd Lattice.Embedded Lattice.Silo lattice; do
     DOTNET_ROLL_FORWARD=Major "$folder/sharpfuzz" "$program/$assembly.dll"
 done
 

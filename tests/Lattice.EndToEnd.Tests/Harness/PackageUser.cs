@@ -63,6 +63,19 @@ internal sealed class PackageUser : IDisposable
         return folder;
     }
 
+    /// <summary>Creates an application with the sources of a sample.</summary>
+    /// <returns>Its folder.</returns>
+    public string NewSample(string name, params string[] packages)
+    {
+        string application = NewApplication(name, "", packages);
+        foreach (string source in Directory.GetFiles(Path.Combine(Repository.Root, "samples", name), "*.cs"))
+        {
+            File.Copy(source, Path.Combine(application, Path.GetFileName(source)), overwrite: true);
+        }
+
+        return application;
+    }
+
     /// <summary>Runs a command to its end.</summary>
     public ProcessResult Run(string file, params string[] arguments) => ProcessResult.Of(AsUser(file, arguments), []);
 

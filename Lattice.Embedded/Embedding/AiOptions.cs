@@ -1,6 +1,8 @@
 namespace Lattice.Silo.Embedding;
 
-/// <summary><c>[ai]</c>: Language model that also analyses divergence reports.</summary>
+/// <summary>
+/// <c>[ai]</c>: Language model that also analyses divergence reports. Only <c>lattice start</c> asks it, a node in an application does not.
+/// </summary>
 public sealed class AiOptions : OptionsSection
 {
     internal AiOptions() { }

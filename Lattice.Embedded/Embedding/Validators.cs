@@ -1,4 +1,5 @@
 using Lattice.Node.Hosting;
+using Lattice.Silo.Membership;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
@@ -11,7 +12,7 @@ internal sealed class ClusteringValidator(IMembershipTable table) : IConfigurati
     /// <inheritdoc/>
     public void ValidateConfiguration()
     {
-        if (table.GetType().Assembly != typeof(ClusteringValidator).Assembly)
+        if (table is not (ReplicatedMembershipTable or IMovableMembershipTable))
         {
             throw new OrleansConfigurationException(
                 $"The application configures the clustering twice: with Membership of AddLattice, and with {table.GetType().Name}. "

@@ -8,10 +8,7 @@ using Lattice.Protocol.Applications;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Connections;
 using Lattice.Silo.Embedding;
-using Lattice.Silo.Etcd;
 using Lattice.Silo.Hosting;
-using Lattice.Silo.HttpApi;
-using Lattice.Silo.Membership;
 using Lattice.Silo.Peers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -38,12 +35,12 @@ public static class SiloBuilderExtensions
     /// <param name="silo">The silo. Its name becomes <c>node-N</c>.</param>
     /// <param name="configure">Sets the options.</param>
     /// <returns>The same silo.</returns>
-    /// <exception cref="OrleansConfigurationException">An option is missing or invalid.</exception>
+    /// <exception cref="OrleansConfigurationException">An option is missing, is invalid, or needs another package.</exception>
     public static ISiloBuilder AddLattice(this ISiloBuilder silo, Action<LatticeOptions> configure)
     {
         var options = new LatticeOptions();
         configure(options);
-        EmbeddedNode.AddTo(silo, options);
+        EmbeddedNode.AddTo(silo, options, ServerFeatures.OfApplication);
         return silo;
     }
 
@@ -74,11 +71,11 @@ public static class SiloBuilderExtensions
     public static ISiloBuilder AddLattice(this ISiloBuilder silo, NodeSettings settings)
     {
         silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, SecurityFilesStartCheck>();
-        silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(new MembershipPreparation(settings));
+        ServerFeatures.OfApplication.PrepareDatabaseAtStart(silo.Services, settings);
         silo.Services.AddSingleton<IPostConfigureOptions<LatticeClientOptions>, LocalGateway>();
         ReleasedGrainStorage.AddTo(silo.Services);
         ReplacedServiceIdCheck.AddTo(silo.Services, settings.Cluster.Name);
-        return silo.AddPreparedLattice(settings);
+        return silo.AddPreparedLattice(settings, ServerFeatures.OfApplication);
     }
 
     /// <summary>
@@ -86,21 +83,27 @@ public static class SiloBuilderExtensions
     /// </summary>
     /// <param name="silo">The silo.</param>
     /// <param name="settings">Settings of the node.</param>
+    /// <param name="server">The parts that need more packages.</param>
     /// <param name="pageAddress">host:port of the status page; empty: the host serves none.</param>
-    internal static ISiloBuilder AddPreparedLattice(this ISiloBuilder silo, NodeSettings settings, string pageAddress = "")
+    internal static ISiloBuilder AddPreparedLattice(
+        this ISiloBuilder silo,
+        NodeSettings settings,
+        IServerFeatures server,
+        string pageAddress = ""
+    )
     {
         OrleansWiring.Configure(silo, settings);
         silo.Services.AddSingleton(TimeProvider.System);
         silo.Services.AddSingleton(settings);
         silo.Services.AddSingleton(new NodeInfo(settings, TimeProvider.System.GetUtcNow()) { PageAddress = pageAddress });
-        return silo.AddNode(settings.Security);
+        return silo.AddNode(settings, server);
     }
 
     /// <summary>Adds the node. The caller registers <see cref="NodeSettings"/> and <see cref="NodeInfo"/>.</summary>
-    internal static ISiloBuilder AddNode(this ISiloBuilder silo, SecuritySettings security)
+    internal static ISiloBuilder AddNode(this ISiloBuilder silo, NodeSettings settings, IServerFeatures server)
     {
         PortGuards.Configure(silo);
-        SecurityWiring.Configure(silo, security);
+        SecurityWiring.Configure(silo, settings.Security);
         silo.Services.AddLatticeNode().AddSingleton<NodeInProcess>();
         silo.AddLatticeGrains();
         PeerWiring.Configure(silo);
@@ -116,7 +119,6 @@ public static class SiloBuilderExtensions
         silo.Services.AddSingleton<ILocalSiloDetails>(services =>
             ActivatorUtilities.CreateInstance<NodeSiloDetails>(services, new Lazy<NodeOpening>(services.GetRequiredService<NodeOpening>))
         );
-        silo.Services.AddHostedService<MembershipDatabaseWatch>();
         silo.Services.AddHostedService<BootstrapSettingsCheck>();
         silo.Services.AddSingleton<FatalReason>();
         silo.Services.AddSingleton<IFatalErrorHandler, SiloFatalErrors>();
@@ -125,13 +127,9 @@ public static class SiloBuilderExtensions
         silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(services => services.GetRequiredService<ReplicaHostLifetime>());
         silo.Services.AddSingleton<IHostedService>(services => services.GetRequiredService<ReplicaHostLifetime>());
 
-        // Added last, so that they stop while the replicas still run.
-        silo.Services.AddSingleton<EtcdHost>();
-        silo.Services.AddSingleton<IEtcdHost>(services => services.GetRequiredService<EtcdHost>());
-        silo.Services.AddSingleton<IEtcdCalls>(services => services.GetRequiredService<EtcdHost>());
-        silo.Services.AddSingleton<IRebuildParticipant>(services => services.GetRequiredService<EtcdHost>());
-        silo.Services.AddHostedService(services => services.GetRequiredService<EtcdHost>());
-        silo.Services.AddHostedService<HttpApiHost>();
+        // Added last, so that the endpoints stop while the replicas still run.
+        silo.Services.AddSingleton(server);
+        server.AddTo(silo, settings);
         return silo;
     }
 }

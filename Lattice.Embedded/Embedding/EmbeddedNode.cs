@@ -18,7 +18,7 @@ namespace Lattice.Silo.Embedding;
 /// </summary>
 internal static class EmbeddedNode
 {
-    public static void AddTo(ISiloBuilder silo, LatticeOptions options)
+    public static void AddTo(ISiloBuilder silo, LatticeOptions options, IServerFeatures server)
     {
         ThrowIfAdded(silo.Services);
         NodeSettings settings = OptionSettings.Read(options);
@@ -49,8 +49,9 @@ internal static class EmbeddedNode
         }
 
         OrleansWiring.AddTransportAndClocks(services);
-        AddMembership(silo, settings, isChosen: options.Membership is not { Provider: null, Connection: null });
-        silo.AddNode(settings.Security);
+        AddMembership(silo, isChosen: options.Membership is not { Provider: null, Connection: null });
+        server.PrepareDatabaseAtStart(services, settings);
+        silo.AddNode(settings, server);
     }
 
     /// <summary>Reports a second call of <c>AddLattice</c> or <c>JoinLattice</c> on one silo.</summary>
@@ -82,7 +83,7 @@ internal static class EmbeddedNode
     }
 
     /// <summary>Uses the application's clustering, unless it has none or the options choose another one.</summary>
-    private static void AddMembership(ISiloBuilder silo, NodeSettings settings, bool isChosen)
+    private static void AddMembership(ISiloBuilder silo, bool isChosen)
     {
         OrleansWiring.AddSystemGroup(silo.Services);
         if (!isChosen)
@@ -93,12 +94,6 @@ internal static class EmbeddedNode
         }
 
         silo.Services.AddSingleton<IMembershipTable>(provided => provided.GetRequiredService<ReplicatedMembershipTable>());
-        if (settings.Membership.Provider != MembershipProvider.Lattice)
-        {
-            silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(new MembershipPreparation(settings));
-            OrleansWiring.AddDatabase(silo, settings);
-        }
-
         silo.Services.AddSingleton<IConfigurationValidator, ClusteringValidator>();
     }
 }

@@ -4,43 +4,10 @@ using Tomlyn.Syntax;
 
 namespace Lattice.Silo.Configuration;
 
-/// <summary>A value in a configuration file, with its position.</summary>
-/// <param name="Section">Name of its table.</param>
-/// <param name="Key">Name of the key.</param>
-/// <param name="Value">A long, bool or string; null for any other type.</param>
-/// <param name="Text">The value as written in the file.</param>
-/// <param name="Line">Line number, from 1.</param>
-internal sealed record TomlValue(string Section, string Key, object? Value, string Text, int Line);
-
-/// <summary>An element of an array of tables.</summary>
-/// <param name="Section">Name of the array.</param>
-/// <param name="Values">Values of the element.</param>
-/// <param name="Line">Line number of the header.</param>
-internal sealed record TomlElement(string Section, IReadOnlyList<TomlValue> Values, int Line);
-
-/// <summary>A parsed configuration file: values with their line numbers, in file order.</summary>
-internal sealed class TomlDocument
+/// <summary>Reads the text of a configuration file.</summary>
+internal static class TomlParser
 {
     private const int LongestShown = 100;
-
-    private TomlDocument(
-        IReadOnlyList<TomlValue> values,
-        IReadOnlyList<TomlElement> elements,
-        IReadOnlyList<(string Section, int Line)> sections,
-        IReadOnlyList<(int Line, string Message)> mistakes
-    ) => (Values, Elements, Sections, Mistakes) = (values, elements, sections, mistakes);
-
-    public IReadOnlyList<TomlValue> Values { get; }
-
-    public IReadOnlyList<TomlElement> Elements { get; }
-
-    public IReadOnlyList<(string Section, int Line)> Sections { get; }
-
-    /// <summary>Syntax errors.</summary>
-    public IReadOnlyList<(int Line, string Message)> Mistakes { get; }
-
-    /// <summary>Creates a document from values that are not from a file.</summary>
-    public static TomlDocument Of(IReadOnlyList<TomlValue> values, IReadOnlyList<TomlElement> elements) => new(values, elements, [], []);
 
     public static TomlDocument Parse(string text)
     {

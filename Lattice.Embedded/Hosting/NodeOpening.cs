@@ -11,7 +11,13 @@ namespace Lattice.Silo.Hosting;
 /// Opens the node of a silo, once. <c>lattice start</c> awaits that. In an application, Orleans creates all its services before any
 /// asynchronous step of the start, so the first one that needs the node has to block.
 /// </summary>
-internal sealed class NodeOpening(NodeLifeCycle lifeCycle, SiloEquipment equipment, NodeSettings settings, IOptions<ClusterOptions> cluster)
+internal sealed class NodeOpening(
+    NodeLifeCycle lifeCycle,
+    SiloEquipment equipment,
+    NodeSettings settings,
+    IServerFeatures server,
+    IOptions<ClusterOptions> cluster
+)
 {
     private readonly Lock _gate = new();
     private Task<(ReplicaHost Replicas, int Generation)>? _opened;
@@ -38,7 +44,7 @@ internal sealed class NodeOpening(NodeLifeCycle lifeCycle, SiloEquipment equipme
             lifeCycle.Replicas.Disk,
             settings.Storage.DataDirectory,
             SiloAddress.AllocateNewGeneration(),
-            () => MembershipDatabase.LatestGeneration(settings, cluster.Value.ClusterId)
+            () => server.FindLatestGeneration(settings, cluster.Value.ClusterId)
         );
         return (lifeCycle.Replicas, generation);
     }

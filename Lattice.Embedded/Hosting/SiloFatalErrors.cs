@@ -17,7 +17,7 @@ internal sealed partial class SiloFatalErrors(
     FatalReason fatal,
     IHostApplicationLifetime lifetime,
     ILogger<SiloFatalErrors> logger,
-    SiloRestartPolicy? restarts = null
+    IRestartPolicy? restarts = null
 ) : IFatalErrorHandler
 {
     public bool IsUnexpected(Exception exception) => true;
@@ -60,7 +60,7 @@ internal sealed class SiloFailedException(string message, Exception? inner) : Ex
 
 /// <summary>Reason of a forced stop. Null after a requested stop.</summary>
 /// <param name="restarts">Null unless the process is that of <c>lattice start</c>.</param>
-internal sealed class FatalReason(SiloRestartPolicy? restarts = null)
+internal sealed class FatalReason(IRestartPolicy? restarts = null)
 {
     private Exception? _reason;
 
@@ -72,10 +72,9 @@ internal sealed class FatalReason(SiloRestartPolicy? restarts = null)
     public int ExitCode =>
         Reason switch
         {
-            null => LatticeServer.Stopped,
-            StateDivergenceException => LatticeServer.Diverged,
-            AbandonedHistoryException => LatticeServer.UnusableData,
-            _ => LatticeServer.Failed,
+            null => ExitCodes.Stopped,
+            StateDivergenceException or AbandonedHistoryException => ExitCodes.UnusableData,
+            _ => ExitCodes.Failed,
         };
 
     /// <summary>Sets the reason, unless one is already set.</summary>

@@ -3,8 +3,6 @@ using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using Lattice.Core.Catalog;
-using Microsoft.Data.Sqlite;
-using Npgsql;
 
 namespace Lattice.Silo.Configuration;
 
@@ -35,7 +33,13 @@ internal static partial class SettingsRules
         }
     }
 
-    public static void Check(NodeSettings settings, SettingsValues values, LatticePaths paths, List<SettingsError> errors)
+    public static void Check(
+        NodeSettings settings,
+        SettingsValues values,
+        LatticePaths paths,
+        ConnectionCheck checkConnection,
+        List<SettingsError> errors
+    )
     {
         void Error(string name, string message) => errors.Add(new SettingsError(settings.File, values.LineOf(name), name, message));
 
@@ -112,7 +116,7 @@ internal static partial class SettingsRules
                 "missing; provider \"postgresql\" needs one, for example \"Host=db;Database=lattice;Username=lattice;Password=...\"."
             );
         }
-        else if (settings.Membership.Provider != MembershipProvider.Lattice && ConnectionMistake(settings.Membership) is { } mistake)
+        else if (settings.Membership.Provider != MembershipProvider.Lattice && checkConnection(settings.Membership) is { } mistake)
         {
             Error("membership.connection", mistake);
         }
@@ -163,25 +167,6 @@ internal static partial class SettingsRules
         if (LoopbackNameCheck.ProblemOf(settings, remote) is { } problem)
         {
             Error(SettingsSchema.Peers, problem);
-        }
-    }
-
-    /// <summary>Checks the connection string of a database. Calling this loads the libraries of both databases.</summary>
-    private static string? ConnectionMistake(MembershipSettings membership)
-    {
-        try
-        {
-            return membership.Provider == MembershipProvider.PostgreSql
-                ? new NpgsqlConnectionStringBuilder(membership.Connection).Host is null or ""
-                    ? "names no host; PostgreSQL needs one, for example \"Host=db;Database=lattice;Username=lattice;Password=...\"."
-                    : null
-                : new SqliteConnectionStringBuilder(membership.Connection).DataSource is "" or ":memory:"
-                    ? "names no file; SQLite needs one, for example \"Data Source=/var/lib/lattice/membership.db\"."
-                    : null;
-        }
-        catch (ArgumentException e)
-        {
-            return $"is not a connection string of this provider: {e.Message}";
         }
     }
 

@@ -30,7 +30,7 @@ internal sealed class ReplicaHostLifetime(
 ) : ILifecycleParticipant<ISiloLifecycle>, IHostedService
 {
     // Null: no membership database is configured.
-    private readonly MovableMembershipTable? _table = services.GetService<MovableMembershipTable>();
+    private readonly IMovableMembershipTable? _table = services.GetService<IMovableMembershipTable>();
 
     public void Participate(ISiloLifecycle observer)
     {
@@ -66,7 +66,7 @@ internal sealed class ReplicaHostLifetime(
         if (stop.HasGivenUp && Environment.ExitCode == 0)
         {
             // The application's Main returns as after any stop.
-            Environment.ExitCode = LatticeServer.Failed;
+            Environment.ExitCode = ExitCodes.Failed;
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Reflection;
 using Lattice.Silo.Configuration;
+using Lattice.Silo.Hosting;
 using Orleans.Configuration;
 
 namespace Lattice.Silo.Embedding;
@@ -51,7 +52,13 @@ internal static class OptionSettings
             errors.Add("DataDirectory: missing. Set a directory for the data of this node alone, such as /var/lib/shop/lattice.");
         }
 
-        SettingsResult read = SettingsFile.Read(ToDocument(options, node, data), OptionNames.Source, node, LatticePaths.FromEnvironment());
+        SettingsResult read = SettingsReader.Read(
+            ToDocument(options, node, data),
+            OptionNames.Source,
+            node,
+            LatticePaths.FromEnvironment(),
+            membership => ServerFeatures.OfApplication.FindMistake(membership)
+        );
         errors.AddRange(read.Errors.Select(e => OptionNames.Translate($"{e.Key}: {e.Message}")));
         return errors.Count == 0 && read.Settings is { } settings
             ? settings
@@ -79,7 +86,7 @@ internal static class OptionSettings
 
         // An embedded node has no status page, so its default address may be in use.
         values.Add(Value("metrics", "address", "localhost:1"));
-        return TomlDocument.Of(values, [.. PeersOf(options, node).Select(Element)]);
+        return new TomlDocument(values, [.. PeersOf(options, node).Select(Element)], Sections: [], Mistakes: []);
     }
 
     private static LatticePeers PeersOf(LatticeOptions options, int node)
@@ -106,7 +113,7 @@ internal static class OptionSettings
     }
 
     private static TomlValue Value(string section, string key, object value) =>
-        new(section, key, value is int number ? (long)number : value, SettingsTemplate.Quote(value), Line);
+        new(section, key, value is int number ? (long)number : value, TomlValue.Quote(value), Line);
 
     /// <summary>Returns a directory of the user for this application; null if the user has none.</summary>
     private static string? DevelopmentDirectory(int node) =>

@@ -9,10 +9,8 @@ using Lattice.Silo.Connections;
 using Lattice.Silo.Membership;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Networking.Shared;
-using Orleans.Runtime.MembershipService;
 using Orleans.Storage;
 
 namespace Lattice.Silo.Hosting;
@@ -73,10 +71,6 @@ internal static class OrleansWiring
         AddTransportAndClocks(silo.Services);
         AddSystemGroup(silo.Services);
         silo.Services.AddSingleton<IMembershipTable>(services => services.GetRequiredService<ReplicatedMembershipTable>());
-        if (settings.Membership.Provider != MembershipProvider.Lattice)
-        {
-            AddDatabase(silo, settings);
-        }
     }
 
     private static IPAddress ListeningAddress(IPAddress gateway, NodeSettings settings) =>
@@ -122,56 +116,5 @@ internal static class OrleansWiring
         services.AddKeyedSingleton<IGrainStorage>(LatticeStorage.Name, static (provided, _) =>
             provided.GetRequiredService<SystemGrainStorage>()
         );
-    }
-
-    /// <summary>Adds a membership database, which is used until the membership is migrated to the system group.</summary>
-    public static void AddDatabase(ISiloBuilder silo, NodeSettings settings)
-    {
-        silo.UseAdoNetClustering(o =>
-        {
-            o.Invariant = MembershipDatabase.Invariant(settings.Membership.Provider);
-            o.ConnectionString = MembershipDatabase.RunningConnection(settings.Membership);
-        });
-        silo.AddAdoNetGrainStorage(MovableGrainStorage.DatabaseName, o =>
-        {
-            o.Invariant = MembershipDatabase.Invariant(settings.Membership.Provider);
-            o.ConnectionString = MembershipDatabase.RunningConnection(settings.Membership);
-            o.GrainStorageSerializer = new GrainStateJson();
-        });
-
-        // The rows have the service id. An application may have another one than the name of the cluster.
-        IOptions<ClusterOptions> owner = Options.Create(
-            new ClusterOptions { ClusterId = settings.Cluster.Name, ServiceId = settings.Cluster.Name }
-        );
-        silo.Services.AddKeyedSingleton<IGrainStorage>(MovableGrainStorage.DatabaseName, (services, _) =>
-            ActivatorUtilities.CreateInstance<AdoNetGrainStorage>(
-                services,
-                Options.Create(
-                    services.GetRequiredService<IOptionsMonitor<AdoNetGrainStorageOptions>>().Get(MovableGrainStorage.DatabaseName)
-                ),
-                owner,
-                MovableGrainStorage.DatabaseName
-            )
-        );
-        silo.Services.AddKeyedSingleton<IGrainStorage>(LatticeStorage.Name, static (services, _) =>
-            ActivatorUtilities.CreateInstance<MovableGrainStorage>(services)
-        );
-        silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(services => new MembershipTableLock(
-            settings,
-            services.GetRequiredService<TimeProvider>()
-        ));
-        silo.Services.AddSingleton(services => new MembershipRestorer(
-            settings.Membership,
-            services.GetRequiredService<IOptions<ClusterOptions>>().Value.ClusterId
-        ));
-        silo.Services.AddSingleton(services =>
-            ActivatorUtilities.CreateInstance<ResilientMembershipTable>(
-                services,
-                ActivatorUtilities.CreateInstance<AdoNetClusteringTable>(services),
-                () => services.GetRequiredService<IClusterMembershipService>().CurrentSnapshot
-            )
-        );
-        silo.Services.AddSingleton<MovableMembershipTable>();
-        silo.Services.AddSingleton<IMembershipTable>(services => services.GetRequiredService<MovableMembershipTable>());
     }
 }
