@@ -57,6 +57,8 @@
     - { name: Architecture, href: internals/architecture.md }
     - { name: Transactions, href: internals/transactions.md }
     - { name: Watches, href: internals/watches.md }
+    - { name: Verification, href: internals/verification.md }
+    - { name: Formats and versions, href: internals/versions.md }
     - { name: Archive, href: internals/archive.md }
     - { name: Wire formats, href: internals/wire-format.md }
     - { name: State format, href: internals/state-format.md }
