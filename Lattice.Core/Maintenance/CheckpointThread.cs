@@ -15,6 +15,9 @@ internal sealed class CheckpointThread : IDisposable
 
     // The engine frees the space of deleted records only after a flush, which a quiet node would not reach.
     private const long RemovedBytesBetween = 16 << 20;
+
+    // Until then, a scan also steps over each deleted record, however small it was.
+    private const long RemovedRecordsBetween = 50_000;
     private static readonly TimeSpan PauseForRemovals = TimeSpan.FromSeconds(5);
 
     private readonly NodeCore _core;
@@ -26,7 +29,7 @@ internal sealed class CheckpointThread : IDisposable
     private readonly ManualResetEventSlim _stop = new();
     private readonly Thread _thread;
     private uint _segmentAtLast;
-    private long _removedAtLast;
+    private (long Records, long Bytes) _removedAtLast;
     private TimeSpan _sinceLast;
     private bool _started;
 
@@ -47,7 +50,8 @@ internal sealed class CheckpointThread : IDisposable
         _thread = new Thread(Work) { Name = "lattice-checkpoints", IsBackground = true };
     }
 
-    private long RemovedBytes => _core.Replicas.Sum(replica => replica.Loop.State.RemovedBytes);
+    private (long Records, long Bytes) Removed =>
+        (_core.Replicas.Sum(replica => replica.Loop.State.RemovedRecords), _core.Replicas.Sum(replica => replica.Loop.State.RemovedBytes));
 
     public void Start()
     {
@@ -96,7 +100,7 @@ internal sealed class CheckpointThread : IDisposable
     {
         try
         {
-            long removed = RemovedBytes;
+            (long Records, long Bytes) removed = Removed;
             _core.Checkpoints.Run();
             (_removedAtLast, _sinceLast) = (removed, TimeSpan.Zero);
             Note();
@@ -116,7 +120,7 @@ internal sealed class CheckpointThread : IDisposable
             return true;
         }
 
-        if (_sinceLast >= PauseForRemovals && Math.Abs(RemovedBytes - _removedAtLast) >= RemovedBytesBetween)
+        if (_sinceLast >= PauseForRemovals && HasRemovedMuch())
         {
             return true;
         }
@@ -130,6 +134,14 @@ internal sealed class CheckpointThread : IDisposable
         }
 
         return false;
+    }
+
+    /// <summary>The sums fall when a replica is deleted.</summary>
+    private bool HasRemovedMuch()
+    {
+        (long records, long bytes) = Removed;
+        return Math.Abs(records - _removedAtLast.Records) >= RemovedRecordsBetween
+            || Math.Abs(bytes - _removedAtLast.Bytes) >= RemovedBytesBetween;
     }
 
     private void Note()

@@ -25,6 +25,7 @@ public sealed class StateMachine
     private uint _lastEpoch;
     private bool _isNew;
     private long _removedBytes;
+    private long _removedRecords;
     private StateParts _parts;
     private ExecutedEntries? _pending;
     private Exception? _broken;
@@ -122,6 +123,9 @@ public sealed class StateMachine
     /// <summary>Size of the records that were deleted or have expired since the start. Any thread.</summary>
     internal long RemovedBytes => Volatile.Read(ref _removedBytes);
 
+    /// <summary>Number of these records. Any thread.</summary>
+    internal long RemovedRecords => Volatile.Read(ref _removedRecords);
+
     internal PrefixUsage Usage { get; }
 
     /// <inheritdoc cref="QueryExecutor.LockedPage"/>
@@ -203,7 +207,7 @@ public sealed class StateMachine
         Journal?.Add(executed.Effects);
         Usage.Add(executed.Effects);
         SystemRecords.Add(executed.Effects, executed.ClockMs);
-        Volatile.Write(ref _removedBytes, _removedBytes + SizeOfRemoved(executed.Effects));
+        CountRemoved(executed.Effects);
         _parts.Records.Committed();
         _parts.Expiries.Committed();
         _parts.Sessions.Committed();
@@ -353,15 +357,20 @@ public sealed class StateMachine
         }
     }
 
-    private static long SizeOfRemoved(IReadOnlyList<Effect> effects)
+    private void CountRemoved(IReadOnlyList<Effect> effects)
     {
-        long bytes = 0;
+        (long records, long bytes) = (_removedRecords, _removedBytes);
         for (int i = 0; i < effects.Count; i++)
         {
-            bytes += effects[i].After.Exists ? 0 : effects[i].Key.Length + effects[i].Before.ValueLength;
+            if (!effects[i].After.Exists)
+            {
+                records++;
+                bytes += effects[i].Key.Length + effects[i].Before.ValueLength;
+            }
         }
 
-        return bytes;
+        Volatile.Write(ref _removedRecords, records);
+        Volatile.Write(ref _removedBytes, bytes);
     }
 
     private StateParts Load(uint epoch, RecordCache cached, GroupHeads? heads, SystemRecordIndex? index = null, ulong expiryFloorMs = 0)

@@ -86,6 +86,25 @@ public sealed class LargeStateTests
     }
 
     [Fact]
+    public async Task A_quiet_node_flushes_the_deletions_of_many_small_records_so_that_scans_no_longer_step_over_them()
+    {
+        IEnumerable<int> keys = Enumerable.Range(0, 50_000);
+        await using var node = new SingleHost();
+        await node.StartAsync();
+        await node.PutAsync(keys, 1);
+        node.Host.Administration.CompactLog(0);
+        long withRecords = TableBytes();
+
+        await node.DeleteAsync(keys);
+
+        Assert.InRange(withRecords, 1_000_000, long.MaxValue);
+        await UntilAsync(() => TableBytes() < withRecords / 10, "the records and their deletions are gone");
+
+        long TableBytes() =>
+            new DirectoryInfo(node.Folder.File("state")).GetFiles("*.sst").Where(file => file.Exists).Sum(file => file.Length);
+    }
+
+    [Fact]
     public async Task The_space_of_deletions_returns_although_the_node_stopped_before_their_compaction()
     {
         const int Bytes = 40_000_000;

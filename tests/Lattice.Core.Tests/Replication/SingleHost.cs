@@ -71,7 +71,7 @@ internal sealed class SingleHost : IAsyncDisposable
     }
 
     public Task PutAsync(IEnumerable<int> records, int valueBytes) =>
-        WriteAsync(records.Chunk(1 + (200_000 / valueBytes)), (batch, i) =>
+        WriteAsync(records.Chunk(Math.Min(1000, 1 + (200_000 / valueBytes))), (batch, i) =>
             batch.Command().Put(Key(i), RandomNumberGenerator.GetBytes(valueBytes))
         );
 
