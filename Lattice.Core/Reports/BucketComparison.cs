@@ -73,6 +73,7 @@ internal static class BucketComparison
     )
     {
         ulong revision = own.Header.Meta.Revision;
+        bool isAtSameEntry = response.Applied == own.Header.Meta.Applied.Index;
         var theirs = response.Records.ToDictionary(r => r.Key.ToArray(), ByteKeyComparer.Instance);
         var different = new List<DivergentRecord>();
         (List<BucketRecord> records, bool isComplete) = RecordsOf(own, [.. response.Buckets], cancellation);
@@ -85,12 +86,16 @@ internal static class BucketComparison
             if (!theirs.Remove(record.Key.ToArray(), out BucketRecord? expected))
             {
                 // A later entry may have deleted the record there, unless both replicas are at the same entry.
-                if (response.Applied == own.Header.Meta.Applied.Index && !IsBehind(record, theirEnd))
+                if (isAtSameEntry && !IsBehind(record, theirEnd))
                 {
                     different.Add(new DivergentRecord(record.Key, record.Row, null, IsExpectedKnown: true));
                 }
             }
-            else if (expected.Revision <= revision && !IsSame(own, record, expected))
+            else if (
+                expected.Revision <= revision
+                && !IsSame(own, record, expected)
+                && (isAtSameEntry || !HasOnlyOtherExpiry(own, record, expected))
+            )
             {
                 different.Add(new DivergentRecord(record.Key, record.Row, expected.Row, IsExpectedKnown: true));
             }
@@ -114,6 +119,17 @@ internal static class BucketComparison
     // different.
     private static bool IsSame(GroupSnapshot own, BucketRecord record, BucketRecord expected) =>
         expected.Row.Span.SequenceEqual(record.Row.Span) && (!EvidenceRow.IsTruncated(record.Row.Span) || own.IsSound(record.Key.Span));
+
+    // A later entry may have changed the expiry there, which keeps the revision.
+    private static bool HasOnlyOtherExpiry(GroupSnapshot own, BucketRecord record, BucketRecord expected)
+    {
+        var ours = new RowView(record.Row.Span);
+        var theirs = new RowView(expected.Row.Span);
+        return ours.ExpiryMs != theirs.ExpiryMs
+            && ours.Revision == theirs.Revision
+            && ours.Value.SequenceEqual(theirs.Value)
+            && own.IsSound(record.Key.Span);
+    }
 
     // Computed from the rows, because the stored digests may be wrong.
     private static UInt128[] ComputeSums(GroupSnapshot own, CancellationToken cancellation)

@@ -24,7 +24,7 @@ internal static class RecommendedActions
         {
             DivergenceClass.MemoryCorruption => $"Main memory of node {report.Node} corrupted {What(report, component)}.",
             DivergenceClass.DiskCorruption => $"The disk of node {report.Node} does not return the data that was written: "
-                + $"{What(report, component)} {Is(component)} damaged, missing or outdated.",
+                + $"{What(report, component)} {Is(report, component)} damaged, missing or outdated.",
             DivergenceClass.CacheIncoherence =>
                 $"The cached copy of {What(report, component)} on node {report.Node} differs from the stored data.",
             DivergenceClass.NondeterministicCommand =>
@@ -137,7 +137,13 @@ internal static class RecommendedActions
             _ => $"the record{Keys(report, " ")}",
         };
 
-    private static string Is(DivergenceComponent component) => component == DivergenceComponent.Digest ? "are" : "is";
+    private static string Is(DivergenceReport report, DivergenceComponent component) =>
+        component switch
+        {
+            DivergenceComponent.Digest => "are",
+            DivergenceComponent.Log or DivergenceComponent.Snapshot => "is",
+            _ => report.Keys.Count > 1 ? "are" : "is",
+        };
 
     private static string Where(DivergenceComponent component) =>
         component switch

@@ -3,6 +3,8 @@ using Lattice.Core.Reports;
 using Lattice.Core.State;
 using Lattice.Core.Storage;
 using Lattice.Core.Tests.State;
+using Lattice.Core.Upgrade;
+using Lattice.Grains.Requests;
 using static Lattice.Core.Tests.State.StateFixture;
 
 namespace Lattice.Core.Tests.Verification;
@@ -65,6 +67,26 @@ public sealed class BucketComparisonTests : IDisposable
         GoOn(healthyGoesOn);
         DivergentRecord found = Assert.Single(Compare(out _));
         Assert.Equal(("{t}4", true, true), (S(found.Key), found.Own is null, found.Expected is not null));
+    }
+
+    [Fact]
+    public void An_expiry_that_the_healthy_replica_has_changed_since_is_no_difference()
+    {
+        _healthy.Level = FeatureLevels.Newest;
+        _healthy.WriteOne(new WriteBatchBuilder().Command().Do(Operation.Expire(B("{t}3"), TimeSpan.FromMinutes(1))));
+
+        Assert.NotNull(_healthy.Read("{t}3")?.ExpiresAt);
+        Assert.Empty(Compare(out _));
+    }
+
+    [Fact]
+    public void A_wrong_expiry_with_a_valid_hash_is_reported_when_both_replicas_are_at_the_same_entry()
+    {
+        LatticeRecord right = _wrong.Read("{t}3")!;
+        var wrong = new StateRecord(_wrong.Group, B("{t}3"), right.Revision, expiry: 2_000_000, right.Value.Span);
+        _wrong.Machine.Records.Overwrite(B("{t}3"), wrong.RawRow!);
+
+        Assert.Equal("{t}3", S(Assert.Single(Compare(out _)).Key));
     }
 
     [Fact]
