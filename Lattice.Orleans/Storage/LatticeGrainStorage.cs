@@ -191,10 +191,13 @@ internal partial class LatticeGrainStorage : IGrainStorage
         catch (LatticeRequestException e) when (state.ToMemory().Length + BytesOfEvents(items) > StateParts.MaxBytes)
         {
             string events = BytesOfEvents(items) is > 0 and var bytes ? $", plus {bytes} bytes of events," : "";
+
+            // For this reason, the client advises smaller batches, which a grain does not send.
+            string remedy = e.Reason == RefusalReason.Malformed ? "Make it smaller, or set the storage's option Compress." : e.Message;
             throw new LatticeRequestException(
                 e.Reason,
                 $"The state '{id.Name}' of the grain {id.Grain} has {state.ToMemory().Length} bytes{events} and was not stored. "
-                    + $"By default, a state can have 4 MB, including its events. {e.Message}"
+                    + $"By default, a state can have 4 MB, including its events. {remedy}"
             );
         }
 

@@ -122,6 +122,7 @@ public sealed class LargeStateTests : IDisposable
 
         Assert.Contains("The state 'cart' of the grain cart/42 has", e.Message, StringComparison.Ordinal);
         Assert.Contains("a state can have 4 MB", e.Message, StringComparison.Ordinal);
+        Assert.EndsWith("set the storage's option Compress.", e.Message, StringComparison.Ordinal);
     }
 
     private async Task<GrainState<Cart>> ReadAsync(GrainId grain)
