@@ -85,6 +85,7 @@ public static class LatticeSiloBuilderExtensions
         silo.Services.AddKeyedSingleton<ITransactionalStateStorageFactory>(name, static (services, key) =>
             ActivatorUtilities.CreateInstance<LatticeTransactionalStateStorageFactory>(
                 services,
+                (string)key!,
                 services.GetProviderOptions<LatticeTransactionalStateStorageOptions>((string)key!)
             )
         );

@@ -19,12 +19,14 @@ namespace Lattice.Orleans.Transactions;
 /// <param name="options">Options of the provider.</param>
 /// <param name="serializer">Serializer of the provider.</param>
 /// <param name="clients">The clients.</param>
+/// <param name="former">The state as Orleans keeps it without this provider.</param>
 internal sealed class LatticeTransactionalStateStorage<TState>(
     byte[] prefix,
     GrainId grain,
     LatticeTransactionalStateStorageOptions options,
     StateSerializer serializer,
-    ProviderClients clients
+    ProviderClients clients,
+    FormerTransactionalState<TState> former
 ) : ITransactionalStateStorage<TState>
     where TState : class, new()
 {
@@ -44,8 +46,15 @@ internal sealed class LatticeTransactionalStateStorage<TState>(
     public async Task<TransactionalStorageLoadResponse<TState>> Load()
     {
         _header = null;
-        ILatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(false);
-        LatticeRecord? stored = await lattice.GetAsync(_headerKey).ConfigureAwait(false);
+
+        // These continue on the grain's scheduler, where another provider's grain storage expects its calls.
+        ILatticeClient lattice = await clients.GetAsync(options).ConfigureAwait(true);
+        LatticeRecord? stored = await lattice.GetAsync(_headerKey).ConfigureAwait(true);
+        if (stored is null or { Value.IsEmpty: true })
+        {
+            await former.RequireNoneAsync().ConfigureAwait(false);
+        }
+
         while (true)
         {
             // An empty header: loaded, but never stored.

@@ -9,6 +9,7 @@ namespace Lattice.Orleans.Transactions;
 
 /// <summary>Creates the storage of a grain's transactional state, <c>SERVICE/transactions/{STATE/GRAIN}/…</c>.</summary>
 internal sealed class LatticeTransactionalStateStorageFactory(
+    string name,
     LatticeTransactionalStateStorageOptions options,
     ProviderClients clients,
     IOptions<ClusterOptions> cluster,
@@ -26,6 +27,7 @@ internal sealed class LatticeTransactionalStateStorageFactory(
             context.GrainId,
             options,
             _serializer,
-            clients
+            clients,
+            new FormerTransactionalState<TState>(silo, name, stateName, context)
         );
 }

@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using Lattice.Client;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -20,9 +21,11 @@ public sealed class TransactionalStateTests : IDisposable
 
     public TransactionalStateTests(LatticeFixture lattice)
     {
-        _silo = lattice.BuildSilo(silo => silo.AddLatticeTransactionalStateStorage("carts"));
+        _silo = lattice.BuildSilo(silo => silo.AddLatticeTransactionalStateStorage("carts").AddLatticeGrainStorage("carts"));
         _storage = Open();
     }
+
+    private IGrainStorage GrainStorage => _silo.Services.GetRequiredKeyedService<IGrainStorage>("carts");
 
     public void Dispose() => _silo.Dispose();
 
@@ -33,6 +36,31 @@ public sealed class TransactionalStateTests : IDisposable
 
         Assert.Equal((null, 0, "", 0), (loaded.ETag, loaded.CommittedSequenceId, loaded.CommittedState.Item, loaded.PendingStates.Count));
         Assert.Empty(loaded.Metadata.CommitRecords);
+    }
+
+    [Fact]
+    public async Task A_state_that_Orleans_has_kept_in_the_grain_storage_is_refused_instead_of_appearing_empty()
+    {
+        var kept = new TransactionalStateRecord<Cart>
+        {
+            CommittedSequenceId = 3,
+            CommittedState = new Cart { Item = "milk" },
+        };
+        await GrainStorage.WriteStateAsync("cart", _grain, new GrainState<TransactionalStateRecord<Cart>>(kept));
+
+        InvalidOperationException refused = await Assert.ThrowsAsync<InvalidOperationException>(_storage.Load);
+
+        Assert.Contains("is in the grain storage 'carts'", refused.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_ordinary_state_of_the_same_name_is_left_alone()
+    {
+        await GrainStorage.WriteStateAsync("cart", _grain, new GrainState<Cart>(new Cart { Item = "milk" }));
+
+        TransactionalStorageLoadResponse<Cart> loaded = await Open(RuntimeHelpers.GetUninitializedObject(typeof(CartGrain))).Load();
+
+        Assert.Equal("", loaded.CommittedState.Item);
     }
 
     [Fact]
@@ -174,21 +202,29 @@ public sealed class TransactionalStateTests : IDisposable
     ) => _storage.Store(etag, new TransactionalStateMetaData(), prepared, commitUpTo, abortAfter);
 
     /// <summary>Opens the state like a new activation of the grain.</summary>
-    private ITransactionalStateStorage<Cart> Open()
+    private ITransactionalStateStorage<Cart> Open(object? instance = null)
     {
         IGrainContext context = DispatchProxy.Create<IGrainContext, GrainContext>();
         ((GrainContext)context).Id = _grain;
+        ((GrainContext)context).Instance = instance;
         return _silo.Services.GetRequiredKeyedService<ITransactionalStateStorageFactory>("carts").Create<Cart>("cart", context);
     }
 
-    /// <summary>The storage only needs the grain's id.</summary>
+    /// <summary>The storage only needs the grain's id and its class.</summary>
 #pragma warning disable CA1852 // The proxy derives from it.
     private class GrainContext : DispatchProxy
 #pragma warning restore CA1852
     {
         public GrainId Id { get; set; }
 
+        public object? Instance { get; set; }
+
         protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) =>
-            targetMethod?.Name == "get_GrainId" ? Id : throw new NotSupportedException(targetMethod?.Name);
+            targetMethod?.Name switch
+            {
+                "get_GrainId" => Id,
+                "get_GrainInstance" => Instance,
+                var other => throw new NotSupportedException(other),
+            };
     }
 }

@@ -1,0 +1,43 @@
+using Lattice.Orleans.States;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Storage;
+using Orleans.Transactions;
+
+namespace Lattice.Orleans.Transactions;
+
+/// <summary>
+/// Without a transactional storage, Orleans keeps a transactional state in the grain storage of the same name. Once the application adds
+/// the transactional storage, that state would appear empty.
+/// </summary>
+/// <param name="silo">Services of the silo.</param>
+/// <param name="provider">Name of both storages.</param>
+/// <param name="name">Name of the state.</param>
+/// <param name="grain">The activation.</param>
+internal sealed class FormerTransactionalState<TState>(IServiceProvider silo, string provider, string name, IGrainContext grain)
+    where TState : class, new()
+{
+    /// <exception cref="InvalidOperationException">The grain storage has the state.</exception>
+    public async Task RequireNoneAsync()
+    {
+        if (silo.GetKeyedService<IGrainStorage>(provider) is not { } storage || IsNameOfOrdinaryState())
+        {
+            return;
+        }
+
+        var stored = new GrainState<TransactionalStateRecord<TState>>(new());
+        await storage.ReadStateAsync(name, grain.GrainId, stored).ConfigureAwait(true);
+        if (stored.State is { CommittedSequenceId: > 0 } or { PendingStates.Count: > 0 })
+        {
+            throw new InvalidOperationException(
+                $"The transactional state '{name}' of the grain {grain.GrainId} is in the grain storage '{provider}', and would be empty "
+                    + "in the transactional storage of that name. Nothing was changed. Remove that call of "
+                    + "AddLatticeTransactionalStateStorage, so that Orleans keeps using the grain storage."
+            );
+        }
+    }
+
+    /// <summary>The record in the grain storage is then another state of the grain.</summary>
+    private bool IsNameOfOrdinaryState() =>
+        grain.GrainInstance is { } instance
+        && StateKind.StatesOf(instance.GetType()).Any(state => state.Name == name && StateKind.StorageNamed(state.Storage) == provider);
+}
