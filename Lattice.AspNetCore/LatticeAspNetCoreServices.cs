@@ -1,4 +1,3 @@
-using Lattice.Aspire.Client;
 using Lattice.AspNetCore;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.DataProtection.KeyManagement;

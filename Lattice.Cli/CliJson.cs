@@ -11,8 +11,8 @@ using Lattice.Cli.Commands.Admin;
 using Lattice.Cli.Import;
 using Lattice.Cli.Operations;
 using Lattice.Node.Applications;
-using Lattice.Node.Records;
-using Lattice.Node.Status;
+using Lattice.Silo.Records;
+using Lattice.Silo.Status;
 
 namespace Lattice.Cli;
 

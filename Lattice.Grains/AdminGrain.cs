@@ -1,7 +1,6 @@
 using Lattice.Grains.Access;
 using Lattice.Grains.Operations;
 using Lattice.Node.Operations;
-using Lattice.Node.Telemetry;
 using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
 using Orleans.Placement;
@@ -14,13 +13,11 @@ namespace Lattice.Grains;
 /// </summary>
 [Reentrant]
 [PreferLocalPlacement]
-internal sealed class AdminGrain(
-    IServiceProvider services,
-    OperationCatalog catalog,
-    RunningOperations running,
-    TimeProvider time,
-    ILogger<AdminGrain> logger
-) : Grain, IAdminGrain, IAuditGrain, IDisposable
+internal sealed class AdminGrain(IServiceProvider services, TimeProvider time, ILogger<AdminGrain> logger)
+    : Grain,
+        IAdminGrain,
+        IAuditGrain,
+        IDisposable
 {
     private OperationManager? _manager;
 
@@ -29,8 +26,8 @@ internal sealed class AdminGrain(
     /// <inheritdoc/>
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
-        _manager = new OperationManager(
-            catalog.Find,
+        _manager = OperationManager.Create(
+            services,
             new GrainStateStore<JournalContent>(
                 LatticeStorage.Find(services),
                 this.GetGrainId(),
@@ -39,8 +36,6 @@ internal sealed class AdminGrain(
                 time,
                 logger
             ),
-            running,
-            time,
             logger
         );
         return base.OnActivateAsync(cancellationToken);

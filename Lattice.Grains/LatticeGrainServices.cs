@@ -1,6 +1,8 @@
 using Lattice.Grains.Placement;
 using Lattice.Node.Operations;
+using Lattice.Node.Peers;
 using Lattice.Node.Verifiers;
+using Lattice.Protocol.Peers;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Metadata;
 using Orleans.Runtime.GrainDirectory;
@@ -8,9 +10,10 @@ using Orleans.Runtime.Hosting;
 
 namespace Lattice.Grains;
 
-/// <summary>Registers the grains on a silo that has the services of a node.</summary>
-internal static class LatticeGrainServices
+/// <summary>What a silo uses of the grains and grain services.</summary>
+public static class LatticeGrainServices
 {
+    /// <summary>Registers them on a silo that has the services of a node.</summary>
     public static ISiloBuilder AddLatticeGrains(this ISiloBuilder silo)
     {
         silo.AddGrainService<ReplicaService>();
@@ -21,6 +24,16 @@ internal static class LatticeGrainServices
         silo.Services.AddSingleton<IGrainTypeProvider, NodeGrainTypes>();
         silo.Services.AddSingleton<IOperations, AdminGrainClient>();
         silo.Services.AddSingleton<IVerifiers, VerifierGrains>();
+        silo.Services.AddSingleton<SiloDirectory>()
+            .AddSingleton<IPeerProcesses>(static services => services.GetRequiredService<SiloDirectory>())
+            .AddSingleton<IMembershipRoutes>(static services => services.GetRequiredService<SiloDirectory>());
         return silo;
     }
+
+    /// <summary>Lets a silo without a node tell the nodes that it stops.</summary>
+    public static ISiloBuilder AddLatticeStopService(this ISiloBuilder silo) => silo.AddGrainService<StopService>();
+
+    /// <summary>Returns the names of the other silos that stop.</summary>
+    public static Task<string[]> FindStoppingSilosAsync(this IServiceProvider silo, CancellationToken cancellation) =>
+        new StoppingSilos(silo).FindAsync(cancellation);
 }

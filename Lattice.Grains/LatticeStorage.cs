@@ -8,9 +8,9 @@ namespace Lattice.Grains;
 /// contains no client data. Grains work without it and write their state when it is available again. The name is not part of the
 /// stored data.
 /// </summary>
-internal static class LatticeStorage
+public static class LatticeStorage
 {
     public const string Name = "lattice-internal";
 
-    public static IGrainStorage? Find(IServiceProvider services) => services.GetKeyedService<IGrainStorage>(Name);
+    internal static IGrainStorage? Find(IServiceProvider services) => services.GetKeyedService<IGrainStorage>(Name);
 }

@@ -1,5 +1,4 @@
 using Lattice.Grains.Access;
-using Lattice.Node.Calls;
 using Lattice.Protocol.Peers;
 using Microsoft.Extensions.Logging;
 using Orleans.Services;
@@ -10,7 +9,7 @@ namespace Lattice.Grains;
 [GrainInterfaceType("lattice.operator-service")]
 internal interface IOperatorService : IGrainService, IOperatorCalls;
 
-internal sealed class OperatorService(GrainId self, Orleans.Runtime.Silo host, ILoggerFactory loggers, OperatorCalls calls)
+internal sealed class OperatorService(GrainId self, Orleans.Runtime.Silo host, ILoggerFactory loggers, IOperatorCalls calls)
     : GrainService(self, host, loggers),
         IOperatorService
 {

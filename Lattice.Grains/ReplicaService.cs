@@ -1,4 +1,3 @@
-using Lattice.Node.Calls;
 using Lattice.Protocol.Peers;
 using Microsoft.Extensions.Logging;
 using Orleans.Services;
@@ -9,7 +8,7 @@ namespace Lattice.Grains;
 [GrainInterfaceType("lattice.replica-service")]
 internal interface IReplicaService : IGrainService, IReplicaCalls;
 
-internal sealed class ReplicaService(GrainId self, Orleans.Runtime.Silo host, ILoggerFactory loggers, ReplicaCalls calls)
+internal sealed class ReplicaService(GrainId self, Orleans.Runtime.Silo host, ILoggerFactory loggers, IReplicaCalls calls)
     : GrainService(self, host, loggers),
         IReplicaService
 {

@@ -1,5 +1,5 @@
 using Lattice.Grains.Placement;
-using Lattice.Node.HomeGroups;
+using Lattice.Node.Compatibility;
 using Orleans.Concurrency;
 
 namespace Lattice.Grains;
@@ -8,7 +8,7 @@ namespace Lattice.Grains;
 [StatelessWorker]
 [Reentrant]
 [LocalLookup]
-internal sealed class ShardGrain(HomeGroupRouter router) : Grain, IShardGrain
+internal sealed class ShardGrain(IHomeGroups router) : Grain, IShardGrain
 {
     private uint _group;
 

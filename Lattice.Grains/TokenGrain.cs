@@ -1,5 +1,5 @@
 using Lattice.Grains.Placement;
-using Lattice.Node.Tokens;
+using Lattice.Node.Calls;
 using Orleans.Concurrency;
 
 namespace Lattice.Grains.Access;
@@ -7,11 +7,11 @@ namespace Lattice.Grains.Access;
 [StatelessWorker]
 [Reentrant]
 [LocalLookup]
-internal sealed class TokenGrain(TokenService tokens) : Grain, ITokenGrain
+internal sealed class TokenGrain(IClusterCalls cluster) : Grain, ITokenGrain
 {
-    public ValueTask<TokenReply> List() => new(tokens.ListAsync());
+    public ValueTask<TokenReply> List() => new(cluster.ListTokensAsync());
 
-    public ValueTask<TokenReply> Create(TokenRecord token, string who) => new(tokens.CreateAsync(token, CallerContext.Describe(who)));
+    public ValueTask<TokenReply> Create(TokenRecord token, string who) => new(cluster.CreateTokenAsync(token, CallerContext.Describe(who)));
 
-    public ValueTask<TokenReply> Revoke(string name, string who) => new(tokens.RevokeAsync(name, CallerContext.Describe(who)));
+    public ValueTask<TokenReply> Revoke(string name, string who) => new(cluster.RevokeTokenAsync(name, CallerContext.Describe(who)));
 }

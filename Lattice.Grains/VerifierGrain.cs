@@ -8,10 +8,7 @@ namespace Lattice.Grains.Verification;
 /// <summary>Hosts the verifier of a group: one activation in the cluster, placed on the node that first calls it.</summary>
 [Reentrant]
 [PreferLocalPlacement]
-internal sealed class VerifierGrain(IVerifiers verifiers, SampleCollector samples, TimeProvider time, ILogger<VerifierGrain> logger)
-    : Grain,
-        IVerifierGrain,
-        IDisposable
+internal sealed class VerifierGrain(IServiceProvider services, ILogger<VerifierGrain> logger) : Grain, IVerifierGrain, IDisposable
 {
     private GroupVerifier? _verifier;
 
@@ -20,8 +17,7 @@ internal sealed class VerifierGrain(IVerifiers verifiers, SampleCollector sample
     /// <inheritdoc/>
     public override Task OnActivateAsync(CancellationToken cancellationToken)
     {
-        uint group = (uint)this.GetPrimaryKeyLong();
-        _verifier = new GroupVerifier(group, index => samples.AskAsync(group, index), verifiers.OpenStore(group), time, logger);
+        _verifier = GroupVerifier.Create(services, (uint)this.GetPrimaryKeyLong(), logger);
         return base.OnActivateAsync(cancellationToken);
     }
 

@@ -4,7 +4,7 @@ using Lattice.Node.Applications;
 using Lattice.Node.Archiving;
 using Lattice.Node.Backup;
 using Lattice.Node.Calls;
-using Lattice.Node.HomeGroups;
+using Lattice.Node.Compatibility;
 using Lattice.Node.Hosting;
 using Lattice.Node.LifeCycle;
 using Lattice.Node.Operations;
@@ -19,11 +19,11 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Node;
 
-internal static class NodeServices
+public static class NodeServices
 {
     /// <summary>
     /// Adds a node. Its host adds the <see cref="NodeInfo"/>, the <see cref="NodeLifeCycle"/> and its replicas, a clock, the
-    /// <see cref="PeerDirectory"/>, and the implementations of this project's interfaces.
+    /// <see cref="Protocol.Peers.IPeerProcesses"/>, and the implementations of this project's interfaces.
     /// </summary>
     public static IServiceCollection AddLatticeNode(this IServiceCollection services) =>
         services

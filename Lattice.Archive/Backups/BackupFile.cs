@@ -3,7 +3,7 @@ namespace Lattice.Archive.Backups;
 /// <summary>The <c>.tar.gz</c> of a backup, wherever it is.</summary>
 /// <param name="Name">Its address, for messages.</param>
 /// <param name="Open">Returns a new stream from its first byte on.</param>
-internal sealed record BackupFile(string Name, Func<Stream> Open)
+public sealed record BackupFile(string Name, Func<Stream> Open)
 {
     public bool Exists { get; private init; } = true;
 

@@ -3,17 +3,17 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Lattice.Archive.Format;
-using Lattice.Archive.Replay;
 using Lattice.Core.Maintenance;
+using Lattice.Core.Replay;
 using Lattice.Core.Snapshots;
 
 namespace Lattice.Archive.Backups;
 
 /// <summary>
-/// The manifest <c>backup.json</c>, the first file of a backup. Documented in <c>docs/cli.md</c>. Fields may be added, never
+/// The manifest <c>backup.json</c>, the first file of a backup. Documented in <c>docs/json-output.md</c>. Fields may be added, never
 /// changed or removed.
 /// </summary>
-internal sealed record BackupManifest
+public sealed record BackupManifest
 {
     /// <summary>The backup format that this version reads and writes.</summary>
     public const int CurrentFormat = 1;
@@ -80,6 +80,20 @@ internal sealed record BackupManifest
                 + "but not the cluster. 'lattice backup --cluster FILE' backs up all groups."
             : null;
 
+    /// <summary>Describes abandoned data as a backup of its node. No barrier has held its transactions.</summary>
+    public static BackupManifest Of(AbandonedData data) =>
+        Of(data.State) with
+        {
+            Node = data.State.Info.Node,
+            Groups =
+            [
+                .. data.State.Groups.Select(g => new BackupManifestGroup(g.Group, g.Applied.Index, g.Applied.Term, Confirmed: false)),
+            ],
+            MissingGroups = data.State.Coverage.Missing is { Count: > 0 } missing ? missing : null,
+            MayBeOutdated = true,
+            MayHavePartialTransactions = data.HasSeveralGroups ? true : null,
+        };
+
     /// <summary>Describes a moment of the archive as a backup of the cluster.</summary>
     public static BackupManifest Of(RestoredState state) =>
         new()
@@ -108,7 +122,7 @@ internal sealed record BackupManifest
 /// <param name="Term">Term of that entry.</param>
 /// <param name="Confirmed">Whether other replicas had confirmed the state.</param>
 /// <param name="Node">In a backup of the cluster, the node whose replica was read.</param>
-internal sealed record BackupManifestGroup(uint Group, ulong AppliedIndex, ulong Term, bool Confirmed, int? Node = null);
+public sealed record BackupManifestGroup(uint Group, ulong AppliedIndex, ulong Term, bool Confirmed, int? Node = null);
 
 [JsonSerializable(typeof(BackupManifest))]
 internal sealed partial class ManifestJson : JsonSerializerContext

@@ -12,15 +12,16 @@ using Lattice.Core.Maintenance;
 using Lattice.Core.Sharding;
 using Lattice.Core.Snapshots;
 using Lattice.Core.State;
+using Lattice.Protocol;
 
 namespace Lattice.Archive.Backups;
 
 /// <summary>Reads and verifies backup files.</summary>
-internal static class BackupReader
+public static class BackupReader
 {
     private const int MaxTextBytes = 4 << 20;
 
-    internal sealed record Content(BackupManifest Manifest, long SnapshotBytes)
+    public sealed record Content(BackupManifest Manifest, long SnapshotBytes)
     {
         /// <summary>Length of the file.</summary>
         public long Bytes { get; init; }
@@ -330,4 +331,4 @@ internal static class BackupReader
 }
 
 /// <summary>A backup cannot be used. The message has the cause and the remedy.</summary>
-internal sealed class BackupDamagedException(string message, Exception? inner = null) : Exception(message, inner);
+public sealed class BackupDamagedException(string message, Exception? inner = null) : Exception(message, inner);

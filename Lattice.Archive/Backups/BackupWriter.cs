@@ -10,13 +10,13 @@ namespace Lattice.Archive.Backups;
 /// gzip member without compression, because the snapshot is already compressed. The snapshot's length is known only at its end.
 /// Its tar header is then rewritten in place: it is a gzip member of its own with a fixed length.
 /// </summary>
-internal sealed class BackupWriter : IDisposable
+public sealed class BackupWriter : IDisposable
 {
     /// <summary>Name of the manifest in the file.</summary>
-    public const string ManifestName = "backup.json";
+    internal const string ManifestName = "backup.json";
 
     /// <summary>Name of the checksum list in the file, in the format of <c>sha256sum -c</c>.</summary>
-    public const string SumsName = "SHA256SUMS";
+    internal const string SumsName = "SHA256SUMS";
 
     private readonly IBackupOutput _output;
     private readonly Stream _file;
@@ -49,12 +49,12 @@ internal sealed class BackupWriter : IDisposable
     public long SnapshotBytes { get; private set; }
 
     /// <summary>The last of these bytes.</summary>
-    public ReadOnlyMemory<byte> SnapshotEnd => _end.Bytes;
+    internal ReadOnlyMemory<byte> SnapshotEnd => _end.Bytes;
 
     /// <summary>Hash of these bytes, which is many times faster to check than <see cref="SnapshotSha256"/>.</summary>
-    public UInt128 SnapshotHash => _fastHash.GetCurrentHashAsUInt128();
+    internal UInt128 SnapshotHash => _fastHash.GetCurrentHashAsUInt128();
 
-    public byte[] SnapshotSha256 => _hash.GetCurrentHash();
+    internal byte[] SnapshotSha256 => _hash.GetCurrentHash();
 
     /// <summary>Appends bytes to the snapshot.</summary>
     public void Append(ReadOnlySpan<byte> bytes)

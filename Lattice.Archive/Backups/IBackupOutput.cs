@@ -1,7 +1,7 @@
 namespace Lattice.Archive.Backups;
 
 /// <summary>Where a backup is written. Unless it is committed, disposing it leaves nothing, and an earlier backup unchanged.</summary>
-internal interface IBackupOutput : IDisposable
+public interface IBackupOutput : IDisposable
 {
     /// <summary>Takes the <c>.tar.gz</c>. Its position can be set back into the first megabytes.</summary>
     Stream Content { get; }

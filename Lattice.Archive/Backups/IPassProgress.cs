@@ -1,7 +1,7 @@
 namespace Lattice.Archive.Backups;
 
 /// <summary>Follows a backup or a restore, which passes over its data several times.</summary>
-internal interface IPassProgress
+public interface IPassProgress
 {
     /// <summary>Ends the previous pass.</summary>
     /// <param name="pass">What the next one does, such as "Reading the backup".</param>

@@ -3,7 +3,7 @@ namespace Lattice.Archive.Backups;
 /// <summary>
 /// Where the head and the parts of one <see cref="SealedBackup"/> are. Disposing it deletes parts that were not committed.
 /// </summary>
-internal interface ISealedStore : IDisposable
+public interface ISealedStore : IDisposable
 {
     /// <summary>Returns null if there is no such backup.</summary>
     SealedBackup? Find();

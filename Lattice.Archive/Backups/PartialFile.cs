@@ -3,7 +3,7 @@ using Lattice.Core.Disk;
 namespace Lattice.Archive.Backups;
 
 /// <summary>A file that gets its name only when it is complete, and that only its owner can read.</summary>
-internal sealed class PartialFile : IBackupOutput
+public sealed class PartialFile : IBackupOutput
 {
     private readonly string _path;
     private readonly FileStream _file;
@@ -18,7 +18,7 @@ internal sealed class PartialFile : IBackupOutput
     }
 
     /// <summary>Path of the file until it is committed.</summary>
-    public string PartialPath => _path + ".partial";
+    internal string PartialPath => _path + ".partial";
 
     public Stream Content => _file;
 

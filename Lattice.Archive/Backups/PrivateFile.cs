@@ -1,7 +1,7 @@
 namespace Lattice.Archive.Backups;
 
 /// <summary>Creates files with cluster data that only their owner can read.</summary>
-internal static class PrivateFile
+public static class PrivateFile
 {
     /// <summary>
     /// Creates the file, or truncates the rest of an earlier attempt. Other processes cannot write to it while it is open.
@@ -26,5 +26,5 @@ internal static class PrivateFile
     }
 
     /// <summary>Opens a file that its writer may still have open, to verify it. On Windows, <c>File.OpenRead</c> would fail.</summary>
-    public static FileStream OpenRead(string path) => new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+    internal static FileStream OpenRead(string path) => new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
 }

@@ -4,7 +4,7 @@ using Lattice.Archive.Format;
 namespace Lattice.Archive.Backups;
 
 /// <summary>An encrypted backup as one file: the head, then each part after its length.</summary>
-internal sealed class SealedFile(string path) : ISealedStore
+public sealed class SealedFile(string path) : ISealedStore
 {
     private const int EndOfWholeFirstPart = SealedBackup.HeadBytes + sizeof(int) + SealedBackup.PartBytes + Envelope.Overhead;
 

@@ -8,7 +8,7 @@ namespace Lattice.Archive.Backups;
 /// A backup in a bucket: an object for each part, and the head, which is written last. Its methods block, because gzip and tar read and
 /// write synchronously.
 /// </summary>
-internal sealed class SealedObjects(IArchiveTarget target, TextWriter notices, CancellationToken cancellation) : ISealedStore
+public sealed class SealedObjects(IArchiveTarget target, TextWriter notices, CancellationToken cancellation) : ISealedStore
 {
     public const string Taken = "A backup with this name exists, and objects in a bucket are never replaced. Choose another name.";
 

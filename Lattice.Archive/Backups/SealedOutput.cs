@@ -3,7 +3,7 @@ using Lattice.Archive.Format;
 namespace Lattice.Archive.Backups;
 
 /// <summary>Seals a backup while it is written, so that no plain copy reaches a disk. The caller disposes the store.</summary>
-internal sealed class SealedOutput : IBackupOutput
+public sealed class SealedOutput : IBackupOutput
 {
     private readonly string _address;
     private readonly ISealedStore _store;

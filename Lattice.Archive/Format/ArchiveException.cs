@@ -1,4 +1,4 @@
 namespace Lattice.Archive.Format;
 
 /// <summary>The target works, but its content cannot be used. The message has the cause and the remedy.</summary>
-internal sealed class ArchiveException(string message, Exception? inner = null) : IOException(message, inner);
+public sealed class ArchiveException(string message, Exception? inner = null) : IOException(message, inner);

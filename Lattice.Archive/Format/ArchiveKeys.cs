@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 namespace Lattice.Archive.Format;
 
 /// <summary>The keys of a key file: one on each line, 32 bytes in base64. The first encrypts, and all decrypt.</summary>
-internal sealed class ArchiveKeys(IReadOnlyList<byte[]> keys)
+public sealed class ArchiveKeys(IReadOnlyList<byte[]> keys)
 {
     public const int KeyBytes = 32;
 
@@ -19,7 +19,7 @@ internal sealed class ArchiveKeys(IReadOnlyList<byte[]> keys)
     public ulong[] Ids => [.. keys.Select(IdOf)];
 
     /// <summary>Names a key without revealing it.</summary>
-    public static ulong IdOf(byte[] key) => BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(key));
+    internal static ulong IdOf(byte[] key) => BinaryPrimitives.ReadUInt64BigEndian(SHA256.HashData(key));
 
     /// <param name="file">Empty: no keys.</param>
     /// <exception cref="IOException">The file cannot be read, or is no key file.</exception>
@@ -48,7 +48,7 @@ internal sealed class ArchiveKeys(IReadOnlyList<byte[]> keys)
         return keys.Count > 0 ? new ArchiveKeys(keys) : throw new IOException($"The key file {file} has no key. {Remedy}");
     }
 
-    public byte[]? Find(ulong id) => keys.FirstOrDefault(key => IdOf(key) == id);
+    internal byte[]? Find(ulong id) => keys.FirstOrDefault(key => IdOf(key) == id);
 
     private static string[] ReadLines(string file)
     {

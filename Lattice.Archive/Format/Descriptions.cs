@@ -4,7 +4,7 @@ using Lattice.Core.Histories;
 namespace Lattice.Archive.Format;
 
 /// <summary>Why a timeline began. The names are part of the format.</summary>
-internal enum TimelineCause
+public enum TimelineCause
 {
     /// <summary>The target was empty.</summary>
     First,
@@ -26,7 +26,7 @@ internal enum TimelineCause
 /// <param name="Id">Random. Binds the other objects to this timeline.</param>
 /// <param name="Replaces">The timeline that the same cluster has left for this one; 0: none.</param>
 /// <param name="History">The history of all its entries; null if it began before the cluster had one.</param>
-internal sealed record TimelineHeader(
+public sealed record TimelineHeader(
     ulong Id,
     ulong ClusterId,
     string ClusterName,
@@ -41,12 +41,12 @@ internal sealed record TimelineHeader(
 /// <param name="Parts">Number of the objects that make up its file.</param>
 /// <param name="LoggedBytes">The timeline's <see cref="Segment.LoggedBytes"/> when it was taken.</param>
 /// <param name="KeyId">The key of all its objects; 0: it is not encrypted, or version 0.4.0 wrote it.</param>
-internal sealed record SnapshotManifest(int Parts, long Bytes, long LoggedBytes, ulong KeyId = 0);
+public sealed record SnapshotManifest(int Parts, long Bytes, long LoggedBytes, ulong KeyId = 0);
 
 /// <summary>Names a snapshot of all groups.</summary>
 /// <param name="TakenMs">It has no later write.</param>
 /// <param name="FirstSegment">Earlier segments have no entry that it lacks.</param>
-internal readonly record struct SnapshotName(ulong TakenMs, long FirstSegment);
+public readonly record struct SnapshotName(ulong TakenMs, long FirstSegment);
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, UseStringEnumConverter = true)]
 [JsonSerializable(typeof(TimelineHeader))]

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Lattice.Archive.Format;
 
 /// <summary>Times of the archive: milliseconds since 1970, shown in UTC.</summary>
-internal static class Moment
+public static class Moment
 {
     public static ulong Of(DateTimeOffset time) => (ulong)Math.Max(0, time.ToUnixTimeMilliseconds());
 

@@ -1,11 +1,12 @@
 using System.Collections.Immutable;
 using Lattice.Core.Consensus;
+using Lattice.Core.Replay;
 using Lattice.Protocol;
 
 namespace Lattice.Archive.Format;
 
 /// <summary>The next entries of all groups, and all that a writer needs to continue after them.</summary>
-internal sealed record Segment
+public sealed record Segment
 {
     /// <summary>Position in its timeline, from 0.</summary>
     public long Number { get; init; }
@@ -24,7 +25,7 @@ internal sealed record Segment
 
     public IReadOnlyList<ArchivedEntry> Entries { get; init; } = [];
 
-    public static Segment Decode(long number, ReadOnlyMemory<byte> bytes)
+    internal static Segment Decode(long number, ReadOnlyMemory<byte> bytes)
     {
         var reader = new WireReader(bytes.Span);
         (ulong completeMs, long loggedBytes) = (reader.U64(), (long)reader.U64());
@@ -48,12 +49,12 @@ internal sealed record Segment
             LoggedBytes = loggedBytes,
             Incarnations = incarnations.ToImmutable(),
             Ends = ends.ToImmutable(),
-            Entries = ArchivedEntry.ReadAll(ref reader, bytes),
+            Entries = EntryCodec.ReadAll(ref reader, bytes),
         };
         return reader.AtEnd ? segment : throw new InvalidDataException("is no segment");
     }
 
-    public void WriteTo(WireWriter writer)
+    internal void WriteTo(WireWriter writer)
     {
         writer.U64(CompleteMs);
         writer.U64((ulong)LoggedBytes);
@@ -71,6 +72,6 @@ internal sealed record Segment
             writer.U64(end.Term);
         }
 
-        ArchivedEntry.WriteAll(writer, Entries);
+        EntryCodec.WriteAll(writer, Entries);
     }
 }

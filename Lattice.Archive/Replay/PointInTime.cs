@@ -1,7 +1,7 @@
 using Lattice.Archive.Format;
 using Lattice.Archive.Timelines;
 using Lattice.Core.Disk;
-using Lattice.Core.Sharding;
+using Lattice.Core.Replay;
 using Lattice.Core.Snapshots;
 using Lattice.Core.State;
 using Lattice.Core.Storage;
@@ -13,7 +13,7 @@ namespace Lattice.Archive.Replay;
 /// <param name="disk">Has the scratch folder.</param>
 /// <param name="scratch">A folder for the snapshot's file.</param>
 /// <param name="createEngine">Returns an empty engine. The one before it is disposed by then.</param>
-internal sealed class PointInTime(Timeline timeline, IDisk disk, string scratch, Func<IStateEngine> createEngine)
+public sealed class PointInTime(Timeline timeline, IDisk disk, string scratch, Func<IStateEngine> createEngine)
 {
     // A consistent state may be earlier than the moment, by the difference of the leaders' clocks.
     private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(5);
@@ -86,25 +86,6 @@ internal sealed class PointInTime(Timeline timeline, IDisk disk, string scratch,
                 : $"{cause} No earlier moment of this timeline can be restored.",
             inner
         );
-
-    /// <summary>An entry without a recorded digest is proven by a later one: the same entries give the same states.</summary>
-    private static async Task ProveAsync(ClusterReplay replay, SegmentStream segments)
-    {
-        foreach (ReplayedGroup group in replay.Groups.ToList())
-        {
-            while (!group.IsProven)
-            {
-                if (group.Next is null)
-                {
-                    replay.Add(await segments.NextAsync());
-                }
-                else
-                {
-                    group.Commit();
-                }
-            }
-        }
-    }
 
     private void Advance(ClusterReplay replay, ulong untilMs, ulong completeMs)
     {
@@ -219,51 +200,46 @@ internal sealed class PointInTime(Timeline timeline, IDisk disk, string scratch,
                 : (new ReplayCheckpoint(snapshot.FirstSegment, 0, 0, 0), SnapshotPath);
         var segments = new SegmentStream(timeline, start.NextSegment, await timeline.FindLastAsync() ?? -1);
         var engine = new ScratchState(createEngine());
-        List<GroupSnapshot> views = [];
+        IDisposable opened = engine;
         ulong provenMs = 0;
         try
         {
             using SnapshotFileReader file = SnapshotFile.Open(disk, path);
-            var replay = new ClusterReplay(engine.Engine, file, start) { Changed = changed, Invented = _invented };
+            var replay = new ClusterReplay(engine, file, start.LayoutChangedMs, start.Entries) { Changed = changed, Invented = _invented };
             for (ulong completeMs = start.CompleteMs; completeMs < untilMs; )
             {
                 provenMs = completeMs;
                 Segment segment = await segments.NextAsync();
-                replay.Add(segment);
+                replay.Add(segment.Entries, segment.Number);
                 Advance(replay, untilMs, segment.CompleteMs);
                 engine.FlushIfFull();
                 completeMs = segment.CompleteMs;
                 if (journal is { IsCheckpointDue: true } && replay.IsSettled && completeMs < untilMs)
                 {
-                    views.AddRange(replay.Groups.Select(group => group.State!.OpenSnapshot()));
                     journal.Save(
                         new ReplayCheckpoint(segment.Number + 1, completeMs, replay.LayoutChangedMs, replay.Entries),
-                        SnapshotFileWriter.Parts(file.Info, views)
+                        replay.Parts(file.Info)
                     );
-                    views.ForEach(view => view.Dispose());
-                    views.Clear();
                 }
 
                 Progress?.Invoke(_bytes += segment.Entries.Sum(entry => (long)entry.Data.Length), Math.Min(completeMs, untilMs));
             }
 
-            (ulong reachedMs, long entries) = (Math.Min(untilMs, (replay.WaitingMs - 1) ?? untilMs), replay.Entries);
-            views.AddRange(replay.Groups.Select(group => group.State!.OpenSnapshot()));
-            await ProveAsync(replay, segments);
-            SnapshotFileInfo info = file.Info with
+            RestoredState state = replay.Capture(file.Info, untilMs, timeline.Number);
+            opened = state;
+            while (!replay.TryProve())
             {
-                Number = views.Aggregate(0UL, (sum, view) => sum + view.Metadata.Position.Index),
-                CreatedMs = reachedMs,
-            };
-            bool isWhole = replay.LayoutChangedMs == 0 || SlotCoverage.Of(views).IsWhole;
-            var state = new RestoredState(info, views, engine) { Timeline = timeline.Number, Entries = entries };
+                Segment later = await segments.NextAsync();
+                replay.Add(later.Entries, later.Number);
+            }
+
+            bool isWhole = replay.LayoutChangedMs == 0 || state.Coverage.IsWhole;
             return (state, isWhole ? null : replay.LayoutChangedMs);
         }
         catch (Exception e)
         {
-            views.ForEach(view => view.Dispose());
-            engine.Dispose();
-            if (e is ArchiveException or StateFormatException or SnapshotCorruptException)
+            opened.Dispose();
+            if (e is ArchiveException or ReplayException or StateFormatException or SnapshotCorruptException)
             {
                 throw Unreachable(e.Message, provenMs >= snapshot.TakenMs ? provenMs : await FindEndBeforeAsync(snapshot), e);
             }

@@ -25,7 +25,7 @@ internal sealed record ReplayCheckpoint(long NextSegment, ulong CompleteMs, ulon
 
 /// <summary>Keeps the progress of a replay in its scratch folder, so that a later process can continue it.</summary>
 /// <param name="interval">Least time between two checkpoints.</param>
-internal sealed class ReplayJournal(IDisk disk, string scratch, TimeProvider time, TimeSpan interval)
+public sealed class ReplayJournal(IDisk disk, string scratch, TimeProvider time, TimeSpan interval)
 {
     // A checkpoint writes the whole state. This keeps checkpoints to a tenth of the time.
     private const int PauseFactor = 9;
@@ -36,11 +36,11 @@ internal sealed class ReplayJournal(IDisk disk, string scratch, TimeProvider tim
     private TimeSpan _lastDuration;
     private ReplayProgress? _saved;
 
-    public bool IsCheckpointDue =>
+    internal bool IsCheckpointDue =>
         time.GetElapsedTime(_checkpointedAt) is var since && since >= interval && since >= PauseFactor * _lastDuration;
 
     /// <summary>Returns the saved progress if it is of the same replay, and else forgets it.</summary>
-    public ReplayProgress Continue(ReplayProgress start)
+    internal ReplayProgress Continue(ReplayProgress start)
     {
         try
         {
@@ -61,11 +61,11 @@ internal sealed class ReplayJournal(IDisk disk, string scratch, TimeProvider tim
         return _saved!;
     }
 
-    public string PathOf(ReplayCheckpoint checkpoint) =>
+    internal string PathOf(ReplayCheckpoint checkpoint) =>
         Path.Combine(scratch, string.Create(CultureInfo.InvariantCulture, $"checkpoint-{checkpoint.NextSegment}.snap"));
 
     /// <summary>The files that it names must be durable.</summary>
-    public void Save(ReplayProgress progress)
+    internal void Save(ReplayProgress progress)
     {
         disk.ReplaceText(_path, JsonSerializer.Serialize(progress, ProgressJson.Default.ReplayProgress));
         if (_saved?.Checkpoint is { } former && former != progress.Checkpoint)
@@ -77,7 +77,7 @@ internal sealed class ReplayJournal(IDisk disk, string scratch, TimeProvider tim
     }
 
     /// <param name="state">The parts of a snapshot file.</param>
-    public void Save(ReplayCheckpoint checkpoint, IEnumerable<ReadOnlyMemory<byte>> state)
+    internal void Save(ReplayCheckpoint checkpoint, IEnumerable<ReadOnlyMemory<byte>> state)
     {
         long began = time.GetTimestamp();
         disk.Delete(PathOf(checkpoint));

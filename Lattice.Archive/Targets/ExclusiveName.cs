@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace Lattice.Archive.Targets;
 
 /// <summary>Gives a file a name that must be free. On Unix, <c>File.Move</c> checks that in a step of its own.</summary>
-internal static partial class ExclusiveName
+public static partial class ExclusiveName
 {
     private const int Exists = 17;
 

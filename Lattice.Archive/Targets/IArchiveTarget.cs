@@ -4,7 +4,7 @@ namespace Lattice.Archive.Targets;
 /// A store of objects that never change. Slashes in their names form folders. Thread-safe. Every method fails with an
 /// <see cref="IOException"/> if the store is away, full or refuses.
 /// </summary>
-internal interface IArchiveTarget : IDisposable
+public interface IArchiveTarget : IDisposable
 {
     /// <summary>Creates an object atomically and durably. Returns false if it exists: that is how concurrent writers are found.</summary>
     Task<bool> CreateAsync(string name, ArraySegment<byte> content, CancellationToken cancellation);

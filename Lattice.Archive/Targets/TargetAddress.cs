@@ -1,7 +1,7 @@
 namespace Lattice.Archive.Targets;
 
 /// <summary>Where an archive is: <c>s3://bucket/prefix</c>, <c>azblob://account/container/prefix</c>, or a directory.</summary>
-internal static class TargetAddress
+public static class TargetAddress
 {
     private const string Package = "Lattice.Archive.Buckets";
 

@@ -3,7 +3,7 @@ using Lattice.Archive.Format;
 namespace Lattice.Archive.Timelines;
 
 /// <summary>The timelines in a target, and the time of its last verification.</summary>
-internal sealed class ArchiveRoot(ObjectStore store, Func<ArchiveKeys> keys)
+public sealed class ArchiveRoot(ObjectStore store, Func<ArchiveKeys> keys)
 {
     private const string Verifications = "verified";
 

@@ -1,7 +1,7 @@
 namespace Lattice.Archive.Timelines;
 
 /// <summary>The timelines that one cluster has written without a restore in between. Each names the one that it replaces.</summary>
-internal static class Lineage
+public static class Lineage
 {
     /// <summary>Returns a timeline and those before it, the newest first.</summary>
     public static List<Timeline> Of(Timeline newest, IEnumerable<Timeline> all)

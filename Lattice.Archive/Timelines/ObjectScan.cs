@@ -3,7 +3,7 @@ using Lattice.Archive.Format;
 namespace Lattice.Archive.Timelines;
 
 /// <summary>Reads the objects of a timeline, and checks their tags. Much faster than their replay.</summary>
-internal static class ObjectScan
+public static class ObjectScan
 {
     private const int ReadTogether = 4;
 

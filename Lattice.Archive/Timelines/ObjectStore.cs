@@ -5,7 +5,7 @@ using Lattice.Archive.Targets;
 namespace Lattice.Archive.Timelines;
 
 /// <summary>A target whose requests end in time, and whose objects have numbers as names.</summary>
-internal sealed class ObjectStore(IArchiveTarget target, TimeProvider time, CancellationToken cancellation)
+public sealed class ObjectStore(IArchiveTarget target, TimeProvider time, CancellationToken cancellation)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
@@ -19,23 +19,23 @@ internal sealed class ObjectStore(IArchiveTarget target, TimeProvider time, Canc
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
 
-    public static long? NumberOf(string name) =>
+    internal static long? NumberOf(string name) =>
         long.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out long number) ? number : null;
 
     /// <summary>Returns false if another writer has created the object.</summary>
-    public async Task<bool> CreateAsync(string name, ArraySegment<byte> content) =>
+    internal async Task<bool> CreateAsync(string name, ArraySegment<byte> content) =>
         await RunAsync(token => target.CreateAsync(name, content, token))
         // An SDK repeats a request whose reply was lost, and then finds its own object.
         || (await FindAsync(name)).AsSpan().SequenceEqual(content);
 
     /// <summary>Like <see cref="CreateAsync"/>, but repeats a failed request for some minutes.</summary>
     /// <param name="failed">Gets each failure.</param>
-    public Task<bool> UploadAsync(string name, ArraySegment<byte> content, Action<IOException>? failed) =>
+    internal Task<bool> UploadAsync(string name, ArraySegment<byte> content, Action<IOException>? failed) =>
         RetryAsync(() => CreateAsync(name, content), leastAttempts: 1, UploadRetryTime, failed);
 
     /// <summary>Creates an existing object again. Some stores with the API of S3 ignore the condition, and would mix two writers.</summary>
     /// <exception cref="ArchiveException">The target has accepted that.</exception>
-    public async Task RequireRefusalAsync(string name, ArraySegment<byte> content)
+    internal async Task RequireRefusalAsync(string name, ArraySegment<byte> content)
     {
         if (await RunAsync(token => target.CreateAsync(name, content, token)))
         {
@@ -45,11 +45,11 @@ internal sealed class ObjectStore(IArchiveTarget target, TimeProvider time, Canc
     }
 
     /// <summary>Returns null if there is no such object.</summary>
-    public Task<byte[]?> FindAsync(string name) =>
+    internal Task<byte[]?> FindAsync(string name) =>
         RetryAsync(() => RunAsync(token => target.ReadAsync(name, token)), DownloadAttempts, DownloadRetryTime, failed: null);
 
     /// <exception cref="ArchiveException">The object is missing, or <paramref name="decode"/> has rejected it.</exception>
-    public async Task<T> ReadAsync<T>(string name, Func<byte[], T> decode)
+    internal async Task<T> ReadAsync<T>(string name, Func<byte[], T> decode)
     {
         byte[]? bytes = await FindAsync(name);
         try
@@ -62,16 +62,16 @@ internal sealed class ObjectStore(IArchiveTarget target, TimeProvider time, Canc
         }
     }
 
-    public Task<IReadOnlyList<string>> ListAsync(string folder) => RunAsync(token => target.ListAsync(folder, token));
+    internal Task<IReadOnlyList<string>> ListAsync(string folder) => RunAsync(token => target.ListAsync(folder, token));
 
     /// <summary>Returns the numbers in a folder, in order. Other names are not the archive's.</summary>
-    public async Task<long[]> NumbersAsync(string folder) => NumbersAmong(await ListAsync(folder));
+    internal async Task<long[]> NumbersAsync(string folder) => NumbersAmong(await ListAsync(folder));
 
     /// <summary>Returns those numbers in a folder whose objects have lost their content, in order.</summary>
-    public async Task<long[]> EmptyNumbersAsync(string folder) =>
+    internal async Task<long[]> EmptyNumbersAsync(string folder) =>
         NumbersAmong(await RunAsync(token => target.ListEmptyAsync(folder, token)));
 
-    public Task DeleteAsync(string name) =>
+    internal Task DeleteAsync(string name) =>
         RunAsync(async token =>
         {
             await target.DeleteAsync(name, token);

@@ -6,7 +6,7 @@ namespace Lattice.Archive.Timelines;
 /// Deletes the objects of a cluster's own <see cref="Lineage"/> that no kept moment needs. Other timelines are those of a copy, or from
 /// before a restore, which may have to be repeated. Only an operator deletes them.
 /// </summary>
-internal static class Retention
+public static class Retention
 {
     /// <summary>A running cluster takes a snapshot at least this often.</summary>
     public static readonly TimeSpan SnapshotInterval = TimeSpan.FromDays(1);

@@ -1,12 +1,13 @@
 using System.Text.Json;
 using Lattice.Archive.Format;
+using Lattice.Core.Replay;
 using Lattice.Protocol;
 
 namespace Lattice.Archive.Timelines;
 
 /// <summary>The objects of one unbroken history: numbered segments, and snapshots from which they can be replayed.</summary>
 /// <param name="keys">Called for each object, so that a changed key file takes effect.</param>
-internal sealed class Timeline(ObjectStore store, Func<ArchiveKeys> keys, int number, TimelineHeader header)
+public sealed class Timeline(ObjectStore store, Func<ArchiveKeys> keys, int number, TimelineHeader header)
 {
     private const int SegmentsInFolder = 1000;
 
@@ -66,7 +67,7 @@ internal sealed class Timeline(ObjectStore store, Func<ArchiveKeys> keys, int nu
     }
 
     /// <summary>Returns the segments from a number on, in order. Between two runs, a segment is missing.</summary>
-    public async Task<List<SegmentRun>> ListSegmentsAsync(long first)
+    internal async Task<List<SegmentRun>> ListSegmentsAsync(long first)
     {
         var runs = new List<SegmentRun>();
         foreach (long folder in (await store.NumbersAsync(Log)).Where(folder => folder >= first / SegmentsInFolder))
@@ -101,11 +102,11 @@ internal sealed class Timeline(ObjectStore store, Func<ArchiveKeys> keys, int nu
 
     /// <summary>Returns the newest moment in its segments; null if there are none.</summary>
     /// <exception cref="ArchiveException">The last segment cannot be read.</exception>
-    public async Task<ulong?> FindEndAsync() => await FindLastAsync() is { } last ? (await ReadAsync(last)).CompleteMs : null;
+    internal async Task<ulong?> FindEndAsync() => await FindLastAsync() is { } last ? (await ReadAsync(last)).CompleteMs : null;
 
     /// <summary>Returns the last <see cref="Segment.CompleteMs"/> up to a time; null if every segment has a later one.</summary>
     /// <exception cref="ArchiveException">A segment cannot be read.</exception>
-    public async Task<ulong?> FindEndUntilAsync(ulong untilMs)
+    internal async Task<ulong?> FindEndUntilAsync(ulong untilMs)
     {
         ulong? found = null;
         foreach (SegmentRun run in await ListSegmentsAsync(0))
@@ -130,7 +131,7 @@ internal sealed class Timeline(ObjectStore store, Func<ArchiveKeys> keys, int nu
     public Task<bool> AddPartAsync(SnapshotName snapshot, int part, ReadOnlySpan<byte> bytes) =>
         UploadAsync(NameOf(snapshot.TakenMs, part), bytes);
 
-    public Task<ReadOnlyMemory<byte>> ReadPartAsync(SnapshotName snapshot, int part) =>
+    internal Task<ReadOnlyMemory<byte>> ReadPartAsync(SnapshotName snapshot, int part) =>
         ReadAsync(NameOf(snapshot.TakenMs, part), static bytes => bytes);
 
     public async Task<bool> CompleteAsync(SnapshotName snapshot, SnapshotManifest manifest)
@@ -143,7 +144,7 @@ internal sealed class Timeline(ObjectStore store, Func<ArchiveKeys> keys, int nu
         ReadAsync(NameOf(snapshot), static bytes => JsonSerializer.Deserialize(bytes.Span, ArchiveJson.Default.SnapshotManifest)!);
 
     /// <summary>Opens the manifest of a snapshot, and looks for its parts. Returns what is wrong; null if nothing is.</summary>
-    public async Task<string?> FindDamageAsync(SnapshotName snapshot)
+    internal async Task<string?> FindDamageAsync(SnapshotName snapshot)
     {
         try
         {
@@ -166,12 +167,12 @@ internal sealed class Timeline(ObjectStore store, Func<ArchiveKeys> keys, int nu
         }
     }
 
-    public string DescribeMissing(long segment) => Missing(NameOf(segment));
+    internal string DescribeMissing(long segment) => Missing(NameOf(segment));
 
-    public string DescribeEmpty(long segment) => Empty(NameOf(segment));
+    internal string DescribeEmpty(long segment) => Empty(NameOf(segment));
 
     /// <summary>Returns the names of the parts of some snapshots, and of the segments in a range of numbers.</summary>
-    public async Task<List<string>> ListObjectsAsync(IEnumerable<SnapshotName> snapshots, long firstSegment, long endSegment)
+    internal async Task<List<string>> ListObjectsAsync(IEnumerable<SnapshotName> snapshots, long firstSegment, long endSegment)
     {
         var names = new List<string>();
         foreach (SnapshotName snapshot in snapshots)
@@ -191,7 +192,7 @@ internal sealed class Timeline(ObjectStore store, Func<ArchiveKeys> keys, int nu
     }
 
     /// <summary>Reads an object, and returns its length and why it does not open. A deleted one has no damage.</summary>
-    public async Task<(long Bytes, string? Damage)> CheckObjectAsync(string name)
+    internal async Task<(long Bytes, string? Damage)> CheckObjectAsync(string name)
     {
         if (await store.FindAsync(name) is not { } bytes)
         {
@@ -211,17 +212,17 @@ internal sealed class Timeline(ObjectStore store, Func<ArchiveKeys> keys, int nu
 
     /// <summary>Deletes the older snapshots, then the segments that only they need, and the parts of interrupted snapshots.</summary>
     /// <param name="oldest">The oldest snapshot to keep.</param>
-    public Task TrimAsync(SnapshotName oldest, ulong nowMs) => DeleteBeforeAsync(oldest, Moment.Before(nowMs, LongestCompletion));
+    internal Task TrimAsync(SnapshotName oldest, ulong nowMs) => DeleteBeforeAsync(oldest, Moment.Before(nowMs, LongestCompletion));
 
     /// <summary>Deletes all objects. The header goes last, so that an interrupted deletion is continued.</summary>
-    public async Task DeleteAsync()
+    internal async Task DeleteAsync()
     {
         await DeleteBeforeAsync(new SnapshotName(ulong.MaxValue, long.MaxValue), partsBeforeMs: ulong.MaxValue);
         await _headers.DeleteAsync(number);
     }
 
     /// <summary>Deletes the parts of interrupted snapshots. The caller uploads none meanwhile.</summary>
-    public Task DeleteUnusedPartsAsync(ulong nowMs) => DeletePartsWithoutManifestAsync(Moment.Before(nowMs, LongestCompletion));
+    internal Task DeleteUnusedPartsAsync(ulong nowMs) => DeletePartsWithoutManifestAsync(Moment.Before(nowMs, LongestCompletion));
 
     private static string Missing(string name) => $"The object {name} is missing.";
 

@@ -3,13 +3,13 @@ using Lattice.Archive.Format;
 namespace Lattice.Archive.Timelines;
 
 /// <summary>Moments that can all be restored, from the first to the last.</summary>
-internal readonly record struct RestorableRange(ulong FromMs, ulong ToMs);
+public readonly record struct RestorableRange(ulong FromMs, ulong ToMs);
 
 /// <summary>
 /// The moments for which a timeline really has a snapshot and all later segments. It lists the objects, and opens each manifest and the
 /// segments at the ends of each chain. That finds lost and empty objects and lost keys, but not every changed byte.
 /// </summary>
-internal sealed class TimelineInventory
+public sealed class TimelineInventory
 {
     // After this many unreadable segments at the end of a chain, its end counts as unknown.
     private const int MostStepsBack = 16;

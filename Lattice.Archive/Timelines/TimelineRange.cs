@@ -6,14 +6,14 @@ namespace Lattice.Archive.Timelines;
 /// <param name="FromMs">Time of its oldest snapshot; null if it has none.</param>
 /// <param name="ToMs">Its newest moment; null if it has no segment, or the last one cannot be read.</param>
 /// <param name="Damage">Why the last segment cannot be read; null if it can.</param>
-internal sealed record TimelineRange(Timeline Timeline, ulong? FromMs, ulong? ToMs, string? Damage)
+public sealed record TimelineRange(Timeline Timeline, ulong? FromMs, ulong? ToMs, string? Damage)
 {
     public bool IsRestorable => FromMs <= ToMs;
 
     /// <summary>False if its writer failed at its beginning, or its objects were deleted.</summary>
     public bool HasSegments => ToMs is not null || Damage is not null;
 
-    public static async Task<TimelineRange> OfAsync(Timeline timeline)
+    internal static async Task<TimelineRange> OfAsync(Timeline timeline)
     {
         ulong? from = await timeline.ListSnapshotsAsync() is [var oldest, ..] ? oldest.TakenMs : null;
         try
@@ -37,7 +37,7 @@ internal sealed record TimelineRange(Timeline Timeline, ulong? FromMs, ulong? To
         return ranges;
     }
 
-    public bool Contains(ulong atMs) => FromMs <= atMs && atMs <= ToMs;
+    internal bool Contains(ulong atMs) => FromMs <= atMs && atMs <= ToMs;
 
     /// <summary>Whether its cluster has left it for one of these timelines.</summary>
     public bool IsReplacedBy(IEnumerable<TimelineRange> others) =>

@@ -6,7 +6,7 @@ namespace Lattice.Archive.Timelines;
 /// Finds the timeline that a restore means. Timelines follow each other in time, unless the clocks were set back or a copy of the cluster
 /// wrote to the same target. Then only an operator knows which one is right.
 /// </summary>
-internal static class TimelineSelection
+public static class TimelineSelection
 {
     /// <summary>Returns the timeline that has a moment.</summary>
     /// <param name="ranges">The timelines, the oldest first.</param>

@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 using System.Text;
 using Lattice.Client;
 using Lattice.Grains.Requests;
-using Lattice.Node.Records;
 using Lattice.Protocol.Applications;
+using Lattice.Silo.Records;
 
 namespace Lattice.Cli.Applications;
 

@@ -1,8 +1,8 @@
 using System.Text;
 using Lattice.Client;
 using Lattice.Client.Applications;
-using Lattice.Node.Records;
 using Lattice.Protocol.Applications;
+using Lattice.Silo.Records;
 
 namespace Lattice.Cli.Applications;
 

@@ -1,12 +1,12 @@
 using System.Globalization;
 using Lattice.Archive.Format;
-using Lattice.Archive.Replay;
 using Lattice.Archive.Timelines;
-using Lattice.Node.Records;
+using Lattice.Core.Replay;
+using Lattice.Silo.Records;
 
 namespace Lattice.Cli.Archives;
 
-// JSON output, documented in docs/cli.md. Fields may be added, never changed or removed.
+// JSON output, documented in docs/json-output.md. Fields may be added, never changed or removed.
 
 /// <summary>A state from the archive: its moment, the entries executed after its snapshot, and the digests of its groups.</summary>
 internal sealed record ReplayReport(

@@ -1,7 +1,7 @@
 using Lattice.Archive.Format;
-using Lattice.Archive.Replay;
 using Lattice.Archive.Timelines;
 using Lattice.Cli.Output;
+using Lattice.Core.Replay;
 
 namespace Lattice.Cli.Archives;
 

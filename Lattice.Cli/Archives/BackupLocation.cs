@@ -77,7 +77,7 @@ internal sealed class BackupLocation : IDisposable
 
             _keys = backup.IsEncrypted ? LoadKeys() : ArchiveKeys.None;
             IEnumerable<byte[]> parts = IsInBucket ? Download(backup) : _store.Read(backup);
-            return new BackupFile(Address, () => new SealedReader(backup, parts, _keys));
+            return backup.AsFile(Address, parts, _keys);
         }
         catch (IOException e)
         {

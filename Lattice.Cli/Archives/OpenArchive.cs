@@ -7,6 +7,7 @@ using Lattice.Archive.Timelines;
 using Lattice.Cli.Backup;
 using Lattice.Cli.Output;
 using Lattice.Core.Disk;
+using Lattice.Core.Replay;
 using Lattice.Core.Storage;
 
 namespace Lattice.Cli.Archives;

@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.IO.Hashing;
 using Lattice.Archive.Format;
-using Lattice.Archive.Replay;
 using Lattice.Cli.Applications;
 using Lattice.Cli.Import;
 using Lattice.Client;
+using Lattice.Core.Replay;
 using Lattice.Core.Snapshots;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Applications;

@@ -3,7 +3,7 @@ using Lattice.Archive.Backups;
 namespace Lattice.Cli.Backup;
 
 /// <summary>
-/// JSON output of <c>lattice backup</c> and <c>lattice backup verify</c>, documented in <c>docs/cli.md</c>. Fields may be added,
+/// JSON output of <c>lattice backup</c> and <c>lattice backup verify</c>, documented in <c>docs/json-output.md</c>. Fields may be added,
 /// never changed or removed.
 /// </summary>
 /// <param name="File">Path of the backup.</param>
@@ -14,7 +14,7 @@ namespace Lattice.Cli.Backup;
 internal sealed record BackupReport(string File, long Bytes, long SnapshotBytes, BackupManifest Backup, double Seconds);
 
 /// <summary>
-/// JSON output of <c>lattice restore</c>, documented in <c>docs/cli.md</c>. Fields may be added, never changed or removed.
+/// JSON output of <c>lattice restore</c>, documented in <c>docs/json-output.md</c>. Fields may be added, never changed or removed.
 /// </summary>
 /// <param name="Node">Id of the restored node.</param>
 /// <param name="File">Path of the backup.</param>

@@ -1,6 +1,6 @@
 using Lattice.Archive.Backups;
-using Lattice.Archive.Replay;
 using Lattice.Cli.Output;
+using Lattice.Core.Replay;
 
 namespace Lattice.Cli.Backup;
 

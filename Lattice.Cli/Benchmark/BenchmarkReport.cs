@@ -2,7 +2,7 @@ using HdrHistogram;
 
 namespace Lattice.Cli.Benchmark;
 
-/// <summary>JSON output of <c>lattice benchmark</c>, documented in <c>docs/cli.md</c>.</summary>
+/// <summary>JSON output of <c>lattice benchmark</c>, documented in <c>docs/json-output.md</c>.</summary>
 internal sealed record BenchmarkReport
 {
     public required double Seconds { get; init; }

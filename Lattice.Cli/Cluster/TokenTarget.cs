@@ -185,7 +185,7 @@ internal sealed class TokenTarget
                 $"The configuration '{path}' has no tokens file, and this command has no token. Nothing was changed. "
                     + $"If the cluster uses tokens, pass the operator's with {OperatorToken.Variable} or --token-file. To switch them on, "
                     + "set tokens_file and cluster_secret_file in [security] of all nodes, for example tokens_file = "
-                    + $"{TomlValue.Quote(Path.Combine(paths.ConfigurationDirectory, "tokens.json"))}, and restart them."
+                    + $"{SettingDefinition.Quote(Path.Combine(paths.ConfigurationDirectory, "tokens.json"))}, and restart them."
             );
     }
 }

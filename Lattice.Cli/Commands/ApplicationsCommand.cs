@@ -6,8 +6,8 @@ using Lattice.Cli.Operations;
 using Lattice.Client.Applications;
 using Lattice.Grains;
 using Lattice.Node.Applications;
-using Lattice.Node.Records;
 using Lattice.Protocol.Applications;
+using Lattice.Silo.Records;
 
 namespace Lattice.Cli.Commands;
 
@@ -86,9 +86,9 @@ internal sealed class ApplicationsCommand(Shell shell)
             : await ApplicationSearch.FindAllAsync(call.Client, cancellation).ToListAsync(cancellation);
         foreach (string service in services)
         {
-            Layout layout = await ReadLayoutAsync(call, service, cancellation);
-            var census = await ApplicationCensus.TakeAsync(call.Client, service, cancellation);
-            ApplicationReport report = await new ApplicationReader(call.Client, service, cancellation).ReadAsync(layout, census);
+            // Explains a missing or damaged layout.
+            await ReadLayoutAsync(call, service, cancellation);
+            ApplicationReport report = await new ApplicationReader(call.Client, service, cancellation).ReadWithCensusAsync();
             IEnumerable<string> lines = call.Json
                 ? [JsonSerializer.Serialize(report, CliJson.Lines.ApplicationReport)]
                 : ApplicationText.LinesOf(report).Select(columns => string.Join('\t', columns.Select(Escape)));

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
-using Lattice.Archive.Replay;
 using Lattice.Archive.Targets;
 using Lattice.Archive.Timelines;
 using Lattice.Cli.Archives;
@@ -10,6 +9,7 @@ using Lattice.Cli.Operations;
 using Lattice.Cli.Output;
 using Lattice.Cli.Status;
 using Lattice.Client;
+using Lattice.Core.Replay;
 using Lattice.Grains;
 
 namespace Lattice.Cli.Commands;

@@ -5,7 +5,7 @@ using Lattice.Archive.Timelines;
 using Lattice.Cli.Archives;
 using Lattice.Cli.Cluster;
 using Lattice.Core.Storage;
-using Lattice.Node.Records;
+using Lattice.Silo.Records;
 
 namespace Lattice.Cli.Commands;
 

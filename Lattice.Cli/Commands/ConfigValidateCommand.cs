@@ -1,8 +1,6 @@
 using System.CommandLine;
 using Lattice.Cli.Configuration;
-using Lattice.Core.Catalog;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Hosting;
 using Lattice.Silo.Security;
 
 namespace Lattice.Cli.Commands;
@@ -28,14 +26,8 @@ internal static class ConfigValidateCommand
                     return ExitCodes.Negative;
                 }
 
-                SystemCatalog? layout = ClusterLayoutFile.TryRead(loaded.Settings);
-                string[] unusable =
-                [
-                    .. BootstrapSettings.Conflicts(loaded.Settings, layout),
-                    .. SecurityFileCheck.Errors(loaded.Settings.Security),
-                    .. loaded.Settings.Archive.KeyErrors(),
-                    .. UnreadableByService(shell, path, loaded.Settings),
-                ];
+                var start = new StartCheck(loaded.Settings);
+                string[] unusable = [.. start.FindErrors(), .. UnreadableByService(shell, path, start)];
                 if (unusable.Length > 0)
                 {
                     SettingsError[] errors = [.. unusable.Select(problem => new SettingsError(path, 0, "", problem))];
@@ -43,14 +35,10 @@ internal static class ConfigValidateCommand
                     return ExitCodes.Negative;
                 }
 
-                IEnumerable<string> ineffective = layout is not null ? BootstrapSettings.Ineffective(loaded.Settings, layout) : [];
-                IEnumerable<string> files = SecurityFileCheck.Warnings(loaded.Settings.Security, DateTimeOffset.UtcNow);
                 string[] warnings =
                 [
                     .. loaded.Warnings,
-                    .. ineffective,
-                    .. files,
-                    .. loaded.Settings.Archive.MissingFiles(),
+                    .. start.FindWarnings(DateTimeOffset.UtcNow),
                     .. RiskySettings.Warnings(loaded.Settings),
                 ];
                 foreach (string warning in warnings)
@@ -66,11 +54,11 @@ internal static class ConfigValidateCommand
     }
 
     /// <summary>Files in the configuration folder are for the systemd service, which does not run as root.</summary>
-    private static IEnumerable<string> UnreadableByService(Shell shell, string path, NodeSettings settings) =>
+    private static IEnumerable<string> UnreadableByService(Shell shell, string path, StartCheck start) =>
         Path.GetDirectoryName(Path.GetFullPath(path)) != Path.GetFullPath(shell.Paths.ConfigurationDirectory)
             ? []
             : ServiceUser
-                .Unreadable([path, .. SecurityFileCheck.Files(settings.Security).Select(f => f.Path), .. settings.Archive.Files])
+                .Unreadable([path, .. start.Files])
                 .Select(file =>
                     $"the service's user '{ServiceUser.Name}' has no permission to read {file}. "
                     + $"Run: chgrp {ServiceUser.Name} {file} && chmod 640 {file}"

@@ -2,8 +2,8 @@ using System.CommandLine;
 using System.Text;
 using System.Text.Json;
 using Lattice.Client;
-using Lattice.Node.Records;
 using Lattice.Silo.Configuration;
+using Lattice.Silo.Records;
 
 namespace Lattice.Cli.Commands;
 

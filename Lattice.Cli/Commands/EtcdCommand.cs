@@ -2,13 +2,10 @@ using System.CommandLine;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text.Json;
-using Google.Protobuf;
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Operations;
 using Lattice.Cli.Output;
 using Lattice.Client;
-using Lattice.Etcd.Mvcc;
-using Lattice.Etcd.Protos;
 using Lattice.Etcd.Snapshots;
 using Lattice.Protocol.Calls;
 
@@ -71,7 +68,7 @@ internal static class EtcdCommand
         }
 
         ulong id = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) | 1;
-        for (int attempt = 1; !await SendAsync(shell, cluster, snapshot.Pieces(id, PieceBytes), cancellation); attempt++)
+        for (int attempt = 1; !await SendAsync(shell, cluster, snapshot.Messages(id, PieceBytes), cancellation); attempt++)
         {
             const string Interrupted = "A change of the leader or another import has interrupted this one.";
             await shell.Error.WriteLineAsync(
@@ -84,10 +81,8 @@ internal static class EtcdCommand
             );
         }
 
-        StoreState state = snapshot.Image.State;
-        AuthState auth = state.Users.State;
-        (long compacted, int leases) = (Math.Max(0, state.Compacted), snapshot.Image.Leases.Length);
-        return new EtcdImportOutput(state.Revision, compacted, snapshot.Keys, leases, auth.Users.Count, auth.Roles.Count, auth.Enabled);
+        SnapshotSummary has = snapshot.Summary;
+        return new EtcdImportOutput(has.Revision, has.Compacted, has.Keys, has.Leases, has.Users, has.Roles, has.RequiresUsers);
     }
 
     private static SnapshotImport Read(string path)
@@ -125,7 +120,7 @@ internal static class EtcdCommand
     private static async Task<bool> SendAsync(
         Shell shell,
         LatticeAdminClient cluster,
-        IEnumerable<ImportPiece> pieces,
+        IEnumerable<(byte[] Message, int ImageBytes, bool IsLast)> pieces,
         CancellationToken cancellation
     )
     {
@@ -133,9 +128,9 @@ internal static class EtcdCommand
         try
         {
             long bytes = 0;
-            foreach (ImportPiece piece in pieces)
+            foreach ((byte[] message, int imageBytes, bool isLast) in pieces)
             {
-                var import = new EtcdImport(piece.ToByteArray(), piece.EndsImage ? Shell.Operator : null);
+                var import = new EtcdImport(message, isLast ? Shell.Operator : null);
                 EtcdResult result = await cluster.ImportEtcdAsync(import, cancellation);
                 if (result.Rejection is { } reason)
                 {
@@ -147,7 +142,7 @@ internal static class EtcdCommand
                     return false;
                 }
 
-                progress.Report(bytes += piece.Data.Length);
+                progress.Report(bytes += imageBytes);
             }
 
             return true;

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Lattice.Grains.Requests;
-using Lattice.Node.Records;
+using Lattice.Silo.Records;
 using Command = System.CommandLine.Command;
 
 namespace Lattice.Cli.Commands;

@@ -5,13 +5,13 @@ using Lattice.Cli.Output;
 using Lattice.Client;
 using Lattice.Client.Applications;
 using Lattice.Grains.Requests;
-using Lattice.Node.Records;
 using Lattice.Protocol.Applications;
+using Lattice.Silo.Records;
 using Command = System.CommandLine.Command;
 
 namespace Lattice.Cli.Commands;
 
-/// <summary>JSON output of <c>lattice grains</c>, documented in <c>docs/cli.md</c>.</summary>
+/// <summary>JSON output of <c>lattice grains</c>, documented in <c>docs/json-output.md</c>.</summary>
 internal sealed record GrainReport(string Service, string State, string Type)
 {
     public long? Records { get; init; }

@@ -4,7 +4,7 @@ using System.Text.Json;
 using Lattice.Cli.Output;
 using Lattice.Client;
 using Lattice.Client.Coordination;
-using Lattice.Node.Records;
+using Lattice.Silo.Records;
 
 namespace Lattice.Cli.Commands;
 

@@ -3,7 +3,7 @@ using System.Text.Json;
 using Lattice.Cli.Operations;
 using Lattice.Client;
 using Lattice.Grains;
-using Lattice.Node.Records;
+using Lattice.Silo.Records;
 
 namespace Lattice.Cli.Commands;
 

@@ -1,9 +1,9 @@
 using Lattice.Cli.Archives;
-using Lattice.Node.Records;
+using Lattice.Silo.Records;
 
 namespace Lattice.Cli.Commands;
 
-/// <summary>JSON output with the number of records that a command counted, deleted or restored. Documented in <c>docs/cli.md</c>.</summary>
+/// <summary>JSON output with the number of records that a command counted or changed. See <c>docs/json-output.md</c>.</summary>
 internal sealed record PrefixReport(string? Prefix, string? PrefixBase64, long Records)
 {
     /// <summary>Number of the records that an exact restore has deleted.</summary>

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
-using Lattice.Node.Records;
+using Lattice.Silo.Records;
 using Operation = Lattice.Grains.Requests.Operation;
 
 namespace Lattice.Cli.Commands;

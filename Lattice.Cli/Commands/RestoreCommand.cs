@@ -7,7 +7,6 @@ using Lattice.Cli.Archives;
 using Lattice.Cli.Backup;
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Output;
-using Lattice.Core.Disk;
 using Lattice.Node.LifeCycle;
 using Lattice.Silo.Configuration;
 
@@ -56,7 +55,7 @@ internal static class RestoreCommand
             async (parsed, cancellation) =>
             {
                 NodeSettings settings = LocalNode.Load(shell, parsed.GetValue(node), parsed.GetValue(config));
-                var disk = new PhysicalDisk();
+                var lifeCycle = NodeLifeCycle.OfStoppedNode(settings);
                 var options = new RestoreOptions(
                     Shell.Operator,
                     parsed.GetValue(force),
@@ -71,12 +70,12 @@ internal static class RestoreCommand
                     return Print(shell, settings, report, warnings, (options, parsed.GetValue(json)));
                 }
 
-                NodeRestore.ThrowIfNotReplaceable(settings, disk);
+                lifeCycle.RequireReplaceable();
                 string beside = Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(settings.Storage.DataDirectory))!;
                 using OpenArchive source = archive.Open(shell, parsed, settings, beside, cancellation);
                 ArchivedMoment moment = await source.FindAsync(parsed.GetValue(archive.At)!.Value);
                 TimelineHeader header = moment.Timeline.Header;
-                new RestoreChecks(settings, disk, options).RequireFit((header.ClusterName, header.ClusterId), source.Address);
+                lifeCycle.RequireFit((header.ClusterName, header.ClusterId), source.Address, options);
                 ReplayReport replay = await source.ExportAsync(moment);
                 RestoreReport restored = Restore(BackupFile.At(source.Exported));
                 return Print(shell, settings, restored with { File = source.Address }, warnings, (options, parsed.GetValue(json)), replay);
@@ -84,7 +83,7 @@ internal static class RestoreCommand
                 RestoreReport Restore(BackupFile backup)
                 {
                     using var progress = new PassDisplay(shell);
-                    RestoredNode done = NodeLifeCycle.OfStoppedNode(settings).Restore(backup, options, progress, cancellation);
+                    RestoredNode done = lifeCycle.Restore(backup, options, progress, cancellation);
                     warnings.AddRange(done.Warnings);
                     return new RestoreReport(settings.Node, backup.Name, done.Backup, done.DataDirectory, done.FormerData)
                     {

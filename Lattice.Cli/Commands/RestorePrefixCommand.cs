@@ -2,14 +2,14 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
 using Lattice.Archive.Backups;
-using Lattice.Archive.Replay;
 using Lattice.Cli.Applications;
 using Lattice.Cli.Archives;
 using Lattice.Cli.Backup;
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Operations;
+using Lattice.Core.Replay;
 using Lattice.Grains;
-using Lattice.Node.Records;
+using Lattice.Silo.Records;
 using ScannedRecord = Lattice.Grains.Requests.ScannedRecord;
 
 namespace Lattice.Cli.Commands;

@@ -3,7 +3,7 @@ using System.Text.Json;
 using Lattice.Cli.Output;
 using Lattice.Client;
 using Lattice.Grains.Requests;
-using Lattice.Node.Records;
+using Lattice.Silo.Records;
 using Command = System.CommandLine.Command;
 
 namespace Lattice.Cli.Commands;

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
-using Lattice.Node.Records;
+using Lattice.Silo.Records;
 
 namespace Lattice.Cli.Commands;
 

@@ -2,7 +2,7 @@ using Lattice.Grains.Access;
 
 namespace Lattice.Cli.Commands;
 
-/// <summary>JSON output of <c>lattice token list</c>, documented in <c>docs/cli.md</c>.</summary>
+/// <summary>JSON output of <c>lattice token list</c>, documented in <c>docs/json-output.md</c>.</summary>
 internal sealed record TokensOutput(IReadOnlyList<TokenOutput> Tokens)
 {
     public static TokensOutput Of(IEnumerable<ListedToken> tokens, DateTimeOffset now) =>

@@ -7,7 +7,7 @@ using Lattice.Cli.Import;
 using Lattice.Cli.Output;
 using Lattice.Client;
 using Lattice.Grains.Requests;
-using Lattice.Node.Records;
+using Lattice.Silo.Records;
 using Command = System.CommandLine.Command;
 
 namespace Lattice.Cli.Commands;

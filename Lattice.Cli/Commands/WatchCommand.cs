@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using Lattice.Cli.Output;
 using Lattice.Client;
-using Lattice.Node.Records;
+using Lattice.Silo.Records;
 
 namespace Lattice.Cli.Commands;
 

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Lattice.Cli.Status;
 using Lattice.Client;
-using Lattice.Node.Status;
+using Lattice.Silo.Status;
 
 namespace Lattice.Cli.Dev;
 

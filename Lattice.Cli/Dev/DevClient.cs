@@ -1,6 +1,6 @@
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Status;
-using Lattice.Node.Status;
+using Lattice.Silo.Status;
 
 namespace Lattice.Cli.Dev;
 

@@ -1,7 +1,7 @@
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Output;
 using Lattice.Cli.Status;
-using Lattice.Node.Status;
+using Lattice.Silo.Status;
 using Spectre.Console;
 
 namespace Lattice.Cli.Dev;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Lattice.Cli.Cluster;
 using Lattice.Client;
-using Lattice.Node.Status;
+using Lattice.Silo.Status;
 
 namespace Lattice.Cli.Dev;
 

@@ -1,11 +1,11 @@
 using System.Security.Cryptography;
 using System.Text;
 using Lattice.Archive.Format;
-using Lattice.Archive.Replay;
 using Lattice.Cli.Archives;
 using Lattice.Cli.Cluster;
 using Lattice.Client;
-using Lattice.Node.Status;
+using Lattice.Core.Replay;
+using Lattice.Silo.Status;
 
 namespace Lattice.Cli.Dev;
 

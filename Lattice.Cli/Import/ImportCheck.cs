@@ -69,7 +69,7 @@ internal static class ImportCheck
         }
 
         string sizes = $"The key has {HumanText.Bytes(record.Key.Length)} and the value {HumanText.Bytes(record.Value.Length)}";
-        if (record.Key.Length > LimitSettings.LargestKey || record.Value.Length > LimitSettings.LargestValue)
+        if (record.Key.Length > ServerSettings.LargestKey || record.Value.Length > ServerSettings.LargestValue)
         {
             throw new ImportLineException($"{sizes}, more than any cluster accepts. Split the record.") { Line = record.Line };
         }

@@ -1,6 +1,6 @@
 namespace Lattice.Cli.Import;
 
-/// <summary>JSON output of <c>lattice import</c>, documented in <c>docs/cli.md</c>.</summary>
+/// <summary>JSON output of <c>lattice import</c>, documented in <c>docs/json-output.md</c>.</summary>
 /// <param name="File">The imported file; <c>-</c> for standard input.</param>
 /// <param name="Complete">Whether the whole file was imported, or is valid.</param>
 /// <param name="Records">Number of records written; with <c>--dry-run</c>, number of valid records.</param>

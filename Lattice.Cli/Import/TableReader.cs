@@ -1,8 +1,8 @@
 using System.Text;
 using CsvHelper;
-using Lattice.Archive.Backups;
 using Lattice.Cli.Output;
-using Lattice.Node.Records;
+using Lattice.Protocol;
+using Lattice.Silo.Records;
 
 namespace Lattice.Cli.Import;
 

@@ -4,8 +4,8 @@ using System.Text.Json;
 using Lattice.Cli.Cluster;
 using Lattice.Client;
 using Lattice.Grains;
-using Lattice.Node.Status;
 using Lattice.Protocol.Threading;
+using Lattice.Silo.Status;
 
 namespace Lattice.Cli.Operations;
 

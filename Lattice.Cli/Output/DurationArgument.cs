@@ -1,5 +1,5 @@
 using System.CommandLine.Parsing;
-using Lattice.Node.Records;
+using Lattice.Silo.Records;
 
 namespace Lattice.Cli.Output;
 

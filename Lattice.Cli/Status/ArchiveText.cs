@@ -1,6 +1,6 @@
 using System.Globalization;
 using Lattice.Cli.Output;
-using Lattice.Node.Status;
+using Lattice.Silo.Status;
 
 namespace Lattice.Cli.Status;
 

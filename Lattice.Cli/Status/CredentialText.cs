@@ -3,7 +3,7 @@ using System.Text;
 using Lattice.Cli.Output;
 using Lattice.Grains;
 using Lattice.Grains.Access;
-using Lattice.Node.Status;
+using Lattice.Silo.Status;
 
 namespace Lattice.Cli.Status;
 

@@ -1,4 +1,4 @@
-using Lattice.Node.Status;
+using Lattice.Silo.Status;
 
 namespace Lattice.Cli.Status;
 

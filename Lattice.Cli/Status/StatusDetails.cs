@@ -2,6 +2,7 @@ using System.Globalization;
 using Lattice.Cli.Output;
 using Lattice.Grains;
 using Lattice.Node.Status;
+using Lattice.Silo.Status;
 using Spectre.Console;
 
 namespace Lattice.Cli.Status;

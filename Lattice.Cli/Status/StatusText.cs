@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using Lattice.Cli.Output;
 using Lattice.Grains;
-using Lattice.Node.Status;
+using Lattice.Silo.Status;
 
 namespace Lattice.Cli.Status;
 

@@ -2,6 +2,7 @@ using Lattice.Cli.Output;
 using Lattice.Core.Verification;
 using Lattice.Grains;
 using Lattice.Node.Status;
+using Lattice.Silo.Status;
 
 namespace Lattice.Cli.Status;
 

@@ -9,10 +9,10 @@ namespace Lattice.Core.Catalog;
 public sealed record ClusterLevel
 {
     /// <summary>Key of the record in the system group.</summary>
-    public const string Key = "cluster/level";
+    internal const string Key = "cluster/level";
 
     /// <summary>No level has been set yet.</summary>
-    public static ClusterLevel Unset { get; } = new();
+    internal static ClusterLevel Unset { get; } = new();
 
     /// <summary>Format version of the record.</summary>
     public int Version { get; init; } = 1;
@@ -26,9 +26,9 @@ public sealed record ClusterLevel
     /// <summary>Time since when all members support it, in milliseconds since 1970.</summary>
     public long NextSinceMs { get; init; }
 
-    public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, CatalogJson.Default.ClusterLevel);
+    internal byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, CatalogJson.Default.ClusterLevel);
 
     /// <exception cref="CatalogFormatException">The record has a newer format, or is damaged.</exception>
-    public static ClusterLevel Decode(ReadOnlySpan<byte> value) =>
+    internal static ClusterLevel Decode(ReadOnlySpan<byte> value) =>
         SystemRecord.Decode(Key, value, CatalogJson.Default.ClusterLevel, static l => l.Version);
 }

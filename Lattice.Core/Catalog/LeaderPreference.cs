@@ -9,9 +9,9 @@ namespace Lattice.Core.Catalog;
 public sealed record LeaderPreference
 {
     /// <summary>Key of the record in the system group.</summary>
-    public const string Key = "cluster/leaders";
+    internal const string Key = "cluster/leaders";
 
-    public static LeaderPreference None { get; } = new();
+    internal static LeaderPreference None { get; } = new();
 
     /// <summary>Format version of the record.</summary>
     public int Version { get; init; } = 1;
@@ -19,9 +19,9 @@ public sealed record LeaderPreference
     /// <summary>The node; 0: none.</summary>
     public int Node { get; init; }
 
-    public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, CatalogJson.Default.LeaderPreference);
+    internal byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, CatalogJson.Default.LeaderPreference);
 
     /// <exception cref="CatalogFormatException">The record has a newer format, or is damaged.</exception>
-    public static LeaderPreference Decode(ReadOnlySpan<byte> value) =>
+    internal static LeaderPreference Decode(ReadOnlySpan<byte> value) =>
         SystemRecord.Decode(Key, value, CatalogJson.Default.LeaderPreference, static p => p.Version);
 }

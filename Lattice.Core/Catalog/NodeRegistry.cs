@@ -10,9 +10,9 @@ namespace Lattice.Core.Catalog;
 public sealed record NodeRegistry
 {
     /// <summary>Key of the record in the system group.</summary>
-    public const string Key = "cluster/nodes";
+    internal const string Key = "cluster/nodes";
 
-    public static NodeRegistry Empty { get; } = new();
+    internal static NodeRegistry Empty { get; } = new();
 
     /// <summary>Format version of the record.</summary>
     public int Version { get; init; } = 1;
@@ -20,9 +20,9 @@ public sealed record NodeRegistry
     /// <summary>Address of each node for the other nodes, host:port, by node id.</summary>
     public ImmutableSortedDictionary<int, string> Addresses { get; init; } = ImmutableSortedDictionary<int, string>.Empty;
 
-    public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, CatalogJson.Default.NodeRegistry);
+    internal byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, CatalogJson.Default.NodeRegistry);
 
     /// <exception cref="CatalogFormatException">The record has a newer format, or is damaged.</exception>
-    public static NodeRegistry Decode(ReadOnlySpan<byte> value) =>
+    internal static NodeRegistry Decode(ReadOnlySpan<byte> value) =>
         SystemRecord.Decode(Key, value, CatalogJson.Default.NodeRegistry, static r => r.Version);
 }

@@ -14,7 +14,7 @@ public readonly record struct SlotRange(int First, uint Group);
 public readonly record struct SlotSpan(int First, int End)
 {
     /// <summary>Whether the span has a slot.</summary>
-    public bool Contains(int slot) => slot >= First && slot < End;
+    internal bool Contains(int slot) => slot >= First && slot < End;
 }
 
 /// <summary>Slots that are to move from one group to another. The leader of the source moves them.</summary>
@@ -160,10 +160,10 @@ public sealed record SystemCatalog
     /// <summary>The node that should lead a group; 0 if the group has no placement and no node was chosen.</summary>
     /// <param name="group">The group.</param>
     /// <param name="chosen">Node that an operator chose to lead all groups; 0: none.</param>
-    public int PreferredLeaderOf(uint group, int chosen) => IsOn(group, chosen) ? chosen : NodesOf(group)[0];
+    internal int PreferredLeaderOf(uint group, int chosen) => IsOn(group, chosen) ? chosen : NodesOf(group)[0];
 
     /// <summary>The configuration with which a group begins.</summary>
-    public Configuration FirstMembersOf(GroupRecord group) =>
+    internal Configuration FirstMembersOf(GroupRecord group) =>
         new()
         {
             ClusterId = ClusterId,
@@ -195,7 +195,7 @@ public sealed record SystemCatalog
     }
 
     /// <summary>Sets the replicas of a new cluster, and places each group on some nodes from all over the list of members.</summary>
-    public SystemCatalog WithFirstPlacement(int replicas, Configuration system)
+    internal SystemCatalog WithFirstPlacement(int replicas, Configuration system)
     {
         int members = system.Voters.Count;
         int count = Math.Min(FirstNodes, members);
@@ -225,7 +225,7 @@ public sealed record SystemCatalog
 
     /// <summary>Assigns the slots of the first move to their new group.</summary>
     /// <param name="nowMs">Time in milliseconds since 1970.</param>
-    public SystemCatalog Reassign(ulong nowMs)
+    internal SystemCatalog Reassign(ulong nowMs)
     {
         SlotMoveOrder move = Moves[0];
         var map = ImmutableArray.CreateBuilder<SlotRange>();
@@ -253,13 +253,13 @@ public sealed record SystemCatalog
         Former.Any(former => former.From == move.To && former.Slots.Any(a => move.Slots.Any(b => a.First < b.End && b.First < a.End)));
 
     /// <summary>Removes the first move, which is complete.</summary>
-    public SystemCatalog CompleteMove() => this with { Moves = Moves.RemoveAt(0), LastMove = Moves[0].Id };
+    internal SystemCatalog CompleteMove() => this with { Moves = Moves.RemoveAt(0), LastMove = Moves[0].Id };
 
     /// <summary>
     /// Creates the catalog of a new cluster: <paramref name="shards"/> groups with equal slot ranges, on the system group's
     /// members.
     /// </summary>
-    public static SystemCatalog CreateNew(string name, Configuration system, int shards, StateLimits limits)
+    internal static SystemCatalog CreateNew(string name, Configuration system, int shards, StateLimits limits)
     {
         var groups = ImmutableArray.CreateBuilder<GroupRecord>(shards);
         var slots = ImmutableArray.CreateBuilder<SlotRange>(shards);

@@ -1,3 +1,4 @@
+using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
 using Lattice.Protocol;
 using Lattice.Protocol.Changes;
@@ -19,7 +20,7 @@ public sealed record Violation(string Action, List<int>? Requests = null)
 }
 
 /// <summary>Checks every key of a client's batch against the permissions of its token. What cannot be parsed is rejected.</summary>
-internal static class BatchPermissions
+public static class BatchPermissions
 {
     private static readonly Violation Malformed = new("send a malformed batch");
 
@@ -27,8 +28,9 @@ internal static class BatchPermissions
     private static ParsedCommand? _parsed;
 
     /// <summary>Returns null if all commands are permitted.</summary>
-    public static Violation? CheckWrites(ReadOnlySpan<byte> batch, Permissions permissions)
+    public static Violation? CheckWrites(ReadOnlySpan<byte> batch, TokenRecord token)
     {
+        var permissions = Permissions.Of(token);
         if (IsUnrestricted(batch, permissions.Writable, permissions))
         {
             return null;
@@ -55,8 +57,9 @@ internal static class BatchPermissions
     }
 
     /// <summary>Returns null if all queries are permitted.</summary>
-    public static Violation? CheckQueries(ReadOnlyMemory<byte> batch, Permissions permissions)
+    public static Violation? CheckQueries(ReadOnlyMemory<byte> batch, TokenRecord token)
     {
+        var permissions = Permissions.Of(token);
         ReadOnlySpan<byte> bytes = batch.Span;
         if (IsUnrestricted(bytes, permissions.Readable, permissions))
         {
@@ -95,8 +98,16 @@ internal static class BatchPermissions
         return isKnown && reader.AtEnd ? found : Malformed;
     }
 
+    /// <summary>Returns null if a token may read, or else write, the keys from one to another, exclusive.</summary>
+    public static Violation? CheckRange(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, TokenRecord token, bool isWrite)
+    {
+        var permissions = Permissions.Of(token);
+        string? action = isWrite ? CheckRange("write", from, to, permissions.Writable) : CheckRange("read", from, to, permissions.Readable);
+        return action is null ? null : new Violation(action);
+    }
+
     /// <summary>Returns the action if a range exceeds the permitted keys; null if it does not.</summary>
-    public static string? CheckRange(string verb, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, KeyRanges permitted) =>
+    private static string? CheckRange(string verb, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, KeyRanges permitted) =>
         permitted.Covers(from, to) ? null
         : SystemKeys.IsSystem(from) ? "list the records of a lease of another token"
         : $"{verb} the keys from {(from.IsEmpty ? "the first" : CommandRules.Show(from))} "

@@ -6,7 +6,7 @@ namespace Lattice.Core.Commands;
 /// Finds the commands that a quota rejects. Deletes always pass, and so do the commands that keep a lease or a lock, or
 /// finish a transaction.
 /// </summary>
-internal static class BatchQuotas
+public static class BatchQuotas
 {
     // The answer to a delete has its key.
     private const int SmallReceiptBytes = 4 << 10;

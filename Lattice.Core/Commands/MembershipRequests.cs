@@ -8,7 +8,7 @@ namespace Lattice.Core.Commands;
 /// Recognizes the requests with which the silos of an Orleans application keep their membership. They read and replace one record,
 /// <c>SERVICE/members/CLUSTER</c>. Other silos would declare a silo dead whose quota rejects them.
 /// </summary>
-internal static class MembershipRequests
+public static class MembershipRequests
 {
     /// <summary>Returns the numbers of the commands that replace a membership table.</summary>
     public static List<int> InWrites(ReadOnlySpan<byte> batch) => CommandSearch.Find(batch, ReplacesTable);

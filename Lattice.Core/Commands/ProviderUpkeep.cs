@@ -11,7 +11,7 @@ namespace Lattice.Core.Commands;
 /// The move of a failed event is not among them. Its subscriber has probably failed because of the quota, so the event is better off
 /// in its queue than among the dead letters.
 /// </remarks>
-internal static class ProviderUpkeep
+public static class ProviderUpkeep
 {
     /// <summary>Returns the numbers of these commands.</summary>
     public static List<int> InWrites(ReadOnlySpan<byte> batch) => CommandSearch.Find(batch, IsUpkeep);

@@ -3,6 +3,10 @@ namespace Lattice.Core.Commands;
 /// <summary>Tells whether a write batch can be retried after its outcome was lost.</summary>
 public static class RetrySafety
 {
+    /// <summary>Returns the client to whose session a write batch belongs; zero if it has none, or is malformed.</summary>
+    public static UInt128 ClientOf(ReadOnlySpan<byte> batch) =>
+        WriteBatchReader.TryReadHeader(batch, out WriteBatchReader header) ? header.Client : UInt128.Zero;
+
     /// <summary>
     /// True if the batch belongs to a session and each command has a sequence number. The state machine then answers a retry with
     /// the first result.

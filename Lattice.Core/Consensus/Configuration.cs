@@ -20,7 +20,7 @@ public sealed record Configuration
     public static Configuration Empty { get; } = new();
 
     /// <summary>Cluster id; 0 before the bootstrap.</summary>
-    public ulong ClusterId { get; init; }
+    internal ulong ClusterId { get; init; }
 
     /// <summary>Accepted incarnation of every voter and learner, by node id.</summary>
     public ImmutableSortedDictionary<int, ulong> Incarnations { get; init; } = ImmutableSortedDictionary<int, ulong>.Empty;
@@ -35,7 +35,7 @@ public sealed record Configuration
     public ImmutableSortedSet<int> Learners { get; init; } = [];
 
     /// <summary>Outgoing voters that become learners when the joint configuration ends.</summary>
-    public ImmutableSortedSet<int> LearnersNext { get; init; } = [];
+    internal ImmutableSortedSet<int> LearnersNext { get; init; } = [];
 
     /// <summary>Removed nodes. They are recorded so that an outdated configuration file cannot add them again.</summary>
     public ImmutableSortedSet<int> Removed { get; init; } = [];

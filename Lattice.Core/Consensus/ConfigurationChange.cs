@@ -33,7 +33,7 @@ public readonly record struct MemberChange(MemberChangeKind Kind, int Node, ulon
 /// <param name="Changes">At most one change per node.</param>
 public sealed record ConfigurationChange(ImmutableArray<MemberChange> Changes)
 {
-    public static ConfigurationChange Voter(int node, ulong incarnation) =>
+    internal static ConfigurationChange Voter(int node, ulong incarnation) =>
         new([new MemberChange(MemberChangeKind.Voter, node, incarnation)]);
 
     public static ConfigurationChange Learner(int node, ulong incarnation) =>
@@ -49,7 +49,7 @@ public sealed record ConfigurationChange(ImmutableArray<MemberChange> Changes)
     /// incarnation is accepted as a voter: nothing was ever counted for it, so nothing can be lost. Any other node becomes a
     /// learner under its new incarnation, and the old one loses its vote. The learner is promoted once it has caught up.
     /// </summary>
-    public static ConfigurationChange? NextStepToAdd(Configuration current, Member joining)
+    internal static ConfigurationChange? NextStepToAdd(Configuration current, Member joining)
     {
         if (current.Removed.Contains(joining.Node) || current.Accepts(joining.Node, joining.Incarnation))
         {
@@ -65,7 +65,7 @@ public sealed record ConfigurationChange(ImmutableArray<MemberChange> Changes)
     /// The resulting configuration, joint or final. Null if the change is not valid for <paramref name="current"/> or changes
     /// nothing.
     /// </summary>
-    public Configuration? ApplyTo(Configuration current)
+    internal Configuration? ApplyTo(Configuration current)
     {
         if (current.IsJoint || current.IsEmpty || Changes.IsDefaultOrEmpty)
         {

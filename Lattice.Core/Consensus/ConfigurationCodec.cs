@@ -12,7 +12,7 @@ namespace Lattice.Core.Consensus;
 public static class ConfigurationCodec
 {
     /// <summary>Newest version of the format.</summary>
-    public const byte Version = 2;
+    internal const byte Version = 2;
 
     private const byte PlainVersion = 1;
 
@@ -177,4 +177,4 @@ public static class ConfigurationCodec
 }
 
 /// <summary>Thrown for bytes that are not a valid <see cref="Configuration"/>.</summary>
-public sealed class ConfigurationFormatException(string message) : Exception(message);
+internal sealed class ConfigurationFormatException(string message) : Exception(message);

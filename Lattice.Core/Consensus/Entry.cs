@@ -25,10 +25,10 @@ public sealed record Entry(ulong Index, ulong Term, EntryKind Kind, ReadOnlyMemo
     /// <summary>
     /// End-to-end checksum of the entry: computed on creation, stored in the log, sent with messages, and verified at every use.
     /// </summary>
-    public ulong Checksum { get; } = CheckOf(Index, Term, Kind, Data.Span);
+    internal ulong Checksum { get; } = CheckOf(Index, Term, Kind, Data.Span);
 
     /// <summary>Whether the entry still matches its checksum.</summary>
-    public bool IsChecksumValid => Checksum == CheckOf(Index, Term, Kind, Data.Span);
+    internal bool IsChecksumValid => Checksum == CheckOf(Index, Term, Kind, Data.Span);
 
     /// <summary>Size for batch and flow-control limits: the payload and a fixed overhead.</summary>
     public int Size => Data.Length + 24;
@@ -51,5 +51,5 @@ public readonly record struct LogPosition(ulong Index, ulong Term)
     /// <summary>
     /// Whether a log that ends here is at least as up-to-date as one that ends at <paramref name="other"/> (Raft paper, 5.4.1).
     /// </summary>
-    public bool IsAtLeast(LogPosition other) => Term > other.Term || (Term == other.Term && Index >= other.Index);
+    internal bool IsAtLeast(LogPosition other) => Term > other.Term || (Term == other.Term && Index >= other.Index);
 }

@@ -6,7 +6,7 @@ namespace Lattice.Core.Consensus;
 /// return, and the group would lose every write since.
 /// </summary>
 /// <remarks>Only feature levels without histories need this.</remarks>
-internal static class ForcedTerms
+public static class ForcedTerms
 {
     // More terms than a log lags behind through ordinary elections, since a pre-vote precedes each of them.
     private const ulong Gap = 1_000_000;
@@ -16,7 +16,7 @@ internal static class ForcedTerms
     /// <param name="nowUs">
     /// Microseconds since 1970; 0: unknown. The time puts this election after an earlier forced one that only absent nodes know.
     /// </param>
-    public static ulong Next(ulong known, ulong nowUs) => Math.Max(known + (2 * Gap), nowUs);
+    internal static ulong Next(ulong known, ulong nowUs) => Math.Max(known + (2 * Gap), nowUs);
 
     /// <summary>Whether a replica has heard of a forced election, and has none of the entries that followed it.</summary>
     /// <param name="term">The replica's term.</param>

@@ -4,4 +4,4 @@ namespace Lattice.Core.Consensus;
 /// <param name="Term">Latest term seen.</param>
 /// <param name="Vote">Candidate that received this replica's vote in <paramref name="Term"/>; 0: none.</param>
 /// <param name="Commit">Highest index known to be committed. Losing it costs time but is safe.</param>
-public readonly record struct HardState(ulong Term, int Vote, ulong Commit);
+internal readonly record struct HardState(ulong Term, int Vote, ulong Commit);

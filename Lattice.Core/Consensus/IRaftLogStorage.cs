@@ -4,7 +4,7 @@ namespace Lattice.Core.Consensus;
 /// The part of a group's log that was handed to storage, as <c>RaftNode</c> reads it. Appended entries are visible at once. Their
 /// durability is reported separately, with <c>RaftNode.Persisted</c>. Called only from the group's loop.
 /// </summary>
-public interface IRaftLogStorage
+internal interface IRaftLogStorage
 {
     /// <summary>Index of the first readable entry: <see cref="Compacted"/> plus one.</summary>
     ulong FirstIndex { get; }

@@ -4,7 +4,7 @@ namespace Lattice.Core.Consensus;
 /// Rules that hold in every correct group. They are always checked at run time. The numbers are sent between nodes and never change
 /// their meaning.
 /// </summary>
-public enum Invariant : byte
+internal enum Invariant : byte
 {
     None = 0,
 

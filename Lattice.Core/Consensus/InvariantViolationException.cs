@@ -4,7 +4,7 @@ namespace Lattice.Core.Consensus;
 /// Thrown when a replica finds two facts that cannot both be true in Raft. Continuing could lose or fork acknowledged writes, so
 /// the replica must stop. The step that found it has changed nothing on disk.
 /// </summary>
-public sealed class InvariantViolationException : Exception
+internal sealed class InvariantViolationException : Exception
 {
     /// <param name="rule">The violated invariant.</param>
     /// <param name="seen">The observed fact, as a sentence without its full stop.</param>

@@ -78,7 +78,7 @@ public enum MessageKind : byte
 /// <summary>A message between two replicas of a group. Immutable. Fields that a kind does not use keep their defaults.</summary>
 public sealed record Message
 {
-    public Message() { }
+    internal Message() { }
 
     [SetsRequiredMembers]
     internal Message(MessageKind kind, RaftCore from, int to) =>
@@ -87,80 +87,80 @@ public sealed record Message
     public required MessageKind Kind { get; init; }
 
     /// <summary>Node id of the sender.</summary>
-    public int From { get; init; }
+    internal int From { get; init; }
 
     /// <summary>
     /// Incarnation of the sender. A replica whose log was lost or restored gets a new one. Messages of an incarnation other than
     /// the configured one do not count towards a majority.
     /// </summary>
-    public ulong FromIncarnation { get; init; }
+    internal ulong FromIncarnation { get; init; }
 
     /// <summary>Node id of the receiver.</summary>
     public int To { get; init; }
 
     /// <summary>Term of the sender. PreVote: the term that it would campaign in. 0 for messages outside of terms.</summary>
-    public ulong Term { get; init; }
+    internal ulong Term { get; init; }
 
     /// <summary>
     /// Append: index before the first entry. AppendReply: last acknowledged index. Vote requests: last index of the candidate.
     /// Heartbeat: additional ticks until the next one, if the group is quiescent. Other kinds use it in their own way.
     /// </summary>
-    public ulong Index { get; init; }
+    internal ulong Index { get; init; }
 
     /// <summary>
     /// Term of the entry at <see cref="Index"/>. Heartbeat: the last entry that every member has, or 0. The replica sets that, and Raft
     /// ignores it.
     /// </summary>
-    public ulong LogTerm { get; init; }
+    internal ulong LogTerm { get; init; }
 
     /// <summary>
     /// Commit index of the sender. In a heartbeat it is limited to the entries that the receiver is known to hold. RecoveryVoteReply:
     /// <see cref="RecoveryAnswer.Quorum"/>.
     /// </summary>
-    public ulong Commit { get; init; }
+    internal ulong Commit { get; init; }
 
     /// <summary>
     /// Whether the reply rejects the request. Digest: whether the sender knows that replicas differ at the entry. HeartbeatReply: whether
     /// the sender declines leadership.
     /// </summary>
-    public bool Reject { get; init; }
+    internal bool Reject { get; init; }
 
     /// <summary>
     /// Rejected append: highest index at which the logs may agree. Vote requests: incarnation that is asked for its vote. Vote
     /// replies: 1 if the sender knows of a cluster. Heartbeat: tick of the leader, repeated by the reply. ReadIndex: nonce of
     /// the requesting replica. RecoveryVoteReply: a <see cref="RecoveryAnswerKind"/>.
     /// </summary>
-    public ulong HintIndex { get; init; }
+    internal ulong HintIndex { get; init; }
 
     /// <summary>
     /// Rejected append: term of the follower's entry at <see cref="HintIndex"/>. Vote requests and replies: term of the entry at
     /// <see cref="Commit"/>. Vote requests of a bootstrap: hash of the bootstrap peers. Heartbeat: incarnation of the receiver in
     /// the leader's configuration. RecoveryVoteReply: term of the sender.
     /// </summary>
-    public ulong HintTerm { get; init; }
+    internal ulong HintTerm { get; init; }
 
     /// <summary>
     /// Opaque number that a reply repeats: heartbeat round, read or chunk stream. VoteReply: incarnation of the candidate. Append:
     /// 1 if no reply is needed. Digest: 1 if the digest of the receiver is requested.
     /// </summary>
-    public ulong Context { get; init; }
+    internal ulong Context { get; init; }
 
     /// <summary>Whether the sender has never belonged to a cluster. Only such nodes may bootstrap one together.</summary>
-    public bool IsBootstrap { get; init; }
+    internal bool IsBootstrap { get; init; }
 
     /// <summary>
     /// Whether the campaign was started by a leader's <see cref="MessageKind.TimeoutNow"/>. Voters then ignore the leader's lease.
     /// </summary>
-    public bool Transfer { get; init; }
+    internal bool Transfer { get; init; }
 
     /// <summary>
     /// HeartbeatReply: whether the sender's volume is too full for more writes, so that it should not lead. Set by the replica;
     /// Raft ignores it.
     /// </summary>
-    public bool IsDiskFull { get; init; }
+    internal bool IsDiskFull { get; init; }
 
     /// <summary>Heartbeat: offer to hibernate. HeartbeatReply: agreement. Set by the replica; Raft ignores it.</summary>
-    public bool Hibernate { get; init; }
+    internal bool Hibernate { get; init; }
 
     /// <summary>
     /// Whether the message may wait for the next urgent message to the same peer, or for the next tick. Not part of the wire
@@ -170,7 +170,7 @@ public sealed record Message
 
     public IReadOnlyList<Entry> Entries { get; init; } = [];
 
-    public SnapshotMetadata? Snapshot { get; init; }
+    internal SnapshotMetadata? Snapshot { get; init; }
 
     /// <summary>Snapshot chunk, bitmap of groups, or state digest. An empty digest means that the sender does not know it.</summary>
     public ReadOnlyMemory<byte> Data { get; init; }

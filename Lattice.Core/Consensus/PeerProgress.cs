@@ -1,7 +1,7 @@
 namespace Lattice.Core.Consensus;
 
 /// <summary>Replication mode of a member.</summary>
-public enum ProgressState : byte
+internal enum ProgressState : byte
 {
     /// <summary>It is unknown where the logs agree: one append at a time.</summary>
     Probe = 0,
@@ -25,7 +25,7 @@ public enum ProgressState : byte
 /// </param>
 /// <param name="Inflight">Number of in-flight appends.</param>
 /// <param name="HasOtherHistory">Whether the member has acknowledged an entry that the leader's log does not have.</param>
-public readonly record struct PeerProgress(
+internal readonly record struct PeerProgress(
     int Node,
     ulong Incarnation,
     bool IsVoter,

@@ -6,7 +6,7 @@ namespace Lattice.Core.Consensus;
 /// after an <see cref="InvariantViolationException"/>.
 /// </summary>
 /// <remarks>Implements Ongaro's dissertation, "Consensus: Bridging Theory and Practice" (2014). Comments cite its sections.</remarks>
-public sealed class RaftNode
+internal sealed class RaftNode
 {
     private readonly RaftCore _core;
     private readonly MessageGate _gate;

@@ -1,7 +1,7 @@
 namespace Lattice.Core.Consensus;
 
 /// <summary>Raft settings of one replica. Immutable; times are in ticks of the caller's clock.</summary>
-public sealed record RaftOptions
+internal sealed record RaftOptions
 {
     /// <summary>Node id, from 1.</summary>
     public required int Node { get; init; }

@@ -30,7 +30,7 @@ public enum RaftRole : byte
 /// <param name="Index">
 /// Read index (dissertation, 6.4). 0: rejected, because the leader is unknown, changed or did not answer, or too many reads wait.
 /// </param>
-public readonly record struct ReadState(ulong Context, ulong Index)
+internal readonly record struct ReadState(ulong Context, ulong Index)
 {
     /// <summary>Whether the read was rejected and has to be retried.</summary>
     public bool Refused => Index == 0;
@@ -42,7 +42,7 @@ public readonly record struct ReadState(ulong Context, ulong Index)
 /// <see cref="Messages"/> at once, and <see cref="MessagesAfterPersist"/> when the write is durable. Apply <see cref="Committed"/>
 /// at any time after that.
 /// </summary>
-public sealed record Ready
+internal sealed record Ready
 {
     /// <summary>New hard state; null if unchanged since the last <see cref="Ready"/>.</summary>
     public HardState? HardState { get; init; }

@@ -1,7 +1,7 @@
 namespace Lattice.Core.Consensus;
 
 /// <summary>Answer of a node to a proposed recovery.</summary>
-public enum RecoveryAnswerKind : byte
+internal enum RecoveryAnswerKind : byte
 {
     /// <summary>No answer yet.</summary>
     Silent = 0,
@@ -28,7 +28,7 @@ public enum RecoveryAnswerKind : byte
 /// <param name="Kind">The answer.</param>
 /// <param name="Last">Last entry of the node's log.</param>
 /// <param name="Quorum">Votes that the node needs in an election; 0 unless it is a voter that has kept its data.</param>
-public readonly record struct RecoveryAnswer(int Node, ulong Incarnation, RecoveryAnswerKind Kind, LogPosition Last, int Quorum = 0);
+internal readonly record struct RecoveryAnswer(int Node, ulong Incarnation, RecoveryAnswerKind Kind, LogPosition Last, int Quorum = 0);
 
 /// <summary>
 /// Determines whether a group without a leader can be recovered. After a complete loss the members run under new incarnations, so

@@ -110,7 +110,7 @@ public sealed class DataDirectoryInUseException : IOException
         ProcessId = processId;
     }
 
-    public string Directory { get; }
+    internal string Directory { get; }
 
     /// <summary>Process that holds the lock; null: unknown.</summary>
     public int? ProcessId { get; }

@@ -33,7 +33,7 @@ public static partial class DiskSync
 
     /// <summary>Makes the content and the length of a file durable.</summary>
     /// <exception cref="DiskFailedException">The sync failed.</exception>
-    public static void SyncData(SafeFileHandle file, string path) => Sync(file, path, Scope.Data);
+    internal static void SyncData(SafeFileHandle file, string path) => Sync(file, path, Scope.Data);
 
     /// <summary>Makes a file durable, with the stream's buffer, and with its mode and owner.</summary>
     /// <exception cref="IOException">The write or the sync failed.</exception>

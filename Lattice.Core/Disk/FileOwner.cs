@@ -22,7 +22,7 @@ public static class FileOwner
     /// Gives a directory and all its contents the owner and the group of another directory, and the directory itself its
     /// permissions.
     /// </summary>
-    public static void Copy(string from, string to)
+    internal static void Copy(string from, string to)
     {
         (uint user, uint group) = Posix.OwnerOf(from);
         foreach (string path in Directory.EnumerateFileSystemEntries(to, "*", SearchOption.AllDirectories).Prepend(to))

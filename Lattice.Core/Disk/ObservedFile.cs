@@ -1,7 +1,7 @@
 namespace Lattice.Core.Disk;
 
 /// <summary>Reports the size of each read of a file, to show progress or to limit the rate.</summary>
-internal sealed class ObservedFile(IDiskFile file, Action<int> observe) : ReadOnlyFile
+public sealed class ObservedFile(IDiskFile file, Action<int> observe) : ReadOnlyFile
 {
     public override long Length => file.Length;
 

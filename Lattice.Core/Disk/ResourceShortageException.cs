@@ -4,4 +4,4 @@ namespace Lattice.Core.Disk;
 /// Thrown when the system has no file descriptor or memory left for an access. The file may be intact, and the access may succeed
 /// later.
 /// </summary>
-public sealed class ResourceShortageException(string message, Exception? inner = null) : IOException(message, inner);
+internal sealed class ResourceShortageException(string message, Exception? inner = null) : IOException(message, inner);

@@ -4,11 +4,11 @@ namespace Lattice.Core.Disk;
 /// Replaces the content of a directory that cannot be renamed, because it is a mount point. That takes many steps, so a marker file says
 /// that the content is neither the former nor the new one.
 /// </summary>
-internal sealed class VolumeSwap(IDisk disk, string directory)
+public sealed class VolumeSwap(IDisk disk, string directory)
 {
-    public const string PreparedName = "restoring";
+    internal const string PreparedName = "restoring";
     public const string FormerPrefix = "before-restore-";
-    public const string MarkerName = "restore-unfinished";
+    internal const string MarkerName = "restore-unfinished";
 
     private const int MaxNameBytes = 255;
 

@@ -80,7 +80,7 @@ public enum DivergenceVerdict
 /// <param name="Own">The row on this replica; null: there is none.</param>
 /// <param name="Expected">The expected row; null: there must be none, or it is unknown.</param>
 /// <param name="IsExpectedKnown">Whether <paramref name="Expected"/> is known.</param>
-public sealed record DivergentRecord(
+internal sealed record DivergentRecord(
     ReadOnlyMemory<byte> Key,
     ReadOnlyMemory<byte>? Own,
     ReadOnlyMemory<byte>? Expected,
@@ -129,14 +129,14 @@ public sealed record DivergenceChecks
 }
 
 /// <param name="Digest">Digest of the state after the entry.</param>
-public readonly record struct ReplicaDigest(int Node, ulong Index, UInt128 Digest);
+internal readonly record struct ReplicaDigest(int Node, ulong Index, UInt128 Digest);
 
 /// <summary>A bucket whose digest differs from the expected one.</summary>
 /// <param name="Own">Digest of this replica's rows in the bucket; for <see cref="DivergenceKind.StoredDigest"/> the stored
 /// digest; null: unknown.</param>
 /// <param name="Expected">Expected digest; for <see cref="DivergenceKind.StoredDigest"/> the digest of the rows; null:
 /// unknown.</param>
-public readonly record struct DivergentBucket(int Bucket, UInt128? Own = null, UInt128? Expected = null);
+internal readonly record struct DivergentBucket(int Bucket, UInt128? Own = null, UInt128? Expected = null);
 
 /// <summary>Everything that a check knew when it found wrong data.</summary>
 public sealed record Divergence
@@ -155,40 +155,40 @@ public sealed record Divergence
     public LogPosition Entry { get; init; }
 
     /// <summary>How this replica was identified as the wrong one.</summary>
-    public DivergenceVerdict Verdict { get; init; } = DivergenceVerdict.SelfEvident;
+    internal DivergenceVerdict Verdict { get; init; } = DivergenceVerdict.SelfEvident;
 
-    public IReadOnlyList<DivergentBucket> Buckets { get; init; } = [];
+    internal IReadOnlyList<DivergentBucket> Buckets { get; init; } = [];
 
-    public IReadOnlyList<DivergentRecord> Records { get; init; } = [];
+    internal IReadOnlyList<DivergentRecord> Records { get; init; } = [];
 
     /// <summary>Digest of this replica's state after <see cref="Entry"/>, or the digest it would have had; null: unknown.</summary>
-    public UInt128? OwnDigest { get; init; }
+    internal UInt128? OwnDigest { get; init; }
 
     /// <summary>Digests of the compared replicas.</summary>
-    public IReadOnlyList<ReplicaDigest> Digests { get; init; } = [];
+    internal IReadOnlyList<ReplicaDigest> Digests { get; init; } = [];
 
     /// <summary>Description of all reachable nodes, including this one.</summary>
     public IReadOnlyList<ReportedNode> Nodes { get; init; } = [];
 
-    public DivergenceChecks Checks { get; init; } = new();
+    internal DivergenceChecks Checks { get; init; } = new();
 
     /// <summary>The command that caused the divergence; null: none, or unknown.</summary>
-    public ReportedCommand? Command { get; init; }
+    internal ReportedCommand? Command { get; init; }
 
     /// <summary>Effects on which state machine and reference model differ.</summary>
-    public IReadOnlyList<ReportedEffect> Effects { get; init; } = [];
+    internal IReadOnlyList<ReportedEffect> Effects { get; init; } = [];
 
     /// <summary>Name of the violated invariant.</summary>
-    public string? Rule { get; init; }
+    internal string? Rule { get; init; }
 
     /// <summary>Facts that contradict each other under the invariant.</summary>
-    public IReadOnlyList<string> Facts { get; init; } = [];
+    internal IReadOnlyList<string> Facts { get; init; } = [];
 
     /// <summary>The damaged file.</summary>
-    public string? File { get; init; }
+    internal string? File { get; init; }
 
     /// <summary>A violated invariant, detected when <paramref name="applied"/> was the last applied entry.</summary>
-    public static Divergence OfInvariant(uint group, LogPosition applied, InvariantViolationException broken)
+    internal static Divergence OfInvariant(uint group, LogPosition applied, InvariantViolationException broken)
     {
         ArgumentNullException.ThrowIfNull(broken);
         return new()

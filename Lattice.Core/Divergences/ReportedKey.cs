@@ -3,7 +3,7 @@ using System.Text;
 namespace Lattice.Core.Divergences;
 
 /// <summary>Format of keys in reports: unambiguous, and readable if the key is text.</summary>
-public static class ReportedKey
+internal static class ReportedKey
 {
     private const string HexPrefix = "0x";
 

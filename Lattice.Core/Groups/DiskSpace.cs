@@ -45,5 +45,5 @@ internal sealed class DiskSpace(IDisk disk, string directory, long reserve)
 public sealed record VolumeSpace(string Directory, long FreeBytes, long TotalBytes, long ReserveBytes, bool IsShort)
 {
     /// <summary>Used share of the volume, 0 to 1.</summary>
-    public double UsedRatio => TotalBytes > 0 ? Math.Clamp(1 - ((double)FreeBytes / TotalBytes), 0, 1) : 0;
+    internal double UsedRatio => TotalBytes > 0 ? Math.Clamp(1 - ((double)FreeBytes / TotalBytes), 0, 1) : 0;
 }

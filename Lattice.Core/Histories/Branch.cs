@@ -10,7 +10,7 @@ namespace Lattice.Core.Histories;
 /// <param name="Absent">The other members of the cluster.</param>
 /// <param name="Points">The groups that had no leader. Only they can be recovered in the new history.</param>
 /// <param name="Unbroken">The groups that had a leader, and so lose nothing.</param>
-internal sealed record Branch(
+public sealed record Branch(
     ulong Id,
     ulong Parent,
     ulong BeganMs,
@@ -24,10 +24,10 @@ internal sealed record Branch(
     public BranchPoint? PointOf(uint group) => Array.Find(Points, point => point.Group == group);
 
     /// <summary>Returns the revision up to which the new history has all writes of a group; 0 if no participant had the group.</summary>
-    public ulong KeptRevisionOf(uint group) => Unbroken.Contains(group) ? ulong.MaxValue : PointOf(group)?.Revision ?? 0;
+    internal ulong KeptRevisionOf(uint group) => Unbroken.Contains(group) ? ulong.MaxValue : PointOf(group)?.Revision ?? 0;
 
     /// <summary>Whether a recovery would lose only entries after the group's point, and leave no participant behind with a vote.</summary>
-    public bool Covers(uint group, RecoveryRequest recovery)
+    internal bool Covers(uint group, RecoveryRequest recovery)
     {
         if (PointOf(group) is not { } point || point.Last != recovery.Last || !point.Replicas.Contains(recovery.Candidate))
         {
@@ -44,11 +44,11 @@ internal sealed record Branch(
 /// <param name="Last">The last entry of that part.</param>
 /// <param name="Revision">It has all writes up to this revision.</param>
 /// <param name="Replicas">The participants' replicas of the group.</param>
-internal sealed record BranchPoint(uint Group, LogPosition Last, ulong Revision, Member[] Replicas)
+public sealed record BranchPoint(uint Group, LogPosition Last, ulong Revision, Member[] Replicas)
 {
     /// <summary>An entry of an earlier term is either in that part, or was not committed before it (Raft paper, 5.4).</summary>
-    public bool Includes(LogPosition entry) => Last.IsAtLeast(entry);
+    internal bool Includes(LogPosition entry) => Last.IsAtLeast(entry);
 
     /// <summary>Whether that part has the entry for certain, and so all entries before it (Raft paper, 5.3).</summary>
-    public bool Continues(LogPosition entry) => entry.Term == Last.Term && entry.Index <= Last.Index;
+    internal bool Continues(LogPosition entry) => entry.Term == Last.Term && entry.Index <= Last.Index;
 }

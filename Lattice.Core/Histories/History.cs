@@ -11,10 +11,10 @@ namespace Lattice.Core.Histories;
 /// <param name="Id">Random. It is even for the first history of a cluster, and odd for one that a recovery has begun.</param>
 /// <param name="Branches">The recoveries that have led to it, the oldest first.</param>
 /// <param name="Replaced">Further histories that it has ended: those that a restore has overwritten, and very old ancestors.</param>
-internal sealed record History(ulong Id, Branch[] Branches, ulong[] Replaced)
+public sealed record History(ulong Id, Branch[] Branches, ulong[] Replaced)
 {
     /// <summary>Key of its record in the system group, with which it gets into snapshots and backups.</summary>
-    public const string Key = "cluster/history";
+    internal const string Key = "cluster/history";
 
     private const int MostBranches = 64;
     private const int MostReplaced = 1_000;
@@ -28,9 +28,9 @@ internal sealed record History(ulong Id, Branch[] Branches, ulong[] Replaced)
     [JsonIgnore]
     public IEnumerable<ulong> Ended => Replaced.Concat(Branches.Select(branch => branch.Parent));
 
-    public static History CreateFirst(Random random) => new(2 * (ulong)random.NextInt64(1, long.MaxValue), [], []);
+    internal static History CreateFirst(Random random) => new(2 * (ulong)random.NextInt64(1, long.MaxValue), [], []);
 
-    public static ulong NewBranchId(Random random) => (2 * (ulong)random.NextInt64()) + 1;
+    internal static ulong NewBranchId(Random random) => (2 * (ulong)random.NextInt64()) + 1;
 
     /// <summary>
     /// Whether nodes with these ids may exchange Raft's messages. The id is 0 until a node has applied the record of the first history.
@@ -40,10 +40,10 @@ internal sealed record History(ulong Id, Branch[] Branches, ulong[] Replaced)
     public static string Format(ulong id) => id.ToString("x16", CultureInfo.InvariantCulture);
 
     /// <exception cref="CatalogFormatException">The record has a newer format, or is damaged.</exception>
-    public static History Decode(ReadOnlySpan<byte> value) =>
+    internal static History Decode(ReadOnlySpan<byte> value) =>
         SystemRecord.Decode(Key, value, HistoryJson.Default.History, static history => history.Version);
 
-    public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, HistoryJson.Default.History);
+    internal byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, HistoryJson.Default.History);
 
     public bool Ends(ulong other) => Ended.Contains(other);
 
@@ -55,7 +55,7 @@ internal sealed record History(ulong Id, Branch[] Branches, ulong[] Replaced)
     }
 
     /// <summary>Whether a group may have been recovered on the way from an ancestor to this history.</summary>
-    public bool HasRecoveredSince(ulong ancestor, uint group) =>
+    internal bool HasRecoveredSince(ulong ancestor, uint group) =>
         !Match(Id, ancestor) && Since(ancestor)?.Any(branch => branch.PointOf(group) is not null) != false;
 
     /// <summary>Returns the branches that another history does not have.</summary>
@@ -63,7 +63,7 @@ internal sealed record History(ulong Id, Branch[] Branches, ulong[] Replaced)
 
     /// <summary>Returns the history that a branch begins.</summary>
     /// <param name="replaced">The histories that its first nodes had before they were restored.</param>
-    public History Continue(Branch branch, IEnumerable<ulong> replaced)
+    internal History Continue(Branch branch, IEnumerable<ulong> replaced)
     {
         var next = new History(branch.Id, [.. Branches, branch], [.. Replaced, .. replaced.Except([Id, .. Ended])]);
         while (next.Branches.Length > MostBranches || (next.Branches.Length > 1 && next.Encode().Length > MostBytes))

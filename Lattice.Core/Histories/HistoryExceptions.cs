@@ -1,7 +1,7 @@
 namespace Lattice.Core.Histories;
 
 /// <summary>The node has met a later history. Its replicas have stopped, and the next opening of its data tries to join.</summary>
-internal sealed class HistoryEndedException(History successor)
+public sealed class HistoryEndedException(History successor)
     : Exception($"The cluster was restored or recovered without this node, and has continued with the history {successor}.");
 
 /// <summary>The node cannot join the history that has ended its own. The message has the remedy.</summary>

@@ -13,9 +13,9 @@ namespace Lattice.Core.Histories;
 /// <param name="Own">The history of the node's data; null: none yet.</param>
 /// <param name="Successor">A history that has ended <paramref name="Own"/>. The node does not serve until it has joined it.</param>
 /// <param name="Replaced">The histories that the node had before it was restored.</param>
-internal sealed record HistoryFile(ulong Incarnation, History? Own, History? Successor, ulong[] Replaced)
+public sealed record HistoryFile(ulong Incarnation, History? Own, History? Successor, ulong[] Replaced)
 {
-    public const string Name = "history";
+    internal const string Name = "history";
 
     private const int MaxBytes = 8 << 20;
 
@@ -24,7 +24,7 @@ internal sealed record HistoryFile(ulong Incarnation, History? Own, History? Suc
 
     /// <summary>Returns what the present incarnation knows.</summary>
     /// <exception cref="NodeIdentityException">The identity names a history, and the file is missing or damaged.</exception>
-    public static HistoryFile Load(IDisk disk, string directory, NodeIdentity node)
+    internal static HistoryFile Load(IDisk disk, string directory, NodeIdentity node)
     {
         HistoryFile? found = TryRead(disk, directory);
         if (found?.Incarnation == node.Incarnation)
@@ -49,7 +49,7 @@ internal sealed record HistoryFile(ulong Incarnation, History? Own, History? Suc
         }
     }
 
-    public void Save(IDisk disk, string directory)
+    internal void Save(IDisk disk, string directory)
     {
         string json = JsonSerializer.Serialize(this, HistoryJson.Default.HistoryFile);
         disk.ReplaceText(Path.Combine(directory, Name), $"{json}\n{ChecksumOf(json)}\n");

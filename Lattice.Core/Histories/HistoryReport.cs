@@ -14,7 +14,7 @@ namespace Lattice.Core.Histories;
 /// <param name="HasVote">Whether its own log names its incarnation as a member. That is false after a restore.</param>
 /// <param name="Members">The members of the cluster, as far as it knows.</param>
 /// <param name="Removed">The removed ones.</param>
-internal sealed record HistoryReport(
+public sealed record HistoryReport(
     Member Sender,
     History? Own,
     History? Successor,
@@ -34,7 +34,7 @@ internal sealed record HistoryReport(
     [JsonIgnore]
     public bool IsEmpty => Array.TrueForAll(Logs, log => log.Last.Index == 0);
 
-    public static HistoryReport Of(NodeIdentity node, HistoryFile known, IReadOnlyList<ReplicaStatus> replicas)
+    internal static HistoryReport Of(NodeIdentity node, HistoryFile known, IReadOnlyList<ReplicaStatus> replicas)
     {
         Configuration cluster = replicas is [{ Group: SystemCatalog.Group } system, ..] ? system.Configuration : Configuration.Empty;
         IEnumerable<ReportedLog> logs =
@@ -55,7 +55,7 @@ internal sealed record HistoryReport(
     }
 
     /// <exception cref="MessageFormatException">The bytes are no report.</exception>
-    public static HistoryReport Decode(ReadOnlySpan<byte> bytes)
+    internal static HistoryReport Decode(ReadOnlySpan<byte> bytes)
     {
         try
         {
@@ -67,13 +67,13 @@ internal sealed record HistoryReport(
         }
     }
 
-    public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, HistoryJson.Default.HistoryReport);
+    internal byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, HistoryJson.Default.HistoryReport);
 
     /// <summary>A voter without a history may be of a cluster that was restored later, from a backup of an earlier level.</summary>
     public bool IsEndedBy(History other) => Own is null ? !HasVote : other.Ends(Id);
 
-    public ReportedLog? LogOf(uint group) => Array.Find(Logs, log => log.Group == group);
+    internal ReportedLog? LogOf(uint group) => Array.Find(Logs, log => log.Group == group);
 }
 
 /// <summary>A replica in a <see cref="HistoryReport"/>.</summary>
-internal sealed record ReportedLog(uint Group, ulong Incarnation, LogPosition Last, ulong Revision, bool HasLeader);
+public sealed record ReportedLog(uint Group, ulong Incarnation, LogPosition Last, ulong Revision, bool HasLeader);

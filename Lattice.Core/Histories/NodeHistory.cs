@@ -12,7 +12,7 @@ internal sealed class NodeHistory(
     NodeDevices devices,
     string directory,
     Func<Replica[]> replicas
-)
+) : INodeHistory
 {
     private readonly Lock _gate = new();
     private volatile HistoryFile _known = stored;
@@ -20,16 +20,13 @@ internal sealed class NodeHistory(
     private volatile History? _offered;
     private volatile bool _hasEntries;
 
-    /// <summary>Null below the feature level of histories, and until an empty node has heard of one.</summary>
     public History? Own => _known.Own;
 
     /// <summary>0 without a history.</summary>
     public ulong Id => Own?.Id ?? 0;
 
-    /// <summary>Whether the node has met a later history. From then on, its replicas take no input.</summary>
     public bool HasEnded => _known.Successor is not null;
 
-    /// <summary>Whether the node is about to enter another history.</summary>
     public bool IsChanging => HasEnded || _offered is not null;
 
     // The leader of a bootstrap has entries without having received any.
@@ -83,8 +80,6 @@ internal sealed class NodeHistory(
         }
     }
 
-    /// <summary>Reacts to a history that a peer, the archive or this node's survey names.</summary>
-    /// <param name="isServed">Whether it has a leader. An empty node prefers such a history.</param>
     public void Meet(History other, bool isServed = false)
     {
         lock (_gate)

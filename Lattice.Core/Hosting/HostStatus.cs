@@ -30,22 +30,22 @@ public sealed record HostStatus
     public long HistoryBytes { get; init; }
 
     /// <summary>Number of log segments.</summary>
-    public int LogSegments { get; init; }
+    internal int LogSegments { get; init; }
 
     /// <summary>Result of the log recovery at startup.</summary>
     public required LogRecovery Recovery { get; init; }
 
     /// <summary>Bytes written to the log since the start.</summary>
-    public long LoggedBytes { get; init; }
+    internal long LoggedBytes { get; init; }
 
     /// <summary>Number of log flushes since the start.</summary>
-    public long Flushes { get; init; }
+    internal long Flushes { get; init; }
 
     /// <summary>Total time of these flushes in <c>fdatasync</c>.</summary>
-    public TimeSpan SyncTime { get; init; }
+    internal TimeSpan SyncTime { get; init; }
 
     /// <summary>Frames from peers dropped since the start, because of a wrong checksum or an unknown version.</summary>
-    public long DroppedFrames { get; init; }
+    internal long DroppedFrames { get; init; }
 
     /// <summary>Whether the node rejects writes because its volume is full.</summary>
     public bool DiskFull { get; init; }

@@ -20,10 +20,10 @@ public sealed class NodeEvidence
     internal NodeEvidence(NodeCore core, Task<Exception> fatal) => (_core, _fatal) = (core, fatal);
 
     /// <summary>An entry of a group's log; null: there is no such group, or its log does not hold the entry.</summary>
-    public Task<Entry?> ReadEntryAsync(uint group, ulong index) => _core.CallAsync<Entry?>(group, r => r.ReadEntry(index), absent: null);
+    internal Task<Entry?> ReadEntryAsync(uint group, ulong index) => _core.CallAsync<Entry?>(group, r => r.ReadEntry(index), absent: null);
 
     /// <summary>A view of a group's state as it is now; null: there is no such group.</summary>
-    public Task<GroupSnapshot?> OpenViewAsync(uint group) =>
+    internal Task<GroupSnapshot?> OpenViewAsync(uint group) =>
         _core.CallAsync<GroupSnapshot?>(group, r => r.State.OpenSnapshot(), absent: null);
 
     /// <summary>A replica's digest after an entry, with what a comparison needs beside it; null: there is no such group.</summary>
@@ -31,13 +31,13 @@ public sealed class NodeEvidence
         _core.CallAsync<DigestSample?>(group, r => r.Sample(index), absent: null);
 
     /// <summary>What entries of a group did to records; null: there is no such group, or it does not remember.</summary>
-    public Task<EntryWrites?> FindWritesAsync(RecentWritesRequest request) =>
+    internal Task<EntryWrites?> FindWritesAsync(RecentWritesRequest request) =>
         _core.CallAsync<EntryWrites?>(request.Group, r => r.WritesOf(request), absent: null);
 
     /// <summary>Evidence about a divergence that was found on this node or on another one.</summary>
     /// <param name="request">What was found.</param>
     /// <param name="self">This node's version and machine.</param>
-    public async Task<PeerEvidence> CollectAsync(PeerEvidenceRequest request, ReportedNode self)
+    internal async Task<PeerEvidence> CollectAsync(PeerEvidenceRequest request, ReportedNode self)
     {
         ArgumentNullException.ThrowIfNull(request);
         Divergence? found =

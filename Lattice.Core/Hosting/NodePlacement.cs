@@ -1,5 +1,4 @@
 using System.Diagnostics.Metrics;
-using Lattice.Core.Balancing;
 using Lattice.Core.Consensus;
 using Lattice.Core.Groups;
 using Lattice.Core.Maintenance;

@@ -118,7 +118,7 @@ public sealed class ReplicaHost : IAsyncDisposable
     public int Level => Core.Level;
 
     /// <summary>Id of the node's history; 0: none.</summary>
-    public ulong HistoryId => History.Id;
+    public ulong HistoryId => Core.History.Id;
 
     /// <summary>The node that shall lead, as applied here.</summary>
     public LeaderPreference Preference => Records.Preference;
@@ -143,9 +143,9 @@ public sealed class ReplicaHost : IAsyncDisposable
 
     internal NodeCore Core => _runtime.Core;
 
-    internal NodeHistory History => Core.History;
+    public INodeHistory History => Core.History;
 
-    internal PeerHistories PeerHistories => Core.PeerHistories;
+    public PeerHistories PeerHistories => Core.PeerHistories;
 
     internal long LoggedBytes => _runtime.LogObserver.Bytes;
 

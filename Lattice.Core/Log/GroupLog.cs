@@ -8,7 +8,7 @@ namespace Lattice.Core.Log;
 /// The Raft log of one group within the node's <see cref="WriteAheadLog"/>. Only the group's loop uses it, one call at a time;
 /// flushing runs concurrently. <see cref="Bytes"/> and <see cref="Count"/> are thread-safe.
 /// </summary>
-public sealed class GroupLog : IRaftLogStorage
+internal sealed class GroupLog : IRaftLogStorage
 {
     /// <summary>
     /// Payload size above which an append continues in another record. Bounds the memory needed to write or verify a record.

@@ -4,7 +4,7 @@ namespace Lattice.Core.Log;
 /// Receives the events of <see cref="LogWriter"/>. Called on its thread, between two flushes: implementations must return
 /// quickly.
 /// </summary>
-public interface ILogObserver
+internal interface ILogObserver
 {
     /// <summary>Records up to <paramref name="durableSequence"/> are durable.</summary>
     void Flushed(long durableSequence);

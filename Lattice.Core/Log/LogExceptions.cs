@@ -20,13 +20,13 @@ public sealed class LogCorruptException : IOException
     }
 
     /// <summary>Path of the damaged segment.</summary>
-    public string File { get; }
+    internal string File { get; }
 
     /// <summary>Offset in the file at which the damage begins.</summary>
-    public long Offset { get; }
+    internal long Offset { get; }
 
     /// <summary>The damage, without the file name and the advice in <see cref="Exception.Message"/>.</summary>
-    public string What { get; }
+    internal string What { get; }
 }
 
 /// <summary>A newer version of Lattice wrote the write-ahead log in a format that this version does not know.</summary>
@@ -45,8 +45,8 @@ public sealed class LogVersionException : IOException
     }
 
     /// <summary>Path of the segment.</summary>
-    public string File { get; }
+    internal string File { get; }
 
     /// <summary>Format version found.</summary>
-    public uint Version { get; }
+    internal uint Version { get; }
 }

@@ -166,4 +166,4 @@ internal sealed class LogFlusher(SegmentFiles files, LogOptions options, Pending
 }
 
 /// <summary>Size of a flush.</summary>
-public readonly record struct LogFlush(int Records, long Bytes);
+internal readonly record struct LogFlush(int Records, long Bytes);

@@ -3,10 +3,10 @@ namespace Lattice.Core.Log;
 public sealed record LogOptions
 {
     /// <summary>Maximum of <see cref="SegmentBytes"/>: offsets within a segment are 32-bit numbers.</summary>
-    public const long MaxSegmentBytes = 1L << 30;
+    internal const long MaxSegmentBytes = 1L << 30;
 
     /// <summary>Minimum of <see cref="SegmentBytes"/>.</summary>
-    public const long MinSegmentBytes = 4096;
+    internal const long MinSegmentBytes = 4096;
 
     /// <summary>Size of a segment file (<c>max_wal_size_mb</c>). A larger record gets a larger segment of its own.</summary>
     public long SegmentBytes { get; init; } = 64L << 20;
@@ -22,7 +22,7 @@ public sealed record LogOptions
     /// Longest time between two background syncs if <see cref="SyncOnWrite"/> is off. Also the longest time for which a record
     /// that is not urgent stays in memory.
     /// </summary>
-    public TimeSpan SyncInterval { get; init; } = TimeSpan.FromMilliseconds(100);
+    internal TimeSpan SyncInterval { get; init; } = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
     /// Size limit of the cache of recent entries, shared by all groups of the node. Entries not yet written are kept regardless.
@@ -33,7 +33,7 @@ public sealed record LogOptions
     /// Id of a newly created log, a random number; an existing log keeps its id. The id seeds every checksum, so that records of
     /// another log, stored as a value in this one, are never taken for its own.
     /// </summary>
-    public ulong NewLogId { get; init; }
+    internal ulong NewLogId { get; init; }
 
     internal static void Validate(LogOptions options)
     {

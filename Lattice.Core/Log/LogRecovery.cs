@@ -6,27 +6,27 @@ public sealed record LogRecovery
     /// <summary>
     /// Whether the log was missing and has been created. If the node already has an identity, it has lost acknowledged data.
     /// </summary>
-    public bool Created { get; init; }
+    internal bool Created { get; init; }
 
     /// <summary>Id of the log, see <see cref="LogOptions.NewLogId"/>.</summary>
-    public ulong LogId { get; init; }
+    internal ulong LogId { get; init; }
 
     /// <summary>Number of segments with records.</summary>
-    public int Segments { get; init; }
+    internal int Segments { get; init; }
 
-    public long Records { get; init; }
+    internal long Records { get; init; }
 
     /// <summary>Entries read, including replaced and compacted ones.</summary>
-    public long Entries { get; init; }
+    internal long Entries { get; init; }
 
-    public long BytesRead { get; init; }
+    internal long BytesRead { get; init; }
 
     /// <summary>Size of the torn tail that was cut off; 0 if there was none.</summary>
-    public long TornBytes { get; init; }
+    internal long TornBytes { get; init; }
 
     /// <summary>Path of the segment that had a torn tail; null if there was none.</summary>
-    public string? TornFile { get; init; }
+    internal string? TornFile { get; init; }
 
     /// <summary>Offset of the torn tail.</summary>
-    public long TornOffset { get; init; }
+    internal long TornOffset { get; init; }
 }

@@ -8,7 +8,7 @@ namespace Lattice.Core.Log;
 /// as a record arrives. A second thread preallocates the next segment, so that a rotation does not wait until megabytes of zeros
 /// are written.
 /// </summary>
-public sealed class LogWriter : IAsyncDisposable
+internal sealed class LogWriter : IAsyncDisposable
 {
     /// <summary>Shortest and longest retry delay while the disk is full.</summary>
     private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(50);

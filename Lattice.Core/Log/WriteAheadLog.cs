@@ -9,7 +9,7 @@ namespace Lattice.Core.Log;
 /// (<see cref="LogWriter"/>; in a simulation, the simulator) writes and syncs the pending records while the groups keep
 /// appending. The log starts no threads and reads no clock. Public properties are thread-safe.
 /// </summary>
-public sealed class WriteAheadLog : IDisposable
+internal sealed class WriteAheadLog : IDisposable
 {
     private readonly Lock _gate = new();
     private readonly Lock _removing = new();

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Lattice.Core.Balancing;
 using Lattice.Core.Groups;
 using Lattice.Core.Replication;
 

@@ -13,13 +13,13 @@ namespace Lattice.Core.Replication;
 public static class FrameCodec
 {
     /// <summary>Newest supported version. Frames of newer versions are rejected.</summary>
-    public const byte Version = 3;
+    internal const byte Version = 3;
 
     /// <summary>Size of the wall clock time after the messages.</summary>
     internal const int WallClockBytes = 8;
 
     /// <summary>Size of the header.</summary>
-    public const int HeaderBytes = ChecksumBytes + 1 + 4 + 8 + 2 + 2;
+    internal const int HeaderBytes = ChecksumBytes + 1 + 4 + 8 + 2 + 2;
 
     private const byte VersionWithoutCalendar = 2;
     private const int ChecksumBytes = 8;
@@ -32,7 +32,7 @@ public static class FrameCodec
     /// <summary>Writes the header of a frame with complete messages.</summary>
     /// <param name="frame"><see cref="HeaderBytes"/> unused bytes, then the messages.</param>
     /// <param name="hasCalendar">Whether the sender's wall clock time follows the messages.</param>
-    public static void Seal(Span<byte> frame, int from, ulong lamport, LevelRange levels, bool hasCalendar = false)
+    internal static void Seal(Span<byte> frame, int from, ulong lamport, LevelRange levels, bool hasCalendar = false)
     {
         frame[VersionAt] = hasCalendar ? Version : VersionWithoutCalendar;
         BinaryPrimitives.WriteInt32LittleEndian(frame[FromAt..], from);
@@ -46,7 +46,7 @@ public static class FrameCodec
     /// <param name="messages">Its messages, for <see cref="MessageCodec.Read"/>.</param>
     /// <returns>Lamport timestamp of the sender.</returns>
     /// <exception cref="MessageFormatException">The frame is corrupted, or has an unknown version.</exception>
-    public static ulong Open(ReadOnlyMemory<byte> frame, out ReadOnlyMemory<byte> messages)
+    internal static ulong Open(ReadOnlyMemory<byte> frame, out ReadOnlyMemory<byte> messages)
     {
         ReadOnlySpan<byte> bytes = frame.Span;
         if (bytes.Length < HeaderBytes)
@@ -82,11 +82,11 @@ public static class FrameCodec
     }
 
     /// <summary>Feature levels that the sender supports. The frame must have been verified.</summary>
-    public static LevelRange LevelsOf(ReadOnlySpan<byte> frame) =>
+    internal static LevelRange LevelsOf(ReadOnlySpan<byte> frame) =>
         new(BinaryPrimitives.ReadUInt16LittleEndian(frame[OldestAt..]), BinaryPrimitives.ReadUInt16LittleEndian(frame[NewestAt..]));
 
     /// <summary>The sender's wall clock time in milliseconds since 1970; 0: not in the frame. The frame must have been verified.</summary>
-    public static ulong WallClockOf(ReadOnlySpan<byte> frame) =>
+    internal static ulong WallClockOf(ReadOnlySpan<byte> frame) =>
         frame[VersionAt] == Version ? BinaryPrimitives.ReadUInt64LittleEndian(frame[^WallClockBytes..]) : 0;
 
     /// <summary>The sender according to a frame, which may be corrupted; 0: the frame is too short.</summary>

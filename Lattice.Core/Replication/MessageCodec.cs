@@ -11,7 +11,7 @@ namespace Lattice.Core.Replication;
 /// each preceded by its length. So one call carries all messages that wait for a peer. Integers are little-endian. A presence
 /// mask marks the optional fields, which most kinds of messages omit.
 /// </summary>
-public static class MessageCodec
+internal static class MessageCodec
 {
     /// <summary>Format version. Messages of other versions are rejected.</summary>
     public const byte Version = 1;
@@ -330,4 +330,4 @@ public static class MessageCodec
 }
 
 /// <summary>A peer sent bytes that cannot be decoded.</summary>
-public sealed class MessageFormatException(string message, Exception? inner = null) : Exception(message, inner);
+internal sealed class MessageFormatException(string message, Exception? inner = null) : Exception(message, inner);

@@ -15,16 +15,16 @@ public sealed record ReplicaSettings
     public int MaxEntryBytes { get; init; } = 4 << 20;
 
     /// <summary>Maximum number of waiting write batches per replica; more are rejected.</summary>
-    public int MaxWaitingWrites { get; init; } = 8192;
+    internal int MaxWaitingWrites { get; init; } = 8192;
 
     /// <summary>Maximum size of waiting write batches per replica, in bytes; more are rejected.</summary>
-    public long MaxWaitingWriteBytes { get; init; } = 64 << 20;
+    internal long MaxWaitingWriteBytes { get; init; } = 64 << 20;
 
     /// <summary>Maximum number of waiting query batches per replica; more are rejected.</summary>
-    public int MaxWaitingQueries { get; init; } = 8192;
+    internal int MaxWaitingQueries { get; init; } = 8192;
 
     /// <summary>Maximum number of waiting messages from peers per replica. More are dropped, and Raft sends them again.</summary>
-    public int MaxWaitingMessages { get; init; } = 16384;
+    internal int MaxWaitingMessages { get; init; } = 16384;
 
     /// <summary>Interval of Raft ticks, and of the heartbeats of an active group (<c>heartbeat_ms</c>).</summary>
     public TimeSpan TickInterval { get; init; } = TimeSpan.FromMilliseconds(50);
@@ -39,7 +39,7 @@ public sealed record ReplicaSettings
     public bool LeaseReads { get; init; }
 
     /// <summary>Maximum number of unacknowledged chunks per snapshot stream.</summary>
-    public int SnapshotWindow { get; init; } = 4;
+    internal int SnapshotWindow { get; init; } = 4;
 
     /// <summary>Rate at which a group that has all its replicas is copied to another node (<c>move_mb_per_second</c>).</summary>
     public long MoveBytesPerSecond { get; init; } = 8 << 20;
@@ -51,7 +51,7 @@ public sealed record ReplicaSettings
     public long KeepChangesBytes { get; init; } = 64 << 20;
 
     /// <summary>Ticks without progress after which a snapshot stream is aborted and restarted.</summary>
-    public int SnapshotTimeoutTicks { get; init; } = 200;
+    internal int SnapshotTimeoutTicks { get; init; } = 200;
 
     /// <summary>
     /// Whether effects are verified against the reference model and the other replicas before they are committed to the state

@@ -33,10 +33,10 @@ public sealed record ReplicaStatus
     public LogPosition Applied { get; init; }
 
     /// <summary>Revision of the last applied write.</summary>
-    public ulong Revision { get; init; }
+    internal ulong Revision { get; init; }
 
     /// <summary>First index in the log.</summary>
-    public ulong FirstIndex { get; init; }
+    internal ulong FirstIndex { get; init; }
 
     /// <summary>Last index in the log.</summary>
     public ulong LastIndex { get; init; }
@@ -61,7 +61,7 @@ public sealed record ReplicaStatus
     public bool Serves { get; init; }
 
     /// <summary>Digest of the state after <see cref="Applied"/>.</summary>
-    public UInt128 Digest { get; init; }
+    internal UInt128 Digest { get; init; }
 
     /// <summary>Last entry after which another replica had the same digest.</summary>
     public ulong AgreedIndex { get; init; }
@@ -70,7 +70,7 @@ public sealed record ReplicaStatus
     public long CopiedBytes { get; init; }
 
     /// <summary>Writes that are not in an entry yet.</summary>
-    public int WaitingWrites { get; init; }
+    internal int WaitingWrites { get; init; }
 
     /// <summary>
     /// How far the clock for expiry is ahead of the wall clock, in milliseconds. Above 0 after most nodes had a wrong wall clock.
@@ -78,7 +78,7 @@ public sealed record ReplicaStatus
     public ulong ClockAheadMs { get; init; }
 
     /// <summary>Messages dropped because the replica's inbox was full.</summary>
-    public long DroppedMessages { get; init; }
+    internal long DroppedMessages { get; init; }
 
     /// <summary>
     /// Digest at an entry, for a comparison from outside. Without verification, only the digest of the current state is known.

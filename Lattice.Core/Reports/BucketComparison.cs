@@ -8,17 +8,17 @@ namespace Lattice.Core.Reports;
 /// <summary>Request of a wrong replica to a healthy one: its digests, and the position of its state.</summary>
 /// <param name="Revision">Revision of the state. Records with a later revision do not count as differences.</param>
 /// <param name="Buckets">Digest of every bucket, computed from the actual rows.</param>
-public sealed record BucketRequest(uint Group, ulong Applied, ulong Revision, IReadOnlyList<UInt128> Buckets);
+internal sealed record BucketRequest(uint Group, ulong Applied, ulong Revision, IReadOnlyList<UInt128> Buckets);
 
 /// <summary>A record in a bucket that differs.</summary>
 /// <param name="Row">Its row: hash, revision, expiry time and truncated value.</param>
-public sealed record BucketRecord(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Row, ulong Revision);
+internal sealed record BucketRecord(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Row, ulong Revision);
 
 /// <summary>Response of the healthy replica.</summary>
 /// <param name="Buckets">Buckets whose digests differ.</param>
 /// <param name="Records">Records of those buckets.</param>
 /// <param name="IsComplete">Whether the records are complete.</param>
-public sealed record BucketResponse(
+internal sealed record BucketResponse(
     ulong Applied,
     ulong Revision,
     UInt128 Digest,

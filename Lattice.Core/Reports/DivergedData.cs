@@ -31,7 +31,7 @@ public sealed class DivergedData(IDisk disk, string dataDirectory)
     public string? FindReport() => Incidents.Select(incident => Path.Combine(incident, Report)).LastOrDefault(disk.Exists);
 
     /// <summary>Returns the folder of the kept data if it takes enough space to matter on a full volume; null otherwise.</summary>
-    internal string? FindLargeFolder()
+    public string? FindLargeFolder()
     {
         try
         {

@@ -7,7 +7,7 @@ using Lattice.Core.Verification;
 namespace Lattice.Core.Reports;
 
 /// <summary>Narrows a divergence down to records, by comparison with a healthy replica.</summary>
-public static class DivergenceLocator
+internal static class DivergenceLocator
 {
     public static BucketRequest Ask(GroupSnapshot own, CancellationToken cancellation = default) => BucketComparison.Ask(own, cancellation);
 

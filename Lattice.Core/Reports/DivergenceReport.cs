@@ -10,7 +10,7 @@ namespace Lattice.Core.Reports;
 public sealed record DivergenceReport
 {
     /// <summary>Schema version that this binary writes, and the newest that it reads.</summary>
-    public const int CurrentSchemaVersion = 2;
+    internal const int CurrentSchemaVersion = 2;
 
     public int SchemaVersion { get; init; } = CurrentSchemaVersion;
 

@@ -14,7 +14,7 @@ namespace Lattice.Core.Reports;
 public static class DivergenceReportJson
 {
     /// <summary>Options for reports, and for responses of language models.</summary>
-    public static JsonSerializerOptions Options { get; } = CreateOptions();
+    internal static JsonSerializerOptions Options { get; } = CreateOptions();
 
     /// <summary>Serializes a report or a part of it, indented.</summary>
     public static string Write<T>(T part) => JsonSerializer.Serialize(part, TypeInfo<T>());

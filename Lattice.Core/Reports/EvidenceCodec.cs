@@ -7,7 +7,7 @@ namespace Lattice.Core.Reports;
 /// <summary>
 /// Format of the requests and responses that nodes exchange about a diverged replica: JSON, since they are rare and small.
 /// </summary>
-public static partial class EvidenceCodec
+internal static partial class EvidenceCodec
 {
     public static byte[] Encode(BucketRequest request) => JsonSerializer.SerializeToUtf8Bytes(request, EvidenceJson.Default.BucketRequest);
 

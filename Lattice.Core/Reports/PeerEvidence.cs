@@ -8,7 +8,7 @@ namespace Lattice.Core.Reports;
 /// <param name="DigestAt">Entry at which to compare digests; 0: none.</param>
 /// <param name="Entry">Entry at which the divergence was found; 0: none.</param>
 /// <param name="Keys">Records that differ.</param>
-public sealed record PeerEvidenceRequest(
+internal sealed record PeerEvidenceRequest(
     uint? Group,
     DivergenceKind Kind,
     ulong DigestAt,
@@ -21,4 +21,4 @@ public sealed record PeerEvidenceRequest(
 /// <param name="EntryHash">Hash of the entry at which the divergence was found, from its log; null: the log does not have the
 /// entry.</param>
 /// <param name="IsAffected">Whether the node has the same fault.</param>
-public sealed record PeerEvidence(ReportedNode Node, UInt128? Digest, UInt128? EntryHash, bool IsAffected);
+internal sealed record PeerEvidence(ReportedNode Node, UInt128? Digest, UInt128? EntryHash, bool IsAffected);

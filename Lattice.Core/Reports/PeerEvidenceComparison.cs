@@ -3,7 +3,7 @@ using Lattice.Core.Divergences;
 namespace Lattice.Core.Reports;
 
 /// <summary>Combines the evidence of all nodes with the divergence found on one of them.</summary>
-public static class PeerEvidenceComparison
+internal static class PeerEvidenceComparison
 {
     // More keys would not improve the check whether other nodes have the same fault.
     private const int MaxKeys = 16;

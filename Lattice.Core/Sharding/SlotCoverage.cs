@@ -33,7 +33,7 @@ public sealed class SlotCoverage
     public IReadOnlyList<uint> Missing { get; }
 
     /// <summary>Whether the snapshots agree with the catalog and with each other. Groups may be missing.</summary>
-    public bool IsConsistent { get; }
+    internal bool IsConsistent { get; }
 
     /// <summary>Whether each slot is in exactly one group, and the catalog leads to it.</summary>
     public bool IsWhole => IsConsistent && Missing.Count == 0;

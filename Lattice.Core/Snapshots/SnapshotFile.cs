@@ -40,7 +40,7 @@ public static class SnapshotFile
     /// <exception cref="OperationCanceledException">
     /// <paramref name="written"/> cancelled the snapshot; the unfinished file was deleted.
     /// </exception>
-    public static string Write(
+    internal static string Write(
         IDisk disk,
         string directory,
         SnapshotFileInfo info,
@@ -90,7 +90,7 @@ public static class SnapshotFile
     /// <summary>Reads a whole snapshot file and verifies its checksums, order and counts.</summary>
     /// <returns>Header of the file.</returns>
     /// <exception cref="SnapshotCorruptException">The file is damaged, truncated or not a snapshot file.</exception>
-    public static SnapshotFileInfo Verify(IDisk disk, string path) => Verify(disk.Open(path, DiskFileMode.Read), path);
+    internal static SnapshotFileInfo Verify(IDisk disk, string path) => Verify(disk.Open(path, DiskFileMode.Read), path);
 
     /// <summary>Like <see cref="Verify(IDisk, string)"/>, for a file inside another one. Disposes it.</summary>
     /// <param name="file">The file. Its header and its end are read first, then all of it in order.</param>

@@ -45,7 +45,7 @@ public sealed class SnapshotFileReader : IDisposable
     /// Reads the blocks of a group, for <see cref="SnapshotInstaller.Add"/>. Length, checksum and number of each are verified.
     /// </summary>
     /// <exception cref="SnapshotCorruptException">A block is damaged.</exception>
-    public IEnumerable<ReadOnlyMemory<byte>> Blocks(SnapshotSection section)
+    internal IEnumerable<ReadOnlyMemory<byte>> Blocks(SnapshotSection section)
     {
         long offset = section.Offset;
         long end = section.Offset + section.Length;
@@ -63,7 +63,7 @@ public sealed class SnapshotFileReader : IDisposable
     /// <param name="section">The group.</param>
     /// <param name="prefix">The prefix; empty for all records.</param>
     /// <exception cref="SnapshotCorruptException">A block is damaged.</exception>
-    internal IEnumerable<SnapshotRecord> ReadRecords(SnapshotSection section, ReadOnlyMemory<byte> prefix)
+    public IEnumerable<SnapshotRecord> ReadRecords(SnapshotSection section, ReadOnlyMemory<byte> prefix)
     {
         var filter = new SnapshotRecordFilter(prefix);
         using var parser = new SnapshotParser(section.Group, section.Position, filter);

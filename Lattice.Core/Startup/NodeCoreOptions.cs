@@ -63,7 +63,7 @@ public sealed record NodeCoreOptions
     public int KeepSnapshots { get; init; } = 5;
 
     /// <summary>Size of the state above which the node writes one snapshot file a day by itself, and keeps only the newest.</summary>
-    public long LargeStateBytes { get; init; } = 128 << 20;
+    internal long LargeStateBytes { get; init; } = 128 << 20;
 
     /// <summary>Size up to which the log keeps the entries that the archive lacks; 0: there is no archive.</summary>
     public long MaxHeldLogBytes { get; init; }
@@ -87,10 +87,10 @@ public sealed record NodeCoreOptions
     /// Log segments above which a group is compacted up to its durable state, regardless of <see cref="SnapshotInterval"/>.
     /// Otherwise an idle group would retain the log of the busy ones.
     /// </summary>
-    public int MaxSegments { get; init; } = 8;
+    internal int MaxSegments { get; init; } = 8;
 
     /// <summary>Feature levels that the binary supports. Only simulations set other levels than its own.</summary>
-    public LevelRange Levels { get; init; } = FeatureLevels.OfThisBinary;
+    internal LevelRange Levels { get; init; } = FeatureLevels.OfThisBinary;
 
     /// <summary>
     /// How long all members must run a newer version before its feature level is finalized automatically. Zero: only an operator
@@ -99,5 +99,5 @@ public sealed record NodeCoreOptions
     public TimeSpan FinalizeAfter { get; init; } = TimeSpan.FromDays(1);
 
     /// <summary>Per-batch events in the causal trace, a power of two. Of all other events it keeps a quarter as many.</summary>
-    public int TraceCapacity { get; init; } = CausalTrace.DefaultCapacity;
+    internal int TraceCapacity { get; init; } = CausalTrace.DefaultCapacity;
 }

@@ -28,13 +28,13 @@ public sealed record NodeIdentity
     public ulong ClusterId { get; init; }
 
     /// <summary>Name of the cluster; empty if the node never joined one, or if an older version wrote the file.</summary>
-    public string ClusterName { get; init; } = "";
+    internal string ClusterName { get; init; } = "";
 
     /// <summary>The cluster's last known feature level; 0: unknown.</summary>
-    public int Level { get; init; }
+    internal int Level { get; init; }
 
     /// <summary>Id of the history that the node's data belongs to; 0: none.</summary>
-    public ulong History { get; init; }
+    internal ulong History { get; init; }
 
     /// <summary>Replicas that this incarnation has deleted.</summary>
     internal ReplicaGenerations Generations { get; init; } = ReplicaGenerations.None;
@@ -54,7 +54,7 @@ public sealed record NodeIdentity
     }
 
     /// <summary>Writes the identity durably and atomically.</summary>
-    public void Save(IDisk disk, string directory) => disk.ReplaceText(Path.Combine(directory, FileName), Format());
+    internal void Save(IDisk disk, string directory) => disk.ReplaceText(Path.Combine(directory, FileName), Format());
 
     private string Format()
     {
@@ -156,8 +156,8 @@ public sealed class NodeIdentityException : IOException
         What = what;
     }
 
-    public string File { get; }
+    internal string File { get; }
 
     /// <summary>Why the file cannot be used.</summary>
-    public string What { get; }
+    internal string What { get; }
 }

@@ -12,8 +12,8 @@ public sealed record ReplicaHostOptions
     public long ScrubBytesPerSecond { get; init; } = 8 << 20;
 
     /// <summary>Maximum time that a shutdown waits for leadership transfers.</summary>
-    public TimeSpan HandOverTimeout { get; init; } = TimeSpan.FromSeconds(2);
+    internal TimeSpan HandOverTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>Interval between checks whether a checkpoint is due.</summary>
-    public TimeSpan CheckpointInterval { get; init; } = TimeSpan.FromSeconds(1);
+    internal TimeSpan CheckpointInterval { get; init; } = TimeSpan.FromSeconds(1);
 }

@@ -6,7 +6,7 @@ namespace Lattice.Core.State;
 /// <summary>An applied entry.</summary>
 /// <param name="BatchResults">The results of its write batches, in order.</param>
 /// <param name="Digest">Digest of the state after the entry (<c>docs/verification.md</c>).</param>
-public sealed record AppliedEntry(ulong Index, ulong Term, IReadOnlyList<ReadOnlyMemory<byte>> BatchResults, UInt128 Digest);
+internal sealed record AppliedEntry(ulong Index, ulong Term, IReadOnlyList<ReadOnlyMemory<byte>> BatchResults, UInt128 Digest);
 
 /// <summary>Entries that are executed in memory, but not committed.</summary>
 /// <param name="Effects">Changes to records, in order; valid until the commit.</param>

@@ -13,7 +13,7 @@ namespace Lattice.Core.State;
 /// created while they are read, from an engine snapshot. Memory use therefore does not depend on the size of the state. Any
 /// thread may read it, one at a time.
 /// </summary>
-public sealed class GroupSnapshot : IDisposable
+internal sealed class GroupSnapshot : IDisposable
 {
     // Fast rather than small: the stream competes with the group's work.
     internal const int CompressionLevel = 1;

@@ -13,7 +13,7 @@ namespace Lattice.Core.State;
 /// Large records (<see cref="RecordRows.LargeValueBytes"/>) are not cached: copying them costs more than the cache saves.
 /// </para>
 /// </summary>
-public sealed class RecordCache
+internal sealed class RecordCache
 {
     // Minimum of the replacement policy.
     private const int SmallestCapacity = 3;

@@ -4,11 +4,11 @@ namespace Lattice.Core.State;
 public sealed class SnapshotCorruptException : Exception
 {
     /// <summary>Creates the exception for a damaged stream.</summary>
-    public SnapshotCorruptException(string message, Exception? inner = null)
+    internal SnapshotCorruptException(string message, Exception? inner = null)
         : base(message, inner) { }
 
     /// <summary>Creates the exception for a damaged file.</summary>
-    public SnapshotCorruptException(string path, long offset, string what, Exception? inner = null)
+    internal SnapshotCorruptException(string path, long offset, string what, Exception? inner = null)
         : base(
             $"The snapshot file {path} is damaged or incomplete at offset {offset}: {what} It cannot be restored, "
                 + "and none of its data was used. Copy it again from its source, or create another snapshot.",
@@ -20,8 +20,8 @@ public sealed class SnapshotCorruptException : Exception
     }
 
     /// <summary>Path of the file; null for a stream.</summary>
-    public string? Path { get; }
+    internal string? Path { get; }
 
     /// <summary>Offset of the damage in the file.</summary>
-    public long Offset { get; }
+    internal long Offset { get; }
 }

@@ -10,7 +10,7 @@ namespace Lattice.Core.State;
 /// <see cref="Dispose"/> interrupts has no effect. Memory use is that of a block and a batch, or of the longest row. Any thread
 /// may add blocks, one at a time. Only the group's loop completes it.
 /// </summary>
-public sealed class SnapshotInstaller : ISnapshotRows, IDisposable
+internal sealed class SnapshotInstaller : ISnapshotRows, IDisposable
 {
     private const int BatchBytes = 1 << 20;
 

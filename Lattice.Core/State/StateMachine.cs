@@ -12,7 +12,7 @@ namespace Lattice.Core.State;
 /// The replicated state machine of one group on one node: records, sessions, configuration and metadata. The same entries produce
 /// the same rows on every replica. Used by the group's loop only.
 /// </summary>
-public sealed class StateMachine
+internal sealed class StateMachine
 {
     private readonly IStateEngine _engine;
     private readonly StateLimits _limits;

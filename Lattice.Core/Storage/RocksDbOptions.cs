@@ -9,7 +9,7 @@ public sealed record RocksDbOptions
     public long MemtableBytes { get; init; } = 64 << 20;
 
     /// <summary>Maximum number of memtables, including those being flushed. If all are full, writers wait.</summary>
-    public int Memtables { get; init; } = 2;
+    internal int Memtables { get; init; } = 2;
 
     /// <summary>Size of the block cache at least. Indexes and filters need further memory, about 20 MB for 10 million records.</summary>
     public long BlockCacheBytes { get; init; } = 32 << 20;
@@ -20,7 +20,7 @@ public sealed record RocksDbOptions
     public int MaxOpenFiles { get; init; } = 256;
 
     /// <summary>Number of threads for flushes and compaction.</summary>
-    public int BackgroundThreads { get; init; } = Math.Clamp(Environment.ProcessorCount / 2, 2, 8);
+    internal int BackgroundThreads { get; init; } = Math.Clamp(Environment.ProcessorCount / 2, 2, 8);
 
     /// <summary>
     /// Size from which a value is stored in a blob file. RocksDB hides that from readers, so every release can open such a state.

@@ -39,10 +39,10 @@ public readonly struct StateRecord
     public ulong ExpiryMs => _row is null ? 0 : BinaryPrimitives.ReadUInt64LittleEndian(_row.AsSpan(HashSize + 8));
 
     /// <summary>Size of the whole value; 0 if there is no record.</summary>
-    public int ValueLength { get; }
+    internal int ValueLength { get; }
 
     /// <summary>Whether it holds the whole value.</summary>
-    public bool IsWhole => _row is null || _row.Length == HeaderSize + ValueLength;
+    internal bool IsWhole => _row is null || _row.Length == HeaderSize + ValueLength;
 
     /// <summary>The value; empty if there is no record.</summary>
     /// <exception cref="InvalidOperationException">It holds only the beginning of the value.</exception>
@@ -52,7 +52,7 @@ public readonly struct StateRecord
         : throw new InvalidOperationException($"Only the beginning of the record's value, which has {ValueLength} bytes, was read.");
 
     /// <summary>Hash, revision, expiry and value; of the value, perhaps only the beginning.</summary>
-    public ReadOnlyMemory<byte> Row => _row;
+    internal ReadOnlyMemory<byte> Row => _row;
 
     /// <summary>The hash in the row; 0 if there is no record.</summary>
     internal UInt128 Hash => _row is null ? default : BinaryPrimitives.ReadUInt128LittleEndian(_row);

@@ -45,7 +45,7 @@ public static class BackgroundThread
     }
 
     /// <inheritdoc cref="Run{T}(Func{T})"/>
-    public static void Run(Action work) =>
+    internal static void Run(Action work) =>
         Run(() =>
         {
             work();

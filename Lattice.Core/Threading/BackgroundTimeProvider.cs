@@ -8,7 +8,7 @@ namespace Lattice.Core.Threading;
 public class BackgroundTimeProvider : TimeProvider
 {
     /// <summary>Maximum delay of a timer.</summary>
-    public static readonly TimeSpan Slack = TimeSpan.FromMilliseconds(100);
+    internal static readonly TimeSpan Slack = TimeSpan.FromMilliseconds(100);
 
     // Shorter timers run on time.
     private static readonly TimeSpan ShortestWithSlack = TimeSpan.FromSeconds(1);

@@ -24,7 +24,7 @@ public sealed class CausalTrace
     /// <param name="clock">Logical clock of the node.</param>
     /// <param name="time">Wall clock of the node.</param>
     /// <param name="capacity">Capacity for frequent events: a power of two, at least 8. Other events get a quarter of it.</param>
-    public CausalTrace(int node, LamportClock clock, TimeProvider time, int capacity = DefaultCapacity)
+    internal CausalTrace(int node, LamportClock clock, TimeProvider time, int capacity = DefaultCapacity)
     {
         ArgumentNullException.ThrowIfNull(clock);
         ArgumentNullException.ThrowIfNull(time);
@@ -35,13 +35,13 @@ public sealed class CausalTrace
 
     public int Node { get; }
 
-    public LamportClock Clock { get; }
+    internal LamportClock Clock { get; }
 
     /// <summary>Events recorded since the start, including overwritten ones.</summary>
     public long Recorded => _frequent.Written + _rare.Written;
 
     /// <summary>Records an event. <see cref="TraceKind"/> defines the fields of each kind.</summary>
-    public void Record(TraceKind kind, uint group, ulong term = 0, ulong index = 0, int peer = 0, ulong first = 0, ulong second = 0)
+    internal void Record(TraceKind kind, uint group, ulong term = 0, ulong index = 0, int peer = 0, ulong first = 0, ulong second = 0)
     {
         var happened = new TraceEvent(Clock.Tick(), _time.GetUtcNow().UtcTicks, Node, group, kind, peer, term, index, first, second);
         (IsFrequent(kind) ? _frequent : _rare).Write(happened);

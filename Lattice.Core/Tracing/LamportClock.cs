@@ -20,13 +20,13 @@ public sealed class LamportClock
     }
 
     /// <summary>Number of the latest event.</summary>
-    public ulong Now => Volatile.Read(ref _now);
+    internal ulong Now => Volatile.Read(ref _now);
 
     /// <summary>Returns the number of a new event, unique on this node.</summary>
-    public ulong Tick() => Interlocked.Increment(ref _now);
+    internal ulong Tick() => Interlocked.Increment(ref _now);
 
     /// <summary>Advances the clock to a received number, so that later events follow those of the sender.</summary>
-    public void Merge(ulong received)
+    internal void Merge(ulong received)
     {
         ulong seen = Volatile.Read(ref _now);
         while (received > seen)

@@ -30,7 +30,7 @@ public sealed record MergedTrace(IReadOnlyList<TraceEvent> Events)
     public static string Sentence(TraceEvent traceEvent) => TraceText.Describe(traceEvent);
 
     /// <summary>Returns a line for each event: Lamport time, time, node, group, sentence.</summary>
-    public IEnumerable<string> Lines()
+    internal IEnumerable<string> Lines()
     {
         foreach (TraceEvent traceEvent in Events)
         {

@@ -32,5 +32,5 @@ public readonly record struct TraceEvent(
     public DateTimeOffset Time => new(UtcTicks, TimeSpan.Zero);
 
     /// <summary>Whether the event concerns a group: its own events and those of the whole node do. Null: any group.</summary>
-    public bool Concerns(uint? group) => group is null || Group == group || Group == NodeLevel;
+    internal bool Concerns(uint? group) => group is null || Group == group || Group == NodeLevel;
 }

@@ -113,7 +113,7 @@ public enum TraceKind : byte
 }
 
 /// <summary>Reason why writes were rejected.</summary>
-public enum RefusalCause : byte
+internal enum RefusalCause : byte
 {
     /// <summary>This replica is not the leader.</summary>
     NotLeader = 1,

@@ -7,13 +7,13 @@ public sealed class FeatureLevelException : Exception
         : base(message) => Level = level;
 
     /// <summary>Feature level of the cluster.</summary>
-    public int Level { get; }
+    internal int Level { get; }
 
     /// <param name="node">Node id.</param>
     /// <param name="level">Feature level of the cluster.</param>
     /// <param name="known">Feature levels that the binary supports.</param>
     /// <exception cref="FeatureLevelException">The binary does not support the level.</exception>
-    public static void ThrowUnlessIn(int node, int level, LevelRange known)
+    internal static void ThrowUnlessIn(int node, int level, LevelRange known)
     {
         if (level > known.Newest)
         {

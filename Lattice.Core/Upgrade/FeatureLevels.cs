@@ -8,13 +8,13 @@ namespace Lattice.Core.Upgrade;
 public static class FeatureLevels
 {
     /// <summary>Level of a cluster that has not recorded one yet.</summary>
-    public const int First = 1;
+    internal const int First = 1;
 
     /// <summary>
     /// Revisions and sessions are unique over the life of the cluster: a recovery raises the revision, and sessions of an abandoned
     /// history are rejected.
     /// </summary>
-    public const int UniqueRevisions = 2;
+    internal const int UniqueRevisions = 2;
 
     /// <summary>Frames contain the sender's time, so that one wrong clock cannot change the time of a group.</summary>
     public const int CalendarInFrames = 2;
@@ -26,22 +26,22 @@ public static class FeatureLevels
     public const int SlotMoves = 3;
 
     /// <summary>Idle groups hibernate, and nodes send one heartbeat for all of them.</summary>
-    public const int Hibernation = 3;
+    internal const int Hibernation = 3;
 
     /// <summary>Counters, changes of expiry, transactions over slots, leases and watches.</summary>
-    public const int SystemRecords = 3;
+    internal const int SystemRecords = 3;
 
     /// <summary>Tokens with grants, quotas or a certificate; users, roles and imports of the etcd endpoint.</summary>
     public const int Permissions = 4;
 
     /// <summary>Each watched prefix keeps a share of the history, so change records are deleted out of order.</summary>
-    public const int HistoryShares = 5;
+    internal const int HistoryShares = 5;
 
     /// <summary>The last group of a transaction executes its part and the decision as one command.</summary>
     public const int Decisions = 5;
 
     /// <summary>The cluster has a history id, and each recovery begins a new history.</summary>
-    public const int Histories = 6;
+    internal const int Histories = 6;
 
     /// <summary>A transaction can write the receipt of an idempotency key.</summary>
     public const int Receipts = 6;
@@ -57,11 +57,11 @@ public static class FeatureLevels
     public const int Newest = 7;
 #else
     /// <summary>Lowest level that this binary supports.</summary>
-    public const int Oldest = 1;
+    internal const int Oldest = 1;
 
     /// <summary>Highest level that this binary supports.</summary>
     public const int Newest = 6;
 #endif
 
-    public static LevelRange OfThisBinary => new(Oldest, Newest);
+    internal static LevelRange OfThisBinary => new(Oldest, Newest);
 }

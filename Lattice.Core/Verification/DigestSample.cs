@@ -30,5 +30,5 @@ public sealed record DigestSample
     public UInt128? Digest { get; init; }
 
     /// <summary>Whether the digest after an entry is known.</summary>
-    public bool Covers(ulong index) => Last > 0 && index >= First && index <= Last;
+    internal bool Covers(ulong index) => Last > 0 && index >= First && index <= Last;
 }

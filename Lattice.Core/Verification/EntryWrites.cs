@@ -6,18 +6,18 @@ namespace Lattice.Core.Verification;
 /// <summary>Request for the recent effects of entries on records, sent after a replica was found to be wrong.</summary>
 /// <param name="After">Entries after this one,</param>
 /// <param name="UpTo">up to and including this one.</param>
-public sealed record RecentWritesRequest(uint Group, ulong After, ulong UpTo);
+internal sealed record RecentWritesRequest(uint Group, ulong After, ulong UpTo);
 
 /// <summary>Effect of an entry on a record.</summary>
 /// <param name="Before">The row before, value truncated; empty: there was none.</param>
 /// <param name="Row">The row after, value truncated; empty: there is none.</param>
-public readonly record struct EntryWrite(ulong Index, ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Before, ReadOnlyMemory<byte> Row);
+internal readonly record struct EntryWrite(ulong Index, ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Before, ReadOnlyMemory<byte> Row);
 
 /// <summary>Recent effects of entries on records of a replica.</summary>
 /// <param name="First">First entry with known effects.</param>
 /// <param name="Last">Last entry with known effects.</param>
 /// <param name="Writes">The effects, in order.</param>
-public sealed record EntryWrites(ulong First, ulong Last, IReadOnlyList<EntryWrite> Writes)
+internal sealed record EntryWrites(ulong First, ulong Last, IReadOnlyList<EntryWrite> Writes)
 {
     /// <summary>
     /// Finds the first entry whose effects differ from those on another replica. Later differences may only be consequences.

@@ -9,7 +9,7 @@ namespace Lattice.Core.Verification;
 /// Converts rows of the state for reports, and compares two rows. An empty row means no record: a null array becomes one in a
 /// <see cref="DivergentRecord"/>.
 /// </summary>
-public static class RecordComparison
+internal static class RecordComparison
 {
     /// <summary>Maximum bytes of a value in a report. Other replicas send no more either.</summary>
     public const int MaxValueBytes = 4096;

@@ -15,7 +15,7 @@ namespace Lattice.Core.Wire;
 /// <param name="Batches">Write batches, as encoded by the clients.</param>
 /// <param name="SilentSince">Sessions last used at or before this entry expire; 0: none.</param>
 /// <param name="Level">Feature level at which the entry was written.</param>
-public sealed record EntryPayload(
+internal sealed record EntryPayload(
     ulong TimeMs,
     IReadOnlyList<ReadOnlyMemory<byte>> Batches,
     ulong SilentSince = 0,

@@ -6,7 +6,7 @@ internal static class PeerReader
     public static IReadOnlyList<PeerSettings> Read(string file, TomlDocument document, List<SettingsError> errors)
     {
         var peers = new SortedDictionary<int, PeerSettings>();
-        var addresses = new Dictionary<string, int>(HostPort.Comparer);
+        var addresses = new Dictionary<string, int>(ServerSettings.AddressComparer);
         foreach (TomlElement element in document.Elements)
         {
             if (element.Section != SettingsSchema.Peers)

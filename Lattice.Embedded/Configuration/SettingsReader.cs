@@ -60,16 +60,16 @@ internal static class SettingsReader
         // A file with a connection but without a provider dates from version 0.1, whose default was SQLite.
         bool impliesSqlite = values.LineOf("membership.provider") == 0 && values.LineOf("membership.connection") > 0;
         bool hasTls = bound.Security.Tls is { CertificateFile.Length: > 0, KeyFile.Length: > 0, AuthorityFile.Length: > 0 };
-        long? splitBytes = values.Contains(ClusterSettings.SplitKey) ? bound.Cluster.SplitBytes : null;
-        return bound with
+        long? splitBytes = values.Contains(ServerSettings.SplitKey) ? bound.Cluster.SplitBytes : null;
+        NodeSettings settings = bound with
         {
             Node = node,
             File = path,
-            Cluster = bound.Cluster with { Peers = peers, GivenSplitBytes = splitBytes },
+            Cluster = bound.Cluster with { Peers = peers },
             Membership = impliesSqlite ? bound.Membership with { Provider = MembershipProvider.Sqlite } : bound.Membership,
             Storage = bound.Storage with { DataDirectory = Path.GetFullPath(bound.Storage.DataDirectory) },
             Security = hasTls ? bound.Security : bound.Security with { Tls = null },
-            Bootstrap = BootstrapSettings.Given(values, Get),
         };
+        return settings.WithGiven(BootstrapSettings.Given(values, Get), splitBytes);
     }
 }

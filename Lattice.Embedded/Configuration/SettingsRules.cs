@@ -82,7 +82,7 @@ internal static partial class SettingsRules
 
         if (
             settings.Cluster.Peers.FirstOrDefault(p =>
-                new[] { p.Address, p.Gateway }.Contains(settings.MetricsAddress, HostPort.Comparer)
+                new[] { p.Address, p.Gateway }.Contains(settings.MetricsAddress, ServerSettings.AddressComparer)
             ) is
             { } taken
         )
@@ -91,7 +91,7 @@ internal static partial class SettingsRules
         }
 
         IEnumerable<string> others = settings.Cluster.Peers.SelectMany(p => new[] { p.Address, p.Gateway }).Append(settings.MetricsAddress);
-        if (settings.HealthAddress.Length > 0 && others.Contains(settings.HealthAddress, HostPort.Comparer))
+        if (settings.HealthAddress.Length > 0 && others.Contains(settings.HealthAddress, ServerSettings.AddressComparer))
         {
             Error("metrics.health_address", $"{settings.HealthAddress} is already in use; every address must be unique.");
         }

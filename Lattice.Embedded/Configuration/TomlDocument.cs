@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Lattice.Silo.Configuration;
 
 /// <summary>A value in a configuration file, with its position.</summary>
@@ -8,17 +6,7 @@ namespace Lattice.Silo.Configuration;
 /// <param name="Value">A long, bool or string; null for any other type.</param>
 /// <param name="Text">The value as written in the file.</param>
 /// <param name="Line">Line number, from 1.</param>
-internal sealed record TomlValue(string Section, string Key, object? Value, string Text, int Line)
-{
-    /// <summary>Returns a value as a file has it.</summary>
-    public static string Quote(object value) =>
-        value switch
-        {
-            bool flag => flag ? "true" : "false",
-            string text => $"\"{text.Replace("\\", @"\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"",
-            _ => string.Create(CultureInfo.InvariantCulture, $"{value}"),
-        };
-}
+internal sealed record TomlValue(string Section, string Key, object? Value, string Text, int Line);
 
 /// <summary>An element of an array of tables.</summary>
 /// <param name="Section">Name of the array.</param>

@@ -113,7 +113,7 @@ internal static class OptionSettings
     }
 
     private static TomlValue Value(string section, string key, object value) =>
-        new(section, key, value is int number ? (long)number : value, TomlValue.Quote(value), Line);
+        new(section, key, value is int number ? (long)number : value, SettingDefinition.Quote(value), Line);
 
     /// <summary>Returns a directory of the user for this application; null if the user has none.</summary>
     private static string? DevelopmentDirectory(int node) =>

@@ -30,7 +30,7 @@ internal static class SiloWithoutNode
             services.AddSingleton<IConfigurationValidator, NoGatewayValidator>();
         }
 
-        silo.AddGrainService<StopService>();
+        silo.AddLatticeStopService();
         services.AddHostedService<DeactivationTime>();
         ConnectionGuards.AddTo(services, settings.Security);
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, SecurityFilesStartCheck>();

@@ -1,4 +1,5 @@
 using Lattice.Node.Hosting;
+using Lattice.Protocol.Calls;
 using Lattice.Silo.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -108,7 +108,7 @@ internal static class OrleansWiring
     /// <summary>Adds the membership table and the storage for Lattice's own grains in the system group.</summary>
     public static void AddSystemGroup(IServiceCollection services)
     {
-        services.AddSingleton<ISystemRecords>(provided => provided.GetRequiredService<SystemRecordStore>());
+        services.AddSingleton<ISystemRecords>(provided => provided.GetRequiredService<ISystemRecordStore>());
         services.AddSingleton<ReplicatedMembershipTable>();
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>>(provided => provided.GetRequiredService<ReplicatedMembershipTable>());
         services.AddHostedService<MembershipChangeListener>();

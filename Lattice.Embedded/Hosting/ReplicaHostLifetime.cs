@@ -1,12 +1,7 @@
-using Lattice.Core.Hosting;
-using Lattice.Node.Archiving;
-using Lattice.Node.Divergences;
-using Lattice.Node.Hosting;
+using Lattice.Grains;
 using Lattice.Node.LifeCycle;
 using Lattice.Node.Peers;
-using Lattice.Node.Tokens;
 using Lattice.Silo.Membership;
-using Lattice.Silo.Peers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
@@ -14,19 +9,17 @@ using Microsoft.Extensions.Options;
 namespace Lattice.Silo.Hosting;
 
 /// <summary>
-/// Starts Raft before the silo is active, and runs the steps of the <see cref="NodeStop"/> at the right stages of the silo.
+/// Starts Raft before the silo is active, and runs the steps of the <see cref="INodeStop"/> at the right stages of the silo.
 /// Raft starts as soon as the silo listens, because the system group stores Orleans' membership. With a membership database, Raft
 /// starts when the silo's grain services are reachable. Restarting nodes then elect leaders while Orleans still probes their
 /// previous silos.
 /// </summary>
 internal sealed class ReplicaHostLifetime(
-    NodeLifeCycle lifeCycle,
-    ReplicaHost host,
     IServiceProvider services,
     IHostApplicationLifetime lifetime,
     FatalReason fatal,
-    DivergenceHalt divergences,
-    NodeStop stop
+    INodeStart start,
+    INodeStop stop
 ) : ILifecycleParticipant<ISiloLifecycle>, IHostedService
 {
     // Null: no membership database is configured.
@@ -41,8 +34,8 @@ internal sealed class ReplicaHostLifetime(
             StartBeforeOrleansAsync
         );
         observer.Subscribe(nameof(ReplicaHostLifetime), ServiceLifecycleStage.RuntimeGrainServices + 1, StartWithOrleans);
-        observer.Subscribe(nameof(NodeStop), ServiceLifecycleStage.ApplicationServices, _ => Task.CompletedTask, AfterGrainsAsync);
-        observer.Subscribe(nameof(NodeStop), ServiceLifecycleStage.RuntimeInitialize, _ => Task.CompletedTask, stop.AfterSiloAsync);
+        observer.Subscribe(nameof(INodeStop), ServiceLifecycleStage.ApplicationServices, _ => Task.CompletedTask, AfterGrainsAsync);
+        observer.Subscribe(nameof(INodeStop), ServiceLifecycleStage.RuntimeInitialize, _ => Task.CompletedTask, stop.AfterSiloAsync);
     }
 
     /// <inheritdoc/>
@@ -51,10 +44,10 @@ internal sealed class ReplicaHostLifetime(
         if (fatal.IsInApplication)
         {
             TimeSpan timeout = services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout;
-            lifetime.ApplicationStopping.Register(() => stop.Begin(new HostingApplication(timeout, new StoppingSilos(services).FindAsync)));
+            lifetime.ApplicationStopping.Register(() => stop.Begin(new HostingApplication(timeout, services.FindStoppingSilosAsync)));
         }
 
-        return services.GetRequiredService<Archiver>().StartAsync(cancellationToken);
+        return start.StartArchiverAsync(cancellationToken);
     }
 
     /// <inheritdoc/>
@@ -78,10 +71,7 @@ internal sealed class ReplicaHostLifetime(
             _table.Moved += Connect;
             if (_table.IsInUse)
             {
-                await services
-                    .GetRequiredService<ProtectionGuard>()
-                    .ThrowIfPeersRequireMoreAsync(services.GetRequiredService<SiloEquipment>().Peers, TimeProvider.System)
-                    .ConfigureAwait(false);
+                await start.RequireProtectionsOfPeersAsync(services.GetRequiredService<SiloEquipment>().Peers).ConfigureAwait(false);
                 return;
             }
         }
@@ -92,9 +82,9 @@ internal sealed class ReplicaHostLifetime(
 
     private Task StartWithOrleans(CancellationToken cancellation)
     {
-        if (lifeCycle.Phase == NodePhase.Open)
+        if (!start.HasServed)
         {
-            services.GetRequiredService<PeerTransport>().Connect(services.GetRequiredService<SiloDirectory>().Route, host.PeerUnreachable);
+            start.Connect(services.GetRequiredService<IMembershipRoutes>());
             Start();
         }
 
@@ -102,13 +92,11 @@ internal sealed class ReplicaHostLifetime(
     }
 
     /// <summary>Connects the replicas to their peers without Orleans.</summary>
-    private void Connect() =>
-        services.GetRequiredService<PeerTransport>().Connect(services.GetRequiredService<PeerRoutes>().Route, host.PeerUnreachable);
+    private void Connect() => start.Connect(membership: null);
 
     private void Start()
     {
-        IRebuildParticipant[] participants = [.. services.GetServices<IRebuildParticipant>()];
-        Task serving = lifeCycle.ServeAsync(divergences, participants, reason => fatal.TrySet(reason), lifetime.ApplicationStopping);
+        Task serving = start.ServeAsync(reason => fatal.TrySet(reason), lifetime.ApplicationStopping);
         _table?.OnReplicasStarted();
         _ = StopApplicationAfterAsync(serving);
     }

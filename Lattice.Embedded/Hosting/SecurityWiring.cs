@@ -1,6 +1,6 @@
 using Lattice.Node.Admission;
 using Lattice.Node.Hosting;
-using Lattice.Node.Tokens;
+using Lattice.Node.LifeCycle;
 using Lattice.Protocol.Tls;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Requests;
@@ -51,5 +51,5 @@ internal static class SecurityWiring
     }
 
     /// <summary>Opens the node's data, and checks that the node has the protections which its cluster requires.</summary>
-    public static void CheckAgainstCluster(IServiceProvider services) => services.GetService<ProtectionGuard>()?.ThrowIfUnprotected();
+    public static void CheckAgainstCluster(IServiceProvider services) => services.GetService<INodeStart>()?.RequireProtections();
 }

@@ -1,5 +1,6 @@
 using Lattice.Core.Disk;
 using Lattice.Core.Hosting;
+using Lattice.Core.Replication;
 using Lattice.Core.Startup;
 using Lattice.Core.Storage;
 using Lattice.Core.Telemetry;
@@ -17,7 +18,7 @@ namespace Lattice.Silo.Hosting;
 /// <summary>Gives a node RocksDB, this machine's disk and clock, and the connections of its silo.</summary>
 internal sealed class SiloEquipment(
     NodeSettings settings,
-    PeerTransport transport,
+    IReplicaTransport transport,
     LamportClock lamport,
     LatticeMeter meter,
     StartReporter start,

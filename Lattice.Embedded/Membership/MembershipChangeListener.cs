@@ -10,7 +10,7 @@ namespace Lattice.Silo.Membership;
 /// </summary>
 internal sealed partial class MembershipChangeListener(
     ReplicaHost host,
-    SystemRecordStore system,
+    ISystemRecordStore system,
     ReplicatedMembershipTable table,
     IClusterMembershipService membership,
     ILogger<MembershipChangeListener> logger

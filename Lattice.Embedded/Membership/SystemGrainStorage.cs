@@ -11,7 +11,7 @@ namespace Lattice.Silo.Membership;
 /// one compressed record, and the record's revision is the ETag. A write fails if the state exceeds the size of a record, so
 /// grains limit their state.
 /// </summary>
-internal sealed class SystemGrainStorage(SystemRecordStore records) : IGrainStorage
+internal sealed class SystemGrainStorage(ISystemRecordStore records) : IGrainStorage
 {
     // Maximum size of a value in the system group.
     private const int MaxBytes = 1 << 20;

@@ -137,7 +137,7 @@ internal sealed partial class FrameConnector : IPeerConnector
     )
     {
         await context.Transport.Output.WriteAsync(beginning).ConfigureAwait(false);
-        if (await FrameStream.TakeOneAsync(context.Transport.Input, NodeStream.LongestFrame).ConfigureAwait(false) is { } answer)
+        if (await FrameStream.TakeOneAsync(context.Transport.Input, NodeProtocol.LongestFrame).ConfigureAwait(false) is { } answer)
         {
             answered.TrySetResult(answer);
         }

@@ -8,14 +8,14 @@ using Orleans.Runtime.Messaging;
 namespace Lattice.Silo.Peers;
 
 /// <summary>Takes the connections of the peer channel from the silo's port. Earlier middleware has authenticated them.</summary>
-internal sealed class FrameReceiver(PeerListener listener) : IConnectionMiddleware
+internal sealed class FrameReceiver(IPeerListener listener) : IConnectionMiddleware
 {
     /// <inheritdoc/>
     public async Task OnConnectionAsync(ConnectionContext context, ConnectionDelegate next)
     {
         PipeReader input = context.Transport.Input;
-        bool isGreeted = !await ProtocolMark.TakeAsync(input, NodeStream.Mark).ConfigureAwait(false);
-        if (isGreeted && !await ProtocolMark.TakeAsync(input, NodeStream.GreetedMark).ConfigureAwait(false))
+        bool isGreeted = !await ProtocolMark.TakeAsync(input, NodeProtocol.Mark).ConfigureAwait(false);
+        if (isGreeted && !await ProtocolMark.TakeAsync(input, NodeProtocol.GreetedMark).ConfigureAwait(false))
         {
             await next(context).ConfigureAwait(false);
             return;

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using Lattice.Core.Hosting;
+using Lattice.Grains.Connections;
 using Lattice.Node.Peers;
 using Lattice.Protocol.Peers;
 using Microsoft.AspNetCore.Connections;
@@ -18,7 +19,7 @@ namespace Lattice.Silo.Peers;
 /// </summary>
 internal sealed partial class PeerFailureDetector(
     ILocalSiloDetails self,
-    PeerDirectory peers,
+    IPeerProcesses peers,
     SiloFailureDetector detector,
     PeerLinks links,
     ReplicaHost host,
@@ -73,7 +74,7 @@ internal sealed partial class PeerFailureDetector(
         foreach ((int node, PeerProcess silo) in peers.Known)
         {
             if (
-                !silo.Equals(SiloDirectory.ProcessOf(self.SiloAddress))
+                !silo.Equals(SiloProcesses.ProcessOf(self.SiloAddress))
                 && isConcerned(silo)
                 && !silo.Equals(_gone.GetValueOrDefault(node))
                 && _underCheck.TryAdd(node, true)

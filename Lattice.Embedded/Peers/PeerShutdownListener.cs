@@ -1,6 +1,8 @@
 using Lattice.Core.Hosting;
+using Lattice.Grains.Connections;
 using Lattice.Node.Hosting;
 using Lattice.Node.Peers;
+using Lattice.Protocol.Peers;
 using Microsoft.Extensions.Hosting;
 
 namespace Lattice.Silo.Peers;
@@ -12,7 +14,7 @@ namespace Lattice.Silo.Peers;
 internal sealed class PeerShutdownListener(
     NodeInfo node,
     IClusterMembershipService membership,
-    PeerDirectory peers,
+    IPeerProcesses peers,
     PeerLinks links,
     ReplicaHost host
 ) : BackgroundService
@@ -49,7 +51,7 @@ internal sealed class PeerShutdownListener(
         if (
             NodeInfo.TryParse(member.Name, out int peer)
             && peer != node.Node
-            && peers.Known.Any(known => known.Node == peer && known.Address.Equals(SiloDirectory.ProcessOf(member.SiloAddress)))
+            && peers.Known.Any(known => known.Node == peer && known.Address.Equals(SiloProcesses.ProcessOf(member.SiloAddress)))
         )
         {
             links.Of(peer).RecordSilence(SilenceCause.ShutDown);

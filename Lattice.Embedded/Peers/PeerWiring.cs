@@ -1,4 +1,6 @@
+using Lattice.Node.Hosting;
 using Lattice.Node.Peers;
+using Lattice.Protocol.Peers;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Configuration;
 
@@ -11,8 +13,6 @@ internal static class PeerWiring
     {
         silo.Services.AddSingleton<IPeerConnector, FrameConnector>()
             .AddSingleton<FrameReceiver>()
-            .AddSingleton<SiloDirectory>()
-            .AddSingleton<PeerDirectory>(static services => services.GetRequiredService<SiloDirectory>())
             .AddSingleton<SiloFailureDetector>()
             .AddSingleton<IFailureDetector>(static services => services.GetRequiredService<SiloFailureDetector>())
             .AddSingleton<PeerFailureDetector>()
@@ -20,6 +20,9 @@ internal static class PeerWiring
             .AddSingleton<ILifecycleParticipant<ISiloLifecycle>, StaleSiloCleanup>()
             .AddHostedService<PeerConnectionLog>()
             .AddHostedService<PeerShutdownListener>();
+
+        // The node takes null as the absence of a database.
+        silo.Services.AddSingleton(static services => (services.GetRequiredService<IMembershipTable>() as IMembershipDatabase)!);
         silo.Configure<SiloConnectionOptions>(o =>
         {
             o.ConfigureSiloInboundConnection(connection => connection.UseMiddleware<PeerFailureDetector>());

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Lattice.Grains.Connections;
 using Lattice.Node.Hosting;
 using Lattice.Node.Peers;
 using Lattice.Protocol.Peers;
@@ -12,7 +13,8 @@ namespace Lattice.Silo.Peers;
 /// <summary>Detects whether the process of a silo has terminated, from the view of this node and of a majority.</summary>
 internal sealed partial class SiloFailureDetector(
     NodeInfo self,
-    PeerDirectory peers,
+    IPeerProcesses peers,
+    IPeerDirectory calls,
     MemberDirectory members,
     IMembershipTable table,
     IOptions<ClusterMembershipOptions> options,
@@ -38,7 +40,7 @@ internal sealed partial class SiloFailureDetector(
         && await ProbeAsync(silo.Endpoint).ConfigureAwait(false) switch
         {
             PortState.Refuses => true,
-            PortState.Unknown => await IsSilentAsync(SiloDirectory.SiloOf(silo)).ConfigureAwait(false),
+            PortState.Unknown => await IsSilentAsync(SiloProcesses.SiloOf(silo)).ConfigureAwait(false),
             _ => false,
         };
 
@@ -81,7 +83,7 @@ internal sealed partial class SiloFailureDetector(
         }
     }
 
-    private Task<bool> FindsGoneAsync(int asked, PeerProcess silo) => peers.AskAsync(asked, peer => peer.IsGone(silo), VoteTimeout);
+    private Task<bool> FindsGoneAsync(int asked, PeerProcess silo) => calls.AskAsync(asked, peer => peer.IsGone(silo), VoteTimeout);
 
     private async Task<bool> IsSilentAsync(SiloAddress silo)
     {

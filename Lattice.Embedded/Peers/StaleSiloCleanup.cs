@@ -1,3 +1,4 @@
+using Lattice.Grains.Connections;
 using Microsoft.Extensions.Logging;
 
 namespace Lattice.Silo.Peers;
@@ -113,7 +114,7 @@ internal sealed partial class StaleSiloCleanup(
         );
         return isSucceeded
             || silence > detector.HeartbeatTimeout
-            || await detector.IsGoneForMajorityAsync(SiloDirectory.ProcessOf(entry.SiloAddress)).ConfigureAwait(false);
+            || await detector.IsGoneForMajorityAsync(SiloProcesses.ProcessOf(entry.SiloAddress)).ConfigureAwait(false);
     }
 
     [LoggerMessage(Level = LogLevel.Debug, Message = "The membership table could not be read: {Problem}")]

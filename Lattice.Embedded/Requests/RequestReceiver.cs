@@ -1,9 +1,10 @@
+using System.IO.Pipelines;
 using Lattice.Core.Telemetry;
 using Lattice.Grains.Connections;
 using Lattice.Node.Admission;
 using Lattice.Protocol.Streams;
-using Lattice.Silo.Configuration;
 using Lattice.Silo.Connections;
+using Lattice.Silo.Security;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
 using Orleans.Runtime.Messaging;
@@ -17,7 +18,7 @@ namespace Lattice.Silo.Requests;
 /// </summary>
 internal sealed partial class RequestReceiver : IConnectionMiddleware
 {
-    private readonly RequestPipeline _pipeline;
+    private readonly IClientListener _listener;
     private readonly AccessLog _log;
     private readonly ConnectionLog _connections;
     private readonly ILogger _logger;
@@ -25,18 +26,15 @@ internal sealed partial class RequestReceiver : IConnectionMiddleware
     private int _open;
 
     public RequestReceiver(
-        NodeSettings settings,
-        RequestPipeline pipeline,
+        IClientListener listener,
         LatticeMeter meter,
         AccessLog log,
         ConnectionLog connections,
         ILogger<RequestReceiver> logger
     )
     {
-        (_pipeline, _log, _connections, _logger) = (pipeline, log, connections, logger);
+        (_listener, _log, _connections, _logger) = (listener, log, connections, logger);
 
-        long scarceBytes = MemoryBudget.Of(settings).ConnectionBytes;
-        Memory = new ConnectionMemory(scarceBytes, maxBytes: 4 * scarceBytes);
         meter.CreateObservableGauge(
             "lattice_request_connections",
             () => Open,
@@ -44,8 +42,6 @@ internal sealed partial class RequestReceiver : IConnectionMiddleware
             "Open client connections that carry requests."
         );
     }
-
-    public ConnectionMemory Memory { get; }
 
     public int Open => Volatile.Read(ref _open);
 
@@ -58,17 +54,10 @@ internal sealed partial class RequestReceiver : IConnectionMiddleware
             return;
         }
 
-        void Unread() => _connections.Refused(NodePort.Clients, RefusalReason.Unread, context.RemoteEndPoint);
-        using ConnectionMemory.Account memory = Memory.Open(() =>
-        {
-            _connections.Refused(NodePort.Clients, RefusalReason.Memory, context.RemoteEndPoint);
-            context.Abort();
-        });
-        var conversation = new RequestConversation(context, _pipeline, memory, LogFailed, Unread);
         Interlocked.Increment(ref _open);
         try
         {
-            await conversation.RunAsync().ConfigureAwait(false);
+            await _listener.ServeAsync(new Connection(context, this)).ConfigureAwait(false);
         }
         catch (InvalidDataException e)
         {
@@ -102,4 +91,27 @@ internal sealed partial class RequestReceiver : IConnectionMiddleware
         Message = "A client's request failed unexpectedly. The client receives an unknown outcome and retries"
     )]
     private partial void LogFailed(Exception failure);
+
+    private sealed class Connection(ConnectionContext context, RequestReceiver receiver) : IClientConnection
+    {
+        public IDuplexPipe Transport => context.Transport;
+
+        public CancellationToken Closed => context.ConnectionClosed;
+
+        public ClientIdentity Identify(string? token) => CertificateName.Identify(token, context.Features, context.RemoteEndPoint);
+
+        public bool TryClaim(string owner) => context.Features.Get<ConnectionShare>()?.TryClaim(owner) != false;
+
+        public void CloseAsUnread() => Close(RefusalReason.Unread);
+
+        public void CloseForMemory() => Close(RefusalReason.Memory);
+
+        public void ReportFailure(Exception failure) => receiver.LogFailed(failure);
+
+        private void Close(RefusalReason reason)
+        {
+            receiver._connections.Refused(NodePort.Clients, reason, context.RemoteEndPoint);
+            context.Abort();
+        }
+    }
 }

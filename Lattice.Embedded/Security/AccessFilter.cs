@@ -5,7 +5,7 @@ using Lattice.Node.Admission;
 namespace Lattice.Silo.Security;
 
 /// <summary>Authorizes every grain call from outside the cluster.</summary>
-internal sealed class AccessFilter(TokenAuthorizer authorizer, RequestGate gate, GatewayCallers callers) : IIncomingGrainCallFilter
+internal sealed class AccessFilter(ITokenAuthorizer authorizer, IRequestGate gate, GatewayCallers callers) : IIncomingGrainCallFilter
 {
     /// <inheritdoc/>
     public Task Invoke(IIncomingGrainCallContext context) =>
@@ -17,7 +17,7 @@ internal sealed class AccessFilter(TokenAuthorizer authorizer, RequestGate gate,
         var client = new ClientIdentity(RequestContext.Get(CallerContext.Token) as string, Certificate: null, callers.Describe(source));
         RequestContext.Remove(CallerContext.Token);
         RequestContext.Remove(CallerContext.Name);
-        if (context is { Grain: ShardGrain shard, InterfaceMethod.DeclaringType: var type } && type == typeof(IShardGrain))
+        if (context is { Grain: IShardGrain shard, InterfaceMethod.DeclaringType: var type } && type == typeof(IShardGrain) && IsOwn(shard))
         {
             context.Result = await ServeAsync(client, shard, context).ConfigureAwait(true);
             return;
@@ -40,8 +40,10 @@ internal sealed class AccessFilter(TokenAuthorizer authorizer, RequestGate gate,
         await context.Invoke().ConfigureAwait(true);
     }
 
+    private static bool IsOwn(IShardGrain shard) => shard.GetType().Assembly == typeof(LatticeGrainServices).Assembly;
+
     /// <summary>The grain has no state, so it may be called from any thread.</summary>
-    private async Task<ShardReply> ServeAsync(ClientIdentity client, ShardGrain shard, IIncomingGrainCallContext context)
+    private async Task<ShardReply> ServeAsync(ClientIdentity client, IShardGrain shard, IIncomingGrainCallContext context)
     {
         bool isWrite = context.MethodName == nameof(IShardGrain.Write);
         ShardRequest request = context.Request.GetArgument(0) as ShardRequest ?? throw new ArgumentException("The request is null.");

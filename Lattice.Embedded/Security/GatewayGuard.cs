@@ -25,18 +25,15 @@ internal sealed class GatewayGuard(
     ConnectionLog connections,
     SerializerSessionPool sessions,
     Serializer<GrainAddressCacheUpdate> updates,
-    TokenAuthorizer? authorizer = null,
+    ITokenAuthorizer? authorizer = null,
     ClientMessageLimit? limit = null
 ) : IConnectionMiddleware
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    // Even on a slow connection, a client reads a chunk in well under a second.
-    private static readonly TimeSpan PieceReadWithin = TimeSpan.FromSeconds(30);
-
     private readonly Lazy<IReadOnlyList<GrainType>> _ownGrains = new(() =>
         [
-            .. typeof(ShardGrain)
+            .. typeof(LatticeGrainServices)
                 .Assembly.GetTypes()
                 .Where(t => typeof(Grain).IsAssignableFrom(t) && !t.IsAbstract)
                 .Select(types.GetGrainType),
@@ -75,7 +72,7 @@ internal sealed class GatewayGuard(
             _movedGrains,
             limit?.Bytes ?? int.MaxValue
         );
-        var answers = new ResponseWriter(transport.Output, new UnreadLimit(PieceReadWithin, () =>
+        var answers = new ResponseWriter(transport.Output, new UnreadLimit(UnreadLimit.OfClients, () =>
             {
                 connections.Refused(NodePort.Clients, RefusalReason.Unread, context.RemoteEndPoint);
                 context.Abort();

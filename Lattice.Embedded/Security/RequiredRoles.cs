@@ -82,7 +82,7 @@ internal static class RequiredRoles
 
     private static bool IsOfApplication(Assembly assembly) =>
         assembly != typeof(INodeGrain).Assembly
-        && assembly != typeof(NodeGrain).Assembly
+        && assembly != typeof(LatticeGrainServices).Assembly
         && assembly != typeof(IReplicaCalls).Assembly
         && assembly.GetName().Name?.StartsWith("Orleans.", StringComparison.Ordinal) != true;
 }

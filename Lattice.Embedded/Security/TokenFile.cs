@@ -137,7 +137,7 @@ public sealed class TokenFile(string path)
 
     /// <summary>Changes the valid token of a name.</summary>
     /// <exception cref="TokenFileException">There is none, the change is invalid, or the file cannot be changed.</exception>
-    internal void Update(TokenChange change, DateTimeOffset now) =>
+    public void Update(TokenChange change, DateTimeOffset now) =>
         Change(tokens =>
         {
             TokenRecord token = tokens.LastOrDefault(t => t.Name == change.Name && t.RefusalAt(now) is null)
@@ -154,7 +154,7 @@ public sealed class TokenFile(string path)
     /// <summary>Gives the token of a name a new secret.</summary>
     /// <returns>The new entry, then those of the former secrets.</returns>
     /// <exception cref="TokenFileException">There is no such token, or the file cannot be changed.</exception>
-    internal IReadOnlyList<TokenRecord> Rotate(TokenRotation rotation, DateTimeOffset now)
+    public IReadOnlyList<TokenRecord> Rotate(TokenRotation rotation, DateTimeOffset now)
     {
         TokenRecord[] entries = [];
         Change(tokens =>
@@ -179,7 +179,7 @@ public sealed class TokenFile(string path)
 
     /// <summary>Adds entries. One whose secret the file has already restricts that entry.</summary>
     /// <exception cref="TokenFileException">The file cannot be changed.</exception>
-    internal void Merge(IEnumerable<TokenRecord> entries) =>
+    public void Merge(IEnumerable<TokenRecord> entries) =>
         Change(tokens =>
             [.. tokens.Concat(entries).GroupBy(token => token.Hash).Select(same => same.Aggregate((one, other) => one.RestrictedBy(other)))]
         );

@@ -1,6 +1,5 @@
 using Grpc.Core;
 using Lattice.Etcd.Services;
-using Lattice.Node.Hosting;
 using Lattice.Protocol.Calls;
 
 namespace Lattice.Etcd.Hosting;

@@ -5,26 +5,20 @@ using Lattice.Etcd.Storage;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
 using Lattice.Node.Hosting;
-using Lattice.Node.Peers;
 using Lattice.Node.Routing;
+using Lattice.Protocol.Peers;
 using Lattice.Protocol.Threading;
 using Members = Lattice.Core.Consensus.Configuration;
 
 namespace Lattice.Etcd.Hosting;
 
 /// <summary>Routes the requests of the etcd layer like those of a client.</summary>
-internal sealed class EtcdGroup(
-    NodeInfo self,
-    ReplicaHost host,
-    GroupRoutes shards,
-    ShardRouter router,
-    PeerDirectory peers,
-    TimeProvider time
-) : IEtcdGroup
+internal sealed class EtcdGroup(NodeInfo self, ReplicaHost host, IOwnRequests requests, IPeerDirectory peers, TimeProvider time)
+    : IEtcdGroup
 {
     public int Node => self.Node;
 
-    public int Leader => shards.LeaderOf(Group);
+    public int Leader => requests.LeaderOf(Group);
 
     public TimeProvider Time => time;
 
@@ -53,9 +47,9 @@ internal sealed class EtcdGroup(
 
     public bool WasRecoveredSince(ulong history) => host.WasRecoveredSince(history, Group);
 
-    public Task LeaderChange(int known) => shards.LeaderChange(Group, known);
+    public Task LeaderChange(int known) => requests.LeaderChange(Group, known);
 
-    public void ReportNotLeader(int node) => shards.Observe(Group, node, reply: null);
+    public void ReportNotLeader(int node) => requests.ReportNotLeader(Group, node);
 
     public void Halt(string finding) =>
         host.ReportFatal(
@@ -77,13 +71,13 @@ internal sealed class EtcdGroup(
             return (await host.QueryAsync(Group, batch, linearizable: false).ConfigureAwait(false)).Result;
         }
 
-        ShardReply reply = await router.QueryAsync(Group, Request(batch, timeout)).ConfigureAwait(false);
+        ShardReply reply = await requests.QueryAsync(Group, Request(batch, timeout)).ConfigureAwait(false);
         return reply.Status == ShardStatus.Ok ? reply.Payload : default;
     }
 
     public async Task<(WriteStatus Status, CommandResult? Result)> WriteAsync(Command command, TimeSpan timeout)
     {
-        ShardReply reply = await router.WriteOwnAsync(Group, Request(WriteBatch.Encode([command]), timeout)).ConfigureAwait(false);
+        ShardReply reply = await requests.WriteAsync(Group, Request(WriteBatch.Encode([command]), timeout)).ConfigureAwait(false);
         return reply.Status switch
         {
             ShardStatus.Ok => (WriteStatus.Executed, WriteBatch.DecodeResults(reply.Payload)[0]),

@@ -5,7 +5,7 @@ using Lattice.Etcd.Mvcc;
 namespace Lattice.Etcd.Snapshots;
 
 /// <summary>The key space in a snapshot of etcd 3.4 to 3.6, whose buckets have the same format.</summary>
-internal sealed class SnapshotImport
+public sealed class SnapshotImport
 {
     private const int PageMultiple = 512;
     private const int RevisionBytes = 17;
@@ -36,12 +36,34 @@ internal sealed class SnapshotImport
     /// <summary>False for a copy of <c>member/snap/db</c>.</summary>
     public bool HasChecksum { get; }
 
-    public StoreImage Image { get; }
+    internal StoreImage Image { get; }
 
-    public long Keys { get; }
+    internal long Keys { get; }
+
+    public SnapshotSummary Summary
+    {
+        get
+        {
+            (StoreState state, AuthState auth) = (Image.State, Image.State.Users.State);
+            long compacted = Math.Max(0, state.Compacted);
+            return new SnapshotSummary(
+                state.Revision,
+                compacted,
+                Keys,
+                Image.Leases.Length,
+                auth.Users.Count,
+                auth.Roles.Count,
+                auth.Enabled
+            );
+        }
+    }
+
+    /// <summary>Returns the messages of an import, each with the bytes of the image that it carries.</summary>
+    public IEnumerable<(byte[] Message, int ImageBytes, bool IsLast)> Messages(ulong id, int pieceBytes) =>
+        Pieces(id, pieceBytes).Select(piece => (piece.ToByteArray(), piece.Data.Length, piece.EndsImage));
 
     /// <summary>Returns the image in pieces of a maximum size.</summary>
-    public IEnumerable<ImportPiece> Pieces(ulong id, int pieceBytes)
+    internal IEnumerable<ImportPiece> Pieces(ulong id, int pieceBytes)
     {
         ImportPiece? held = null;
         foreach (byte[] part in Image.Parts().Select(part => part.ToByteArray()))

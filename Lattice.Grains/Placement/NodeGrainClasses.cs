@@ -19,7 +19,7 @@ public sealed class NodeGrainClasses(IServiceProvider services) : ITypeManifestP
     /// <inheritdoc/>
     public void Configure(TypeManifestOptions options)
     {
-        if (services.GetService<IServiceProviderIsService>()?.IsService(typeof(ShardRouter)) != false)
+        if (services.GetService<IServiceProviderIsService>()?.IsService(typeof(IOwnRequests)) != false)
         {
             return;
         }

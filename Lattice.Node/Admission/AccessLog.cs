@@ -1,12 +1,13 @@
 using System.Diagnostics.Metrics;
 using System.Net;
 using Lattice.Core.Telemetry;
+using Lattice.Node.Calls;
 using Microsoft.Extensions.Logging;
 
 namespace Lattice.Node.Admission;
 
 /// <summary>Reason of a rejection. Used as a metric label, so the number of values is fixed.</summary>
-internal enum AccessReason
+public enum AccessReason
 {
     TokenMissing,
     TokenUnknown,
@@ -23,10 +24,13 @@ internal enum AccessReason
 /// Logs and counts rejected calls and connections. Every line contains the word "denied", which operators search for; no other
 /// log line of a node does. After a burst, the log gets at most one line per second, with the number of omitted events.
 /// </summary>
-internal sealed partial class AccessLog : IDisposable
+public sealed partial class AccessLog : IDisposable
 {
     /// <summary>Operators filter their logs by it, so it does not follow the namespace.</summary>
-    public const string Category = "Lattice.Silo.Security.AccessLog";
+    internal const string Category = "Lattice.Silo.Security.AccessLog";
+
+    /// <summary>The categories of the log that report refusals: this one, and that of drills.</summary>
+    public static readonly IReadOnlyList<string> CategoriesOfRefusals = [Category, typeof(FaultInjectionService).FullName!];
 
     // Large enough for all clients of a cluster that use an old token, but not for a flood.
     private const int Burst = 100;

@@ -1,17 +1,23 @@
 using Lattice.Core.Hosting;
 using Lattice.Node.Hosting;
+using Lattice.Protocol.Streams;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 
 namespace Lattice.Node.Admission;
 
-internal static class AdmissionServices
+public static class AdmissionServices
 {
-    public static IServiceCollection AddAdmission(this IServiceCollection services)
+    internal static IServiceCollection AddAdmission(this IServiceCollection services)
     {
         services.TryAddSingleton<AccessLog>();
-        return services.AddSingleton<PageAdmission>().AddSingleton<RequestPipeline>();
+        return services
+            .AddSingleton<PageAdmission>()
+            .AddSingleton<RequestPipeline>()
+            .AddSingleton(CreateConnectionMemory)
+            .AddSingleton<IClientListener, ClientListener>()
+            .AddSingleton<ILocalClients, LocalClients>();
     }
 
     /// <summary>Makes the pipeline require a token of every client. The host adds the <see cref="ITokenFile"/>.</summary>
@@ -24,10 +30,16 @@ internal static class AdmissionServices
             .AddSingleton(static provided =>
                 SessionShares.Of(provided.GetRequiredService<NodeInfo>(), provided.GetRequiredService<TimeProvider>())
             )
-            .AddSingleton<TokenAuthorizer>()
+            .AddWithEntry<TokenAuthorizer, ITokenAuthorizer>()
             .AddSingleton<Quotas>()
             .AddSingleton<FairQueue>()
-            .AddSingleton<RequestGate>();
+            .AddWithEntry<RequestGate, IRequestGate>();
+
+    private static ConnectionMemory CreateConnectionMemory(IServiceProvider services)
+    {
+        long scarceBytes = MemoryBudget.Of(services.GetRequiredService<NodeInfo>().Settings).ConnectionBytes;
+        return new ConnectionMemory(scarceBytes, maxBytes: 4 * scarceBytes);
+    }
 
     private static TokenStore CreateTokenStore(IServiceProvider services)
     {

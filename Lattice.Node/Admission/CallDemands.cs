@@ -1,17 +1,16 @@
 using System.Text.Json;
 using Lattice.Core.Commands;
 using Lattice.Grains.Access;
-using Lattice.Grains.Requests;
 using Lattice.Protocol.Calls;
 
 namespace Lattice.Node.Admission;
 
 /// <summary>Determines what a call or a request of the status page needs.</summary>
-internal static class CallDemands
+public static class CallDemands
 {
     /// <param name="call">The call.</param>
     /// <param name="role">The role that permits it for all keys.</param>
-    public static Demand Of(CallRequest call, LatticeRole role)
+    internal static Demand Of(CallRequest call, LatticeRole role)
     {
         try
         {
@@ -45,10 +44,6 @@ internal static class CallDemands
     }
 
     /// <summary>A call that reads or writes the keys from one to another, exclusive.</summary>
-    public static Demand OfRange(string call, LatticeRole role, byte[] from, byte[] to) => new(call, role, permissions =>
-        {
-            (string verb, KeyRanges permitted) =
-                role == LatticeRole.Write ? ("write", permissions.Writable) : ("read", permissions.Readable);
-            return BatchPermissions.CheckRange(verb, from, to, permitted) is { } action ? new Violation(action) : null;
-        });
+    public static Demand OfRange(string call, LatticeRole role, byte[] from, byte[] to) =>
+        new(call, role, token => BatchPermissions.CheckRange(from, to, token, isWrite: role == LatticeRole.Write));
 }

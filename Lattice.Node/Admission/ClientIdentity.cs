@@ -4,7 +4,7 @@ namespace Lattice.Node.Admission;
 /// <param name="Token">Its token; null: none.</param>
 /// <param name="Certificate">Common name of its verified certificate; null: none. It counts only without a token.</param>
 /// <param name="Address">Its address, for the log.</param>
-internal sealed record ClientIdentity(string? Token, string? Certificate, string Address)
+public sealed record ClientIdentity(string? Token, string? Certificate, string Address)
 {
     // The generated text would contain the token.
     public override string ToString() => Address;

@@ -3,7 +3,7 @@ using Lattice.Grains.Access;
 namespace Lattice.Node.Admission;
 
 /// <summary>The tokens file of a running node.</summary>
-internal interface ITokenFile
+public interface ITokenFile
 {
     string Path { get; }
 

@@ -9,7 +9,7 @@ namespace Lattice.Node.Admission;
 /// Clients that act for callers without one, such as those of the HTTP API. The requests of one identity share a client, and so its
 /// batches and sessions. A client owns no connection, so one that leaves the cache just completes its requests. Thread-safe.
 /// </summary>
-internal sealed class LocalClients(RequestPipeline pipeline, NodeInfo node)
+internal sealed class LocalClients(RequestPipeline pipeline, NodeInfo node) : ILocalClients
 {
     private const int MaxClients = 1024;
 
@@ -23,7 +23,6 @@ internal sealed class LocalClients(RequestPipeline pipeline, NodeInfo node)
 
     public LatticeClient For(ClientIdentity identity) => _clients.GetOrAdd(identity, static (key, self) => self.Create(key), this);
 
-    /// <summary>Waits until the keys of the transactions that have been answered are unlocked.</summary>
     public Task DrainAsync() => Task.WhenAll(_clients.Select(entry => entry.Value.DrainAsync()));
 
     private LatticeClient Create(ClientIdentity identity) =>

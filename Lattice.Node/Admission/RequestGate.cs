@@ -12,6 +12,7 @@ namespace Lattice.Node.Admission;
 /// turn. Nodes trust what other nodes forward.
 /// </summary>
 internal sealed class RequestGate(TokenAuthorizer authorizer, Quotas quotas, FairQueue queue, SessionShares sessions, TimeProvider time)
+    : IRequestGate
 {
     private static readonly TimeSpan WatchCheckInterval = TimeSpan.FromMilliseconds(500);
 
@@ -20,8 +21,6 @@ internal sealed class RequestGate(TokenAuthorizer authorizer, Quotas quotas, Fai
 
     private readonly FairShare _longPolls = new(ChangeQuery.MaxWaiting);
 
-    /// <summary>Executes a batch if the client may send it.</summary>
-    /// <returns>The reply, or else the rejection.</returns>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<(ShardReply? Reply, AccessRefusedException? Rejection)> ServeAsync(
         ClientIdentity client,
@@ -33,8 +32,8 @@ internal sealed class RequestGate(TokenAuthorizer authorizer, Quotas quotas, Fai
     {
         ReadOnlyMemory<byte> batch = request.Payload;
         Demand demand = isWrite
-            ? new Demand("IShardGrain.Write", LatticeRole.Write, permissions => BatchPermissions.CheckWrites(batch.Span, permissions))
-            : new Demand("IShardGrain.Query", LatticeRole.Read, permissions => BatchPermissions.CheckQueries(batch, permissions));
+            ? new Demand("IShardGrain.Write", LatticeRole.Write, token => BatchPermissions.CheckWrites(batch.Span, token))
+            : new Demand("IShardGrain.Query", LatticeRole.Read, token => BatchPermissions.CheckQueries(batch, token));
         if (authorizer.Authorize(client, demand, out TokenRecord? bearer) is { } rejection)
         {
             return (null, rejection);
@@ -74,6 +73,8 @@ internal sealed class RequestGate(TokenAuthorizer authorizer, Quotas quotas, Fai
         using FairQueue.Turn turn = await queue.EnterAsync(bearer!.Name, group, isWrite, requests, request).ConfigureAwait(false);
         return (turn.Request is { } timed ? await execute(timed).ConfigureAwait(false) : FairQueue.Overloaded, null);
     }
+
+    public AccessRefusedException? Count(TokenRecord token, bool isLimited) => quotas.Admit(token, isLimited);
 
     /// <summary>Counts an authorized call if it is about keys. Returns the rejection if a quota is reached.</summary>
     public AccessRefusedException? Count(TokenRecord token, Demand call) => call.Keys is null ? null : quotas.Admit(token, !call.Deletes);

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
 using Lattice.Node.Calls;
-using Lattice.Node.HomeGroups;
+using Lattice.Node.Compatibility;
 using Lattice.Node.Routing;
 using Lattice.Protocol.Calls;
 using Lattice.Protocol.Streams;

@@ -25,7 +25,8 @@ internal sealed class SessionShares(int share, TimeProvider time)
     /// <summary>Returns whether a write batch may go on.</summary>
     public bool TryUse(string token, uint group, ReadOnlySpan<byte> batch)
     {
-        if (!WriteBatchReader.TryReadHeader(batch, out WriteBatchReader header) || header.Client == UInt128.Zero)
+        UInt128 client = RetrySafety.ClientOf(batch);
+        if (client == UInt128.Zero)
         {
             return true;
         }
@@ -43,7 +44,7 @@ internal sealed class SessionShares(int share, TimeProvider time)
                 _used.Add((token, group), sessions = []);
             }
 
-            return sessions.Contains(header.Client) || (sessions.Count < share && sessions.Add(header.Client));
+            return sessions.Contains(client) || (sessions.Count < share && sessions.Add(client));
         }
     }
 }

@@ -1,46 +1,28 @@
 using System.Globalization;
 using Lattice.Core.Commands;
 using Lattice.Grains.Access;
-using Lattice.Grains.Requests;
 using Lattice.Node.Hosting;
 
 namespace Lattice.Node.Admission;
-
-/// <summary>What a call needs.</summary>
-/// <param name="Call">Name of the call, for messages.</param>
-/// <param name="Role">The role that permits it; <see cref="LatticeRole.None"/>: every token may make it.</param>
-/// <param name="Keys">Checks its keys, so that grants can permit it too; null: it is not about keys.</param>
-internal readonly record struct Demand(string Call, LatticeRole Role, Func<Permissions, Violation?>? Keys = null)
-{
-    /// <summary>Whether the call only deletes, so that no quota rejects it.</summary>
-    public bool Deletes { get; init; }
-}
 
 /// <summary>
 /// Authorizes every call from outside the cluster, whichever port and protocol it uses. Reports rejections to the caller, the log and the
 /// audit log.
 /// </summary>
 internal sealed class TokenAuthorizer(TokenStore tokens, AccessLog log, RefusalAudit audit, NodeInfo node, TimeProvider time)
+    : ITokenAuthorizer
 {
-    /// <summary>Returns the record of a token if it is valid. Logs nothing.</summary>
     public TokenRecord? FindValid(string token) =>
         tokens.Find(token) is { } bearer && RefusalOf(bearer, new Demand("", LatticeRole.None)) is null ? bearer : null;
 
-    /// <summary>Returns the client's token, even if it is revoked or has expired; null if it is missing or unknown.</summary>
     public TokenRecord? Find(ClientIdentity client) =>
         client.Token is { } token ? tokens.Find(token)
         : client.Certificate is { } name ? tokens.FindByCertificate(name)
         : null;
 
-    /// <summary>Returns whether a call would be authorized. Logs nothing.</summary>
     public bool Permits(ClientIdentity client, Demand demand) =>
-        Find(client) is { } bearer && RefusalOf(bearer, demand) is null && demand.Keys?.Invoke(Permissions.Of(bearer)) is null;
+        Find(client) is { } bearer && RefusalOf(bearer, demand) is null && demand.Keys?.Invoke(bearer) is null;
 
-    /// <summary>Authorizes a call, and logs a rejection.</summary>
-    /// <param name="client">The client.</param>
-    /// <param name="demand">The call.</param>
-    /// <param name="bearer">Record of the token; null: the token is missing or unknown.</param>
-    /// <returns>The exception for the caller; null: the call is authorized.</returns>
     public AccessRefusedException? Authorize(ClientIdentity client, Demand demand, out TokenRecord? bearer)
     {
         bearer = Find(client);
@@ -49,7 +31,7 @@ internal sealed class TokenAuthorizer(TokenStore tokens, AccessLog log, RefusalA
             : client.Token is null ? AccessRefusal.TokenMissing
             : AccessRefusal.TokenUnknown;
         return refusal is { } why ? Reject(why, client, demand, bearer, violation: null)
-            : demand.Keys?.Invoke(Permissions.Of(bearer!)) is { } found ? Reject(AccessRefusal.OutsideGrant, client, demand, bearer, found)
+            : demand.Keys?.Invoke(bearer!) is { } found ? Reject(AccessRefusal.OutsideGrant, client, demand, bearer, found)
             : null;
     }
 

@@ -13,7 +13,7 @@ namespace Lattice.Node.Admission;
 /// of the file take effect within a second, changes in the cluster as soon as this node applies them. If the file becomes
 /// unreadable, its previous tokens stay valid.
 /// </summary>
-internal sealed partial class TokenStore
+public sealed partial class TokenStore
 {
     private readonly ITokenFile _file;
     private readonly Func<SystemValue> _replicated;
@@ -51,7 +51,7 @@ internal sealed partial class TokenStore
     /// <param name="replicated">Returns the system group's token record as applied on this node, as the same object until it
     /// changes; null: there is none. Not called before the first use of a token.</param>
     /// <exception cref="TokenFileException">The file is unreadable or invalid.</exception>
-    public TokenStore(ITokenFile file, ILogger<TokenStore> logger, Func<SystemValue>? replicated = null)
+    internal TokenStore(ITokenFile file, ILogger<TokenStore> logger, Func<SystemValue>? replicated = null)
     {
         (_file, _logger, _replicated) = (file, logger, replicated ?? (static () => SystemValue.None));
 
@@ -67,7 +67,7 @@ internal sealed partial class TokenStore
     /// <summary>
     /// Tokens that are revoked in the file but not in the cluster, and the secrets that the cluster has rotated them to. Any thread.
     /// </summary>
-    public IReadOnlyList<TokenRecord> RevokedInFileOnly
+    internal IReadOnlyList<TokenRecord> RevokedInFileOnly
     {
         get
         {
@@ -130,7 +130,7 @@ internal sealed partial class TokenStore
     }
 
     /// <summary>Returns the token for which a certificate stands; null: there is none. Any thread.</summary>
-    public TokenRecord? FindByCertificate(string name) => Latest().ByCertificate.GetValueOrDefault(name);
+    internal TokenRecord? FindByCertificate(string name) => Latest().ByCertificate.GetValueOrDefault(name);
 
     /// <summary>Returns a text that is equal on the nodes of a cluster that accept the same tokens. Any thread.</summary>
     public string FingerprintIn(string cluster)

@@ -36,8 +36,11 @@ internal sealed class ApplicationMetrics(NodeInfo node, ReplicaHost host, Applic
     private void AddGauges()
     {
         Add("lattice_orleans_silos", "{silo}", "Running silos of the application.", report => [(report.Silos.Length, [])]);
-        Add("lattice_orleans_warnings", "{warning}", "Warnings of running silos about classes that may lose data.", report =>
-            [(report.Warnings.Length, [])]
+        Add(
+            "lattice_orleans_warnings",
+            "{warning}",
+            "Warnings about classes that may lose data, and about events that no silo delivers.",
+            report => [(report.Warnings.Length, [])]
         );
         Add("lattice_orleans_states", "{record}", "Stored states of one name and grain type.", report =>
             from states in report.States.DistinctBy(states => (states.Name, states.Grain))

@@ -6,28 +6,47 @@ using Lattice.Protocol.Applications;
 namespace Lattice.Node.Applications;
 
 /// <summary>Reads the <see cref="ApplicationReport"/> of one application, for the command line, the status page and the metrics.</summary>
-internal sealed class ApplicationReader(ILatticeClient client, string service, CancellationToken cancellation)
+public sealed class ApplicationReader(ILatticeClient client, string service, CancellationToken cancellation)
 {
     private const int ShownDeadLetters = 10;
 
+    /// <summary>Also counts the states and reminders, which reads all their keys.</summary>
+    public async Task<ApplicationReport> ReadWithCensusAsync()
+    {
+        Layout layout = await new LayoutRecords(client, service).ReadAsync(cancellation);
+        return await ReadAsync(layout, await ApplicationCensus.TakeAsync(client, service, cancellation));
+    }
+
     /// <param name="layout">The stored layout.</param>
     /// <param name="census">Null if there is none yet.</param>
-    public async Task<ApplicationReport> ReadAsync(Layout layout, ApplicationCensus? census)
+    internal async Task<ApplicationReport> ReadAsync(Layout layout, ApplicationCensus? census)
     {
         AnnouncedSilo[] silos = await new LayoutRecords(client, service).ReadSilosAsync(cancellation);
         IEnumerable<KeyValuePair<string, StreamLayout>> providers = layout.Streams.OrderBy(pair => pair.Key, StringComparer.Ordinal);
+        (StreamsReport Report, bool HasEvents)[] streams = await Task.WhenAll(
+            providers.Select(pair => ReadStreamsAsync(pair.Key, pair.Value))
+        );
+        IEnumerable<string> undelivered =
+            from provider in streams
+            where provider.HasEvents && IsRemoved(provider.Report.Provider, silos)
+            select $"The stream provider '{provider.Report.Provider}' has events that are not delivered, "
+                + "and no running silo has that provider. They wait until a silo has it again";
         return new ApplicationReport(
             service,
             [.. silos.Select(silo => new SiloReport(silo.Cluster, silo.Address, silo.Announcement.Application)).Distinct()],
             [.. layout.States.Select(state => new StatesReport(state.Storage, state.Name, state.Grain, RecordsOf(state)))],
             await Task.WhenAll(layout.Indexes.Select(ReadIndexAsync)),
-            await Task.WhenAll(providers.Select(pair => ReadStreamsAsync(pair.Key, pair.Value))),
+            [.. streams.Select(provider => provider.Report)],
             census?.Reminders,
-            [.. silos.SelectMany(silo => silo.Announcement.Warnings ?? []).Distinct()]
+            [.. silos.SelectMany(silo => silo.Announcement.Warnings ?? []).Distinct(), .. undelivered]
         );
 
         long? RecordsOf(DeclaredState state) => census is not null && census.States.TryGetValue(state, out long records) ? records : null;
     }
+
+    /// <summary>While no silo runs, the application is only stopped.</summary>
+    private static bool IsRemoved(string provider, AnnouncedSilo[] silos) =>
+        silos.Length > 0 && !Array.Exists(silos, silo => silo.Part == AnnouncedSilo.PartOfStreams(provider));
 
     private async Task<IndexReport> ReadIndexAsync(IndexLayout index)
     {
@@ -42,11 +61,11 @@ internal sealed class ApplicationReader(ILatticeClient client, string service, C
         return new IndexReport(index.Id, index.Storage, index.TypeName, index.Name, index.IsUnique, phase, progress.States, obstacle);
     }
 
-    private async Task<StreamsReport> ReadStreamsAsync(string provider, StreamLayout layout)
+    private async Task<(StreamsReport Report, bool HasEvents)> ReadStreamsAsync(string provider, StreamLayout layout)
     {
         QueueStatus[] found = await new QueueSurvey(client, service, provider).ReadAsync(first: 0, cancellation);
         (QueueReport Queue, DeadLetterReport[] Letters)[] queues = await Task.WhenAll(found.Select(ReadQueueAsync));
-        return new StreamsReport(
+        var report = new StreamsReport(
             provider,
             layout.Plan.Queues,
             layout.Plan.RelaysOutboxEvents,
@@ -60,6 +79,7 @@ internal sealed class ApplicationReader(ILatticeClient client, string service, C
             [.. queues.Select(queue => queue.Queue)],
             [.. queues.SelectMany(queue => queue.Letters)]
         );
+        return (report, Array.Exists(found, queue => queue.Length > 0 || queue.HasSavedEvents));
     }
 
     private async Task<(QueueReport, DeadLetterReport[])> ReadQueueAsync(QueueStatus status)

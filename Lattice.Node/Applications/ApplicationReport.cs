@@ -1,9 +1,9 @@
 namespace Lattice.Node.Applications;
 
-/// <summary>What the Orleans providers of one application do. Its JSON is documented in <c>docs/cli.md</c>.</summary>
+/// <summary>What the Orleans providers of one application do. Its JSON is documented in <c>docs/json-output.md</c>.</summary>
 /// <param name="Reminders">Null while they are not counted yet.</param>
-/// <param name="Warnings">What running silos have noticed about their classes that may cost data.</param>
-internal sealed record ApplicationReport(
+/// <param name="Warnings">What may cost data: findings of running silos about their classes, and events that no silo delivers.</param>
+public sealed record ApplicationReport(
     string Service,
     SiloReport[] Silos,
     StatesReport[] States,
@@ -26,14 +26,14 @@ internal sealed record ApplicationReport(
         };
 }
 
-internal sealed record SiloReport(string Cluster, string Address, string Application);
+public sealed record SiloReport(string Cluster, string Address, string Application);
 
 /// <param name="Records">Null while they are not counted yet.</param>
-internal sealed record StatesReport(string Storage, string Name, string Grain, long? Records);
+public sealed record StatesReport(string Storage, string Name, string Grain, long? Records);
 
 /// <param name="Phase">One of proposed, building, complete, suspended and dropped.</param>
 /// <param name="States">Number of the states that its build has read.</param>
-internal sealed record IndexReport(
+public sealed record IndexReport(
     string Id,
     string Storage,
     string Type,
@@ -44,12 +44,12 @@ internal sealed record IndexReport(
     string? Obstacle
 )
 {
-    public const string Complete = "complete";
+    internal const string Complete = "complete";
 }
 
 /// <param name="Phase">One of stable, changing and draining.</param>
 /// <param name="DeadLetters">The first ones of each queue.</param>
-internal sealed record StreamsReport(
+public sealed record StreamsReport(
     string Provider,
     int QueueCount,
     bool RelaysOutboxEvents,
@@ -61,10 +61,10 @@ internal sealed record StreamsReport(
 
 /// <param name="Behind">The subscriber classes for which delivered events are kept.</param>
 /// <param name="OldestEvent">When the first event that waits, or is kept, was published; null if there is none, or it has no time.</param>
-internal sealed record QueueReport(int Number, long Length, long DeadLetters, string[] Behind, DateTimeOffset? OldestEvent);
+public sealed record QueueReport(int Number, long Length, long DeadLetters, string[] Behind, DateTimeOffset? OldestEvent);
 
 /// <summary>Only the key is known of one that version 0.5.0 has stored.</summary>
-internal sealed record DeadLetterReport(string Key, DateTimeOffset? At, string? Stream, string? Subscriber, string? Error);
+public sealed record DeadLetterReport(string Key, DateTimeOffset? At, string? Stream, string? Subscriber, string? Error);
 
 /// <param name="Name">Null: reminders of any name.</param>
-internal sealed record RemindersReport(string? Name, string Grain, long Count);
+public sealed record RemindersReport(string? Name, string Grain, long Count);

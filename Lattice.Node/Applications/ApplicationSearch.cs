@@ -9,7 +9,7 @@ namespace Lattice.Node.Applications;
 /// <summary>
 /// Looks for the keys <c>SERVICE/layout</c> in all records. After each page it skips what else has the last key's beginning.
 /// </summary>
-internal static class ApplicationSearch
+public static class ApplicationSearch
 {
     private const int PageSize = 256;
 

@@ -1,7 +1,7 @@
 using Lattice.Client;
 using Lattice.Node.Admission;
 using Lattice.Node.Calls;
-using Lattice.Node.HomeGroups;
+using Lattice.Node.Compatibility;
 using Lattice.Node.Hosting;
 using Lattice.Node.Routing;
 using Microsoft.Extensions.DependencyInjection;

@@ -8,15 +8,15 @@ namespace Lattice.Node.Applications;
 /// <summary>The applications as a node has last read them.</summary>
 /// <param name="Problems">Names each application that could not be read.</param>
 /// <param name="IsComplete">Whether the search has passed all keys at least once.</param>
-internal sealed record ApplicationsView(ApplicationReport[] Applications, ApplicationProblem[] Problems, bool IsComplete);
+public sealed record ApplicationsView(ApplicationReport[] Applications, ApplicationProblem[] Problems, bool IsComplete);
 
-internal sealed record ApplicationProblem(string Service, string Reason);
+public sealed record ApplicationProblem(string Service, string Reason);
 
 /// <summary>
 /// Keeps the reports of all applications for the status page and the metrics. It reads only when someone asks, and pauses long enough
 /// that it takes a small share of the node's time. Thread-safe.
 /// </summary>
-internal sealed partial class ApplicationWatch(ILatticeClient client, TimeProvider time, ILogger logger) : IDisposable
+public sealed partial class ApplicationWatch(ILatticeClient client, TimeProvider time, ILogger logger) : IDisposable
 {
     private const int MaxApplications = 100;
 

@@ -1,6 +1,7 @@
-using Lattice.Archive.Logs;
+using Lattice.Archive.Format;
 using Lattice.Core.Consensus;
 using Lattice.Core.Hosting;
+using Lattice.Core.Replay;
 using Lattice.Core.Replication;
 using Lattice.Grains.Requests;
 using Lattice.Node.Backup;
@@ -16,7 +17,7 @@ internal sealed class ArchiveSource(NodeInfo node, ReplicaHost host, ArchiveStat
     private Opened? _opened;
 
     public async ValueTask<ReadOnlyMemory<byte>> ReadLogsAsync(ReadOnlyMemory<byte> encoded) =>
-        LogSlice.Encode(await LogReader.ReadAsync(host, Accept(encoded).Cursors));
+        LogSliceCodec.Encode(await LogReader.ReadAsync(host, Accept(encoded).Cursors));
 
     /// <summary>
     /// Like <see cref="ReadLogsAsync"/>, but a slice is current if it has all writes that were acknowledged before this call.
@@ -31,7 +32,7 @@ internal sealed class ArchiveSource(NodeInfo node, ReplicaHost host, ArchiveStat
             .ToDictionary(replica => replica.Group, replica => replica.Applied);
         Dictionary<uint, LogCursor> led = request.Cursors.Where(cursor => applied.ContainsKey(cursor.Group)).ToDictionary(c => c.Group);
         LogSlice[] slices = await ReadAsync(led.Keys) ? await LogReader.ReadAsync(host, led.Values) : [];
-        return LogSlice.Encode([.. slices.Where(slice => slice.Term == applied[slice.Group].Term).Select(Confirm)]);
+        return LogSliceCodec.Encode([.. slices.Where(slice => slice.Term == applied[slice.Group].Term).Select(Confirm)]);
 
         LogSlice Confirm(LogSlice slice)
         {

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using Lattice.Archive.Format;
-using Lattice.Archive.Logs;
 using Lattice.Core.Catalog;
 using Lattice.Core.Consensus;
+using Lattice.Core.Replay;
 
 namespace Lattice.Node.Archiving;
 
@@ -74,7 +74,7 @@ internal sealed class LogCollector
         byte[] encoded = (request with { Cursors = cursors }).Encode();
         IEnumerable<LogSlice> slices = (
             await _cluster.AskAllAsync(peer => confirms ? peer.ArchiveConfirmedLogs(encoded) : peer.ArchiveLogs(encoded))
-        ).SelectMany(node => LogSlice.Decode(node.Answer));
+        ).SelectMany(node => LogSliceCodec.Decode(node.Answer));
 
         // A flushed write must be within the complete time, even if its leader's clock is ahead.
         ulong nowMs = confirms ? beganMs : _cluster.NowMs;

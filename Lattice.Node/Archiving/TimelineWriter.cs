@@ -1,5 +1,4 @@
 using Lattice.Archive.Format;
-using Lattice.Archive.Logs;
 using Lattice.Node.Hosting;
 using Lattice.Node.Status;
 using Lattice.Protocol.Threading;

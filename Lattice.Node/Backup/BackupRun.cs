@@ -10,12 +10,12 @@ namespace Lattice.Node.Backup;
 /// <summary>A backup that is stored and checked.</summary>
 /// <param name="Bytes">Size of its file.</param>
 /// <param name="SnapshotBytes">Size of the snapshot in that file.</param>
-internal sealed record WrittenBackup(BackupManifest Manifest, long Bytes, long SnapshotBytes);
+public sealed record WrittenBackup(BackupManifest Manifest, long Bytes, long SnapshotBytes);
 
 /// <summary>Takes one backup through a client: the snapshots on the nodes, then the file, then its check.</summary>
 /// <param name="address">Where the backup goes, for messages.</param>
 /// <param name="createOutput">Begins the file. It is called when the snapshots are taken.</param>
-internal sealed class BackupRun(string address, Func<IBackupOutput> createOutput, CancellationToken cancellation)
+public sealed class BackupRun(string address, Func<IBackupOutput> createOutput, CancellationToken cancellation)
 {
     // Bytes between two flushes. A single flush at the end of a large backup would delay the log of a node on the same disk.
     private const long FlushedTogether = 16 << 20;
@@ -28,7 +28,7 @@ internal sealed class BackupRun(string address, Func<IBackupOutput> createOutput
 
     public IPassProgress? Progress { get; init; }
 
-    public BackgroundWork Background { get; init; } = new();
+    internal BackgroundWork Background { get; init; } = new();
 
     /// <param name="who">The caller, for the audit trail.</param>
     /// <param name="timeout">Time for which the snapshots are repeated until they are without doubt.</param>
@@ -64,7 +64,7 @@ internal sealed class BackupRun(string address, Func<IBackupOutput> createOutput
     }
 
     /// <summary>Writes snapshots that are taken already.</summary>
-    public async Task<WrittenBackup> StoreAsync(BackupSources sources)
+    internal async Task<WrittenBackup> StoreAsync(BackupSources sources)
     {
         try
         {

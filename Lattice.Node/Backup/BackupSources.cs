@@ -136,7 +136,7 @@ internal sealed class BackupSources(LatticeClient client, string who) : IAsyncDi
         }
 
         return status
-            .Nodes.Where(ClusterView.IsInformed)
+            .Nodes.Where(ReplicaStates.IsInformed)
             .SelectMany(node => node.Groups.Select(replica => (node.Node, Replica: replica)))
             .Where(r => r.Replica is { Applied: > 0, RaftRole: not RaftRole.Removed })
             .GroupBy(r => r.Replica.Group)

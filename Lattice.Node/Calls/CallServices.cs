@@ -1,3 +1,6 @@
+using Lattice.Core.Investigation;
+using Lattice.Node.Hosting;
+using Lattice.Protocol.Peers;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Node.Calls;
@@ -7,10 +10,12 @@ internal static class CallServices
     public static IServiceCollection AddCalls(this IServiceCollection services) =>
         services
             .AddSingleton<FaultInjectionService>()
-            .AddSingleton<ReplicaCalls>()
-            .AddSingleton<OperatorCalls>()
-            .AddSingleton<PeerListener>()
+            .AddWithEntry<ReplicaCalls, IReplicaCalls>()
+            .AddWithEntry<OperatorCalls, IOperatorCalls>()
+            .AddWithEntry<PeerListener, IPeerListener>()
             .AddSingleton<NodeRelay>()
+            .AddSingleton<EvidenceAnswers>()
+            .AddSingleton<IClusterCalls, ClusterCalls>()
             .AddSingleton<CallHandlers>()
             .AddSingleton(static provided => provided.GetRequiredService<CallHandlers>().CreateDispatcher());
 }

@@ -29,7 +29,7 @@ internal sealed partial class PeerListener(
     JointStop stop,
     StartNotices starts,
     ILogger<PeerListener> logger
-)
+) : IPeerListener
 {
     // Maximum size of a record of the system group with its key.
     private const int MaxRequestBytes = 2 << 20;
@@ -42,7 +42,6 @@ internal sealed partial class PeerListener(
         host.Receive(frame);
     }
 
-    /// <summary>Reads an authenticated connection after its magic number, until it ends.</summary>
     public async Task ServeAsync(IDuplexPipe connection, bool isGreeted, EndPoint? remote)
     {
         try
@@ -122,7 +121,7 @@ internal sealed partial class PeerListener(
         {
             ReadResult read = await input.ReadAsync().ConfigureAwait(false);
             ReadOnlySequence<byte> buffer = read.Buffer;
-            while (FrameStream.TryTake(ref buffer, NodeStream.LongestFrame, out byte[] frame))
+            while (FrameStream.TryTake(ref buffer, NodeProtocol.LongestFrame, out byte[] frame))
             {
                 Take(frame);
             }

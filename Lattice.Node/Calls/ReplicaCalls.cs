@@ -1,11 +1,10 @@
 using Lattice.Core.Hosting;
+using Lattice.Core.Investigation;
 using Lattice.Core.Maintenance;
-using Lattice.Core.Reports;
 using Lattice.Node.Archiving;
 using Lattice.Node.Backup;
 using Lattice.Node.Hosting;
 using Lattice.Node.Operations;
-using Lattice.Node.Peers;
 using Lattice.Node.Routing;
 using Lattice.Node.Status;
 using Lattice.Node.Telemetry;
@@ -31,7 +30,7 @@ internal sealed class ReplicaCalls(
     FlushRequests flushes,
     SnapshotRequests snapshots,
     SampleSource samples,
-    BucketSource buckets,
+    EvidenceAnswers evidence,
     HaltNotices halts,
     RebuildNotice rebuild,
     AuditTrail audit,
@@ -72,18 +71,12 @@ internal sealed class ReplicaCalls(
 
     public ValueTask<ReadOnlyMemory<byte>> Etcd(ReadOnlyMemory<byte> message) => new(etcd.AnswerAsync(message));
 
-    public async ValueTask<ReadOnlyMemory<byte>> Compare(ReadOnlyMemory<byte> request) =>
-        await buckets.CompareAsync(EvidenceCodec.DecodeBucketRequest(request)) is { } response
-            ? EvidenceCodec.Encode(response)
-            : default(ReadOnlyMemory<byte>);
+    public ValueTask<ReadOnlyMemory<byte>> Compare(ReadOnlyMemory<byte> request) => new(evidence.CompareAsync(request));
 
-    public async ValueTask<ReadOnlyMemory<byte>> FindWrites(ReadOnlyMemory<byte> request) =>
-        await host.Evidence.FindWritesAsync(EvidenceCodec.DecodeRecentWritesRequest(request)) is { } writes
-            ? EvidenceCodec.Encode(writes)
-            : default(ReadOnlyMemory<byte>);
+    public ValueTask<ReadOnlyMemory<byte>> FindWrites(ReadOnlyMemory<byte> request) => new(evidence.FindWritesAsync(request));
 
-    public async ValueTask<ReadOnlyMemory<byte>> CollectEvidence(ReadOnlyMemory<byte> request) =>
-        EvidenceCodec.Encode(await host.Evidence.CollectAsync(EvidenceCodec.DecodePeerEvidenceRequest(request), description.Get()));
+    public ValueTask<ReadOnlyMemory<byte>> CollectEvidence(ReadOnlyMemory<byte> request) =>
+        new(evidence.DescribeStateAsync(request, description.Get()));
 
     public ValueTask PeerDiverged(int node, uint group, string what)
     {

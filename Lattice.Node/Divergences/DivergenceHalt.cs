@@ -2,6 +2,7 @@ using System.Globalization;
 using Lattice.Core.Consensus;
 using Lattice.Core.Divergences;
 using Lattice.Core.Hosting;
+using Lattice.Core.Investigation;
 using Lattice.Core.Replication;
 using Lattice.Core.Reports;
 using Lattice.Core.Tracing;

@@ -4,11 +4,11 @@ using Lattice.Core.Reports;
 namespace Lattice.Node.Divergences;
 
 /// <summary>The divergence report in a node's data directory. It keeps the node from starting until the divergence is cleared.</summary>
-internal sealed class DivergenceMark(NodeSettings settings, IDisk disk)
+public sealed class DivergenceMark(NodeSettings settings, IDisk disk)
 {
     private readonly string _data = settings.Storage.DataDirectory;
 
-    public string ReportPath => Path.Combine(_data, DivergenceReportFile.FileName);
+    internal string ReportPath => Path.Combine(_data, DivergenceReportFile.FileName);
 
     public bool Exists => disk.Exists(ReportPath);
 
@@ -25,7 +25,7 @@ internal sealed class DivergenceMark(NodeSettings settings, IDisk disk)
     /// <param name="who">For the audit trail.</param>
     /// <param name="withSnapshots">False: the snapshot files stay, because they may come from a healthy node.</param>
     /// <returns>The folder that keeps the data.</returns>
-    public string Clear(string who, DateTimeOffset now, bool withSnapshots = true)
+    internal string Clear(string who, DateTimeOffset now, bool withSnapshots = true)
     {
         var cleared = ClearedDivergence.Of(settings, Read(), who, now);
 
@@ -39,16 +39,16 @@ internal sealed class DivergenceMark(NodeSettings settings, IDisk disk)
     }
 
     /// <summary>Returns why the node does not start, with the remedy.</summary>
-    public string DescribeRemedy() =>
+    internal string DescribeRemedy() =>
         $"Node {settings.Node} stopped after a state divergence and does not start until the divergence is cleared. The report "
         + $"is {ReportPath}; 'lattice admin analyze {ReportPath}' explains it. "
         + $"Correct the cause. Then {Remedy()}. Nothing was changed.";
 
     /// <summary>A node in an application has no file from which the commands could learn its directory.</summary>
-    public bool HasConfigurationFile => disk.Exists(settings.File);
+    internal bool HasConfigurationFile => disk.Exists(settings.File);
 
     /// <summary>Returns how an operator replaces the node's data, to follow "Then".</summary>
-    public string Remedy() => settings.Cluster.Peers.Count > 1 ? RemedyWithPeers() : RemedyOfOnlyNode();
+    internal string Remedy() => settings.Cluster.Peers.Count > 1 ? RemedyWithPeers() : RemedyOfOnlyNode();
 
     private string RemedyOfOnlyNode() =>
         HasConfigurationFile
@@ -64,7 +64,7 @@ internal sealed class DivergenceMark(NodeSettings settings, IDisk disk)
 }
 
 /// <summary>The node has an uncleared divergence. The message contains the remedy.</summary>
-internal sealed class UnclearedDivergenceException(string message) : Exception(message)
+public sealed class UnclearedDivergenceException(string message) : Exception(message)
 {
     /// <summary>Whether this start detected the divergence.</summary>
     public bool IsNew { get; init; }

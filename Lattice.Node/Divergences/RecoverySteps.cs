@@ -3,7 +3,7 @@ using Lattice.Core.Disk;
 namespace Lattice.Node.Divergences;
 
 /// <summary>Tells an operator how this node comes back after a divergence. That depends on its settings, and on how it is hosted.</summary>
-internal sealed class RecoverySteps(NodeSettings settings, IDisk disk, TimeProvider time)
+public sealed class RecoverySteps(NodeSettings settings, IDisk disk, TimeProvider time)
 {
     private const string Fix = "Apply the suggested fix. 'lattice admin incidents' lists the incident, with the place of its report.";
 
@@ -11,7 +11,7 @@ internal sealed class RecoverySteps(NodeSettings settings, IDisk disk, TimeProvi
     private readonly DivergenceMark _mark = new(settings, disk);
 
     /// <summary>Returns the steps for the report; null if those of the operations manual apply.</summary>
-    public IReadOnlyList<string>? ForReport()
+    internal IReadOnlyList<string>? ForReport()
     {
         if (RebuildsItself())
         {

@@ -6,7 +6,7 @@ namespace Lattice.Node.Hosting;
 /// <summary>Where and how often the cluster is archived. Immutable.</summary>
 /// <param name="Address">The target, for messages.</param>
 /// <param name="Keep">Time for which a moment stays restorable.</param>
-internal sealed record ArchivePolicy(string Address, Func<IArchiveTarget> OpenTarget, Func<ArchiveKeys> LoadKeys, TimeSpan Keep)
+public sealed record ArchivePolicy(string Address, Func<IArchiveTarget> OpenTarget, Func<ArchiveKeys> LoadKeys, TimeSpan Keep)
 {
     /// <summary>Longest time for which entries are collected before they are written.</summary>
     public TimeSpan Interval { get; init; } = TimeSpan.FromSeconds(5);
@@ -24,7 +24,7 @@ internal sealed record ArchivePolicy(string Address, Func<IArchiveTarget> OpenTa
     public TimeSpan CleanupInterval { get; init; } = TimeSpan.FromMinutes(5);
 
     /// <summary>Returns null if the settings name no target.</summary>
-    public static ArchivePolicy? Of(ArchiveSettings settings)
+    internal static ArchivePolicy? Of(ArchiveSettings settings)
     {
         if (!settings.IsOn)
         {

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Hosting;
 namespace Lattice.Node.Hosting;
 
 /// <summary>For a web server inside a node. It leaves the signals of the process to the node's host.</summary>
-internal sealed class DetachedLifetime : IHostLifetime
+public sealed class DetachedLifetime : IHostLifetime
 {
     public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

@@ -3,7 +3,7 @@ using Lattice.Grains.Access;
 namespace Lattice.Node.Hosting;
 
 /// <summary>The etcd layer of this node, for calls of other nodes.</summary>
-internal interface IEtcdHost
+public interface IEtcdHost
 {
     /// <summary>URL of the endpoint; empty if it is off.</summary>
     string Url { get; }

@@ -4,7 +4,7 @@ namespace Lattice.Node.Hosting;
 /// Membership table of a node with a membership database. The cluster can host the table instead (<c>lattice admin
 /// move-membership</c>).
 /// </summary>
-internal interface IMembershipDatabase
+public interface IMembershipDatabase
 {
     /// <summary>Error of the database, after it has lasted for some seconds; null if it works or is not in use.</summary>
     string? Failure { get; }

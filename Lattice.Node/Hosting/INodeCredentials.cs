@@ -3,7 +3,7 @@ using Lattice.Grains.Access;
 namespace Lattice.Node.Hosting;
 
 /// <summary>Certificates and tokens in the status of a node.</summary>
-internal interface INodeCredentials
+public interface INodeCredentials
 {
     /// <summary>Credentials that expire soon or have expired, the earliest first.</summary>
     IReadOnlyList<ExpiringCredential> Expiring { get; }

@@ -1,7 +1,7 @@
 namespace Lattice.Node.Hosting;
 
 /// <summary>A service that has to act when its node replaces its data, while the process keeps running.</summary>
-internal interface IRebuildParticipant
+public interface IRebuildParticipant
 {
     /// <summary>The replicas still answer.</summary>
     Task BeforeCloseAsync(CancellationToken stopping) => Task.CompletedTask;

@@ -1,7 +1,7 @@
 namespace Lattice.Node.Hosting;
 
 /// <summary>Durable state whose owner works without it: while the storage is unavailable, it keeps the state in memory.</summary>
-internal interface IStateStore<TContent> : IDisposable
+public interface IStateStore<TContent> : IDisposable
     where TContent : class
 {
     /// <summary>Error of the latest read or write; null if it succeeded.</summary>

@@ -6,7 +6,7 @@ namespace Lattice.Node.Hosting;
 
 /// <summary>This node: its settings, and what only its process knows. Immutable.</summary>
 /// <param name="StartedAt">Start time of the process.</param>
-internal sealed record NodeInfo(NodeSettings Settings, DateTimeOffset StartedAt)
+public sealed record NodeInfo(NodeSettings Settings, DateTimeOffset StartedAt)
 {
     private const string SiloPrefix = "node-";
 
@@ -44,7 +44,7 @@ internal sealed record NodeInfo(NodeSettings Settings, DateTimeOffset StartedAt)
     public static bool IsNode(string siloName) => TryParse(siloName, out _);
 
     /// <summary>Parses the node id from a silo name.</summary>
-    internal static bool TryParse(string siloName, out int node)
+    public static bool TryParse(string siloName, out int node)
     {
         node = 0;
         return siloName.StartsWith(SiloPrefix, StringComparison.Ordinal)

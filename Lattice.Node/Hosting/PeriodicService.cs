@@ -8,7 +8,7 @@ namespace Lattice.Node.Hosting;
 /// Background service that runs at a fixed interval. Failures are logged and do not stop it, because an unhandled exception would
 /// shut the host down.
 /// </summary>
-internal abstract partial class PeriodicService(TimeSpan interval, BackgroundTimeProvider time, ILogger logger) : BackgroundService
+public abstract partial class PeriodicService(TimeSpan interval, BackgroundTimeProvider time, ILogger logger) : BackgroundService
 {
     protected abstract Task RunOnceAsync(CancellationToken stopping);
 

@@ -4,17 +4,17 @@ using Lattice.Core.Catalog;
 namespace Lattice.Node.Hosting;
 
 /// <summary>Names of the settings in <c>[security]</c> that protect a node. Nodes store and exchange them, so they never change.</summary>
-internal static class Protection
+public static class Protection
 {
     public const string Tokens = "tokens_file";
-    public const string ClusterSecret = "cluster_secret_file";
-    public const string Tls = "tls_certificate";
-    public const string ClientCertificates = "client_certificates = \"required\"";
-    public const string Https = "http = \"tls\"";
-    public const string HttpsClientCertificates = "http = \"mutual-tls\"";
+    internal const string ClusterSecret = "cluster_secret_file";
+    internal const string Tls = "tls_certificate";
+    internal const string ClientCertificates = "client_certificates = \"required\"";
+    internal const string Https = "http = \"tls\"";
+    internal const string HttpsClientCertificates = "http = \"mutual-tls\"";
 
     /// <summary>The protections that a cluster remembers. Without one of them, a node may serve its records to anyone.</summary>
-    public static IReadOnlyList<string> Remembered { get; } = [Tokens, Tls];
+    internal static IReadOnlyList<string> Remembered { get; } = [Tokens, Tls];
 
     /// <summary>Returns the protections that are on.</summary>
     public static string[] Of(SecuritySettings security)
@@ -32,8 +32,8 @@ internal static class Protection
     }
 
     /// <summary>The record of the system group has one name on each line.</summary>
-    public static string[] Decode(SystemValue record) =>
+    internal static string[] Decode(SystemValue record) =>
         Encoding.UTF8.GetString(record.Value.Span).Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
-    public static byte[] Encode(IEnumerable<string> names) => Encoding.UTF8.GetBytes(string.Join('\n', names));
+    internal static byte[] Encode(IEnumerable<string> names) => Encoding.UTF8.GetBytes(string.Join('\n', names));
 }

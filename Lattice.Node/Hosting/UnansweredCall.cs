@@ -1,7 +1,7 @@
 namespace Lattice.Node.Hosting;
 
 /// <summary>Calls to grains and other nodes that get no response.</summary>
-internal static class UnansweredCall
+public static class UnansweredCall
 {
     /// <summary>
     /// Returns whether a call failed because it got no response: its node terminated, was shutting down or timed out. A call that

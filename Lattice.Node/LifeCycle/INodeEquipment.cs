@@ -6,7 +6,7 @@ using Lattice.Node.Peers;
 namespace Lattice.Node.LifeCycle;
 
 /// <summary>What a host provides so that a node can open its data.</summary>
-internal interface INodeEquipment
+public interface INodeEquipment
 {
     ReplicaHostOptions Options { get; }
 

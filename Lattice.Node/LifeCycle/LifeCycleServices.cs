@@ -1,4 +1,6 @@
+using Lattice.Core.Investigation;
 using Lattice.Node.Divergences;
+using Lattice.Node.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Node.LifeCycle;
@@ -7,8 +9,10 @@ internal static class LifeCycleServices
 {
     public static IServiceCollection AddLifeCycle(this IServiceCollection services) =>
         services
+            .AddSingleton<IEvidencePeers, EvidencePeers>()
             .AddSingleton<DivergenceInvestigation>()
             .AddSingleton<DivergenceHalt>()
-            .AddSingleton<NodeStop>()
+            .AddSingleton<INodeStart, NodeStart>()
+            .AddWithEntry<NodeStop, INodeStop>()
             .AddHostedService<DivergenceFollowUp>();
 }

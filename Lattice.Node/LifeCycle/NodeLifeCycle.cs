@@ -17,7 +17,7 @@ namespace Lattice.Node.LifeCycle;
 /// simulator all drive this class. The lock of the data directory keeps those of different processes apart. A crash at any point leaves
 /// a directory with which the next start either goes on, or which it refuses with a remedy.
 /// </summary>
-internal sealed partial class NodeLifeCycle(NodeInfo node, IDisk disk, TimeProvider time, ILogger logger) : IAsyncDisposable
+public sealed partial class NodeLifeCycle(NodeInfo node, IDisk disk, TimeProvider time, ILogger logger) : IAsyncDisposable
 {
     private static readonly TimeSpan MajorityInterval = TimeSpan.FromSeconds(2);
 
@@ -33,13 +33,13 @@ internal sealed partial class NodeLifeCycle(NodeInfo node, IDisk disk, TimeProvi
     private IStateEngine? _engine;
     private ReplicaHost? _replicas;
 
-    public NodePhase Phase => _phase;
+    internal NodePhase Phase => _phase;
 
     /// <summary>The same object from the opening on, also after a rebuild.</summary>
     public ReplicaHost Replicas => _replicas ?? throw new InvalidOperationException("The node's data is not open.");
 
     /// <summary>Completes when the node next serves again after a rebuild.</summary>
-    public Task NextRebuild => _nextRebuild.Task;
+    internal Task NextRebuild => _nextRebuild.Task;
 
     /// <summary>For a tool that restores or clears a node of this machine, and does not open it.</summary>
     public static NodeLifeCycle OfStoppedNode(NodeSettings settings) =>
@@ -51,6 +51,16 @@ internal sealed partial class NodeLifeCycle(NodeInfo node, IDisk disk, TimeProvi
         Require(NodePhase.Closed);
         return new NodeRestore(node.Settings, disk, options, new RestoreProgress(progress, cancellation)).Run(backup, time.GetUtcNow());
     }
+
+    /// <summary>Makes the check of a restore that needs no backup, before a long download.</summary>
+    /// <exception cref="RestoreException">The data directory cannot be replaced.</exception>
+    public void RequireReplaceable() => NodeRestore.ThrowIfNotReplaceable(node.Settings, disk);
+
+    /// <summary>Makes the check of a restore that needs only the backup's cluster, before a long download.</summary>
+    /// <param name="source">The address of the backup, for the message.</param>
+    /// <exception cref="RestoreException">The backup is of another cluster.</exception>
+    public void RequireFit((string Name, ulong Id) cluster, string source, RestoreOptions options) =>
+        new RestoreChecks(node.Settings, disk, options).RequireFit(cluster, source);
 
     /// <summary>Moves the data of a diverged node aside, so that it receives all data from the others at its next start.</summary>
     /// <param name="who">The operator, for the audit trail.</param>
@@ -92,11 +102,8 @@ internal sealed partial class NodeLifeCycle(NodeInfo node, IDisk disk, TimeProvi
         }
     }
 
-    /// <summary>Starts the replicas, and handles their failures.</summary>
-    /// <param name="failed">Called as soon as it is certain that the node cannot go on. Its report may not be written yet.</param>
-    /// <param name="stopping">Ends a rebuild, which the next start then continues.</param>
-    /// <returns>Completes when the host has to stop; never faulted.</returns>
-    public Task ServeAsync(
+    /// <inheritdoc cref="INodeStart.ServeAsync"/>
+    internal Task ServeAsync(
         DivergenceHalt halt,
         IReadOnlyList<IRebuildParticipant> participants,
         Action<Exception> failed,
@@ -111,7 +118,7 @@ internal sealed partial class NodeLifeCycle(NodeInfo node, IDisk disk, TimeProvi
     }
 
     /// <summary>Precedes a stop of the replicas. The host has cancelled the rebuild, so this takes a moment at most.</summary>
-    public async Task WaitForRebuildAsync()
+    internal async Task WaitForRebuildAsync()
     {
         Task rebuild;
         lock (_gate)

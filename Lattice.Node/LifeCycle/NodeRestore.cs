@@ -19,13 +19,13 @@ namespace Lattice.Node.LifeCycle;
 /// <param name="Force">Whether to accept a backup of another node, or of another cluster with the same name.</param>
 /// <param name="NewMembers">Whether the peers in the node's settings replace the members in the backup.</param>
 /// <param name="IsCopy">Whether the result is a cluster of its own, with the name in the node's settings. Needs new members.</param>
-internal sealed record RestoreOptions(string Who, bool Force = false, bool NewMembers = false, bool IsCopy = false);
+public sealed record RestoreOptions(string Who, bool Force = false, bool NewMembers = false, bool IsCopy = false);
 
 /// <summary>A node after a restore.</summary>
 /// <param name="FormerData">Where its former data directory is now; null if it had none.</param>
 /// <param name="Members">The voters in the restored state.</param>
 /// <param name="Groups">The groups that the node got.</param>
-internal sealed record RestoredNode(BackupManifest Backup, string DataDirectory, string? FormerData, int[] Members, uint[] Groups)
+public sealed record RestoredNode(BackupManifest Backup, string DataDirectory, string? FormerData, int[] Members, uint[] Groups)
 {
     /// <summary>The protections that the restored cluster requires, and that the node's settings lack.</summary>
     public IReadOnlyList<string> MissingProtections { get; init; } = [];
@@ -41,7 +41,7 @@ internal sealed record RestoredNode(BackupManifest Backup, string DataDirectory,
 }
 
 /// <summary>A restore was refused or has failed. The message has the cause, the state of the node's data and the remedy.</summary>
-internal sealed class RestoreException(string message, Exception? inner = null) : IOException(message, inner);
+public sealed class RestoreException(string message, Exception? inner = null) : IOException(message, inner);
 
 /// <summary>
 /// Replaces a node's data by a backup. The new data directory is prepared and verified beside the old one, and then swapped with

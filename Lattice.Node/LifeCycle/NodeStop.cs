@@ -9,7 +9,7 @@ namespace Lattice.Node.LifeCycle;
 /// <summary>What a stop needs to know about the application that hosts the node.</summary>
 /// <param name="ShutdownTimeout">The time that its host allows for the whole stop; may be infinite.</param>
 /// <param name="FindStoppingSilosAsync">Returns the names of the other silos that stop, as far as Orleans can tell.</param>
-internal sealed record HostingApplication(TimeSpan ShutdownTimeout, Func<CancellationToken, Task<string[]>> FindStoppingSilosAsync);
+public sealed record HostingApplication(TimeSpan ShutdownTimeout, Func<CancellationToken, Task<string[]>> FindStoppingSilosAsync);
 
 /// <summary>
 /// The end of the <see cref="NodeLifeCycle"/>. A silo and the simulator call its four steps in their order. A node of its own ends in the
@@ -23,7 +23,7 @@ internal sealed partial class NodeStop(
     ArchivedCluster archive,
     TimeProvider time,
     ILogger<NodeStop> logger
-)
+) : INodeStop
 {
     // The waits end this long before the host's timeout, so that the node still closes its files.
     private static readonly TimeSpan Reserve = TimeSpan.FromSeconds(2);
@@ -32,12 +32,10 @@ internal sealed partial class NodeStop(
     private HostingApplication? _application;
     private RetryTimer _left;
 
-    /// <summary>Whether grains may have lost their last writes, because the time was over.</summary>
     public bool HasGivenUp { get; private set; }
 
     private bool IsServing => lifeCycle.Phase == NodePhase.Serving;
 
-    /// <summary>The process is told to stop. Only a node in an application needs this step.</summary>
     public void Begin(HostingApplication application)
     {
         TimeSpan timeout = application.ShutdownTimeout;
@@ -45,9 +43,6 @@ internal sealed partial class NodeStop(
         (_application, peers.Stage) = (application, StopStage.Writing);
     }
 
-    /// <summary>The host's other services have ended, and everything of the silo still works.</summary>
-    /// <param name="hasFailed">Whether the silo stops because of a failure. Nobody can count on its node then.</param>
-    /// <param name="cancellation">The host's timeout.</param>
     public async Task BeforeGrainsAsync(bool hasFailed, CancellationToken cancellation)
     {
         await lifeCycle.WaitForRebuildAsync().ConfigureAwait(false);
@@ -67,7 +62,6 @@ internal sealed partial class NodeStop(
         await archiver.StopAsync(cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>The silo's grains are deactivated, and the silos still answer each other.</summary>
     public async Task AfterGrainsAsync(CancellationToken cancellation)
     {
         if (_application is null)
@@ -99,7 +93,6 @@ internal sealed partial class NodeStop(
         await archiver.StopAsync(cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>The silo has ended. Others need a majority until they have noted their end in the membership.</summary>
     public async Task AfterSiloAsync(CancellationToken cancellation)
     {
         peers.Stage = StopStage.None;

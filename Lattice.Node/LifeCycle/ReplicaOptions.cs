@@ -7,7 +7,7 @@ using Lattice.Core.Startup;
 namespace Lattice.Node.LifeCycle;
 
 /// <summary>Derives the options of a node's replicas from its settings.</summary>
-internal static class ReplicaOptions
+public static class ReplicaOptions
 {
     private const int SmallestMaxEntryBytes = 4 << 20;
 

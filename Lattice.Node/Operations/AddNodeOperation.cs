@@ -1,5 +1,5 @@
 using System.Globalization;
-using Lattice.Core.Balancing;
+using Lattice.Node.Balancing;
 
 namespace Lattice.Node.Operations;
 

@@ -9,7 +9,7 @@ namespace Lattice.Node.Operations;
 /// Sends operator actions on this node to the cluster's audit trail, in order and in the background. Events that cannot be
 /// delivered within a minute are written to this node's log.
 /// </summary>
-internal sealed partial class AuditTrail(IOperations operations, TimeProvider time, ILogger<AuditTrail> logger) : BackgroundService
+public sealed partial class AuditTrail(IOperations operations, TimeProvider time, ILogger<AuditTrail> logger) : BackgroundService
 {
     private const int MaxWaiting = 256;
 

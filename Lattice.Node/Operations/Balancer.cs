@@ -1,8 +1,8 @@
-using Lattice.Core.Balancing;
 using Lattice.Core.Catalog;
 using Lattice.Core.Consensus;
 using Lattice.Core.Hosting;
 using Lattice.Core.Threading;
+using Lattice.Node.Balancing;
 using Lattice.Node.Hosting;
 using Lattice.Node.Peers;
 using Microsoft.Extensions.Logging;

@@ -1,6 +1,7 @@
 using Lattice.Core.Catalog;
 using Lattice.Core.Consensus;
 using Lattice.Core.Hosting;
+using Lattice.Node.Balancing;
 using Lattice.Node.Routing;
 
 namespace Lattice.Node.Operations;

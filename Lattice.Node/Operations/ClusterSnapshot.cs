@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
-using Lattice.Core.Balancing;
 using Lattice.Core.Catalog;
 using Lattice.Core.Consensus;
+using Lattice.Core.Maintenance;
 using Lattice.Core.Replication;
 using Lattice.Core.Upgrade;
+using Lattice.Node.Balancing;
 using Lattice.Protocol.Peers;
 
 namespace Lattice.Node.Operations;

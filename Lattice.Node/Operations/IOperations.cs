@@ -1,7 +1,7 @@
 namespace Lattice.Node.Operations;
 
 /// <summary>Reaches the <see cref="OperationManager"/> of the cluster, on whichever node hosts it.</summary>
-internal interface IOperations
+public interface IOperations
 {
     Task<OperationPlan> PlanAsync(OperationRequest request);
 

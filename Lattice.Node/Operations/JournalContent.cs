@@ -1,7 +1,7 @@
 namespace Lattice.Node.Operations;
 
 /// <summary>Stored state of the journal: the latest operations and their events.</summary>
-internal sealed class JournalContent
+public sealed class JournalContent
 {
     public List<OperationReport> Operations { get; set; } = [];
 

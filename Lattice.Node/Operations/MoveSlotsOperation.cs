@@ -1,11 +1,11 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
-using Lattice.Core.Balancing;
 using Lattice.Core.Catalog;
 using Lattice.Core.Consensus;
 using Lattice.Core.Hosting;
 using Lattice.Grains.Requests;
-using Lattice.Node.HomeGroups;
+using Lattice.Node.Balancing;
+using Lattice.Node.Compatibility;
 using Lattice.Protocol.Threading;
 
 namespace Lattice.Node.Operations;

@@ -1,5 +1,5 @@
 using Lattice.Core.Hosting;
-using Lattice.Node.HomeGroups;
+using Lattice.Node.Compatibility;
 using Lattice.Node.Peers;
 
 namespace Lattice.Node.Operations;

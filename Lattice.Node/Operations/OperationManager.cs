@@ -1,6 +1,7 @@
 using System.Globalization;
 using Lattice.Node.Hosting;
 using Lattice.Node.Telemetry;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace Lattice.Node.Operations;
@@ -9,13 +10,7 @@ namespace Lattice.Node.Operations;
 /// Manages the operations of the cluster and the audit trail. Prevents conflicting operations from running concurrently, and
 /// resumes those of failed nodes. Single-threaded.
 /// </summary>
-internal sealed partial class OperationManager(
-    Func<OperationRequest, IOperation?> find,
-    IStateStore<JournalContent> store,
-    RunningOperations running,
-    TimeProvider time,
-    ILogger logger
-) : IDisposable
+public sealed partial class OperationManager : IDisposable
 {
     private const int RememberedOperations = 100;
     private const int RememberedEvents = 500;
@@ -24,6 +19,11 @@ internal sealed partial class OperationManager(
     // Name of the fact that stores the title of the replaced operation.
     private const string Corrected = "corrected";
 
+    private readonly Func<OperationRequest, IOperation?> _find;
+    private readonly IStateStore<JournalContent> _store;
+    private readonly RunningOperations _metric;
+    private readonly TimeProvider _time;
+    private readonly ILogger _logger;
     private readonly Dictionary<Guid, OperationRun> _running = [];
     private readonly List<OperationReport> _ended = [];
     private readonly List<AuditEvent> _events = [];
@@ -31,10 +31,28 @@ internal sealed partial class OperationManager(
     private Task _starting = Task.CompletedTask;
     private bool _hasUnwritten;
 
+    internal OperationManager(
+        Func<OperationRequest, IOperation?> find,
+        IStateStore<JournalContent> store,
+        RunningOperations running,
+        TimeProvider time,
+        ILogger logger
+    ) => (_find, _store, _metric, _time, _logger) = (find, store, running, time, logger);
+
+    /// <summary>Creates the manager on a node. Its host has to keep one in the whole cluster.</summary>
+    public static OperationManager Create(IServiceProvider node, IStateStore<JournalContent> store, ILogger logger) =>
+        new(
+            node.GetRequiredService<OperationCatalog>().Find,
+            store,
+            node.GetRequiredService<RunningOperations>(),
+            node.GetRequiredService<TimeProvider>(),
+            logger
+        );
+
     public async Task<OperationPlan> PlanAsync(OperationRequest request)
     {
         await ResumeAsync();
-        OperationPlan plan = await CheckAsync(request, find(request));
+        OperationPlan plan = await CheckAsync(request, _find(request));
         if (plan.Refusal is { } refusal)
         {
             await RefuseAsync(request, refusal);
@@ -68,15 +86,17 @@ internal sealed partial class OperationManager(
     /// </exception>
     public async Task<OperationReport?> FindAsync(Guid id)
     {
-        if (FindKnown(id) is null && !store.MayHaveUnreadState)
+        if (FindKnown(id) is null && !_store.MayHaveUnreadState)
         {
             // Nodes that started without a majority each have an activation for a while. Another one may have begun the operation.
-            store.Invalidate();
+            _store.Invalidate();
         }
 
         await ResumeAsync();
         return FindKnown(id)
-            ?? (store.MayHaveUnreadState ? throw new TimeoutException($"The history of operations is unavailable: {store.Failure}") : null);
+            ?? (
+                _store.MayHaveUnreadState ? throw new TimeoutException($"The history of operations is unavailable: {_store.Failure}") : null
+            );
     }
 
     /// <summary>Cancels an operation, which then rolls back its completed steps. Idempotent.</summary>
@@ -86,7 +106,7 @@ internal sealed partial class OperationManager(
         await ResumeAsync();
         if (_running.TryGetValue(id, out OperationRun? run) && run.Report is { CancelledBy: null, Request: var request })
         {
-            _events.Add(new AuditEvent(time.GetUtcNow(), who, request.Title, "cancelled", "", id));
+            _events.Add(new AuditEvent(_time.GetUtcNow(), who, request.Title, "cancelled", "", id));
             LogCancelled(request.Title, who);
             run.Cancel(who);
             await WriteAsync();
@@ -102,7 +122,7 @@ internal sealed partial class OperationManager(
         {
             Operations = [.. _running.Values.Select(r => r.Report).Concat(_ended).OrderByDescending(o => o.BeganAt)],
             Events = [.. _events.OrderByDescending(e => e.At)],
-            JournalFailure = store.Failure,
+            JournalFailure = _store.Failure,
         };
     }
 
@@ -121,7 +141,7 @@ internal sealed partial class OperationManager(
     public async Task NoteDeniedAsync(string who, string what, string why)
     {
         await ResumeAsync();
-        _events.Add(new AuditEvent(time.GetUtcNow(), who, what, "denied", why, Guid.Empty));
+        _events.Add(new AuditEvent(_time.GetUtcNow(), who, what, "denied", why, Guid.Empty));
         await WriteAsync();
     }
 
@@ -139,9 +159,9 @@ internal sealed partial class OperationManager(
     }
 
     /// <summary>Reads the journal if that has not succeeded yet, and resumes unfinished operations.</summary>
-    public async Task ResumeAsync()
+    internal async Task ResumeAsync()
     {
-        if (await store.ReadAsync() is not { } content)
+        if (await _store.ReadAsync() is not { } content)
         {
             return;
         }
@@ -154,7 +174,7 @@ internal sealed partial class OperationManager(
             )
         )
         {
-            if (known.HasEnded || find(Resumed(known.Request)) is not { } operation)
+            if (known.HasEnded || _find(Resumed(known.Request)) is not { } operation)
             {
                 _ended.Add(known);
                 continue;
@@ -187,7 +207,7 @@ internal sealed partial class OperationManager(
     /// <summary>Stops the running operations so that another node can resume them.</summary>
     public Task CloseAsync()
     {
-        running.SetCount(0);
+        _metric.SetCount(0);
         return _closed.CancelAsync();
     }
 
@@ -195,7 +215,7 @@ internal sealed partial class OperationManager(
     public void Dispose()
     {
         _closed.Dispose();
-        store.Dispose();
+        _store.Dispose();
     }
 
     /// <summary>
@@ -218,7 +238,7 @@ internal sealed partial class OperationManager(
 
     private async Task<OperationReport> BeginAsync(OperationRequest request)
     {
-        IOperation? operation = find(request);
+        IOperation? operation = _find(request);
         OperationPlan plan = await CheckAsync(request, operation);
 
         // The check may have resumed operations of a failed node in the meantime.
@@ -230,7 +250,7 @@ internal sealed partial class OperationManager(
             Request = request,
             Refusal = refusal,
             State = refusal is null ? OperationState.Running : OperationState.Failed,
-            BeganAt = time.GetUtcNow(),
+            BeganAt = _time.GetUtcNow(),
         };
         if (refusal is not null)
         {
@@ -268,7 +288,7 @@ internal sealed partial class OperationManager(
     {
         for (int attempt = 1; !await WriteAsync() && attempt < JournalAttempts; attempt++)
         {
-            store.Invalidate();
+            _store.Invalidate();
         }
     }
 
@@ -286,9 +306,9 @@ internal sealed partial class OperationManager(
 
     private OperationRun Add(IOperation operation, OperationReport report)
     {
-        var run = new OperationRun(operation, report, time, OnChangedAsync);
+        var run = new OperationRun(operation, report, _time, OnChangedAsync);
         _running.Add(report.Request.Id, run);
-        running.SetCount(_running.Count);
+        _metric.SetCount(_running.Count);
         return run;
     }
 
@@ -297,7 +317,7 @@ internal sealed partial class OperationManager(
         OperationReport report = run.Report;
         if (report.HasEnded && _running.Remove(report.Request.Id))
         {
-            running.SetCount(_running.Count);
+            _metric.SetCount(_running.Count);
             _ended.Add(report);
             Note(report.Request, report.State == OperationState.Done ? "done" : "failed", report.Failure ?? "");
             LogEnded(report.Request.Title, report.State, report.Failure ?? "");
@@ -314,7 +334,7 @@ internal sealed partial class OperationManager(
     private async Task<bool> WriteAsync()
     {
         await ResumeAsync();
-        bool isWritten = await store.WriteAsync(() =>
+        bool isWritten = await _store.WriteAsync(() =>
         {
             _ended.RemoveRange(0, Math.Max(0, _ended.Count - RememberedOperations));
             _events.RemoveRange(0, Math.Max(0, _events.Count - RememberedEvents));
@@ -350,7 +370,7 @@ internal sealed partial class OperationManager(
     private OperationReport? FindLaterConflicting(OperationReport known, IOperation operation) =>
         _ended.Find(o =>
             o.BeganAt > known.BeganAt
-            && find(o.Request)?.LockedResources.Intersect(operation.LockedResources, StringComparer.Ordinal).Any() == true
+            && _find(o.Request)?.LockedResources.Intersect(operation.LockedResources, StringComparer.Ordinal).Any() == true
         );
 
     private void Note(OperationRequest request, string what, string detail)
@@ -358,7 +378,7 @@ internal sealed partial class OperationManager(
         // The balancer would displace the operators' actions. With access control, no caller has its name: the token's is added.
         if (request.Who != Balancer.Name || request.Reason is null)
         {
-            _events.Add(new AuditEvent(time.GetUtcNow(), request.Who, request.Title, what, detail, request.Id));
+            _events.Add(new AuditEvent(_time.GetUtcNow(), request.Who, request.Title, what, detail, request.Id));
         }
     }
 

@@ -1,5 +1,5 @@
-using Lattice.Core.Balancing;
 using Lattice.Core.Catalog;
+using Lattice.Node.Balancing;
 using Lattice.Protocol.Threading;
 
 namespace Lattice.Node.Operations;

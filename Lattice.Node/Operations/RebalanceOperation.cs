@@ -1,6 +1,6 @@
 using System.Globalization;
-using Lattice.Core.Balancing;
 using Lattice.Core.Catalog;
+using Lattice.Node.Balancing;
 
 namespace Lattice.Node.Operations;
 

@@ -5,7 +5,7 @@ namespace Lattice.Node.Peers;
 /// resends them.
 /// </summary>
 /// <param name="connect">Creates a connection; returns null on failure.</param>
-internal sealed class AddressedRoute(Func<Task<FrameConnection?>> connect) : IPeerRoute, IDisposable
+public sealed class AddressedRoute(Func<Task<FrameConnection?>> connect) : IPeerRoute, IDisposable
 {
     // Time for which a frame waits for a connection. An attempt to reach an address that does not respond takes seconds.
     private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(250);
@@ -16,7 +16,7 @@ internal sealed class AddressedRoute(Func<Task<FrameConnection?>> connect) : IPe
     public ValueTask SendAsync(ReadOnlyMemory<byte> frame) => _link.Open is { } open ? open.SendAsync(frame) : ConnectAndSendAsync(frame);
 
     /// <summary>Resets the retry delay after the peer has connected to this node.</summary>
-    public void ResetRetryDelay() => _link.ResetRetryDelay();
+    internal void ResetRetryDelay() => _link.ResetRetryDelay();
 
     /// <inheritdoc/>
     public void Dispose() => _link.Dispose();

@@ -5,15 +5,15 @@ using Lattice.Protocol.Streams;
 namespace Lattice.Node.Peers;
 
 /// <summary>A connection that sends frames to a peer in order. Not thread-safe.</summary>
-internal sealed class FrameConnection(Socket socket, PipeWriter output)
+public sealed class FrameConnection(Socket socket, PipeWriter output)
 {
     private volatile bool _isOpen = true;
 
-    public bool IsOpen => _isOpen;
+    internal bool IsOpen => _isOpen;
 
     /// <inheritdoc cref="IPeerRoute.SendAsync"/>
     /// <exception cref="IOException">The connection is closed. Whether the frame arrived is unknown.</exception>
-    public async ValueTask SendAsync(ReadOnlyMemory<byte> frame)
+    internal async ValueTask SendAsync(ReadOnlyMemory<byte> frame)
     {
         try
         {

@@ -3,7 +3,7 @@ using System.Net;
 namespace Lattice.Node.Peers;
 
 /// <summary>Opens connections of the peer channel, which works without a majority and without the membership.</summary>
-internal interface IPeerConnector
+public interface IPeerConnector
 {
     /// <summary>Address of this process for other nodes, host:port.</summary>
     string Address { get; }

@@ -1,7 +1,7 @@
 namespace Lattice.Node.Peers;
 
 /// <summary>Route to one process of a peer.</summary>
-internal interface IPeerRoute
+public interface IPeerRoute
 {
     /// <summary>
     /// Sends a frame without confirmation. Completes synchronously unless the peer reads too slowly. The caller waits for that before it

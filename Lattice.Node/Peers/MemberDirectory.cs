@@ -6,7 +6,7 @@ using Lattice.Node.Hosting;
 namespace Lattice.Node.Peers;
 
 /// <summary>Members of the cluster and their addresses, from the configuration file and from later membership changes.</summary>
-internal sealed class MemberDirectory(NodeInfo info, ReplicaHost host)
+public sealed class MemberDirectory(NodeInfo info, ReplicaHost host)
 {
     /// <summary>
     /// Returns the configured nodes and the members of the system group. Removed nodes are excluded even if the configuration
@@ -33,7 +33,7 @@ internal sealed class MemberDirectory(NodeInfo info, ReplicaHost host)
     }
 
     /// <summary>Returns the members, and nodes that an operator added but that have not joined yet.</summary>
-    public SortedSet<int> Expected() => [.. Members(), .. host.Registry.Addresses.Keys];
+    internal SortedSet<int> Expected() => [.. Members(), .. host.Registry.Addresses.Keys];
 
     /// <summary>Returns the <see cref="Expected"/> nodes without this one.</summary>
     public IEnumerable<int> Others() => Expected().Where(node => node != info.Node);
@@ -41,7 +41,7 @@ internal sealed class MemberDirectory(NodeInfo info, ReplicaHost host)
     /// <summary>
     /// Returns all known silo addresses of a node. The registered and the configured address can differ while a node moves.
     /// </summary>
-    public IEnumerable<string> AddressesOf(int node) =>
+    internal IEnumerable<string> AddressesOf(int node) =>
         new[] { host.Registry.Addresses.GetValueOrDefault(node, ""), info.Addresses.GetValueOrDefault(node, "") }.Where(a => a.Length > 0);
 
     /// <summary>Returns the silo address of a node; empty if unknown.</summary>

@@ -1,40 +1,37 @@
 using Lattice.Core.Hosting;
 using Lattice.Node.Hosting;
 using Lattice.Protocol.Peers;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace Lattice.Node.Peers;
 
-/// <summary>The running nodes as the membership lists them, including this one, and the way to call them.</summary>
-internal abstract class PeerDirectory(TimeProvider time, ILogger logger)
+/// <summary>The running nodes, including this one, and the way to call those that have its history.</summary>
+internal sealed class PeerDirectory(IPeerProcesses processes, IServiceProvider services, TimeProvider time, ILogger<PeerDirectory> logger)
+    : IPeerDirectory
 {
-    public abstract IReadOnlyList<(int Node, PeerProcess Address)> Known { get; }
+    public IReadOnlyList<(int Node, PeerProcess Address)> Known => processes.Known;
 
     /// <summary>The membership database; null if the node's configuration names none.</summary>
-    public abstract IMembershipDatabase? Database { get; }
+    public IMembershipDatabase? Database => services.GetService<IMembershipDatabase>();
 
-    protected abstract ReplicaHost Host { get; }
+    // Lazy, because the connections of the host use this class, and are created before the replicas.
+    private ReplicaHost Host => field ??= services.GetRequiredService<ReplicaHost>();
 
-    /// <summary>Returns null if the membership does not list the node as running, or if it has another history.</summary>
-    public IReplicaCalls? Find(int node) => Host.PeerHistories.HasOther(node) ? null : ReplicasOf(node);
+    public IReplicaCalls? Find(int node) => Host.PeerHistories.HasOther(node) ? null : processes.ReplicasOf(node);
 
     /// <inheritdoc cref="Find"/>
-    public IOperatorCalls? FindOperator(int node) => Host.PeerHistories.HasOther(node) ? null : OperatorOf(node);
+    public IOperatorCalls? FindOperator(int node) => Host.PeerHistories.HasOther(node) ? null : processes.OperatorOf(node);
 
-    /// <summary>Removes a process from the membership, so that its grains can be activated elsewhere.</summary>
-    public abstract Task DeclareDeadAsync(PeerProcess process);
+    /// <inheritdoc cref="IPeerProcesses.DeclareDeadAsync"/>
+    public Task DeclareDeadAsync(PeerProcess process) => processes.DeclareDeadAsync(process);
 
-    /// <summary>Queries a node. Returns the default value if it is down or slow, fails, or runs a version without the call.</summary>
     public Task<T?> AskAsync<T>(int node, Func<IReplicaCalls, ValueTask<T>> query, TimeSpan timeout) =>
         AskAsync(Find(node), query, timeout);
 
     /// <inheritdoc cref="AskAsync{T}(int, Func{IReplicaCalls, ValueTask{T}}, TimeSpan)"/>
     public Task<T?> AskOperatorAsync<T>(int node, Func<IOperatorCalls, ValueTask<T>> query, TimeSpan timeout) =>
         AskAsync(FindOperator(node), query, timeout);
-
-    protected abstract IReplicaCalls? ReplicasOf(int node);
-
-    protected abstract IOperatorCalls? OperatorOf(int node);
 
     private async Task<T?> AskAsync<TCalls, T>(TCalls? calls, Func<TCalls, ValueTask<T>> query, TimeSpan timeout)
         where TCalls : class

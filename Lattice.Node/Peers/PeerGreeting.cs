@@ -91,7 +91,7 @@ internal sealed record PeerGreeting(string Cluster, int From, int To, string Add
     public ReadOnlyMemory<byte> Encode()
     {
         var output = new ArrayBufferWriter<byte>();
-        output.Write(NodeStream.GreetedMark.Span);
+        output.Write(NodeProtocol.GreetedMark.Span);
         FrameStream.Write(output, JsonSerializer.SerializeToUtf8Bytes(this, PeerGreetingJson.Default.PeerGreeting));
         return output.WrittenMemory;
     }

@@ -1,10 +1,9 @@
 using System.Collections.Concurrent;
-using Lattice.Core.Telemetry;
 
 namespace Lattice.Node.Peers;
 
 /// <summary>Statistics of the connections to other nodes, for status and metrics.</summary>
-internal sealed class PeerLinks(TimeProvider time)
+public sealed class PeerLinks(TimeProvider time)
 {
     private readonly ConcurrentDictionary<int, Link> _links = new();
 
@@ -27,25 +26,25 @@ internal sealed class PeerLinks(TimeProvider time)
         private long _receivedBytes;
         private double _roundTripUs;
 
-        public long FailedSends => Interlocked.Read(ref _failedSends);
+        internal long FailedSends => Interlocked.Read(ref _failedSends);
 
         /// <summary>Raft messages of all groups sent since the start.</summary>
-        public long SentMessages => Interlocked.Read(ref _sentMessages);
+        internal long SentMessages => Interlocked.Read(ref _sentMessages);
 
         /// <summary>Size of the sent frames in bytes.</summary>
-        public long SentBytes => Interlocked.Read(ref _sentBytes);
+        internal long SentBytes => Interlocked.Read(ref _sentBytes);
 
-        public long ReceivedFrames => Interlocked.Read(ref _receivedFrames);
+        internal long ReceivedFrames => Interlocked.Read(ref _receivedFrames);
 
         /// <summary>Size of the received frames in bytes.</summary>
-        public long ReceivedBytes => Interlocked.Read(ref _receivedBytes);
+        internal long ReceivedBytes => Interlocked.Read(ref _receivedBytes);
 
-        public RateWindow SendRate { get; } = new(time);
+        internal RateWindow SendRate { get; } = new(time);
 
-        public RateWindow ReceiveRate { get; } = new(time);
+        internal RateWindow ReceiveRate { get; } = new(time);
 
         /// <summary>Moving average of the round-trip time in microseconds; 0 before the first measurement.</summary>
-        public double RoundTripUs => Volatile.Read(ref _roundTripUs);
+        internal double RoundTripUs => Volatile.Read(ref _roundTripUs);
 
         /// <summary>Whether the latest ping succeeded.</summary>
         public bool Alive { get; private set; }
@@ -53,16 +52,16 @@ internal sealed class PeerLinks(TimeProvider time)
         /// <summary>Null while the peer answers, and before the first ping.</summary>
         public Silence? Silence { get; private set; }
 
-        public void SendFailed() => Interlocked.Increment(ref _failedSends);
+        internal void SendFailed() => Interlocked.Increment(ref _failedSends);
 
-        public void Sent(int messages, int bytes)
+        internal void Sent(int messages, int bytes)
         {
             Interlocked.Add(ref _sentMessages, messages);
             Interlocked.Add(ref _sentBytes, bytes);
             SendRate.Add(bytes);
         }
 
-        public void Received(int bytes)
+        internal void Received(int bytes)
         {
             Interlocked.Increment(ref _receivedFrames);
             Interlocked.Add(ref _receivedBytes, bytes);
@@ -70,7 +69,7 @@ internal sealed class PeerLinks(TimeProvider time)
         }
 
         /// <summary>Records a successful ping. Not thread-safe.</summary>
-        public void RecordRoundTrip(TimeSpan roundTrip)
+        internal void RecordRoundTrip(TimeSpan roundTrip)
         {
             (Alive, Silence) = (true, null);
             double former = _roundTripUs;

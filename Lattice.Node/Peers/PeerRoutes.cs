@@ -79,7 +79,7 @@ internal sealed class PeerRoutes(
     internal ReadOnlyMemory<byte> BeginningWithDatabase(int node) =>
         host.Level >= FeatureLevels.MembershipInCluster && !host.Protections.Value.IsEmpty
             ? Greeting(node, asks: false).Encode()
-            : NodeStream.Mark;
+            : NodeProtocol.Mark;
 
     private async Task<FrameConnection?> ConnectAsync(int node)
     {

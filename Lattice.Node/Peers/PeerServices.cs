@@ -1,4 +1,7 @@
+using Lattice.Core.Replication;
 using Lattice.Core.Tracing;
+using Lattice.Node.Hosting;
+using Lattice.Protocol.Peers;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Node.Peers;
@@ -10,8 +13,9 @@ internal static class PeerServices
             .AddSingleton<LamportClock>()
             .AddSingleton<PeerLinks>()
             .AddSingleton<MemberDirectory>()
+            .AddWithEntry<PeerDirectory, IPeerDirectory>()
             .AddSingleton<PeerRoutes>()
-            .AddSingleton<PeerTransport>()
+            .AddWithEntry<PeerTransport, IReplicaTransport>()
             .AddSingleton<DuplicateNodes>()
             .AddSingleton<StartNotices>()
             .AddSingleton<JointStop>()

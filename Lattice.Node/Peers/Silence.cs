@@ -1,7 +1,7 @@
 namespace Lattice.Node.Peers;
 
 /// <summary>Why a peer does not answer, from the least to the most specific cause.</summary>
-internal enum SilenceCause
+public enum SilenceCause
 {
     NotListed,
     NoReply,
@@ -10,7 +10,7 @@ internal enum SilenceCause
 }
 
 /// <param name="Since">When this node noticed it.</param>
-internal sealed record Silence(DateTimeOffset Since, SilenceCause Cause)
+public sealed record Silence(DateTimeOffset Since, SilenceCause Cause)
 {
     public string Reason =>
         Cause switch

@@ -6,7 +6,7 @@ using Lattice.Core.Replication;
 namespace Lattice.Node.Peers;
 
 /// <summary>A node opens its ports only when its data is loaded. Until then it tells its peers, for their status. Thread-safe.</summary>
-internal sealed class StartNotices(MemberDirectory members, TimeProvider time)
+public sealed class StartNotices(MemberDirectory members, TimeProvider time)
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
@@ -25,7 +25,7 @@ internal sealed class StartNotices(MemberDirectory members, TimeProvider time)
     }
 
     /// <summary>Answers <see cref="PeerRequest.Starting"/>.</summary>
-    public Outcome Note(ReadOnlySpan<byte> body)
+    internal Outcome Note(ReadOnlySpan<byte> body)
     {
         if (body.Length > MaxBytes || !BinaryPrimitives.TryReadInt32LittleEndian(body, out int node) || !members.Expected().Contains(node))
         {
@@ -37,6 +37,6 @@ internal sealed class StartNotices(MemberDirectory members, TimeProvider time)
     }
 
     /// <summary>Returns what a node has just been doing; null if it has sent no recent notice.</summary>
-    public string? StepOf(int node) =>
+    internal string? StepOf(int node) =>
         _notices.TryGetValue(node, out var last) && time.GetElapsedTime(last.At) < ValidFor ? last.Step : null;
 }

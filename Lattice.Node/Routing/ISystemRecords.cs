@@ -4,7 +4,7 @@ using Lattice.Grains.Requests;
 namespace Lattice.Node.Routing;
 
 /// <summary>Reads and writes records of the system group without Orleans, for data that Orleans itself needs.</summary>
-internal interface ISystemRecords
+public interface ISystemRecords
 {
     /// <summary>Reads a record with linearizable consistency.</summary>
     /// <returns>The record; null if no majority responded in time.</returns>

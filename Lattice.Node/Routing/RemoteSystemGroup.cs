@@ -12,12 +12,8 @@ namespace Lattice.Node.Routing;
 /// <param name="nodes">Silo address of each node, by node id.</param>
 /// <param name="connector">Connects to nodes.</param>
 /// <param name="time">Clock.</param>
-internal sealed class RemoteSystemGroup(
-    string cluster,
-    IReadOnlyDictionary<int, EndPoint> nodes,
-    IPeerConnector connector,
-    TimeProvider time
-) : ISystemRecords
+public sealed class RemoteSystemGroup(string cluster, IReadOnlyDictionary<int, EndPoint> nodes, IPeerConnector connector, TimeProvider time)
+    : ISystemRecords
 {
     // The node that answered last is asked first.
     private volatile int _preferred;

@@ -16,7 +16,8 @@ internal static class RoutingServices
             ))
             .AddSingleton<ReachedRevisions>()
             .AddSingleton<ShardRouter>()
-            .AddSingleton<SystemRecordStore>()
+            .AddWithEntry<SystemRecordStore, ISystemRecordStore>()
+            .AddSingleton<IOwnRequests, OwnRequests>()
             .AddSingleton<GatewayDirectory>()
             .AddSingleton<TopologySource>()
             .AddHostedService(static provided => provided.GetRequiredService<ShardRouter>());

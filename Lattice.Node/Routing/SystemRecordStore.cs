@@ -8,7 +8,7 @@ using Lattice.Protocol.Threading;
 namespace Lattice.Node.Routing;
 
 /// <summary>Reads and writes records of the system group from any node, with optimistic concurrency control.</summary>
-internal sealed class SystemRecordStore(ReplicaHost host, LeaderRouter leaders, TimeProvider time) : ISystemRecords
+internal sealed class SystemRecordStore(ReplicaHost host, LeaderRouter leaders, TimeProvider time) : ISystemRecordStore
 {
     private const string Unavailable =
         "The system group has no leader that this node can reach, so nothing was changed. "
@@ -16,10 +16,6 @@ internal sealed class SystemRecordStore(ReplicaHost host, LeaderRouter leaders, 
     private const string Unknown =
         "The leader of the system group was lost during the change, whose outcome is unknown. Repeat the command.";
 
-    /// <summary>Reads a record with linearizable consistency.</summary>
-    /// <param name="key">Key of the record.</param>
-    /// <param name="within">Timeout.</param>
-    /// <returns>The record; null if the group has no majority.</returns>
     public Task<SystemValue?> ReadAsync(string key, TimeSpan within) =>
         ReadAsync(Encoding.UTF8.GetBytes(key), new RetryTimer(time, within));
 
@@ -52,14 +48,6 @@ internal sealed class SystemRecordStore(ReplicaHost host, LeaderRouter leaders, 
                 : null;
     }
 
-    /// <summary>
-    /// Writes a record if its revision is unchanged. Each write has a session of its own: it is repeated if the leader is lost, and
-    /// an abandoned attempt that arrives late cannot create a record again that was deleted meanwhile.
-    /// </summary>
-    /// <param name="key">Key of the record.</param>
-    /// <param name="revision">The expected revision; 0 if the record must not exist.</param>
-    /// <param name="value">The new value; null to delete the record.</param>
-    /// <param name="within">Timeout for finding a leader, and again for the write.</param>
     public async Task<SystemWrite> WriteAsync(string key, ulong revision, byte[]? value, TimeSpan within)
     {
         if (await QueryAsync(QueryBatch.EncodeGets([]), new RetryTimer(time, within)).ConfigureAwait(false) is not { } applied)
@@ -178,7 +166,7 @@ internal sealed class SystemRecordStore(ReplicaHost host, LeaderRouter leaders, 
     }
 }
 
-internal enum SystemWriteOutcome
+public enum SystemWriteOutcome
 {
     Done = 0,
 
@@ -193,4 +181,4 @@ internal enum SystemWriteOutcome
 }
 
 /// <summary>Result of a write to the system group.</summary>
-internal sealed record SystemWrite(SystemWriteOutcome Outcome, SystemValue Record, string Message);
+public sealed record SystemWrite(SystemWriteOutcome Outcome, SystemValue Record, string Message);

@@ -10,11 +10,11 @@ namespace Lattice.Silo.Configuration;
 /// <param name="KeepDays">Days for which a moment stays restorable.</param>
 /// <param name="Interval">Longest time for which entries are collected before they are written.</param>
 /// <param name="MaxLogBytes">Size up to which the log keeps the entries that the target lacks.</param>
-internal sealed record ArchiveSettings(string Target, string KeyFile, int KeepDays, TimeSpan Interval, long MaxLogBytes)
+public sealed record ArchiveSettings(string Target, string KeyFile, int KeepDays, TimeSpan Interval, long MaxLogBytes)
 {
     public static ArchiveSettings Off { get; } = new("", "", 14, TimeSpan.FromSeconds(5), 2L << 30);
 
-    public static IEnumerable<SettingDefinition> Schema =>
+    internal static IEnumerable<SettingDefinition> Schema =>
         [
             Optional(
                 "archive",

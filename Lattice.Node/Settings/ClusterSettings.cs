@@ -1,5 +1,5 @@
-using Lattice.Core.Balancing;
 using Lattice.Core.Catalog;
+using Lattice.Node.Balancing;
 using static Lattice.Silo.Configuration.SettingDefinition;
 
 namespace Lattice.Silo.Configuration;

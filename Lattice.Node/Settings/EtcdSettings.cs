@@ -7,11 +7,11 @@ namespace Lattice.Silo.Configuration;
 /// <param name="QuotaBytes">Maximum size of the key space with its history.</param>
 /// <param name="KeepRevisions">Revisions that automatic compaction keeps; 0: all.</param>
 /// <param name="RequestTimeout">Time for which a request waits for a leader and a majority.</param>
-internal sealed record EtcdSettings(string Address, long QuotaBytes, long KeepRevisions, TimeSpan RequestTimeout)
+public sealed record EtcdSettings(string Address, long QuotaBytes, long KeepRevisions, TimeSpan RequestTimeout)
 {
     private const int MinKeyBytes = 32;
 
-    public static EtcdSettings Off { get; } = new("", 1L << 30, 0, TimeSpan.FromSeconds(7));
+    internal static EtcdSettings Off { get; } = new("", 1L << 30, 0, TimeSpan.FromSeconds(7));
 
     /// <summary>Age of the history that automatic compaction keeps; zero: it does not compact by age.</summary>
     public TimeSpan KeepTime { get; init; }
@@ -20,7 +20,7 @@ internal sealed record EtcdSettings(string Address, long QuotaBytes, long KeepRe
 
     public int MaxRequestKb { get; init; } = 1536;
 
-    public static IEnumerable<SettingDefinition> Schema =>
+    internal static IEnumerable<SettingDefinition> Schema =>
         [
             new(
                 "etcd",

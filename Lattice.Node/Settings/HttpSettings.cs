@@ -5,13 +5,13 @@ namespace Lattice.Silo.Configuration;
 /// <summary><c>[http]</c></summary>
 /// <param name="Address">host:port of the HTTP API; empty: it is off.</param>
 /// <param name="Hosts">Further host names under which it is reached, separated by commas.</param>
-internal sealed record HttpSettings(string Address, string Hosts)
+public sealed record HttpSettings(string Address, string Hosts)
 {
-    public static HttpSettings Off { get; } = new("", "");
+    internal static HttpSettings Off { get; } = new("", "");
 
     public IEnumerable<string> HostNames => Hosts.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
-    public static IEnumerable<SettingDefinition> Schema =>
+    internal static IEnumerable<SettingDefinition> Schema =>
         [
             new(
                 "http",

@@ -13,8 +13,8 @@ public sealed record MembershipSettings(MembershipProvider Provider, string Conn
                 SettingKind.Text,
                 (_, paths) => File.Exists(paths.MembershipFile) ? "sqlite" : "lattice",
                 "Where the Orleans membership table, the list of running nodes, is stored. \"lattice\": in the cluster itself. "
-                    + "\"sqlite\": in a file, for nodes on one host. \"postgresql\": in a database, for several hosts. A cluster that "
-                    + "was created with version 0.1 uses a database until you run 'lattice admin move-membership'."
+                    + "\"sqlite\": in a file, for nodes on one host. \"postgresql\": in a database, for several hosts. The default is "
+                    + "\"sqlite\" if this host has such a file in the default place."
             )
             {
                 Choices =

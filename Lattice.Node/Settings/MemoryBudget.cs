@@ -4,7 +4,7 @@ namespace Lattice.Silo.Configuration;
 
 /// <summary>Divides <c>memory_mb</c> among the caches, write buffers and queues. The rest is for the runtime.</summary>
 /// <param name="Bytes">Memory of the node.</param>
-internal readonly record struct MemoryBudget(long Bytes)
+public readonly record struct MemoryBudget(long Bytes)
 {
     private const long MiB = 1 << 20;
 
@@ -36,7 +36,7 @@ internal readonly record struct MemoryBudget(long Bytes)
     /// <summary>Without a setting, a node takes a small machine or container for itself, and a quarter of a large one.</summary>
     /// <param name="configured">The setting; 0 if there is none.</param>
     /// <param name="available">Memory of the machine, or the part of the container's limit that .NET may use.</param>
-    public static MemoryBudget Of(long configured, long available) =>
+    internal static MemoryBudget Of(long configured, long available) =>
         new(configured > 0 ? configured : Math.Max(available / 4, Math.Min(available, 2048 * MiB)));
 
     /// <param name="descriptors">Number of files that the process may open.</param>

@@ -3,7 +3,7 @@ using System.Net;
 namespace Lattice.Silo.Configuration;
 
 /// <summary><c>[network] proxies</c>: addresses and networks, separated by commas.</summary>
-internal static class ProxyList
+public static class ProxyList
 {
     /// <summary>Returns the valid entries. <see cref="Check"/> has refused a configuration with others.</summary>
     public static IPNetwork[] Parse(string list) => [.. Split(list).Select(ParseEntry).OfType<IPNetwork>()];

@@ -9,7 +9,7 @@ namespace Lattice.Silo.Configuration;
 /// property of <c>[storage] keep_changes_mb</c> is <c>Storage.KeepChangesBytes</c>, and that of <c>keep_changes_minutes</c> is the
 /// <see cref="TimeSpan"/> <c>Storage.KeepChanges</c>.
 /// </summary>
-internal static class SettingBinding
+public static class SettingBinding
 {
     private static readonly (string Suffix, TimeSpan Length)[] TimeUnits =
     [

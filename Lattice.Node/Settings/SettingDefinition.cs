@@ -1,7 +1,9 @@
+using System.Globalization;
+
 namespace Lattice.Silo.Configuration;
 
 /// <summary>Type of a setting's value.</summary>
-internal enum SettingKind
+public enum SettingKind
 {
     Integer,
     Boolean,
@@ -18,7 +20,7 @@ internal enum SettingKind
 /// <param name="Kind">Type of the value.</param>
 /// <param name="Default">Default value, which may depend on the node id and the paths.</param>
 /// <param name="Meaning">Description for generated files and the documentation.</param>
-internal sealed record SettingDefinition(
+public sealed record SettingDefinition(
     string Section,
     string Key,
     SettingKind Kind,
@@ -43,25 +45,34 @@ internal sealed record SettingDefinition(
     /// <summary>Whether an empty text is valid.</summary>
     public bool MayBeEmpty { get; init; }
 
-    public SettingDefinition In(string property) => this with { Property = property };
+    internal SettingDefinition In(string property) => this with { Property = property };
 
     public string Name => $"{Section}.{Key}";
 
-    public static SettingDefinition Integer(string section, string key, long value, long min, long max, string meaning) =>
+    /// <summary>Returns a value as a file has it.</summary>
+    public static string Quote(object value) =>
+        value switch
+        {
+            bool flag => flag ? "true" : "false",
+            string text => $"\"{text.Replace("\\", @"\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"",
+            _ => string.Create(CultureInfo.InvariantCulture, $"{value}"),
+        };
+
+    internal static SettingDefinition Integer(string section, string key, long value, long min, long max, string meaning) =>
         new(section, key, SettingKind.Integer, (_, _) => value, meaning) { Min = min, Max = max };
 
-    public static SettingDefinition Text(string section, string key, string value, string meaning) =>
+    internal static SettingDefinition Text(string section, string key, string value, string meaning) =>
         new(section, key, SettingKind.Text, (_, _) => value, meaning);
 
-    public static SettingDefinition Optional(string section, string key, string meaning) =>
+    internal static SettingDefinition Optional(string section, string key, string meaning) =>
         Text(section, key, "", meaning) with
         {
             MayBeEmpty = true,
         };
 
-    public static SettingDefinition Flag(string section, string key, bool value, string meaning) =>
+    internal static SettingDefinition Flag(string section, string key, bool value, string meaning) =>
         new(section, key, SettingKind.Boolean, (_, _) => value, meaning);
 
-    public static SettingDefinition Choice(string section, string key, (string Text, object Value)[] choices, string meaning) =>
+    internal static SettingDefinition Choice(string section, string key, (string Text, object Value)[] choices, string meaning) =>
         new(section, key, SettingKind.Text, (_, _) => choices[0].Text, meaning) { Choices = choices };
 }

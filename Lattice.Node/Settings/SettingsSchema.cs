@@ -1,7 +1,7 @@
 namespace Lattice.Silo.Configuration;
 
 /// <summary>All keys of the configuration file, in its order. Each is defined beside the property that gets its value.</summary>
-internal static class SettingsSchema
+public static class SettingsSchema
 {
     public const string Peers = "cluster.peers";
     public const int MaxNode = 999;

@@ -4,7 +4,7 @@ using Lattice.Core.Verification;
 namespace Lattice.Node.Status;
 
 /// <summary>Evaluated state of a group, derived from the replicas that answered.</summary>
-internal sealed record GroupView
+public sealed record GroupView
 {
     /// <summary>Maximum lag of a caught-up replica in entries. It is not zero because nodes report at different times.</summary>
     private const ulong CaughtUpWithin = 1000;
@@ -123,7 +123,7 @@ internal sealed record GroupView
 }
 
 /// <summary>Reason why a group with a majority and a leader serves no requests.</summary>
-internal enum GroupDoubt
+public enum GroupDoubt
 {
     /// <summary>The group serves requests.</summary>
     None,

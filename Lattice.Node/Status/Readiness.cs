@@ -9,7 +9,7 @@ using Lattice.Protocol.Threading;
 namespace Lattice.Node.Status;
 
 /// <summary>Whether this node is ready. A rolling restart stops the next node when this one is ready, so it must vote by then.</summary>
-internal sealed class Readiness(ReplicaHost host, TimeProvider time)
+public sealed class Readiness(ReplicaHost host, TimeProvider time)
 {
     // Below the default timeout of a probe in Kubernetes.
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromMilliseconds(800);

@@ -3,13 +3,13 @@ using Lattice.Core.Consensus;
 namespace Lattice.Node.Status;
 
 /// <summary>Results of a restore that no node can see by itself.</summary>
-internal static class RestoreProblems
+public static class RestoreProblems
 {
-    public const string Remedy =
+    internal const string Remedy =
         "Restore all nodes from one file of 'lattice backup --cluster', or copy the records of each node's backup into a new cluster with "
         + "'lattice restore prefix', oldest first.";
 
-    public static string CannotJoin(int node) =>
+    internal static string CannotJoin(int node) =>
         $"Node {node} cannot join: its data is of a history that the cluster left when it was restored or recovered. "
         + "Stop it, move its data directory aside, and start it again. Keep that directory: it may have the only copy of later writes.";
 

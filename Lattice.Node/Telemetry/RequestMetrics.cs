@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Lattice.Core.Telemetry;
+using Lattice.Node.Peers;
 
 namespace Lattice.Node.Telemetry;
 
@@ -7,7 +8,7 @@ namespace Lattice.Node.Telemetry;
 /// Counts the client requests that arrive at this node and their results. Each request of a batch counts. Forwarded requests
 /// count only on the gateway. Thread-safe; groups share no locks.
 /// </summary>
-internal sealed class RequestMetrics
+public sealed class RequestMetrics
 {
     private readonly Histogram<double> _duration;
     private readonly Kind[] _kinds;
@@ -70,10 +71,10 @@ internal sealed class RequestMetrics
     }
 
     /// <summary>Records the start of write requests.</summary>
-    public void WritesBegin(int requests) => Interlocked.Add(ref _kinds[0].InFlight, requests);
+    internal void WritesBegin(int requests) => Interlocked.Add(ref _kinds[0].InFlight, requests);
 
     /// <summary>Records the responses to write requests.</summary>
-    public void WritesEnd(uint group, int requests, ShardStatus how, TimeSpan took)
+    internal void WritesEnd(uint group, int requests, ShardStatus how, TimeSpan took)
     {
         End(_kinds[0], group, requests, how, took);
         if (how == ShardStatus.Ok)
@@ -83,10 +84,10 @@ internal sealed class RequestMetrics
     }
 
     /// <summary>Records the start of read requests.</summary>
-    public void ReadsBegin(int requests) => Interlocked.Add(ref _kinds[1].InFlight, requests);
+    internal void ReadsBegin(int requests) => Interlocked.Add(ref _kinds[1].InFlight, requests);
 
     /// <summary>Records the responses to read requests.</summary>
-    public void ReadsEnd(uint group, int requests, ShardStatus how, TimeSpan took)
+    internal void ReadsEnd(uint group, int requests, ShardStatus how, TimeSpan took)
     {
         End(_kinds[1], group, requests, how, took);
         if (how == ShardStatus.Ok)

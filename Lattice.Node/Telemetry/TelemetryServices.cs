@@ -14,7 +14,6 @@ internal static class TelemetryServices
             .AddSingleton<ClusterMetrics>()
             .AddSingleton<LoadHistory>()
             .AddSingleton<NodeLoadSource>()
-            .AddSingleton<LoadCollector>()
             .AddSingleton<NodeTraceSource>()
             .AddSingleton<TraceCollector>()
             .AddHostedService<MetricsInitializer>()

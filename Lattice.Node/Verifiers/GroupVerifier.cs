@@ -1,6 +1,7 @@
 using Lattice.Core.Verification;
 using Lattice.Node.Hosting;
 using Lattice.Protocol.Peers;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace Lattice.Node.Verifiers;
@@ -9,18 +10,17 @@ namespace Lattice.Node.Verifiers;
 /// Compares the replicas of a group on request, at a limited rate, and stores incidents if the storage is available.
 /// Single-threaded.
 /// </summary>
-internal sealed partial class GroupVerifier(
-    uint group,
-    Func<ulong, Task<IReadOnlyList<ReplicaSample>>> ask,
-    IStateStore<IncidentContent> store,
-    TimeProvider time,
-    ILogger logger
-) : IDisposable
+public sealed partial class GroupVerifier : IDisposable
 {
     /// <summary>Minimum time between two comparisons, regardless of the number of requests.</summary>
     internal static readonly TimeSpan Interval = TimeSpan.FromSeconds(1.5);
 
-    private readonly IncidentRecorder _recorder = new(group);
+    private readonly uint _group;
+    private readonly Func<ulong, Task<IReadOnlyList<ReplicaSample>>> _ask;
+    private readonly IStateStore<IncidentContent> _store;
+    private readonly TimeProvider _time;
+    private readonly ILogger _logger;
+    private readonly IncidentRecorder _recorder;
     private VerifierRound? _latest;
     private bool _isComparing;
     private bool _hasUnwritten;
@@ -28,13 +28,29 @@ internal sealed partial class GroupVerifier(
     private long _agreedAt;
     private ulong _agreedIndex;
 
+    internal GroupVerifier(
+        uint group,
+        Func<ulong, Task<IReadOnlyList<ReplicaSample>>> ask,
+        IStateStore<IncidentContent> store,
+        TimeProvider time,
+        ILogger logger
+    ) => (_group, _ask, _store, _time, _logger, _recorder) = (group, ask, store, time, logger, new IncidentRecorder(group));
+
+    /// <summary>Creates the verifier of a group on a node. Its host has to keep one for each group in the whole cluster.</summary>
+    public static GroupVerifier Create(IServiceProvider node, uint group, ILogger logger)
+    {
+        SampleCollector samples = node.GetRequiredService<SampleCollector>();
+        IStateStore<IncidentContent> store = node.GetRequiredService<IVerifiers>().OpenStore(group);
+        return new GroupVerifier(group, index => samples.AskAsync(group, index), store, node.GetRequiredService<TimeProvider>(), logger);
+    }
+
     /// <summary>
     /// Compares the replicas unless a comparison is in progress or was made within <see cref="Interval"/>. Returns the latest
     /// result.
     /// </summary>
     public async Task<VerifierReport> CompareIfDueAsync()
     {
-        if (!_isComparing && (_latest is null || time.GetElapsedTime(_comparedAt) >= Interval))
+        if (!_isComparing && (_latest is null || _time.GetElapsedTime(_comparedAt) >= Interval))
         {
             _isComparing = true;
             try
@@ -53,23 +69,23 @@ internal sealed partial class GroupVerifier(
     public async Task<IncidentHistory> IncidentsAsync()
     {
         await RestoreAsync();
-        return new IncidentHistory { Incidents = [.. _recorder.Incidents.OrderByDescending(i => i.At)], StorageFailure = store.Failure };
+        return new IncidentHistory { Incidents = [.. _recorder.Incidents.OrderByDescending(i => i.At)], StorageFailure = _store.Failure };
     }
 
     /// <inheritdoc/>
-    public void Dispose() => store.Dispose();
+    public void Dispose() => _store.Dispose();
 
     private async Task CompareAsync()
     {
         await RestoreAsync();
-        VerifierRound round = await VerifierRound.RunAsync(ask, guess: _latest?.Verdict.Index ?? 0);
-        (_latest, _comparedAt) = (round, time.GetTimestamp());
+        VerifierRound round = await VerifierRound.RunAsync(_ask, guess: _latest?.Verdict.Index ?? 0);
+        (_latest, _comparedAt) = (round, _time.GetTimestamp());
         if (round.Verdict.Agreement == DigestAgreement.Agree)
         {
             (_agreedAt, _agreedIndex) = (_comparedAt, round.Verdict.Index);
         }
 
-        IReadOnlyList<Incident> changed = _recorder.Take(round, time.GetUtcNow(), knowsHistory: !store.MayHaveUnreadState);
+        IReadOnlyList<Incident> changed = _recorder.Take(round, _time.GetUtcNow(), knowsHistory: !_store.MayHaveUnreadState);
         foreach (Incident incident in changed)
         {
             Tell(incident);
@@ -78,13 +94,13 @@ internal sealed partial class GroupVerifier(
         if (changed.Count > 0 || _hasUnwritten)
         {
             await RestoreAsync();
-            _hasUnwritten = !await store.WriteAsync(() => new IncidentContent { Incidents = [.. _recorder.Incidents] });
+            _hasUnwritten = !await _store.WriteAsync(() => new IncidentContent { Incidents = [.. _recorder.Incidents] });
         }
     }
 
     private async Task RestoreAsync()
     {
-        if (await store.ReadAsync() is { } stored)
+        if (await _store.ReadAsync() is { } stored)
         {
             _recorder.Restore(stored.Incidents);
         }
@@ -93,12 +109,12 @@ internal sealed partial class GroupVerifier(
     private VerifierReport Report() =>
         new()
         {
-            Group = group,
+            Group = _group,
             Verdict = _latest?.Verdict.Agreement.ToString() ?? "",
-            AgeSeconds = _latest is null ? 0 : time.GetElapsedTime(_comparedAt).TotalSeconds,
+            AgeSeconds = _latest is null ? 0 : _time.GetElapsedTime(_comparedAt).TotalSeconds,
             Index = _latest?.Verdict.Index ?? 0,
             AgreedIndex = _agreedIndex,
-            AgreedAgeSeconds = _agreedAt == 0 ? null : time.GetElapsedTime(_agreedAt).TotalSeconds,
+            AgreedAgeSeconds = _agreedAt == 0 ? null : _time.GetElapsedTime(_agreedAt).TotalSeconds,
             Compared = _latest is null ? [] : [.. _latest.Verdict.Right.Concat(_latest.Verdict.Wrong).Order()],
             NotCompared = _latest?.Verdict.NotCompared ?? [],
             OpenIncidents = [.. _recorder.Incidents.Where(i => i.IsOpen).OrderByDescending(i => i.At)],
@@ -108,11 +124,11 @@ internal sealed partial class GroupVerifier(
     {
         if (incident.IsOpen)
         {
-            LogOpened(group, incident.Outcome.Length > 0 ? incident.Outcome : incident.Message, incident.Id);
+            LogOpened(_group, incident.Outcome.Length > 0 ? incident.Outcome : incident.Message, incident.Id);
         }
         else
         {
-            LogResolved(group, incident.Outcome, incident.Id);
+            LogResolved(_group, incident.Outcome, incident.Id);
         }
     }
 

@@ -3,7 +3,7 @@ using Lattice.Node.Hosting;
 namespace Lattice.Node.Verifiers;
 
 /// <summary>Reaches the <see cref="GroupVerifier"/> of each group, on whichever node hosts it.</summary>
-internal interface IVerifiers
+public interface IVerifiers
 {
     /// <inheritdoc cref="GroupVerifier.CompareIfDueAsync"/>
     ValueTask<VerifierReport> CompareAsync(uint group);

@@ -5,7 +5,7 @@ using Lattice.Protocol.Peers;
 namespace Lattice.Node.Verifiers;
 
 /// <summary>Stored state of a verifier: the incidents of its group, oldest first.</summary>
-internal sealed class IncidentContent
+public sealed class IncidentContent
 {
     public List<Incident> Incidents { get; set; } = [];
 }

@@ -11,7 +11,6 @@ internal static class VerifierServices
             .AddSingleton<RebuildNotice>()
             .AddSingleton<IRebuildParticipant>(static provided => provided.GetRequiredService<RebuildNotice>())
             .AddSingleton<SampleSource>()
-            .AddSingleton<BucketSource>()
             .AddSingleton<SampleCollector>()
             .AddSingleton<IncidentCollector>()
             .AddSingleton<VerifierReports>()

@@ -37,7 +37,7 @@ internal sealed class StreamUpkeep : Upkeep
         : base($"the stream provider '{provider}'", logger)
     {
         _streams = (LatticeStreamAdapter)services.GetRequiredKeyedService<IQueueAdapterFactory>(provider);
-        (_services, _part) = (services, $"streams-{provider}");
+        (_services, _part) = (services, AnnouncedSilo.PartOfStreams(provider));
         (_membership, _self) = (services.GetRequiredService<IClusterMembershipService>(), services.GetRequiredService<ILocalSiloDetails>());
         _announcer = new Announcer(_part, services);
         _announcement = _announcer.Plain with { Wants = Layout.Wanted };

@@ -48,7 +48,7 @@ public sealed record OperationReport
     [Id(6)]
     public string? Failure { get; init; }
 
-    /// <summary>Results by name; see <c>docs/cli.md</c>.</summary>
+    /// <summary>Results by name; see <c>docs/json-output.md</c>.</summary>
     [Id(7)]
     public IReadOnlyDictionary<string, string> Facts { get; init; } = new Dictionary<string, string>(StringComparer.Ordinal);
 

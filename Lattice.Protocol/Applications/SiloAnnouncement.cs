@@ -38,6 +38,9 @@ internal sealed record AnnouncedIndex(string Id, string? DisagreesWith);
 /// <summary>A <see cref="SiloAnnouncement"/> as it is stored.</summary>
 internal sealed record AnnouncedSilo(string Cluster, string Address, string Part, SiloAnnouncement Announcement, ulong Revision)
 {
+    /// <summary>Returns the <see cref="Part"/> of the announcement for a stream provider.</summary>
+    public static string PartOfStreams(string provider) => $"streams-{provider}";
+
     /// <summary>Returns null for the record of another program.</summary>
     public static AnnouncedSilo? Decode(ScannedRecord found)
     {

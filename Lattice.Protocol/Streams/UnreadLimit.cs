@@ -10,6 +10,9 @@ internal sealed record UnreadLimit(TimeSpan PieceWithin, Action Exceeded)
     /// <summary>Size of a piece in bytes.</summary>
     public const int PieceBytes = 256 << 10;
 
+    /// <summary>The limit for clients. Even on a slow connection, they read a piece in well under a second.</summary>
+    public static readonly TimeSpan OfClients = TimeSpan.FromSeconds(30);
+
     /// <summary>Sends data in pieces to distinguish a slow reader from a stalled one.</summary>
     /// <exception cref="TimeoutException">The peer is stalled.</exception>
     public async ValueTask<FlushResult> SendAsync(PipeWriter output, ReadOnlyMemory<byte> rest)

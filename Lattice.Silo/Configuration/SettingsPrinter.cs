@@ -18,12 +18,12 @@ public static class SettingsPrinter
             foreach (SettingDefinition definition in section)
             {
                 // Used as a configuration file, the text must not switch automatic splits on.
-                if (definition.Name == ClusterSettings.SplitKey && settings.Cluster.GivenSplitBytes is null)
+                if (definition.Name == ServerSettings.SplitKey && settings.GivenSplitBytes is null)
                 {
                     text.Append("# ");
                 }
 
-                text.AppendLine(CultureInfo.InvariantCulture, $"{definition.Key} = {TomlValue.Quote(values[definition.Name])}");
+                text.AppendLine(CultureInfo.InvariantCulture, $"{definition.Key} = {SettingDefinition.Quote(values[definition.Name])}");
             }
 
             if (section.Key == "cluster")
@@ -33,8 +33,8 @@ public static class SettingsPrinter
                     text.AppendLine()
                         .AppendLine("[[cluster.peers]]")
                         .AppendLine(CultureInfo.InvariantCulture, $"id = {peer.Id}")
-                        .AppendLine(CultureInfo.InvariantCulture, $"address = {TomlValue.Quote(peer.Address)}")
-                        .AppendLine(CultureInfo.InvariantCulture, $"gateway = {TomlValue.Quote(peer.Gateway)}");
+                        .AppendLine(CultureInfo.InvariantCulture, $"address = {SettingDefinition.Quote(peer.Address)}")
+                        .AppendLine(CultureInfo.InvariantCulture, $"gateway = {SettingDefinition.Quote(peer.Gateway)}");
                 }
             }
         }

@@ -91,7 +91,7 @@ public static class SettingsTemplate
         }
         else if (definition.Values.Count > 0)
         {
-            text.Append(CultureInfo.InvariantCulture, $" ({string.Join(" or ", definition.Values.Select(TomlValue.Quote))})");
+            text.Append(CultureInfo.InvariantCulture, $" ({string.Join(" or ", definition.Values.Select(SettingDefinition.Quote))})");
         }
 
         text.AppendLine();
@@ -104,7 +104,7 @@ public static class SettingsTemplate
         bool isDefault = given is null;
         text.AppendLine(
             CultureInfo.InvariantCulture,
-            $"{(isDefault ? "# " : "")}{definition.Key} = {TomlValue.Quote(given ?? definition.Default(node, paths))}"
+            $"{(isDefault ? "# " : "")}{definition.Key} = {SettingDefinition.Quote(given ?? definition.Default(node, paths))}"
         );
     }
 
@@ -119,8 +119,8 @@ public static class SettingsTemplate
         {
             text.AppendLine("[[cluster.peers]]")
                 .AppendLine(CultureInfo.InvariantCulture, $"id = {peer.Id}")
-                .AppendLine(CultureInfo.InvariantCulture, $"address = {TomlValue.Quote(peer.Address)}")
-                .AppendLine(CultureInfo.InvariantCulture, $"gateway = {TomlValue.Quote(peer.Gateway)}");
+                .AppendLine(CultureInfo.InvariantCulture, $"address = {SettingDefinition.Quote(peer.Address)}")
+                .AppendLine(CultureInfo.InvariantCulture, $"gateway = {SettingDefinition.Quote(peer.Gateway)}");
         }
     }
 }

@@ -5,8 +5,8 @@ using Lattice.Client;
 using Lattice.Core.Commands;
 using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
-using Lattice.Node.Records;
 using Lattice.Protocol.Streams;
+using Lattice.Silo.Records;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 

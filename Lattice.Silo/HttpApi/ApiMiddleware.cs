@@ -5,13 +5,12 @@ using Lattice.Core.Hosting;
 using Lattice.Core.Telemetry;
 using Lattice.Grains.Access;
 using Lattice.Node.Admission;
-using Lattice.Node.Records;
 using Lattice.Node.Telemetry;
 using Lattice.Protocol.Streams;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Connections;
 using Lattice.Silo.Monitoring;
-using Lattice.Silo.Requests;
+using Lattice.Silo.Records;
 using Lattice.Silo.Security;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
@@ -25,16 +24,16 @@ namespace Lattice.Silo.HttpApi;
 
 /// <summary>What happens before and after the route of every request. Without an authorizer, clients need no token.</summary>
 internal sealed partial class ApiMiddleware(
-    LocalClients clients,
+    ILocalClients clients,
     NodeSettings settings,
     ReplicaHost host,
-    RequestReceiver gateway,
+    ConnectionMemory connectionMemory,
     ConnectionLog connections,
     RequestMetrics metrics,
     TimeProvider time,
     ILogger<HttpApiHost> logger,
     CancellationToken stopping,
-    TokenAuthorizer? authorizer = null
+    ITokenAuthorizer? authorizer = null
 )
 {
     private const string Bearer = "Bearer ";
@@ -98,8 +97,8 @@ internal sealed partial class ApiMiddleware(
         CheckParameters(http.Request, route);
         using Activity? activity = StartActivity(http.Request, route);
         ConnectionContext connection = http.Features.GetRequiredFeature<ConnectionContext>();
-        using ConnectionMemory.Account memory = gateway.Memory.Open(() => Close(connection, RefusalReason.Memory));
-        var unread = new UnreadLimit(RequestConversation.PieceReadWithin, () => Close(connection, RefusalReason.Unread));
+        using ConnectionMemory.Account memory = connectionMemory.Open(() => Close(connection, RefusalReason.Memory));
+        var unread = new UnreadLimit(UnreadLimit.OfClients, () => Close(connection, RefusalReason.Unread));
         http.Features.Set(
             new ApiCall(http, clients.For(identity), bearer, host.Catalog.Limits, host.Level, _lists, memory, unread, stopping)
         );

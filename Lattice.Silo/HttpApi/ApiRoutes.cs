@@ -1,4 +1,4 @@
-using Lattice.Node.Records;
+using Lattice.Silo.Records;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;

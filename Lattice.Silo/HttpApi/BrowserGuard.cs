@@ -1,6 +1,6 @@
 using System.Net;
-using Lattice.Node.Records;
 using Lattice.Silo.Configuration;
+using Lattice.Silo.Records;
 using Microsoft.AspNetCore.Http;
 
 namespace Lattice.Silo.HttpApi;

@@ -3,8 +3,8 @@ using System.Text;
 using System.Text.Json;
 using Lattice.Client;
 using Lattice.Grains.Requests;
-using Lattice.Node.Records;
 using Lattice.Protocol.Streams;
+using Lattice.Silo.Records;
 using Microsoft.AspNetCore.Http;
 
 namespace Lattice.Silo.HttpApi;

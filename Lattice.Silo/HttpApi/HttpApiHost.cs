@@ -37,7 +37,7 @@ internal sealed class HttpApiHost(NodeSettings settings, IServiceProvider node, 
     private static readonly TimeSpan StopTimeout = TimeSpan.FromMilliseconds(500);
 
     private readonly CancellationTokenSource _stopping = new();
-    private (WebApplication App, LocalClients Clients)? _running;
+    private (WebApplication App, ILocalClients Clients)? _running;
 
     public async Task StartAsync(CancellationToken cancellationToken)
     {
@@ -48,7 +48,7 @@ internal sealed class HttpApiHost(NodeSettings settings, IServiceProvider node, 
 
         (string host, int port) = HostPort.Parse(settings.Http.Address);
         var address = new IPEndPoint(HostAddress.Resolve(host, cancellation: cancellationToken), port);
-        LocalClients clients = ActivatorUtilities.CreateInstance<LocalClients>(node);
+        ILocalClients clients = node.GetRequiredService<ILocalClients>();
         WebApplication app = Build(address, clients);
         _running = (app, clients);
         await app.StartAsync(cancellationToken).ConfigureAwait(false);
@@ -90,7 +90,7 @@ internal sealed class HttpApiHost(NodeSettings settings, IServiceProvider node, 
         }
     }
 
-    private WebApplication Build(IPEndPoint address, LocalClients clients)
+    private WebApplication Build(IPEndPoint address, ILocalClients clients)
     {
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new() { ContentRootPath = AppContext.BaseDirectory });
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => Configure(kestrel, address));
@@ -120,7 +120,7 @@ internal sealed class HttpApiHost(NodeSettings settings, IServiceProvider node, 
         kestrel.Listen(address, listen =>
         {
             listen.Protocols = HttpProtocols.Http1;
-            ClientListener.Guard(listen, node, NodePort.Api, "a connection to the HTTP API", [SslApplicationProtocol.Http11]);
+            ClientPort.Guard(listen, node, NodePort.Api, "a connection to the HTTP API", [SslApplicationProtocol.Http11]);
 
             // Limits close a connection from other threads, when the context of its request may have ended.
             listen.Use(next =>

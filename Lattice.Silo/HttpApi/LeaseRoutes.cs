@@ -1,7 +1,7 @@
 using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
 using Lattice.Client;
-using Lattice.Node.Records;
+using Lattice.Silo.Records;
 using Microsoft.AspNetCore.Mvc;
 
 namespace Lattice.Silo.HttpApi;

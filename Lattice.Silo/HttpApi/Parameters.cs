@@ -1,4 +1,4 @@
-using Lattice.Node.Records;
+using Lattice.Silo.Records;
 
 namespace Lattice.Silo.HttpApi;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Lattice.Grains.Requests;
-using Lattice.Node.Records;
+using Lattice.Silo.Records;
 
 namespace Lattice.Silo.HttpApi;
 

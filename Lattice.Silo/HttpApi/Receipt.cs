@@ -1,5 +1,5 @@
-using Lattice.Node.Records;
 using Lattice.Protocol;
+using Lattice.Silo.Records;
 
 namespace Lattice.Silo.HttpApi;
 

@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Text.Json;
 using Lattice.Client;
 using Lattice.Grains.Requests;
-using Lattice.Node.Records;
+using Lattice.Silo.Records;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc;
 

@@ -1,6 +1,6 @@
 using System.Buffers.Text;
 using System.Globalization;
-using Lattice.Node.Records;
+using Lattice.Silo.Records;
 
 namespace Lattice.Silo.HttpApi;
 

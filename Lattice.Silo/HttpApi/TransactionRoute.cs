@@ -1,7 +1,7 @@
 using System.Text;
 using Lattice.Grains.Requests;
 using Lattice.Node.LifeCycle;
-using Lattice.Node.Records;
+using Lattice.Silo.Records;
 using Microsoft.AspNetCore.Http;
 using RecordOperation = Lattice.Grains.Requests.OperationKind;
 

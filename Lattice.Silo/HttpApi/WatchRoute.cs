@@ -1,7 +1,7 @@
 using System.ComponentModel;
 using Lattice.Client;
-using Lattice.Node.Records;
 using Lattice.Protocol.Threading;
+using Lattice.Silo.Records;
 using Microsoft.AspNetCore.Mvc;
 
 namespace Lattice.Silo.HttpApi;

@@ -11,7 +11,7 @@ namespace Lattice.Silo.Membership;
 /// <summary>
 /// Database for Orleans' membership and the state of its grains. Creates missing tables, which several nodes may do concurrently.
 /// </summary>
-public static class MembershipDatabase
+internal static class MembershipDatabase
 {
     // Key of the advisory lock that serializes nodes that start at the same time.
     private const long SetUpLock = 0x6C61747469636500;
@@ -206,4 +206,4 @@ public static class MembershipDatabase
 }
 
 /// <summary>The membership database cannot be used.</summary>
-public sealed class MembershipDatabaseException(string message, Exception inner) : Exception(message, inner);
+internal sealed class MembershipDatabaseException(string message, Exception inner) : Exception(message, inner);

@@ -49,7 +49,7 @@ internal static class ApplicationsRoute
         {
             (byte[] from, byte[] to) = KeyRanges.OfPrefix(RecordKey.Prefix(service));
             Demand demand = CallDemands.OfRange("GET /api/applications", LatticeRole.Read, from, to);
-            return client is null || context.RequestServices.GetRequiredService<TokenAuthorizer>().Permits(client, demand);
+            return client is null || context.RequestServices.GetRequiredService<ITokenAuthorizer>().Permits(client, demand);
         }
     }
 }

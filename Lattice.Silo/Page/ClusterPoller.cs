@@ -1,13 +1,11 @@
 using Lattice.Core.Telemetry;
 using Lattice.Grains;
+using Lattice.Node.Calls;
 using Lattice.Node.Hosting;
 using Lattice.Node.Operations;
 using Lattice.Node.Peers;
-using Lattice.Node.Status;
-using Lattice.Node.Telemetry;
-using Lattice.Node.Usage;
-using Lattice.Node.Verifiers;
 using Lattice.Protocol.Peers;
+using Lattice.Silo.Status;
 
 namespace Lattice.Silo.Page;
 
@@ -34,9 +32,8 @@ internal sealed class ClusterPoller
     private static readonly TimeSpan IncidentsFresh = TimeSpan.FromSeconds(2);
 
     private readonly NodeInfo _node;
-    private readonly StatusCollector _statuses;
+    private readonly IClusterCalls _calls;
     private readonly IOperations _manager;
-    private readonly IncidentCollector _verifiers;
     private readonly LoadCollector _loads;
     private readonly EventHistory _events;
     private readonly PeerLinks _links;
@@ -49,25 +46,23 @@ internal sealed class ClusterPoller
 
     public ClusterPoller(
         NodeInfo node,
-        StatusCollector statuses,
+        IClusterCalls calls,
         IOperations operations,
-        IncidentCollector incidents,
         LoadCollector loads,
-        ClusterUsage usage,
         INodeCredentials credentials,
         EventHistory events,
         PeerLinks links,
         TimeProvider time
     )
     {
-        (_node, _statuses, _manager, _verifiers, _loads, _time) = (node, statuses, operations, incidents, loads, time);
+        (_node, _calls, _manager, _loads, _time) = (node, calls, operations, loads, time);
         (_events, _links) = (events, links);
         _remembered = new LoadCache(time);
         _cluster = new CachedQuery<SeenCluster>(PollClusterAsync, Fresh, time);
         _operations = new CachedQuery<OperationsReport>(GetOperationsAsync, OperationsFresh, time);
         _incidents = new CachedQuery<IncidentsReport>(GetIncidentsAsync, IncidentsFresh, time);
         _usage = new CachedQuery<TokenUsageReport>(
-            async () => credentials.Tokens is null ? null : await usage.GetAsync().ConfigureAwait(false),
+            async () => credentials.Tokens is null ? null : await calls.GetUsageAsync().ConfigureAwait(false),
             OperationsFresh,
             time
         );
@@ -121,7 +116,7 @@ internal sealed class ClusterPoller
         try
         {
             Task<IReadOnlyList<NodeLoad>> loading = _loads.AskAsync(_remembered.LastOf, NodeTimeout);
-            ClusterStatus status = await _statuses.GetAsync((int)NodeTimeout.TotalMilliseconds).ConfigureAwait(false);
+            ClusterStatus status = await _calls.GetStatusAsync((int)NodeTimeout.TotalMilliseconds).ConfigureAwait(false);
             return new SeenCluster(
                 _time.GetUtcNow().ToUnixTimeMilliseconds(),
                 ClusterView.Of(status),
@@ -156,7 +151,7 @@ internal sealed class ClusterPoller
     {
         try
         {
-            IncidentHistory history = await _verifiers.AskAsync().ConfigureAwait(false);
+            IncidentHistory history = await _calls.GetIncidentsAsync().ConfigureAwait(false);
             return IncidentsReport.Of(
                 history with
                 {

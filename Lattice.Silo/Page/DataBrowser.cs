@@ -3,13 +3,12 @@ using Lattice.Core.Catalog;
 using Lattice.Core.Hosting;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
-using Lattice.Node.HomeGroups;
 using Lattice.Node.Routing;
 
 namespace Lattice.Silo.Page;
 
 /// <summary>Reads records for the data tab, on the same path as a client's linearizable reads.</summary>
-internal sealed class DataBrowser(ReplicaHost host, ShardRouter router, TimeProvider time) : IDataBrowser
+internal sealed class DataBrowser(ReplicaHost host, IOwnRequests requests, TimeProvider time) : IDataBrowser
 {
     private const int PageRecords = IDataBrowser.PageRecords;
     private const int ConcurrentGroups = 16;
@@ -89,7 +88,7 @@ internal sealed class DataBrowser(ReplicaHost host, ShardRouter router, TimeProv
             Consistency = ReadConsistency.Linearizable,
             TimeoutMs = TimeoutMs,
         };
-        ShardReply reply = await router.QueryAsync(group, request).ConfigureAwait(false);
+        ShardReply reply = await requests.QueryAsync(group, request).ConfigureAwait(false);
         return reply.Status == ShardStatus.Ok
             ? reply.Payload
             : throw new LatticeUnavailableException($"Group {group} cannot be read. {reply.Message}");

@@ -3,7 +3,6 @@ using Lattice.Client;
 using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
 using Lattice.Node.Admission;
-using Lattice.Node.Status;
 using Lattice.Silo.Configuration;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -24,6 +23,7 @@ internal static class OperatorPage
 
     public static void AddTo(IServiceCollection services) =>
         services
+            .AddSingleton<LoadCollector>()
             .AddSingleton<EventHistory>()
             .AddHostedService(static provided => provided.GetRequiredService<EventHistory>())
             .AddSingleton<ClusterPoller>()
@@ -113,7 +113,7 @@ internal static class OperatorPage
             if (
                 client is not null
                 && context
-                    .RequestServices.GetRequiredService<TokenAuthorizer>()
+                    .RequestServices.GetRequiredService<ITokenAuthorizer>()
                     .Authorize(client, DemandOf(Bytes("key"), Bytes("prefix"), isEtcd), out _)
                     is { } rejection
             )

@@ -1,6 +1,6 @@
 using Lattice.Grains;
-using Lattice.Node.Status;
 using Lattice.Protocol.Peers;
+using Lattice.Silo.Status;
 
 namespace Lattice.Silo.Page;
 

@@ -1,5 +1,4 @@
 using Lattice.Node.Admission;
-using Lattice.Node.Calls;
 
 namespace Lattice.Silo.Security;
 
@@ -10,7 +9,7 @@ namespace Lattice.Silo.Security;
 /// </summary>
 internal static class AccessMessages
 {
-    private static readonly string[] Owners = [AccessLog.Category, typeof(FaultInjectionService).FullName!];
+    private static readonly string[] Owners = [.. AccessLog.CategoriesOfRefusals];
 
     /// <summary>Returns the text as it may appear in a log line of the category.</summary>
     public static string ForLog(string category, string text) => Owners.Contains(category) ? text : Elsewhere(text);

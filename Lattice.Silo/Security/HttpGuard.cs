@@ -12,7 +12,7 @@ namespace Lattice.Silo.Security;
 /// Requires a token for HTTP requests: as <c>Authorization: Bearer TOKEN</c>, or as the password of a browser's login dialog.
 /// Health checks and metrics need no token, because they contain no stored data.
 /// </summary>
-internal sealed class HttpGuard(TokenAuthorizer authorizer)
+internal sealed class HttpGuard(ITokenAuthorizer authorizer)
 {
     private const string Bearer = "Bearer ";
     private const string Basic = "Basic ";
@@ -26,7 +26,7 @@ internal sealed class HttpGuard(TokenAuthorizer authorizer)
     {
         if (app.Services.GetService<TokenStore>() is not null)
         {
-            app.Use(new HttpGuard(app.Services.GetRequiredService<TokenAuthorizer>()).AskAsync);
+            app.Use(new HttpGuard(app.Services.GetRequiredService<ITokenAuthorizer>()).AskAsync);
         }
     }
 

@@ -50,5 +50,5 @@ public class CodecBenchmarks
     }
 
     [Benchmark]
-    public EntryPayload DecodePayload() => EntryPayload.Decode(_payload);
+    public object DecodePayload() => EntryPayload.Decode(_payload);
 }

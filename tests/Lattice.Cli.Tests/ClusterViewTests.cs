@@ -2,6 +2,7 @@ using Lattice.Cli.Status;
 using Lattice.Grains;
 using Lattice.Node.Backup;
 using Lattice.Node.Status;
+using Lattice.Silo.Status;
 
 namespace Lattice.Cli.Tests;
 

@@ -2,8 +2,8 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Commands;
-using Lattice.Node.Records;
 using Lattice.Silo.Configuration;
+using Lattice.Silo.Records;
 
 namespace Lattice.Cli.Tests;
 

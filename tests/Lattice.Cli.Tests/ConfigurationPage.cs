@@ -40,7 +40,7 @@ internal static class ConfigurationPage
     private static string DefaultOf(SettingDefinition setting) =>
         setting.Name == "performance.worker_threads"
             ? "number of cores"
-            : $"`{AsOnLinux(TomlValue.Quote(setting.Default(1, new LatticePaths(Root))))}`";
+            : $"`{AsOnLinux(SettingDefinition.Quote(setting.Default(1, new LatticePaths(Root))))}`";
 
     private static string AsOnLinux(string quoted) =>
         quoted.Replace(Root, "", StringComparison.Ordinal).Replace(@"\\", "/", StringComparison.Ordinal);
@@ -51,7 +51,7 @@ internal static class ConfigurationPage
             SettingKind.Integer => string.Create(CultureInfo.InvariantCulture, $"{setting.Min} to {setting.Max}"),
             SettingKind.Boolean => "`true`, `false`",
             SettingKind.Address => "`\"HOST:PORT\"`",
-            _ when setting.Values.Count > 0 => string.Join(", ", setting.Values.Select(value => $"`{TomlValue.Quote(value)}`")),
+            _ when setting.Values.Count > 0 => string.Join(", ", setting.Values.Select(value => $"`{SettingDefinition.Quote(value)}`")),
             _ => "text",
         };
 }

@@ -2,12 +2,12 @@ using Lattice.Core.Consensus;
 using Lattice.Core.Tracing;
 using Lattice.Core.Verification;
 using Lattice.Grains;
-using Lattice.Node.Status;
+using Lattice.Silo.Status;
 
 namespace Lattice.Cli.Tests;
 
 /// <summary>
-/// The words in the output of <c>--json</c>, as docs/cli.md lists them. Scripts compare them, so an existing one must not change.
+/// The words in the output of <c>--json</c>, as docs/json-output.md lists them. Scripts compare them, so an existing one must not change.
 /// </summary>
 public sealed class JsonWordsTests
 {

@@ -1,7 +1,7 @@
 using Lattice.Cli.Commands.Admin;
 using Lattice.Cli.Status;
 using Lattice.Grains;
-using Lattice.Node.Status;
+using Lattice.Silo.Status;
 
 namespace Lattice.Cli.Tests;
 

@@ -3,8 +3,8 @@ using Lattice.Cli.Output;
 using Lattice.Cli.Status;
 using Lattice.Core.Verification;
 using Lattice.Grains;
-using Lattice.Node.Status;
 using Lattice.Silo.Configuration;
+using Lattice.Silo.Status;
 
 namespace Lattice.Cli.Tests;
 

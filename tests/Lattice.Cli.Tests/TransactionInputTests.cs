@@ -1,6 +1,6 @@
 using System.Text;
 using Lattice.Grains.Requests;
-using Lattice.Node.Records;
+using Lattice.Silo.Records;
 
 namespace Lattice.Cli.Tests;
 

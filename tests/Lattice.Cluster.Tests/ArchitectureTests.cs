@@ -37,16 +37,18 @@ public sealed class ArchitectureTests
         ["Lattice.Protocol"] = "Threading Access Administration Requests Changes Transactions Calls Peers Streams Tls Applications",
         ["Lattice.Core"] =
             "Disk Threading Telemetry Upgrade Wire Consensus Tracing Divergences Log Storage Commands State Snapshots Verification "
-            + "Reports Catalog Balancing Replication Startup Histories Sharding Groups Maintenance Monitoring Hosting",
-        ["Lattice.Archive"] = "Targets Format Timelines Logs Replay Backups",
+            + "Reports Catalog Replication Startup Histories Sharding Groups Maintenance Monitoring Hosting Investigation Replay",
+        ["Lattice.Archive"] = "Targets Format Timelines Replay Backups",
         ["Lattice.Node"] =
-            "Settings Records Hosting Peers Telemetry Routing HomeGroups Verifiers Status Operations Backup Archiving Tokens Usage Calls "
-            + "Admission Applications Divergences LifeCycle",
-        ["Lattice.Grains.Abstractions"] = "Access Connections",
+            "Balancing Settings Hosting Peers Telemetry Routing Compatibility Verifiers Status Operations Backup Archiving Tokens Usage "
+            + "Calls Admission Applications Divergences LifeCycle",
+        ["Lattice.Grains.Abstractions"] = "Access Connections Compatibility",
         ["Lattice.Grains"] = "Placement",
         ["Lattice.Etcd"] = "Mvcc Snapshots Storage Keys Sequencing Services Transport Hosting",
         ["Lattice.Embedded"] = "Configuration Connections Security Peers Requests Membership Hosting Embedding",
-        ["Lattice.Silo"] = "Configuration Connections Security Membership Analysis Logging Page Monitoring Etcd HttpApi Hosting",
+        ["Lattice.Silo"] =
+            "Configuration Connections Security Membership Analysis Logging Records Status Page Monitoring Etcd HttpApi Hosting "
+            + "Compatibility",
         ["Lattice.Client.Core"] = "Gateways Commits Groups Watches Recipes Coordination InMemory Applications",
         ["Lattice.Client"] = "Compatibility",
         ["Lattice.Orleans"] =

@@ -3,9 +3,9 @@ using System.Text;
 using Etcdserverpb;
 using Google.Protobuf;
 using Grpc.Core;
+using Lattice.Etcd.Hosting;
 using Lattice.Etcd.Services;
 using Lattice.Etcd.Transport;
-using Lattice.Silo.Etcd;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Etcd.Tests;

@@ -9,8 +9,8 @@ using Lattice.Etcd.Keys;
 using Lattice.Grains;
 using Lattice.Grains.Access;
 using Lattice.Node.Admission;
-using Lattice.Node.Status;
 using Lattice.Silo.Security;
+using Lattice.Silo.Status;
 
 namespace Lattice.Etcd.Tests;
 

@@ -2,6 +2,7 @@ using Lattice.Core.Catalog;
 using Lattice.Core.Commands;
 using Lattice.Core.Replication;
 using Lattice.Grains.Requests;
+using Lattice.Node.Balancing;
 using Lattice.Simulation.Breaks;
 using Lattice.Simulation.Cluster;
 using Lattice.Simulation.Runtime;

@@ -3,6 +3,7 @@ using Lattice.Client;
 using Lattice.Core.Catalog;
 using Lattice.Core.Replication;
 using Lattice.Core.Upgrade;
+using Lattice.Node.Balancing;
 using Lattice.Simulation.Breaks;
 using Lattice.Simulation.Clients;
 using Lattice.Simulation.Cluster;

@@ -139,7 +139,7 @@ public sealed class ClockTests
         s.Run(() => Task.WhenAll(ClientScenario.Keys(20).Select(key => s.Client.PutAsync(key, key, TimeSpan.FromHours(1)))));
         Assert.InRange(s.StateOf(ahead).ClockMs - s.StateOf(3 - ahead).ClockMs, 80_000_000UL, 90_000_000UL);
 
-        s.Order((catalog, _) => Core.Catalog.ShardPlan.Merge(catalog, 1, into: 2, id: 1));
+        s.Order((catalog, _) => Node.Balancing.ShardPlan.Merge(catalog, 1, into: 2, id: 1));
         s.Until(() => s.Cluster.Catalog.LastMove == 1);
 
         s.Run(async () => Assert.Equal(20, await s.Client.ScanAsync().CountAsync(found => found.Record.ExpiresAt is not null)));

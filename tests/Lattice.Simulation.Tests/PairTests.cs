@@ -1,7 +1,7 @@
 using Lattice.Client;
 using Lattice.Client.Groups;
-using Lattice.Core.Catalog;
 using Lattice.Grains.Requests;
+using Lattice.Node.Balancing;
 using Lattice.Simulation.Cluster;
 
 namespace Lattice.Simulation.Tests;

@@ -4,6 +4,7 @@ using Lattice.Core.Consensus;
 using Lattice.Core.Replication;
 using Lattice.Core.State;
 using Lattice.Grains.Requests;
+using Lattice.Node.Balancing;
 using Lattice.Simulation.Breaks;
 using Lattice.Simulation.Cluster;
 using Lattice.Simulation.Runtime;

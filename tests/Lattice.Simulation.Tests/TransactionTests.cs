@@ -298,7 +298,7 @@ public sealed class TransactionTests
         _s.Clock.After(0, () => backup = BackUpAsync(() => taken.Task));
         _s.Run(() => _s.DelayAsync(500));
 
-        _s.Order((catalog, _) => Core.Catalog.ShardPlan.Merge(catalog, 1, into: 2, id: 1));
+        _s.Order((catalog, _) => Node.Balancing.ShardPlan.Merge(catalog, 1, into: 2, id: 1));
         _s.Run(() => _s.DelayAsync(3_000));
         _s.Clock.After(0, taken.SetResult);
 
@@ -314,7 +314,7 @@ public sealed class TransactionTests
     public void A_client_that_knows_one_group_does_not_back_up_two_without_the_barrier()
     {
         _s.Run(() => _s.DelayAsync(20_000));
-        _s.Order((catalog, _) => Core.Catalog.ShardPlan.Merge(catalog, 2, into: 1, id: 1));
+        _s.Order((catalog, _) => Node.Balancing.ShardPlan.Merge(catalog, 2, into: 1, id: 1));
         _s.Until(() => _s.Cluster.Catalog.LastMove == 1);
         List<bool> hadBarrier = [];
 

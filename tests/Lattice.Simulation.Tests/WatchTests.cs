@@ -3,6 +3,7 @@ using Lattice.Core.Catalog;
 using Lattice.Core.State;
 using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
+using Lattice.Node.Balancing;
 using Lattice.Simulation.Cluster;
 
 namespace Lattice.Simulation.Tests;

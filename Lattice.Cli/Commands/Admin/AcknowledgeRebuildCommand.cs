@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Status;
-using Lattice.Node.Status;
+using Lattice.Silo.Status;
 
 namespace Lattice.Cli.Commands.Admin;
 

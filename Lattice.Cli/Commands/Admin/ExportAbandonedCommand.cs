@@ -1,10 +1,12 @@
 using System.CommandLine;
+using Lattice.Archive.Backups;
 using Lattice.Cli.Backup;
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Output;
 using Lattice.Core.Disk;
 using Lattice.Core.Divergences;
 using Lattice.Core.Log;
+using Lattice.Core.Replay;
 using Lattice.Core.Snapshots;
 using Lattice.Core.Startup;
 using Lattice.Core.Storage;
@@ -88,8 +90,8 @@ internal static class ExportAbandonedCommand
     {
         if (backup is not null)
         {
-            StateExport.Write(shell, data.State, data.Manifest, backup, cancellation);
-            await shell.Out.WriteLineAsync($"{backup} is a backup with all data of node {data.Manifest.Node}.");
+            StateExport.Write(shell, data.State, BackupManifest.Of(data), backup, cancellation);
+            await shell.Out.WriteLineAsync($"{backup} is a backup with all data of node {data.State.Info.Node}.");
             return ExitCodes.Success;
         }
 

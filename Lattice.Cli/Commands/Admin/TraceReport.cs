@@ -5,7 +5,7 @@ using Lattice.Grains;
 namespace Lattice.Cli.Commands.Admin;
 
 /// <summary>
-/// JSON output of <c>lattice admin trace</c>, documented in <c>docs/cli.md</c>. Fields may be added, never changed or removed.
+/// JSON output of <c>lattice admin trace</c>, documented in <c>docs/json-output.md</c>. Fields may be added, never changed or removed.
 /// </summary>
 internal sealed record TraceReport
 {

@@ -82,6 +82,6 @@ internal static class VerifyCommand
 }
 
 /// <summary>
-/// JSON output of <c>lattice admin verify</c>, documented in <c>docs/cli.md</c>. Fields may be added, never changed or removed.
+/// JSON output of <c>lattice admin verify</c>, documented in <c>docs/json-output.md</c>. Fields may be added, never changed or removed.
 /// </summary>
 internal sealed record VerifyReport(int Node, bool Sound, string? Difference, long Bytes, double Seconds);

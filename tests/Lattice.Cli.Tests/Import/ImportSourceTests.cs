@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Lattice.Cli.Import;
-using Lattice.Node.Records;
+using Lattice.Silo.Records;
 
 namespace Lattice.Cli.Tests.Import;
 

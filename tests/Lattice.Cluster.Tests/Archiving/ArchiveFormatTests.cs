@@ -3,6 +3,7 @@ using CsCheck;
 using Lattice.Archive.Backups;
 using Lattice.Archive.Format;
 using Lattice.Core.Consensus;
+using Lattice.Core.Replay;
 using Lattice.Protocol;
 
 namespace Lattice.Cluster.Tests.Archiving;

@@ -1,5 +1,5 @@
 using Lattice.Grains;
-using Lattice.Node.Status;
+using Lattice.Silo.Status;
 
 namespace Lattice.Cluster.Tests.Archiving;
 

@@ -6,6 +6,7 @@ using Lattice.Archive.Targets;
 using Lattice.Archive.Timelines;
 using Lattice.Client;
 using Lattice.Core.Disk;
+using Lattice.Core.Replay;
 using Lattice.Core.Storage;
 using Lattice.Node.Status;
 using Lattice.Silo.Configuration;

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Lattice.Archive.Format;
+using Lattice.Core.Replay;
 using static Lattice.Cluster.Tests.Archiving.ArchivedNodes;
 
 namespace Lattice.Cluster.Tests.Archiving;

@@ -77,7 +77,7 @@ public sealed class HistoryTests
         await replicas.Ping();
 
         // Without a parent, it does not end the history of node 2. So both silos stay.
-        NodeHistory history = cluster[1].Host.History;
+        NodeHistory history = cluster[1].Host.Core.History;
         var branch = new Branch(Id: 3, Parent: 0, BeganMs: 0, IsRestore: false, [history.Report().Sender], [], [], []);
         history.Meet(new History(branch.Id, [branch], []));
         await Eventually.HoldsAsync(() => history.Id == branch.Id, Timeout, "node 1 has entered it");

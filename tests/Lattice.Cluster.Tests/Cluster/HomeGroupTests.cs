@@ -3,7 +3,7 @@ using Lattice.Client;
 using Lattice.Core.Upgrade;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
-using Lattice.Node.HomeGroups;
+using Lattice.Node.Compatibility;
 using Microsoft.Extensions.DependencyInjection;
 using OperationKind = Lattice.Grains.OperationKind;
 

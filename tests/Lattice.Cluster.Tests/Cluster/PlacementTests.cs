@@ -5,7 +5,7 @@ using Lattice.Core.Catalog;
 using Lattice.Core.Upgrade;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
-using Lattice.Node.Status;
+using Lattice.Silo.Status;
 using Microsoft.Extensions.DependencyInjection;
 using OperationKind = Lattice.Grains.OperationKind;
 

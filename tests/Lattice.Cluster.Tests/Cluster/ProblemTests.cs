@@ -1,10 +1,12 @@
 using System.Text;
 using Lattice.Client;
 using Lattice.Core.Catalog;
+using Lattice.Node.Balancing;
 using Lattice.Node.Peers;
 using Lattice.Node.Routing;
 using Lattice.Node.Status;
 using Lattice.Silo.Hosting;
+using Lattice.Silo.Status;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Cluster.Tests.Cluster;

@@ -1,6 +1,6 @@
 using Lattice.Client;
 using Lattice.Grains;
-using Lattice.Node.Status;
+using Lattice.Silo.Status;
 
 namespace Lattice.Cluster.Tests.Cluster;
 

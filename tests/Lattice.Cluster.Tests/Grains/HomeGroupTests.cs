@@ -1,6 +1,7 @@
 using Lattice.Core.Catalog;
 using Lattice.Grains.Requests;
-using Lattice.Node.HomeGroups;
+using Lattice.Node.Compatibility;
+using Lattice.Node.Routing;
 
 namespace Lattice.Cluster.Tests.Grains;
 

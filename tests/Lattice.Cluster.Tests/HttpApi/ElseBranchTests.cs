@@ -3,7 +3,7 @@ using System.Reflection;
 using System.Text;
 using Lattice.Client;
 using Lattice.Grains.Requests;
-using Lattice.Node.Records;
+using Lattice.Silo.Records;
 
 namespace Lattice.Cluster.Tests.HttpApi;
 

@@ -8,7 +8,6 @@ using Lattice.Client;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Streams;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Requests;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Cluster.Tests.HttpApi;
@@ -21,7 +20,7 @@ public sealed class HttpApiTests(HttpApiTests.OpenNode node) : IClassFixture<Htt
 
     private ApiCaller Api => node.Api;
 
-    private ConnectionMemory Memory => node.Cluster[1].Services.GetRequiredService<RequestReceiver>().Memory;
+    private ConnectionMemory Memory => node.Cluster[1].Services.GetRequiredService<ConnectionMemory>();
 
     private LatticeClient Client => node.Client;
 

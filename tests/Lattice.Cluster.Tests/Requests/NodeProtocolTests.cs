@@ -2,10 +2,10 @@ using System.Net;
 using System.Reflection;
 using Lattice.Grains;
 using Lattice.Grains.Access;
+using Lattice.Grains.Connections;
 using Lattice.Node.Calls;
 using Lattice.Protocol.Calls;
 using Lattice.Protocol.Peers;
-using Lattice.Silo.Peers;
 using Lattice.Silo.Security;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Serialization;
@@ -68,7 +68,7 @@ public sealed class NodeProtocolTests
         using ServiceProvider services = new ServiceCollection().AddSerializer().BuildServiceProvider();
         var serializer = services.GetRequiredService<Serializer>();
         var silo = SiloAddress.New(IPEndPoint.Parse(endpoint), generation);
-        PeerProcess process = SiloDirectory.ProcessOf(silo);
+        PeerProcess process = SiloProcesses.ProcessOf(silo);
 
         Assert.Equal(process, serializer.Deserialize<PeerProcess>(serializer.SerializeToArray(silo)));
         Assert.Equal(silo, serializer.Deserialize<SiloAddress>(serializer.SerializeToArray(process)));

@@ -305,7 +305,7 @@ public sealed class RequestConversationTests(SharedNode shared) : IClassFixture<
         await using LatticeClient client = await cluster.ConnectAsync();
         await client.PutAsync(key, new byte[1_000_000]);
         uint group = cluster[1].Host.Catalog.GroupOf(SlotHash.SlotOf(key))!.Value;
-        ConnectionMemory memory = cluster[1].Services.GetRequiredService<RequestReceiver>().Memory;
+        ConnectionMemory memory = cluster[1].Services.GetRequiredService<ConnectionMemory>();
         RawConversation[] deaf =
         [
             .. Enumerable.Range(0, 20).Select(_ => new RawConversation(IPEndPoint.Parse(cluster.Settings(1).Self.Gateway))),

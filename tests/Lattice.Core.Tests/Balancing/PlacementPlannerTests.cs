@@ -1,7 +1,8 @@
-using Lattice.Core.Balancing;
 using Lattice.Core.Catalog;
 using Lattice.Core.Commands;
 using Lattice.Core.Consensus;
+using Lattice.Core.Maintenance;
+using Lattice.Node.Balancing;
 
 namespace Lattice.Core.Tests.Balancing;
 
@@ -103,7 +104,7 @@ public sealed class PlacementPlannerTests
     [Theory]
     [InlineData(NodeAvailability.Down)]
     [InlineData(NodeAvailability.Lost)]
-    public void The_other_nodes_are_balanced_while_a_member_is_missing(NodeAvailability missing)
+    internal void The_other_nodes_are_balanced_while_a_member_is_missing(NodeAvailability missing)
     {
         var cluster = new PlannedCluster(12, ".......");
         cluster.Set(7, missing);

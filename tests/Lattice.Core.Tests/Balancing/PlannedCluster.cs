@@ -1,7 +1,8 @@
-using Lattice.Core.Balancing;
 using Lattice.Core.Catalog;
 using Lattice.Core.Commands;
 using Lattice.Core.Consensus;
+using Lattice.Core.Maintenance;
+using Lattice.Node.Balancing;
 
 namespace Lattice.Core.Tests.Balancing;
 

@@ -1,4 +1,5 @@
-using Lattice.Core.Balancing;
+using Lattice.Core.Maintenance;
+using Lattice.Node.Balancing;
 using static Lattice.Core.Tests.Balancing.PlannedCluster;
 
 namespace Lattice.Core.Tests.Balancing;

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Lattice.Core.Catalog;
 using Lattice.Core.Commands;
 using Lattice.Core.Consensus;
+using Lattice.Node.Balancing;
 
 namespace Lattice.Core.Tests.State;
 

@@ -1,10 +1,9 @@
 using System.Collections.Immutable;
 using System.Text;
-using Lattice.Archive.Format;
-using Lattice.Archive.Replay;
 using Lattice.Core.Catalog;
 using Lattice.Core.Commands;
 using Lattice.Core.Consensus;
+using Lattice.Core.Replay;
 using Lattice.Core.Sharding;
 using Lattice.Core.Snapshots;
 using Lattice.Core.State;
@@ -172,17 +171,9 @@ public sealed class SlotCoverageTests : IDisposable
         ];
         using var folder = new TestFolder();
         using SnapshotFileReader snapshot = WriteSnapshot(folder);
-        using var engine = new MemoryEngine();
-        var replay = new ClusterReplay(engine, snapshot, new ReplayCheckpoint(0, now, 0, 0));
-        replay.Add(
-            new Segment
-            {
-                CompleteMs = now + 4000,
-                Incarnations = [],
-                Ends = ImmutableSortedDictionary<uint, LogPosition>.Empty,
-                Entries = entries,
-            }
-        );
+        using var scratch = new ScratchState(new MemoryEngine());
+        var replay = new ClusterReplay(scratch, snapshot);
+        replay.Add(entries, segment: 0);
 
         replay.Advance(untilMs: now + 2000);
         Assert.Equal(0, replay.Entries);

@@ -1,5 +1,6 @@
 using Lattice.Core.Commands;
 using Lattice.Core.Telemetry;
+using Lattice.Node.Peers;
 
 namespace Lattice.Core.Tests.Telemetry;
 

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using Lattice.Archive.Backups;
 using Lattice.Archive.Format;
-using Lattice.Archive.Logs;
 using Lattice.Core.Consensus;
+using Lattice.Core.Replay;
+using Lattice.Node.Archiving;
 using Lattice.Protocol;
 
 namespace Lattice.Fuzzing.Targets;
@@ -40,7 +41,7 @@ internal sealed class ArchiveTarget : IFuzzTarget
         yield return Input(Kind.PlainEnvelope, Envelope.Seal(segment, Place, key: null, compress: true));
         yield return Input(Kind.EncryptedEnvelope, Envelope.Seal(segment, Place, Keys.Current, compress: true));
         yield return Input(Kind.Segment, segment);
-        yield return Input(Kind.Slices, LogSlice.Encode([new LogSlice(Group: 1, Term: 1, SliceEnd.Current, entries)]).Span);
+        yield return Input(Kind.Slices, LogSliceCodec.Encode([new LogSlice(Group: 1, Term: 1, SliceEnd.Current, entries)]).Span);
         yield return Input(Kind.Request, new LogRequest(1000, 900, 1, [new LogCursor(1, 4, position, IsLacking: false)]).Encode());
         yield return Input(Kind.SealedFile, Seal(segment));
     }
@@ -58,7 +59,7 @@ internal sealed class ArchiveTarget : IFuzzTarget
             Kind.PlainEnvelope => Parsing.Accepts<InvalidDataException>(() => Envelope.Open(bytes, Place, keys: null)),
             Kind.EncryptedEnvelope => Parsing.Accepts<InvalidDataException>(() => Envelope.Open(bytes, Place, Keys)),
             Kind.Segment => Parsing.Accepts<InvalidDataException>(() => CheckSegment(bytes)),
-            Kind.Slices => LogSlice.Decode(bytes).Count > 0,
+            Kind.Slices => LogSliceCodec.Decode(bytes).Count > 0,
             Kind.Request => Parsing.Accepts<InvalidDataException>(() => LogRequest.Decode(bytes)),
             Kind.SealedFile => Parsing.Accepts<ArchiveException>(() => Unseal(bytes)),
             _ => false,

@@ -38,7 +38,7 @@ internal sealed class BatchTarget : IFuzzTarget
     public bool Check(byte[] input)
     {
         bool isShop = input is [Shop, ..];
-        Permissions permissions = Permissions.Of(isShop ? ShopToken : AdministratorToken);
+        TokenRecord token = isShop ? ShopToken : AdministratorToken;
         using var group = new VerifiedGroup();
         group.Apply(WriteBatch.EncodeInternal(TopicTable.Empty.With("shop/"u8).Store()));
         group.Apply(WriteBatch.Encode([new Command([], [Operation.Put(BankKey.ToArray(), Secret.ToArray())])]));
@@ -49,9 +49,7 @@ internal sealed class BatchTarget : IFuzzTarget
         {
             ReadOnlyMemory<byte> marked = batches[range];
             ReadOnlyMemory<byte> batch = marked[Math.Min(1, marked.Length)..];
-            ReadOnlyMemory<byte>? result = marked.Span is [Write, ..]
-                ? ServeWrite(group, batch, permissions)
-                : ServeQuery(group, batch, permissions);
+            ReadOnlyMemory<byte>? result = marked.Span is [Write, ..] ? ServeWrite(group, batch, token) : ServeQuery(group, batch, token);
             isAccepted &= result is not null;
             Assert.False(isShop && result?.Span.IndexOf(Secret) >= 0, "The shop has read the record of the bank.");
         }
@@ -62,7 +60,7 @@ internal sealed class BatchTarget : IFuzzTarget
     }
 
     /// <summary>Returns null if the batch is rejected as a whole, or if one of its commands is malformed.</summary>
-    private static ReadOnlyMemory<byte>? ServeWrite(VerifiedGroup group, ReadOnlyMemory<byte> batch, Permissions permissions)
+    private static ReadOnlyMemory<byte>? ServeWrite(VerifiedGroup group, ReadOnlyMemory<byte> batch, TokenRecord token)
     {
         // A node also reads the batch for these purposes, before it knows that the batch is valid.
         BatchQuotas.FindLimited(batch.Span, onlyGrowing: false);
@@ -73,9 +71,9 @@ internal sealed class BatchTarget : IFuzzTarget
         long estimate = new ResultSizeEstimate(group.State.Limits).Of(batch.Span);
 
         bool isRejected =
-            BatchPermissions.CheckWrites(batch.Span, permissions) is not null
+            BatchPermissions.CheckWrites(batch.Span, token) is not null
             || RequestCount.IsInternal(batch.Span)
-            || ReservedRecords.Check(batch, () => permissions.IsAdministrator, out ulong revision) is not null
+            || ReservedRecords.Check(batch, () => Permissions.Of(token).IsAdministrator, out ulong revision) is not null
             || revision > HighestRevision;
         if (isRejected)
         {
@@ -93,12 +91,12 @@ internal sealed class BatchTarget : IFuzzTarget
     }
 
     /// <summary>Returns null if the batch is rejected.</summary>
-    private static ReadOnlyMemory<byte>? ServeQuery(VerifiedGroup group, ReadOnlyMemory<byte> batch, Permissions permissions)
+    private static ReadOnlyMemory<byte>? ServeQuery(VerifiedGroup group, ReadOnlyMemory<byte> batch, TokenRecord token)
     {
         MembershipRequests.InQueries(batch.Span);
         QueryBatchParts.ReadKeys(batch);
         QueryBatchParts.ReadPage(batch);
-        if (BatchPermissions.CheckQueries(batch, permissions) is not null)
+        if (BatchPermissions.CheckQueries(batch, token) is not null)
         {
             return null;
         }
@@ -106,7 +104,7 @@ internal sealed class BatchTarget : IFuzzTarget
         // The replica answers a watch, not the state machine. So only its permissions are checked here.
         if (ChangeQuery.Is(batch.Span) && ChangeQuery.TryDecode(batch) is { } watch)
         {
-            Assert.False(!permissions.IsAdministrator && watch.Contains(BankKey), "The shop may watch the record of the bank.");
+            Assert.False(!Permissions.Of(token).IsAdministrator && watch.Contains(BankKey), "The shop may watch the record of the bank.");
             return ReadOnlyMemory<byte>.Empty;
         }
 

@@ -1,6 +1,6 @@
 using System.Text;
-using Lattice.Node.Records;
 using Lattice.Silo.HttpApi;
+using Lattice.Silo.Records;
 
 namespace Lattice.Fuzzing.Targets;
 

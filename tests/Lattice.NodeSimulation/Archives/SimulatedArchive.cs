@@ -4,6 +4,7 @@ using Lattice.Archive.Replay;
 using Lattice.Archive.Timelines;
 using Lattice.Core.Consensus;
 using Lattice.Core.Histories;
+using Lattice.Core.Replay;
 using Lattice.Node.Hosting;
 using Lattice.NodeSimulation.Applications;
 using Lattice.NodeSimulation.Operators;

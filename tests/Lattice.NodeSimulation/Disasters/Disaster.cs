@@ -160,7 +160,7 @@ internal sealed class Disaster(Silos silos, Writers writers, SeededRandom random
     /// <summary>The check after the disaster comes too late for a node that halts when it meets the others.</summary>
     private void RequireSilenceOfFormerHistory(Machine lost, History? present)
     {
-        bool hasJoined = present is not null && silos.Find(lost.Id)?.Host.History.Id == present.Id;
+        bool hasJoined = present is not null && silos.Find(lost.Id)?.Host.HistoryId == present.Id;
         long knowsSince = KnowsSince.GetValueOrDefault(lost.Id, long.MaxValue);
         if (!hasJoined && writers.Acknowledged.Exists(write => write.Node == lost.Id && write.SentAt >= knowsSince))
         {

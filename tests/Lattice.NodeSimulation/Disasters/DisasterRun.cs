@@ -1,10 +1,10 @@
 using System.Text;
-using Lattice.Node.LifeCycle;
-using Lattice.Node.Status;
+using Lattice.Core.Replay;
 using Lattice.NodeSimulation.Applications;
 using Lattice.NodeSimulation.Archives;
 using Lattice.NodeSimulation.Nodes;
 using Lattice.NodeSimulation.Operators;
+using Lattice.Silo.Status;
 using Lattice.Simulation;
 
 namespace Lattice.NodeSimulation.Disasters;
@@ -160,7 +160,7 @@ internal sealed class DisasterRun
         _writers.Acknowledged.RemoveAll(write => !stored.Contains(write.Key));
         if (_archive is not null)
         {
-            await _archive.CheckLatestAsync(_silos.Running.First().Host.History.Id);
+            await _archive.CheckLatestAsync(_silos.Running.First().Host.HistoryId);
         }
     }
 }

@@ -52,10 +52,10 @@ internal sealed class SimulatedConnector(Silos silos, SimulatedNode self) : IPee
     private static async Task<byte[]> ServeAsync(SimulatedNode node, ReadOnlyMemory<byte> beginning)
     {
         var reply = new Pipe(new PipeOptions(pauseWriterThreshold: 0));
-        var request = PipeReader.Create(new ReadOnlySequence<byte>(beginning[NodeStream.GreetedMark.Length..]));
+        var request = PipeReader.Create(new ReadOnlySequence<byte>(beginning[NodeProtocol.GreetedMark.Length..]));
         await node.Get<PeerListener>().ServeAsync(new Connection(request, reply.Writer), isGreeted: true, remote: null);
         await reply.Writer.CompleteAsync();
-        return await FrameStream.TakeOneAsync(reply.Reader, NodeStream.LongestFrame)
+        return await FrameStream.TakeOneAsync(reply.Reader, NodeProtocol.LongestFrame)
             ?? throw new IOException("The peer closed the connection.");
     }
 

@@ -1,31 +1,21 @@
 using System.Reflection;
-using Lattice.Core.Hosting;
 using Lattice.Node.Calls;
-using Lattice.Node.Hosting;
-using Lattice.Node.Peers;
 using Lattice.Protocol.Peers;
-using Microsoft.Extensions.Logging;
 
 namespace Lattice.NodeSimulation.Nodes;
 
 /// <summary>The membership, and Orleans' calls to the grain services of other nodes.</summary>
-internal sealed class SimulatedDirectory(Silos silos, SimulatedNode self, ILogger<SimulatedDirectory> logger)
-    : PeerDirectory(self.Clock, logger)
+internal sealed class SimulatedDirectory(Silos silos, SimulatedNode self) : IPeerProcesses
 {
     private readonly Dictionary<(SimulatedNode, Type), object> _proxies = [];
 
-    public override IReadOnlyList<(int Node, PeerProcess Address)> Known =>
-        [.. silos.Members.Values.Select(node => (node.Id, node.Address))];
+    public IReadOnlyList<(int Node, PeerProcess Address)> Known => [.. silos.Members.Values.Select(node => (node.Id, node.Address))];
 
-    public override IMembershipDatabase? Database => null;
+    public IReplicaCalls? ReplicasOf(int node) => ProxyOf<IReplicaCalls, ReplicaCalls>(node);
 
-    protected override ReplicaHost Host => self.Host;
+    public IOperatorCalls? OperatorOf(int node) => ProxyOf<IOperatorCalls, OperatorCalls>(node);
 
-    protected override IReplicaCalls? ReplicasOf(int node) => ProxyOf<IReplicaCalls, ReplicaCalls>(node);
-
-    protected override IOperatorCalls? OperatorOf(int node) => ProxyOf<IOperatorCalls, OperatorCalls>(node);
-
-    public override Task DeclareDeadAsync(PeerProcess process) => Task.FromResult(silos.Members.Remove(process.Port));
+    public Task DeclareDeadAsync(PeerProcess process) => Task.FromResult(silos.Members.Remove(process.Port));
 
     private TCalls? ProxyOf<TCalls, THandler>(int node)
         where TCalls : class

@@ -16,6 +16,7 @@ using Lattice.Node.LifeCycle;
 using Lattice.Node.Operations;
 using Lattice.Node.Peers;
 using Lattice.Node.Verifiers;
+using Lattice.Protocol.Calls;
 using Lattice.Protocol.Peers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -121,7 +122,7 @@ internal sealed class SimulatedNode : IHostApplicationLifetime, IFailureDetector
             .AddSingleton<IHostApplicationLifetime>(this)
             .AddSingleton<INodeCredentials, SimulatedCredentials>()
             .AddSingleton<IFailureDetector>(this)
-            .AddSingleton<PeerDirectory, SimulatedDirectory>()
+            .AddSingleton<IPeerProcesses, SimulatedDirectory>()
             .AddSingleton<IPeerConnector, SimulatedConnector>()
             .AddSingleton<AdminActivation>()
             .AddSingleton<IOperations, SimulatedAdminGrain>()

@@ -1,6 +1,6 @@
 using Lattice.Archive.Backups;
-using Lattice.Archive.Replay;
 using Lattice.Core.Catalog;
+using Lattice.Core.Replay;
 using Lattice.Core.Snapshots;
 using Lattice.NodeSimulation.Applications;
 

@@ -1,6 +1,6 @@
 using Lattice.Client;
-using Lattice.Node.Status;
 using Lattice.NodeSimulation.Nodes;
+using Lattice.Silo.Status;
 
 namespace Lattice.NodeSimulation.Operators;
 

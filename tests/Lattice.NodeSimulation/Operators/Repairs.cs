@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Lattice.Core.Consensus;
-using Lattice.Node.Status;
+using Lattice.Silo.Status;
 
 namespace Lattice.NodeSimulation.Operators;
 

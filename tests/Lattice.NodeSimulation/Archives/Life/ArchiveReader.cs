@@ -3,6 +3,7 @@ using System.Text;
 using Lattice.Archive.Format;
 using Lattice.Archive.Replay;
 using Lattice.Archive.Timelines;
+using Lattice.Core.Replay;
 using Lattice.NodeSimulation.Applications;
 using Lattice.NodeSimulation.Operators;
 

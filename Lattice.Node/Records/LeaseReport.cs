@@ -1,4 +1,0 @@
-namespace Lattice.Node.Records;
-
-/// <summary>JSON output of <c>lattice lease</c>, documented in <c>docs/cli.md</c>.</summary>
-internal sealed record LeaseReport(string Lease, double? TtlSeconds = null, DateTimeOffset? Expires = null);
