@@ -1,8 +1,11 @@
 using Lattice.Archive.Backups;
 using Lattice.Client;
+using Lattice.Core.Disk;
 using Lattice.Node.Backup;
 using Lattice.Node.LifeCycle;
+using Lattice.Silo.Configuration;
 using Lattice.Silo.Embedding;
+using Lattice.Silo.Hosting;
 
 namespace Lattice.Silo;
 
@@ -52,7 +55,7 @@ public static class LatticeBackup
     {
         var node = new LatticeOptions();
         configure(node);
-        var lifeCycle = NodeLifeCycle.OfStoppedNode(OptionSettings.Read(node));
+        NodeSettings settings = OptionSettings.Read(node);
         options ??= new LatticeRestoreOptions();
         var restore = new RestoreOptions(Who, options.Force, options.NewMembers || options.Copy, options.Copy);
         return Task.Run(Restore, cancellation);
@@ -61,7 +64,12 @@ public static class LatticeBackup
         {
             string file = Path.GetFullPath(path);
             RequireUnencrypted(file);
-            RestoredNode restored = lifeCycle.Restore(BackupFile.At(file), restore, progress: null, cancellation);
+            var atStart = new RestoreAtStart(settings, new PhysicalDisk());
+            atStart.RefuseRepetition();
+            RestoredNode restored = NodeLifeCycle
+                .OfStoppedNode(settings)
+                .Restore(BackupFile.At(file), restore, progress: null, cancellation);
+            atStart.NoteRestore();
             return new LatticeRestoreResult(restored.Backup.TakenAt, restored.FormerData, [.. restored.Warnings]);
         }
     }

@@ -51,7 +51,16 @@ internal static class LockCommand
                 TimeSpan limit = call.Parsed.GetValue(wait) ?? Timeout.InfiniteTimeSpan;
                 await using LatticeLock held = await call.Client.TryLockAsync(wanted, limit, options, cancellation)
                     ?? throw new CommandFailedException(ExitCodes.Negative, $"The lock '{wanted}' is held. The command was not run.");
-                using SupervisedCommand command = Start(call.Parsed.GetRequiredValue(program), held);
+                ProcessStartInfo start = Prepare(call.Parsed.GetRequiredValue(program), held);
+                using CommandGuard? guard = CommandGuard.TryStart(start);
+                if (guard is null)
+                {
+                    await shell.Error.WriteLineAsync(
+                        "lattice: Without /bin/sh, the command continues without the lock if lattice is killed."
+                    );
+                }
+
+                using SupervisedCommand command = Start(start, guard);
                 int exitCode = await command.WaitAsync(cancellation, held.Lost);
                 return held.Lost.IsCancellationRequested
                     ? throw new CommandFailedException(
@@ -65,15 +74,20 @@ internal static class LockCommand
         );
     }
 
-    private static SupervisedCommand Start(string[] command, LatticeLock held)
+    private static ProcessStartInfo Prepare(string[] command, LatticeLock held)
     {
         // Unlike a shell, .NET prefers a program in the working directory to one on the PATH.
         ProcessStartInfo start = OperatingSystem.IsWindows() ? new(command[0], command[1..]) : new(Find(command[0]), command[1..]);
         start.Environment["LATTICE_LOCK_KEY"] = held.Key;
         start.Environment["LATTICE_FENCING_TOKEN"] = $"{held.FencingToken}";
+        return start;
+    }
+
+    private static SupervisedCommand Start(ProcessStartInfo start, CommandGuard? guard)
+    {
         try
         {
-            return new SupervisedCommand(start);
+            return new SupervisedCommand(start, guard);
         }
         catch (Win32Exception e)
         {

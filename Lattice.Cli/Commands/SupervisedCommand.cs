@@ -21,11 +21,13 @@ internal sealed partial class SupervisedCommand : IDisposable
 
     private readonly List<PosixSignalRegistration> _registrations = [];
     private readonly Process _child;
+    private readonly CommandGuard? _guard;
     private volatile bool _wasSignalled;
 
     /// <exception cref="System.ComponentModel.Win32Exception">The program could not be started.</exception>
-    public SupervisedCommand(ProcessStartInfo start)
+    public SupervisedCommand(ProcessStartInfo start, CommandGuard? guard)
     {
+        _guard = guard;
         if (OperatingSystem.IsLinux())
         {
             _ = ControlProcess(SetChildSubreaper, 1, 0, 0, 0);
@@ -43,6 +45,8 @@ internal sealed partial class SupervisedCommand : IDisposable
             );
             _child = Process.Start(start)!;
         }
+
+        guard?.Watch(_child);
     }
 
     /// <summary>Waits for the program, and returns its exit code. If it was interrupted, its processes have ended, too.</summary>
@@ -129,7 +133,7 @@ internal sealed partial class SupervisedCommand : IDisposable
     {
         ILookup<int, int> children = (OperatingSystem.IsLinux() ? Directory.GetDirectories("/proc") : [])
             .Select(path => int.TryParse(Path.GetFileName(path), CultureInfo.InvariantCulture, out int id) ? id : 0)
-            .Where(id => id != 0)
+            .Where(id => id != 0 && id != _guard?.ProcessId)
             .ToLookup(ParentOf);
         List<int> running = [.. children[Environment.ProcessId].Union(_child.HasExited ? [] : [_child.Id])];
         for (int i = 0; i < running.Count; i++)

@@ -40,6 +40,7 @@ internal sealed class NodeOpening(
     private async Task<(ReplicaHost, int)> OpenOnceAsync()
     {
         await lifeCycle.OpenAsync(equipment).ConfigureAwait(false);
+        new RestoreAtStart(settings, lifeCycle.Replicas.Disk).NoteStart();
         int generation = SiloGeneration.Next(
             lifeCycle.Replicas.Disk,
             settings.Storage.DataDirectory,

@@ -13,4 +13,7 @@ internal static class GrainKeys
         RecordKey.PrefixOfSlot(prefix, Encode(grain), name);
 
     private static byte[] Encode(GrainId grain) => [.. grain.Type.AsSpan(), (byte)'/', .. grain.Key.AsSpan()];
+
+    /// <summary>Returns the key of the record that says which versions of a transactional state are valid.</summary>
+    public static byte[] HeaderOfTransactionalState(byte[] prefixOfSlot) => [.. prefixOfSlot, .. "header"u8];
 }

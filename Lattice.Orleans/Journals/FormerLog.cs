@@ -1,4 +1,6 @@
 using Lattice.Client;
+using Lattice.Orleans.Connections;
+using Microsoft.Extensions.Logging;
 using Orleans.EventSourcing.LogStorage;
 using Orleans.Storage;
 
@@ -8,7 +10,8 @@ namespace Lattice.Orleans.Journals;
 /// <param name="storage">The storage of the grain's class; null if the silo has none.</param>
 /// <param name="name">Name of that state.</param>
 /// <param name="grain">The grain.</param>
-internal sealed class FormerLog<TEvent>(IGrainStorage? storage, string name, GrainId grain)
+/// <param name="warnings">Gets the events that the journal lacks.</param>
+internal sealed class FormerLog<TEvent>(IGrainStorage? storage, string name, GrainId grain, SiloWarnings warnings)
     where TEvent : class
 {
     public async Task<List<TEvent>> ReadAsync()
@@ -31,6 +34,23 @@ internal sealed class FormerLog<TEvent>(IGrainStorage? storage, string name, Gra
                     + "A grain of StateStorage has no events, and has to keep that provider. "
                     + $"To begin empty, set ContinueLogStorage to false. {e.Message}",
                 e
+            );
+        }
+    }
+
+    /// <summary>A silo that still uses LogStorage appends to the log, although the journal has taken over from it.</summary>
+    public async Task WarnIfAheadOfAsync(GrainJournal journal)
+    {
+        int logged = (await ReadAsync().ConfigureAwait(true)).Count;
+        int missing = logged == 0 ? 0 : logged - await journal.CountInitialEventsAsync().ConfigureAwait(true);
+        if (missing > 0)
+        {
+            warnings.Add(
+                $"log {name}",
+                $"The journal of the grain {grain} lacks the last {missing} of the {logged} events in its log of LogStorage, which a silo "
+                    + "with that provider has written after the switch. Other grains of this class may lack events too. Stop such silos, "
+                    + $"raise the missing events again, and clear the state '{name}' of these grains",
+                LogLevel.Error
             );
         }
     }

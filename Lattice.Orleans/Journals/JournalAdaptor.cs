@@ -1,5 +1,6 @@
 using Lattice.Orleans.Serializers;
 using Lattice.Protocol.Applications;
+using Lattice.Protocol.Threading;
 using Microsoft.Extensions.Logging;
 using Orleans.EventSourcing;
 using Orleans.EventSourcing.Common;
@@ -30,6 +31,7 @@ internal sealed class JournalAdaptor<TView, TEvent>(
 
     private TView _view = null!;
     private JournalHead _head;
+    private bool _hasLoaded;
     private int _snapshotVersion;
 
     // Lets a grain retrieve its events page by page, without going back from the head for each page.
@@ -158,7 +160,13 @@ internal sealed class JournalAdaptor<TView, TEvent>(
         {
             head = await journal.BeginWithAsync(AppendsOf(events)).ConfigureAwait(true);
         }
+        else if (head.Revision is not null && !_hasLoaded)
+        {
+            // The journal does not need the log any more, so the grain neither waits for it nor fails with its storage.
+            TaskWaits.Observe(former.WarnIfAheadOfAsync(journal));
+        }
 
+        _hasLoaded = true;
         if (head != _head)
         {
             (TView view, AppendChain chain) = await FindStartAsync(head).ConfigureAwait(true);

@@ -72,7 +72,8 @@ internal sealed class JournalProvider(
     {
         string name = grainClass.GetCustomAttribute<StorageProviderAttribute>()?.ProviderName
             ?? ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME;
-        return new(options.ContinueLogStorage ? silo.GetKeyedService<IGrainStorage>(name) : null, grainClass.FullName!, grain);
+        IGrainStorage? storage = options.ContinueLogStorage ? silo.GetKeyedService<IGrainStorage>(name) : null;
+        return new(storage, grainClass.FullName!, grain, silo.GetRequiredService<SiloWarnings>());
     }
 
     private static IEnumerable<Type> WithBaseClasses(Type type) =>

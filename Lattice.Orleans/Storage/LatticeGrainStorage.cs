@@ -106,6 +106,11 @@ internal partial class LatticeGrainStorage : IGrainStorage
 
     private async Task LoadAsync<T>(StateId id, IGrainState<T> grainState, OutboxItems? outbox, CancellationToken cancellation)
     {
+        if (TransactionalLeftover.IsPossibleFor(typeof(T)))
+        {
+            await TransactionalLeftover.RequireNoneAsync(States, id, Name, cancellation).ConfigureAwait(true);
+        }
+
         Indexes.Uncovered.CheckRead(id, typeof(T));
         StateIndex[] indexes = Indexes.Of(typeof(T));
         if (indexes.Length > 0)

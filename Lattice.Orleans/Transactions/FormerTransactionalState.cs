@@ -32,7 +32,7 @@ internal sealed class FormerTransactionalState<TState>(IServiceProvider silo, st
                 $"The transactional state '{name}' of the grain {grain.GrainId} is in the grain storage '{provider}', and would be empty "
                     + "in the transactional storage of that name. Nothing was changed. Remove that call of "
                     + "AddLatticeTransactionalStateStorage, so that Orleans keeps using the grain storage. States that were created "
-                    + "since it was added are in the transactional storage, and would then be empty: save them first."
+                    + "since it was added are in the transactional storage, and cannot be loaded without it: save them first."
             );
         }
     }

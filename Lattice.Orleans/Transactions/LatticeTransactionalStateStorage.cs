@@ -30,7 +30,7 @@ internal sealed class LatticeTransactionalStateStorage<TState>(
 ) : ITransactionalStateStorage<TState>
     where TState : class, new()
 {
-    private readonly byte[] _headerKey = [.. prefix, .. "header"u8];
+    private readonly byte[] _headerKey = GrainKeys.HeaderOfTransactionalState(prefix);
 
     // The stored header, encoded: the transaction protocol changes its metadata in place. Null until the state is loaded, and after a
     // failed store.

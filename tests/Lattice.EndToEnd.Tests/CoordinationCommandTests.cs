@@ -66,6 +66,23 @@ public sealed class CoordinationCommandTests(OneNode shared)
         Assert.Empty(File.Exists(status) ? File.ReadAllText(status) : "");
     }
 
+    [Fact]
+    public void No_process_of_a_command_outlives_a_killed_holder_of_the_lock()
+    {
+        const string Script = "(sleep 300 & echo $!); echo $$ held; exec env -i sleep 300";
+        using var holder = new NodeProcess(_cluster.Root, "lock", "killed", "--", "sh", "-c", Script);
+        string output = Eventually.Holds(() => holder.Output, text => text.Contains("held", StringComparison.Ordinal), Timeout);
+        string[] processes = output.Split((char[])[' ', '\n'])[..2];
+        Assert.Equal(processes, processes.Where(IsRunning));
+
+        holder.Kill();
+
+        Eventually.Holds(() => processes.Count(IsRunning), running => running == 0, Timeout);
+
+        static bool IsRunning(string process) =>
+            File.Exists($"/proc/{process}/exe") && new FileInfo($"/proc/{process}/exe").LinkTarget is not null;
+    }
+
     private string Run(params string[] arguments)
     {
         ProcessResult result = _cluster.Run(arguments);

@@ -54,6 +54,20 @@ public sealed class TransactionalStateTests : IDisposable
     }
 
     [Fact]
+    public async Task Without_the_transactional_storage_its_state_is_refused_instead_of_appearing_empty()
+    {
+        string? etag = (await _storage.Load()).ETag;
+        await ReadAsOrleansDoesAsync();
+        await StoreAsync(etag, [State(1, "milk")], commitUpTo: 1);
+
+        InvalidOperationException refused = await Assert.ThrowsAsync<InvalidOperationException>(ReadAsOrleansDoesAsync);
+
+        Assert.Contains("is in Lattice's transactional storage", refused.Message, StringComparison.Ordinal);
+
+        Task ReadAsOrleansDoesAsync() => GrainStorage.ReadStateAsync("cart", _grain, new GrainState<TransactionalStateRecord<Cart>>(new()));
+    }
+
+    [Fact]
     public async Task An_ordinary_state_of_the_same_name_is_left_alone()
     {
         await GrainStorage.WriteStateAsync("cart", _grain, new GrainState<Cart>(new Cart { Item = "milk" }));

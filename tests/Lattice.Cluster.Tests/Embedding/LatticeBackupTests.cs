@@ -48,6 +48,29 @@ public sealed class LatticeBackupTests : IDisposable
     }
 
     [Fact]
+    public async Task A_restore_at_every_start_is_refused_the_second_time()
+    {
+        await using (Application application = await StartAsync())
+        {
+            await LatticeBackup.WriteAsync(application.Services.GetRequiredService<LatticeClient>(), BackupFile);
+        }
+
+        await LatticeBackup.RestoreAsync(Configure, BackupFile);
+        await StartAndStopAsync();
+        string mark = Path.Combine(_folder.File("data"), "restored-at-start");
+        Assert.True(File.Exists(mark));
+        await File.WriteAllTextAsync(mark, "an earlier process");
+
+        IOException refusal = await Assert.ThrowsAnyAsync<IOException>(() => LatticeBackup.RestoreAsync(Configure, BackupFile));
+        Assert.Contains("at its last start too", refusal.Message, StringComparison.Ordinal);
+
+        await StartAndStopAsync();
+        Assert.NotNull((await LatticeBackup.RestoreAsync(Configure, BackupFile)).FormerData);
+
+        async Task StartAndStopAsync() => await (await StartAsync()).DisposeAsync();
+    }
+
+    [Fact]
     public async Task A_file_that_is_no_backup_changes_nothing()
     {
         await File.WriteAllTextAsync(BackupFile, "order/1,before");

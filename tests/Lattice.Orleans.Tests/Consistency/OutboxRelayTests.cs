@@ -1,5 +1,6 @@
 using Lattice.Client;
 using Lattice.Grains.Requests;
+using Lattice.Node.Applications;
 using Orleans.TestingHost;
 
 namespace Lattice.Orleans.Tests.Consistency;
@@ -82,6 +83,26 @@ public sealed class OutboxRelayTests : IAsyncLifetime
 
         await _club.AllRelayedAsync();
         Assert.Equal([1, 2], _club.EventsOf(member));
+    }
+
+    [Fact]
+    public async Task The_report_of_an_application_warns_of_saved_events_whose_provider_was_removed()
+    {
+        RefuseMoves();
+        await _club.NewMember().ChangeAsync(1);
+        Assert.Empty(await WarningsAsync());
+        await _club.Cluster.StopAllSilosAsync();
+        Assert.Empty(await WarningsAsync());
+
+        await using TestCluster next = await TestSilos.StartAsync(_club.Lattice.Real, "club", silo =>
+            silo.AddLatticeGrainStorageAsDefault()
+        );
+
+        string[] warnings = await Eventually.HoldsAsync(WarningsAsync, found => found.Length > 0, OrderApplication.Timeout, "a warning");
+        Assert.Contains("has events that are not delivered, and no running silo", Assert.Single(warnings), StringComparison.Ordinal);
+
+        async Task<string[]> WarningsAsync() =>
+            (await new ApplicationReader(_club.Lattice.Real, "club", CancellationToken.None).ReadWithCensusAsync()).Warnings;
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using Lattice.Orleans.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Persistence;
 using Orleans.Serialization;
@@ -33,7 +34,7 @@ public sealed class MoveStorageTests(LatticeFixture lattice) : IAsyncLifetime
     public async Task DisposeAsync()
     {
         await StopAsync();
-        await _former.DisposeAsync();
+        await (_former?.DisposeAsync() ?? ValueTask.CompletedTask);
     }
 
     [Fact]
@@ -214,6 +215,32 @@ public sealed class MoveStorageTests(LatticeFixture lattice) : IAsyncLifetime
         Assert.Matches("ledger/early is a log with events", Assert.Single((await Move.CopyAsync(_former.Store())).Details));
 
         Task RaiseAsync(string key) => Grains.GetGrain<ILedgerGrain>(key).AddAsync(new Cart());
+    }
+
+    [Fact]
+    public async Task A_silo_warns_of_events_that_LogStorage_has_stored_after_the_switch()
+    {
+        await DeployAsync(WithLogStorage);
+        await RaiseAsync();
+        await DeployAsync(silo => AddLattice(silo, _ => { }));
+        await RaiseAsync();
+        await DeployAsync(WithLogStorage);
+        await RaiseAsync();
+
+        await DeployAsync(silo => AddLattice(silo, _ => { }));
+        await RaiseAsync();
+
+        SiloWarnings warnings = Silo.GetRequiredService<SiloWarnings>();
+        await Eventually.HoldsAsync(() => warnings.Texts is not null, OrderApplication.Timeout, "the silo warns");
+        Assert.Contains("ledger/ann lacks the last 1 of the 2 events", Assert.Single(warnings.Texts!), StringComparison.Ordinal);
+
+        Task RaiseAsync() => Grains.GetGrain<ILedgerGrain>("ann").AddAsync(new Cart());
+
+        static void WithLogStorage(ISiloBuilder silo)
+        {
+            silo.AddLogStorageBasedLogConsistencyProvider("ledgers");
+            Array.ForEach(Storages, name => silo.AddLatticeGrainStorage(name));
+        }
     }
 
     [Fact]

@@ -1,0 +1,71 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Globalization;
+
+namespace Lattice.Cli.Commands;
+
+/// <summary>
+/// Kills a command if this process is killed, since its lock expires then. The guard is a shell that waits for a pipe from this process.
+/// It finds the command's children by a variable that they inherit, where the system shows that.
+/// </summary>
+internal sealed class CommandGuard : IDisposable
+{
+    // The first line of input is the command's process id. A second one says that this process is done with the command.
+    private const string Script = """
+        exec >/dev/null 2>&1
+        trap '' HUP INT QUIT TERM USR1 USR2
+        read -r command
+        read -r ended && exit
+        kill -9 "$command"
+        for round in 1 2 3 4 5; do
+            found=$(grep -lzx "$1" /proc/[0-9]*/environ | cut -d/ -f3)
+            [ -n "$found" ] || exit
+            kill -9 $found
+        done
+        """;
+
+    private readonly Process _shell;
+
+    private CommandGuard(Process shell) => _shell = shell;
+
+    public int ProcessId => _shell.Id;
+
+    /// <summary>Starts the guard of a command that is about to be started. Returns null on a system without a shell.</summary>
+    public static CommandGuard? TryStart(ProcessStartInfo command)
+    {
+        // The name is unique, so that a lock inside of this command does not replace it.
+        string variable = $"LATTICE_LOCK_RUN_{Guid.NewGuid():N}";
+        command.Environment[variable] = "1";
+        try
+        {
+            var shell = new ProcessStartInfo("/bin/sh", ["-c", Script, "guard", $"{variable}=1"]) { RedirectStandardInput = true };
+            return OperatingSystem.IsWindows() ? null : new CommandGuard(Process.Start(shell)!);
+        }
+        catch (Win32Exception)
+        {
+            return null;
+        }
+    }
+
+    public void Watch(Process command) => Send(command.Id.ToString(CultureInfo.InvariantCulture));
+
+    /// <summary>Ends the guard. Processes that the command has left behind continue.</summary>
+    public void Dispose()
+    {
+        // Two lines, because the command may not have started.
+        Send("ended\nended");
+        _shell.Dispose();
+    }
+
+    private void Send(string line)
+    {
+        try
+        {
+            _shell.StandardInput.WriteLine(line);
+        }
+        catch (IOException)
+        {
+            // The guard was killed. This process still ends the command when the lock is lost.
+        }
+    }
+}
