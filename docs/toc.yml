@@ -43,6 +43,7 @@
     - { name: Several applications, href: operations/applications.md }
     - { name: Configuration, href: configuration.md }
     - { name: Command line, href: cli.md }
+    - { name: JSON output, href: json-output.md }
     - { name: Monitoring, href: monitoring.md }
     - { name: Metrics, href: metrics.md }
     - { name: Status page, href: page.md }
