@@ -3,7 +3,7 @@ using Lattice.Grains.Requests;
 
 namespace Lattice.Silo.Records;
 
-/// <summary>JSON output of <c>lattice watch</c>, documented in <c>docs/cli.md</c>.</summary>
+/// <summary>A change of a record, or the progress of a watch.</summary>
 public sealed record ChangeReport(
     string Kind,
     string? Key = null,

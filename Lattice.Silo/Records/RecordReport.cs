@@ -2,17 +2,14 @@ using Lattice.Grains.Requests;
 
 namespace Lattice.Silo.Records;
 
-/// <summary>
-/// JSON output for a record or the result of a write, documented in <c>docs/cli.md</c>. Keys and values are text if they are
-/// UTF-8, else base64.
-/// </summary>
+/// <summary>A record, or the result of a write. Keys and values are text if they are UTF-8, else base64.</summary>
 public sealed record RecordReport
 {
     public string? Key { get; init; }
 
     public string? KeyBase64 { get; init; }
 
-    /// <summary>Whether the record exists (<c>get</c>, failed <c>cas</c>).</summary>
+    /// <summary>Whether the record exists, after a read or a failed condition.</summary>
     public bool? Found { get; init; }
 
     public bool? Deleted { get; init; }

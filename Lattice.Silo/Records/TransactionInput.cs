@@ -6,7 +6,7 @@ using Lattice.Grains.Requests;
 
 namespace Lattice.Silo.Records;
 
-/// <summary>A transaction in JSON, documented in <c>docs/cli.md</c>.</summary>
+/// <summary>Conditions, and the operations that depend on them.</summary>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record TransactionInput
 {
@@ -43,7 +43,7 @@ public sealed record TransactionInput
     }
 }
 
-/// <summary>The expected state of a record. The fields are those of <c>get --json</c>, and all given ones must match.</summary>
+/// <summary>The expected state of a record. All given fields must match.</summary>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record ComparisonInput
 {

@@ -4,11 +4,11 @@ using RecordOperation = Lattice.Grains.Requests.OperationKind;
 
 namespace Lattice.Silo.Records;
 
-/// <summary>JSON output of <c>lattice txn</c>, documented in <c>docs/cli.md</c>.</summary>
+/// <summary>The outcome of a transaction.</summary>
 /// <param name="Succeeded">Whether the conditions held.</param>
 /// <param name="Revision">Revision of the written records; null if nothing was applied.</param>
 /// <param name="Compare">If the conditions failed: each condition with the present record.</param>
-/// <param name="Results">Result of each applied operation, as the command of the same name prints it.</param>
+/// <param name="Results">Result of each applied operation.</param>
 public sealed record TransactionReport(
     bool Succeeded,
     ulong? Revision,

@@ -4,7 +4,7 @@ using Lattice.Grains;
 
 namespace Lattice.Silo.Status;
 
-/// <summary>JSON format of <c>lattice admin incidents --json</c>, documented in <c>docs/cli.md</c>. Fields may only be added.</summary>
+/// <summary>JSON format of <c>lattice admin incidents --json</c>, see <c>docs/json-output.md</c>. Fields may only be added.</summary>
 public sealed record IncidentsReport(IReadOnlyList<IncidentReport> Incidents, IReadOnlyList<uint> SilentGroups, string? StorageFailure)
 {
     public static IncidentsReport Of(IncidentHistory history) =>

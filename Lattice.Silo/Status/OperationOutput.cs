@@ -2,7 +2,7 @@ using Lattice.Grains;
 
 namespace Lattice.Silo.Status;
 
-/// <summary>JSON format of an operation, documented in <c>docs/cli.md</c>. Fields may only be added.</summary>
+/// <summary>JSON format of an operation, see <c>docs/json-output.md</c>. Fields may only be added.</summary>
 public sealed record OperationOutput
 {
     public required string Id { get; init; }

@@ -4,7 +4,7 @@ using Lattice.Grains.Access;
 
 namespace Lattice.Silo.Status;
 
-/// <summary>JSON format of <c>lattice status --json</c>, documented in <c>docs/cli.md</c>. Fields may only be added.</summary>
+/// <summary>JSON format of <c>lattice status --json</c>, see <c>docs/json-output.md</c>. Fields may only be added.</summary>
 public sealed record StatusReport
 {
     public required string Cluster { get; init; }
