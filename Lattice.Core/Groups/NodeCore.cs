@@ -11,6 +11,7 @@ using Lattice.Core.State;
 using Lattice.Core.Storage;
 using Lattice.Core.Threading;
 using Lattice.Core.Tracing;
+using Lattice.Core.Verification;
 
 namespace Lattice.Core.Groups;
 
@@ -439,6 +440,12 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
             // next leader removes the replica again.
             _replicas.Request(group);
             _scheduler.ReplicasOutdated();
+        }
+        else if (DigestMessage.IsDispute(message) && group <= Catalog.Groups.Length && !Catalog.IsOn(group, message.To))
+        {
+            // The sender applies no entry until all voters have answered, so it may never apply the one that has removed this node.
+            _transport.Send(group, DigestMessage.WithoutReplica(message));
+            _transport.Flush();
         }
     }
 

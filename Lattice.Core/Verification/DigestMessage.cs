@@ -14,6 +14,19 @@ internal static class DigestMessage
 
     public static bool IsRequest(Message message) => message.Context == ReplyRequested;
 
+    /// <summary>Whether the sender has an open difference, and waits for the answer.</summary>
+    public static bool IsDispute(Message message) => message is { Kind: MessageKind.Digest, Context: ReplyRequested, Reject: true };
+
+    /// <summary>Creates the answer of a node that has deleted its replica, and with it the digests.</summary>
+    public static Message WithoutReplica(Message request) =>
+        new()
+        {
+            Kind = MessageKind.Digest,
+            From = request.To,
+            To = request.From,
+            Index = request.Index,
+        };
+
     /// <summary>Reads a message that has a digest.</summary>
     public static ReceivedDigest Read(Message message) =>
         new(

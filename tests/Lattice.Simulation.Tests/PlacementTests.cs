@@ -2,6 +2,8 @@ using System.Text;
 using Lattice.Core.Catalog;
 using Lattice.Core.Consensus;
 using Lattice.Core.Replication;
+using Lattice.Core.Tracing;
+using Lattice.Core.Verification;
 using Lattice.Grains.Requests;
 using Lattice.Simulation.Breaks;
 using Lattice.Simulation.Cluster;
@@ -23,7 +25,14 @@ public sealed class PlacementTests
     {
         public int Node { get; set; }
 
-        public override bool Drops(uint group, Message message) => message.Kind == MessageKind.TimeoutNow && message.To == Node;
+        /// <summary>Sees every message that is sent.</summary>
+        public Action<Message>? Observer { get; set; }
+
+        public override bool Drops(uint group, Message message)
+        {
+            Observer?.Invoke(message);
+            return message.Kind == MessageKind.TimeoutNow && message.To == Node;
+        }
     }
 
     public PlacementTests()
@@ -50,6 +59,31 @@ public sealed class PlacementTests
 
         Assert.Equal(3, fewest);
         Assert.Equal("first", Get(4));
+    }
+
+    [Fact]
+    public void A_node_that_has_deleted_its_replica_answers_a_member_that_still_waits_for_its_digest()
+    {
+        MoveTo(1, 2, 4);
+        Until(() => ReplicaOn(3) is null, "node 3 has deleted its replica");
+        var answers = new List<Message>();
+        _stuck.Observer = message => answers.AddRange(message is { Kind: MessageKind.Digest, From: 3 } ? [message] : []);
+        var dispute = new Message
+        {
+            Kind = MessageKind.Digest,
+            From = 2,
+            To = 3,
+            Index = 1_000_000,
+            Context = DigestMessage.ReplyRequested,
+            Reject = true,
+        };
+        var frame = new FrameWriter(1024);
+        frame.Add(1, dispute);
+
+        _cluster.Machines[2].Process!.Core.Receive(frame.Seal(2, new LamportClock(TimeProvider.System)));
+
+        Message answer = Assert.Single(answers, message => message.Index == dispute.Index);
+        Assert.Equal((2, 0UL, 0), (answer.To, answer.Context, answer.Data.Length));
     }
 
     [Fact]
