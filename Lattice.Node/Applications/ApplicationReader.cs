@@ -30,7 +30,7 @@ public sealed class ApplicationReader(ILatticeClient client, string service, Can
             from provider in streams
             where provider.HasEvents && IsRemoved(provider.Report.Provider, silos)
             select $"The stream provider '{provider.Report.Provider}' has events that are not delivered, "
-                + "and no running silo has that provider. They wait until a silo has it again";
+                + "and no running silo has that provider. Add the provider again before the events in its queues expire (Retention)";
         return new ApplicationReport(
             service,
             [.. silos.Select(silo => new SiloReport(silo.Cluster, silo.Address, silo.Announcement.Application)).Distinct()],

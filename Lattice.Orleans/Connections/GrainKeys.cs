@@ -16,4 +16,13 @@ internal static class GrainKeys
 
     /// <summary>Returns the key of the record that says which versions of a transactional state are valid.</summary>
     public static byte[] HeaderOfTransactionalState(byte[] prefixOfSlot) => [.. prefixOfSlot, .. "header"u8];
+
+    public static byte[] PrefixOfJournal(string service, GrainId grain) =>
+        PrefixOfSlot(RecordKey.Prefix(service, Folders.Journals), grain, "events");
+
+    /// <summary>Returns the key of the record <c>GENERATION VERSION</c>.</summary>
+    public static byte[] HeadOfJournal(byte[] prefixOfJournal) => [.. prefixOfJournal, .. "head"u8];
+
+    /// <summary>Returns the key of the number of events that came from a log of LogStorage.</summary>
+    public static byte[] InitialOfJournal(byte[] prefixOfJournal) => [.. prefixOfJournal, .. "initial"u8];
 }

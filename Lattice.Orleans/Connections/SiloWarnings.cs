@@ -37,6 +37,13 @@ internal sealed partial class SiloWarnings(ILogger<SiloWarnings> logger)
         Log(level, text);
     }
 
+    /// <summary>Logs an error about one grain. Only the first of a subject stays in the announcement.</summary>
+    public void AddOneOfMany(string subject, string text)
+    {
+        Log(LogLevel.Error, text);
+        Add(subject, $"{text}. The silo's log names each such grain", LogLevel.Debug);
+    }
+
     [LoggerMessage(Message = "{Warning}")]
     private partial void Log(LogLevel level, string warning);
 }

@@ -1,6 +1,6 @@
 using Lattice.Client;
 using Lattice.Orleans.Connections;
-using Microsoft.Extensions.Logging;
+using Lattice.Orleans.Storage;
 using Orleans.EventSourcing.LogStorage;
 using Orleans.Storage;
 
@@ -21,11 +21,11 @@ internal sealed class FormerLog<TEvent>(IGrainStorage? storage, string name, Gra
             return [];
         }
 
-        var log = new LogStateWithMetaDataAndETag<TEvent>();
+        var log = new InspectedState<LogStateWithMetaData<TEvent>>();
         try
         {
             await storage.ReadStateAsync(name, grain, log).ConfigureAwait(true);
-            return log.StateAndMetaData.Log;
+            return log.State.Log;
         }
         catch (Exception e) when (e is not LatticeException)
         {
@@ -45,12 +45,11 @@ internal sealed class FormerLog<TEvent>(IGrainStorage? storage, string name, Gra
         int missing = logged == 0 ? 0 : logged - await journal.CountInitialEventsAsync().ConfigureAwait(true);
         if (missing > 0)
         {
-            warnings.Add(
+            warnings.AddOneOfMany(
                 $"log {name}",
                 $"The journal of the grain {grain} lacks the last {missing} of the {logged} events in its log of LogStorage, which a silo "
-                    + "with that provider has written after the switch. Other grains of this class may lack events too. Stop such silos, "
-                    + $"raise the missing events again, and clear the state '{name}' of these grains",
-                LogLevel.Error
+                    + "with that provider has written after the switch. Stop such silos, raise the missing events again, and clear the "
+                    + $"state '{name}' of the grain"
             );
         }
     }

@@ -33,13 +33,12 @@ internal sealed class GrainJournal(string service, GrainId grain, LatticeLogCons
     // Version 0.4.0 wrote this one without comparing it with the state. It is never read.
     private const string UncheckedSnapshot = "snapshot";
 
-    private readonly byte[] _prefix = GrainKeys.PrefixOfSlot(RecordKey.Prefix(service, Folders.Journals), grain, "events");
+    private readonly byte[] _prefix = GrainKeys.PrefixOfJournal(service, grain);
     private readonly StateParts _parts = new(RecordKey.Prefix(service, Folders.StateParts));
 
-    private byte[] HeadKey => [.. _prefix, .. "head"u8];
+    private byte[] HeadKey => GrainKeys.HeadOfJournal(_prefix);
 
-    // Has the number of the events that came from a log of LogStorage.
-    private byte[] InitialKey => [.. _prefix, .. "initial"u8];
+    private byte[] InitialKey => GrainKeys.InitialOfJournal(_prefix);
 
     public async Task<JournalHead> ReadHeadAsync()
     {

@@ -107,7 +107,8 @@ internal sealed class MoveRun(LatticeGrainStorage[] storages, MovedKinds kinds, 
             [.. storages.Select(storage => storage.Name)],
             isInLattice: false,
             $"No grain class of this silo keeps the state {state} in a grain storage. If its class is generic, call the grain once. "
-                + "If it is obsolete, delete it in the former store."
+                + "If it is a transactional state, remove Lattice's transactional storage: it cannot move there. "
+                + "Only if it is obsolete, delete it in the former store."
         );
 
     private async Task CompareAsync(FormerItem.Row row, CancellationToken cancellation)

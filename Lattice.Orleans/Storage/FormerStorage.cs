@@ -1,3 +1,4 @@
+using System.Text;
 using Lattice.Client;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.Indexes;
@@ -32,8 +33,8 @@ internal sealed class FormerStorage(
     IActivatorProvider activators
 )
 {
-    // Exists if the last copy of all states has left none of this storage behind.
-    private readonly byte[] _finished = RecordKey.Prefix(states.Service, Folders.Moved, "storages", storage)[..^1];
+    private readonly byte[] _finished = MoveMarks.Finished(states.Service, storage);
+    private volatile bool _hasBegun;
 
     public string Name => options.MoveFrom!;
 
@@ -42,6 +43,7 @@ internal sealed class FormerStorage(
     /// <summary>Reads a state from Lattice. If only the former storage has it, it is copied first.</summary>
     public async Task<ReadState> ReadOrCopyAsync<T>(StateId id, CancellationToken cancellation)
     {
+        await NoteBeginAsync(cancellation).ConfigureAwait(false);
         ReadState stored = await states.ReadAsync(id, cancellation).ConfigureAwait(false);
         if (stored.Record is not null || await ReadAsync<T>(id, cancellation).ConfigureAwait(false) is not { RecordExists: true } former)
         {
@@ -102,6 +104,25 @@ internal sealed class FormerStorage(
         ILatticeClient lattice = await states.ConnectAsync().ConfigureAwait(false);
         Operation write = isFinished ? Operation.Put(_finished, "1"u8.ToArray()) : Operation.Delete(_finished);
         await lattice.ExecuteAsync(new Command([], [write]), cancellation).ConfigureAwait(false);
+    }
+
+    private async Task NoteBeginAsync(CancellationToken cancellation)
+    {
+        if (_hasBegun)
+        {
+            return;
+        }
+
+        ILatticeClient lattice = await states.ConnectAsync().ConfigureAwait(false);
+        byte[] key = MoveMarks.Begun(states.Service, storage);
+
+        // A silo that starts later needs no write for this, which full disks or a quota would refuse.
+        if (await lattice.GetAsync(key, cancellation: cancellation).ConfigureAwait(false) is null)
+        {
+            await lattice.PutAsync(key, Encoding.UTF8.GetBytes(Name), cancellation: cancellation).ConfigureAwait(false);
+        }
+
+        _hasBegun = true;
     }
 
     private async Task<GrainState<T>> ReadAsync<T>(StateId id, CancellationToken cancellation)

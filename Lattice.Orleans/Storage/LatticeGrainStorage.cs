@@ -30,6 +30,7 @@ internal partial class LatticeGrainStorage : IGrainStorage
     private readonly IGrainContextAccessor _contexts;
     private readonly ILogger _logger;
     private readonly StateWriter _writer;
+    private readonly StatesElsewhere _elsewhere;
 
     public LatticeGrainStorage(string name, IServiceProvider services)
     {
@@ -47,6 +48,7 @@ internal partial class LatticeGrainStorage : IGrainStorage
         States = new StateRecords(service, () => clients.GetAsync(_options), serializer, kinds);
         Indexes = new StorageIndexes(name, States, _options.Indexes, IsMovingAsync, services);
         _writer = new StateWriter(States, Indexes, _options, new SameClusterCheck(service, _options, clients), _logger);
+        _elsewhere = new StatesElsewhere(name, States, services.GetRequiredService<SiloWarnings>());
         if (_options.MoveFrom is { } former)
         {
             Lazy<IGrainStorage> provider = new(() => services.GetRequiredKeyedService<IGrainStorage>(former));
@@ -106,9 +108,9 @@ internal partial class LatticeGrainStorage : IGrainStorage
 
     private async Task LoadAsync<T>(StateId id, IGrainState<T> grainState, OutboxItems? outbox, CancellationToken cancellation)
     {
-        if (TransactionalLeftover.IsPossibleFor(typeof(T)))
+        if (StatesElsewhere.MayBeOfOtherProvider(grainState))
         {
-            await TransactionalLeftover.RequireNoneAsync(States, id, Name, cancellation).ConfigureAwait(true);
+            await _elsewhere.RequireNotInOtherProviderAsync<T>(id, cancellation).ConfigureAwait(true);
         }
 
         Indexes.Uncovered.CheckRead(id, typeof(T));
@@ -120,6 +122,11 @@ internal partial class LatticeGrainStorage : IGrainStorage
 
         Task<ReadState> reading = Former?.ReadOrCopyAsync<T>(id, cancellation) ?? States.ReadAsync(id, cancellation);
         (_, LatticeRecord? record, ReadOnlyMemory<byte>? stored) = await reading.ConfigureAwait(outbox is not null);
+        if (record is null && Former is null)
+        {
+            await _elsewhere.RequireNoUnfinishedMoveAsync(id, cancellation).ConfigureAwait(outbox is not null);
+        }
+
         T? state = stored is { } bytes ? States.Deserialize<T>(bytes) : NewState<T>();
         grainState.State = state ?? NewState<T>();
         grainState.ETag = StateETag.Of(record).ToString();

@@ -1,4 +1,6 @@
+using Lattice.Orleans.Connections;
 using Lattice.Orleans.States;
+using Lattice.Orleans.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Storage;
 using Orleans.Transactions;
@@ -19,14 +21,7 @@ internal sealed class FormerTransactionalState<TState>(IServiceProvider silo, st
     /// <exception cref="InvalidOperationException">The grain storage has the state.</exception>
     public async Task RequireNoneAsync()
     {
-        if (silo.GetKeyedService<IGrainStorage>(provider) is not { } storage || IsNameOfOrdinaryState())
-        {
-            return;
-        }
-
-        var stored = new GrainState<TransactionalStateRecord<TState>>(new());
-        await storage.ReadStateAsync(name, grain.GrainId, stored).ConfigureAwait(true);
-        if (stored.State is { CommittedSequenceId: > 0 } or { PendingStates.Count: > 0 })
+        if (await ExistsAsync().ConfigureAwait(true))
         {
             throw new InvalidOperationException(
                 $"The transactional state '{name}' of the grain {grain.GrainId} is in the grain storage '{provider}', and would be empty "
@@ -35,6 +30,33 @@ internal sealed class FormerTransactionalState<TState>(IServiceProvider silo, st
                     + "since it was added are in the transactional storage, and cannot be loaded without it: save them first."
             );
         }
+    }
+
+    /// <summary>Call it if the transactional storage has the state. A silo without that storage may have written another one.</summary>
+    public async Task WarnIfExistsAsync()
+    {
+        if (await ExistsAsync().ConfigureAwait(true))
+        {
+            silo.GetRequiredService<SiloWarnings>()
+                .AddOneOfMany(
+                    $"transactional {provider} {name}",
+                    $"The transactional state '{name}' of the grain {grain.GrainId} is in the transactional storage, and a silo without "
+                        + $"that storage has written another one to the grain storage '{provider}'. The grain lacks these writes. Stop "
+                        + "such silos, repeat the writes, and clear the state in the grain storage"
+                );
+        }
+    }
+
+    private async Task<bool> ExistsAsync()
+    {
+        if (silo.GetKeyedService<IGrainStorage>(provider) is not { } storage || IsNameOfOrdinaryState())
+        {
+            return false;
+        }
+
+        var stored = new InspectedState<TransactionalStateRecord<TState>>();
+        await storage.ReadStateAsync(name, grain.GrainId, stored).ConfigureAwait(true);
+        return stored.State is { CommittedSequenceId: > 0 } or { PendingStates.Count: > 0 };
     }
 
     /// <summary>The record in the grain storage is then another state of the grain.</summary>

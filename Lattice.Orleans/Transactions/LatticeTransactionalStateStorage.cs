@@ -5,6 +5,7 @@ using Lattice.Grains.Requests;
 using Lattice.Orleans.Connections;
 using Lattice.Orleans.Serializers;
 using Lattice.Protocol.Applications;
+using Lattice.Protocol.Threading;
 using Orleans.Storage;
 using Orleans.Transactions.Abstractions;
 
@@ -53,6 +54,11 @@ internal sealed class LatticeTransactionalStateStorage<TState>(
         if (stored is null or { Value.IsEmpty: true })
         {
             await former.RequireNoneAsync().ConfigureAwait(false);
+        }
+        else
+        {
+            // The grain neither waits for the grain storage nor fails with it.
+            TaskWaits.Observe(former.WarnIfExistsAsync());
         }
 
         while (true)

@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using Lattice.Client;
+using Lattice.Orleans.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Storage;
@@ -65,6 +66,20 @@ public sealed class TransactionalStateTests : IDisposable
         Assert.Contains("is in Lattice's transactional storage", refused.Message, StringComparison.Ordinal);
 
         Task ReadAsOrleansDoesAsync() => GrainStorage.ReadStateAsync("cart", _grain, new GrainState<TransactionalStateRecord<Cart>>(new()));
+    }
+
+    [Fact]
+    public async Task A_silo_warns_of_a_state_that_both_storages_have()
+    {
+        await StoreAsync((await _storage.Load()).ETag, [State(1, "milk")], commitUpTo: 1);
+        var other = new TransactionalStateRecord<Cart> { CommittedSequenceId = 1 };
+        await GrainStorage.WriteStateAsync("cart", _grain, new GrainState<TransactionalStateRecord<Cart>>(other));
+
+        Assert.Equal("milk", (await Open().Load()).CommittedState.Item);
+
+        SiloWarnings warnings = _silo.Services.GetRequiredService<SiloWarnings>();
+        await Eventually.HoldsAsync(() => warnings.Texts is not null, OrderApplication.Timeout, "the silo warns");
+        Assert.Contains("has written another one to the grain storage", Assert.Single(warnings.Texts!), StringComparison.Ordinal);
     }
 
     [Fact]

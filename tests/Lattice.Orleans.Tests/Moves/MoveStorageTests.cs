@@ -1,5 +1,6 @@
 using Lattice.Orleans.Connections;
 using Microsoft.Extensions.DependencyInjection;
+using Orleans.EventSourcing.LogStorage;
 using Orleans.Persistence;
 using Orleans.Serialization;
 using Orleans.Storage;
@@ -218,12 +219,12 @@ public sealed class MoveStorageTests(LatticeFixture lattice) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_silo_warns_of_events_that_LogStorage_has_stored_after_the_switch()
+    public async Task A_silo_warns_of_events_that_LogStorage_has_stored_after_the_switch_and_refuses_a_log_that_is_behind()
     {
         await DeployAsync(WithLogStorage);
         await RaiseAsync();
         await DeployAsync(silo => AddLattice(silo, _ => { }));
-        await RaiseAsync();
+        Assert.Equal(1, (await Grains.GetGrain<ILedgerGrain>("ann").GetAsync()).Version);
         await DeployAsync(WithLogStorage);
         await RaiseAsync();
 
@@ -233,6 +234,11 @@ public sealed class MoveStorageTests(LatticeFixture lattice) : IAsyncLifetime
         SiloWarnings warnings = Silo.GetRequiredService<SiloWarnings>();
         await Eventually.HoldsAsync(() => warnings.Texts is not null, OrderApplication.Timeout, "the silo warns");
         Assert.Contains("ledger/ann lacks the last 1 of the 2 events", Assert.Single(warnings.Texts!), StringComparison.Ordinal);
+        InvalidOperationException refused = await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            Silo.GetRequiredKeyedService<IGrainStorage>("Default")
+                .ReadStateAsync(typeof(LedgerGrain).FullName!, GrainId.Create("ledger", "ann"), new LogStateWithMetaDataAndETag<Cart>())
+        );
+        Assert.Contains("has changes that its log of LogStorage lacks", refused.Message, StringComparison.Ordinal);
 
         Task RaiseAsync() => Grains.GetGrain<ILedgerGrain>("ann").AddAsync(new Cart());
 
@@ -241,6 +247,25 @@ public sealed class MoveStorageTests(LatticeFixture lattice) : IAsyncLifetime
             silo.AddLogStorageBasedLogConsistencyProvider("ledgers");
             Array.ForEach(Storages, name => silo.AddLatticeGrainStorage(name));
         }
+    }
+
+    [Fact]
+    public async Task Without_MoveFrom_a_state_that_was_not_copied_is_refused_until_a_copy_has_finished()
+    {
+        await BeginAsync(FormerDatabase.Redis);
+        await Task.WhenAll(Cart("ann").PutAsync("milk"), Cart("bob").PutAsync("tea"));
+        await DeployMovingAsync();
+        Assert.Equal(["milk"], await ItemsAsync("ann"));
+
+        await DeployAsync(silo => AddLattice(silo, _ => { }));
+
+        Assert.Equal(["milk"], await ItemsAsync("ann"));
+        Exception refused = await Assert.ThrowsAnyAsync<Exception>(() => ItemsAsync("bob"));
+        Assert.Contains("may still be in the storage 'former'", $"{refused}", StringComparison.Ordinal);
+        await DeployMovingAsync();
+        await Move.CopyAsync(_former.Store());
+        await DeployAsync(silo => AddLattice(silo, _ => { }));
+        Assert.Equal(["tea", ""], await ItemsAsync("bob", "joe"));
     }
 
     [Fact]

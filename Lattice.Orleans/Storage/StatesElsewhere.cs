@@ -1,0 +1,118 @@
+using System.Text;
+using Lattice.Client;
+using Lattice.Grains.Requests;
+using Lattice.Orleans.Connections;
+using Lattice.Orleans.States;
+using Lattice.Protocol.Applications;
+using Microsoft.Extensions.Logging;
+using Orleans.EventSourcing.LogStorage;
+using Orleans.Transactions;
+
+namespace Lattice.Orleans.Storage;
+
+/// <summary>
+/// Refuses to read a state that would be empty or outdated, because the application has removed the provider that has it. Orleans asks a
+/// grain storage for transactional states and for the logs of LogStorage too.
+/// </summary>
+internal sealed class StatesElsewhere(string storage, StateRecords states, SiloWarnings warnings)
+{
+    private volatile bool _hasNoUnfinishedMove;
+
+    /// <summary>Whether Orleans reads a state with this holder in place of another provider.</summary>
+    public static bool MayBeOfOtherProvider<T>(IGrainState<T> holder) =>
+        (Is(typeof(T), typeof(TransactionalStateRecord<>)) || Is(typeof(T), typeof(LogStateWithMetaData<>)))
+        && !Is(holder.GetType(), typeof(InspectedState<>));
+
+    /// <exception cref="InvalidOperationException">The transactional storage has the state, or a journal is ahead.</exception>
+    public Task RequireNotInOtherProviderAsync<T>(StateId id, CancellationToken cancellation) =>
+        Is(typeof(T), typeof(TransactionalStateRecord<>))
+            ? RequireNoTransactionalStateAsync(id, cancellation)
+            : RequireNoLaterJournalAsync(id, cancellation);
+
+    /// <summary>Call it for a state without a record, in a storage without <c>MoveFrom</c>.</summary>
+    /// <exception cref="InvalidOperationException">A former storage may have the state.</exception>
+    public async Task RequireNoUnfinishedMoveAsync(StateId id, CancellationToken cancellation)
+    {
+        if (_hasNoUnfinishedMove)
+        {
+            return;
+        }
+
+        byte[] begun = MoveMarks.Begun(states.Service, storage);
+        if (await TryGetAsync(begun, cancellation).ConfigureAwait(false) is { } move)
+        {
+            if (await TryGetAsync(MoveMarks.Finished(states.Service, storage), cancellation).ConfigureAwait(false) is null)
+            {
+                throw Refusal(
+                    "move",
+                    $"The state '{id.Name}' of the grain {id.Grain} is not in Lattice, and may still be in the storage '{move.Text}': no "
+                        + $"copy of all states has finished. Set MoveFrom of '{storage}' again, and copy all states with CopyAsync. To give up "
+                        + $"the states that were not copied, delete the record '{Encoding.UTF8.GetString(begun)}'."
+                );
+            }
+
+            // A restore of some records deletes the other mark, and must not reopen a move that is over.
+            ILatticeClient lattice = await states.ConnectAsync().ConfigureAwait(false);
+            await lattice.DeleteAsync(begun, cancellation).ConfigureAwait(false);
+        }
+
+        _hasNoUnfinishedMove = true;
+    }
+
+    private static bool Is(Type type, Type definition) => type.IsGenericType && type.GetGenericTypeDefinition() == definition;
+
+    private async Task RequireNoTransactionalStateAsync(StateId id, CancellationToken cancellation)
+    {
+        // An empty header: loaded, but never stored.
+        byte[] prefix = GrainKeys.PrefixOfSlot(RecordKey.Prefix(states.Service, Folders.Transactions), id.Grain, id.Name);
+        if (await TryGetAsync(GrainKeys.HeaderOfTransactionalState(prefix), cancellation).ConfigureAwait(false) is { Value.IsEmpty: false })
+        {
+            throw Refusal(
+                id.Name,
+                $"The transactional state '{id.Name}' of the grain {id.Grain} is in Lattice's transactional storage, and would be empty or "
+                    + $"outdated in the grain storage '{storage}'. Call AddLatticeTransactionalStateStorage with that name again. To give "
+                    + $"the state up, delete the records with the prefix '{Encoding.UTF8.GetString(prefix)}'."
+            );
+        }
+    }
+
+    private async Task RequireNoLaterJournalAsync(StateId id, CancellationToken cancellation)
+    {
+        byte[] prefix = GrainKeys.PrefixOfJournal(states.Service, id.Grain);
+        if (await TryGetAsync(GrainKeys.HeadOfJournal(prefix), cancellation).ConfigureAwait(false) is not { } head)
+        {
+            return;
+        }
+
+        LatticeRecord? takenOver = await TryGetAsync(GrainKeys.InitialOfJournal(prefix), cancellation).ConfigureAwait(false);
+        if (head.Text != $"0 {takenOver?.Text ?? "0"}")
+        {
+            throw Refusal(
+                id.Name,
+                $"The journal of the grain {id.Grain} has changes that its log of LogStorage lacks. Use AddLatticeLogConsistencyProvider "
+                    + $"again. To give these changes up, delete the records with the prefix '{Encoding.UTF8.GetString(prefix)}'."
+            );
+        }
+    }
+
+    /// <summary>A token with a grant only for the grain states has stored nothing in the other places.</summary>
+    private async Task<LatticeRecord?> TryGetAsync(byte[] key, CancellationToken cancellation)
+    {
+        ILatticeClient lattice = await states.ConnectAsync().ConfigureAwait(false);
+        try
+        {
+            return await lattice.GetAsync(key, cancellation: cancellation).ConfigureAwait(false);
+        }
+        catch (LatticeAccessException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>It is a warning too, because LogStorage repeats a failed read without telling the caller.</summary>
+    private InvalidOperationException Refusal(string subject, string reason)
+    {
+        warnings.Add($"elsewhere {storage} {subject}", reason, LogLevel.Error);
+        return new InvalidOperationException($"{reason} Nothing was changed.");
+    }
+}
