@@ -6,7 +6,7 @@ namespace Lattice.Cli.Commands;
 
 /// <summary>
 /// Kills a command if this process is killed, since its lock expires then. The guard is a shell that waits for a pipe from this process.
-/// It finds the command's children by a variable that they inherit, where the system shows that.
+/// On Linux it finds the command's processes by their parents, and those whose parent has ended by a variable that they inherit.
 /// </summary>
 internal sealed class CommandGuard : IDisposable
 {
@@ -16,13 +16,18 @@ internal sealed class CommandGuard : IDisposable
         trap '' HUP INT QUIT TERM USR1 USR2
         read -r command
         read -r ended && exit
-        kill -9 "$command"
-        for round in 1 2 3 4 5; do
-            found=$(grep -lzx "$1" /proc/[0-9]*/environ | cut -d/ -f3)
-            [ -n "$found" ] || exit
-            kill -9 $found
-        done
+        find_processes() { grep -l "$1" "$2" /proc/[0-9]*/"$3" | cut -d/ -f3; }
+        kill_tree() {
+            kill -STOP "$1" || return
+            for child in $(find_processes -x "PPid:.$1" status); do kill_tree "$child"; done
+            kill -KILL "$1"
+        }
+        kill_tree "$command"
+        for orphan in $(find_processes -zx "$1" environ); do kill_tree "$orphan"; done
         """;
+
+    // Takes the guard out of this process group, which may be killed as a whole.
+    private static readonly string[] OwnSession = ["/usr/bin/setsid", "/bin/setsid"];
 
     private readonly Process _shell;
 
@@ -38,7 +43,8 @@ internal sealed class CommandGuard : IDisposable
         command.Environment[variable] = "1";
         try
         {
-            var shell = new ProcessStartInfo("/bin/sh", ["-c", Script, "guard", $"{variable}=1"]) { RedirectStandardInput = true };
+            string[] words = [.. OwnSession.Where(File.Exists).Take(1), "/bin/sh", "-c", Script, "guard", $"{variable}=1"];
+            var shell = new ProcessStartInfo(words[0], words[1..]) { RedirectStandardInput = true };
             return OperatingSystem.IsWindows() ? null : new CommandGuard(Process.Start(shell)!);
         }
         catch (Win32Exception)

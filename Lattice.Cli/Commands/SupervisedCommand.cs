@@ -11,6 +11,7 @@ namespace Lattice.Cli.Commands;
 internal sealed partial class SupervisedCommand : IDisposable
 {
     private const int SigKill = 9;
+    private const int SigPipe = 13;
     private const int SigTerm = 15;
     private const int SignalExitBase = 128;
     private const int SetChildSubreaper = 36;
@@ -31,6 +32,12 @@ internal sealed partial class SupervisedCommand : IDisposable
         if (OperatingSystem.IsLinux())
         {
             _ = ControlProcess(SetChildSubreaper, 1, 0, 0, 0);
+        }
+
+        if (!OperatingSystem.IsWindows())
+        {
+            // .NET ignores SIGPIPE, and the program would inherit that. It does not inherit a handler that does nothing.
+            _ = HandleSignal(SigPipe, NativeLibrary.GetExport(NativeLibrary.GetMainProgramHandle(), "getpid"));
         }
 
         // SIGHUP, SIGQUIT, SIGUSR1 and SIGUSR2 would end this process alone.
@@ -116,6 +123,9 @@ internal sealed partial class SupervisedCommand : IDisposable
 
     [LibraryImport("libc", EntryPoint = "kill")]
     private static partial int SendSignal(int pid, int signal);
+
+    [LibraryImport("libc", EntryPoint = "signal")]
+    private static partial nint HandleSignal(int signal, nint handler);
 
     [LibraryImport("libc", EntryPoint = "prctl")]
     private static partial int ControlProcess(int option, nuint second, nuint third, nuint fourth, nuint fifth);

@@ -69,10 +69,10 @@ public sealed class CoordinationCommandTests(OneNode shared)
     [Fact]
     public void No_process_of_a_command_outlives_a_killed_holder_of_the_lock()
     {
-        const string Script = "(sleep 300 & echo $!); echo $$ held; exec env -i sleep 300";
+        const string Script = "(sleep 300 & echo $!); env -i sleep 300 & echo $! $$ held; exec env -i sleep 300";
         using var holder = new NodeProcess(_cluster.Root, "lock", "killed", "--", "sh", "-c", Script);
         string output = Eventually.Holds(() => holder.Output, text => text.Contains("held", StringComparison.Ordinal), Timeout);
-        string[] processes = output.Split((char[])[' ', '\n'])[..2];
+        string[] processes = output.Split((char[])[' ', '\n'])[..3];
         Assert.Equal(processes, processes.Where(IsRunning));
 
         holder.Kill();
@@ -82,6 +82,10 @@ public sealed class CoordinationCommandTests(OneNode shared)
         static bool IsRunning(string process) =>
             File.Exists($"/proc/{process}/exe") && new FileInfo($"/proc/{process}/exe").LinkTarget is not null;
     }
+
+    [Fact]
+    public void The_command_of_a_lock_ends_when_its_pipe_is_closed() =>
+        Assert.Equal("141", Run("lock", "pipe", "--", "bash", "-c", "yes | true; echo ${PIPESTATUS[0]}"));
 
     private string Run(params string[] arguments)
     {
