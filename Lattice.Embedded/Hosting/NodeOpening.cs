@@ -1,3 +1,4 @@
+using Lattice.Core.Disk;
 using Lattice.Core.Hosting;
 using Lattice.Node.LifeCycle;
 using Lattice.Silo.Configuration;
@@ -39,8 +40,8 @@ internal sealed class NodeOpening(
 
     private async Task<(ReplicaHost, int)> OpenOnceAsync()
     {
+        new RestoreAtStart(settings, new PhysicalDisk()).NoteStart();
         await lifeCycle.OpenAsync(equipment).ConfigureAwait(false);
-        new RestoreAtStart(settings, lifeCycle.Replicas.Disk).NoteStart();
         int generation = SiloGeneration.Next(
             lifeCycle.Replicas.Disk,
             settings.Storage.DataDirectory,

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Lattice.Core.Disk;
 using Lattice.Core.Startup;
 using Lattice.Node.LifeCycle;
@@ -7,7 +8,7 @@ namespace Lattice.Silo.Hosting;
 
 /// <summary>
 /// Notices an application that restores its node at every start, and so would set a cluster of one node back each time. A restore leaves
-/// a file with the id of its process. A start in another process deletes that file.
+/// a file with the id of its process. The first start that no call of the restore has preceded deletes that file.
 /// </summary>
 internal sealed class RestoreAtStart(NodeSettings settings, IDisk disk)
 {
@@ -15,16 +16,23 @@ internal sealed class RestoreAtStart(NodeSettings settings, IDisk disk)
 
     private static readonly string ThisProcess = Guid.NewGuid().ToString("N");
 
+    // The marks for which this process was refused. An application may catch that, and start anyway.
+    private static readonly ConcurrentDictionary<string, bool> Refused = new(StringComparer.Ordinal);
+
     private string Mark => Path.Combine(settings.Storage.DataDirectory, "restored-at-start");
 
-    private bool IsOfAnotherProcess => disk.ReadText(Mark, MaxBytes) is { } process && process != ThisProcess;
+    /// <summary>Whether another process has restored the data, and the node has run with it. Only then does it have an identity.</summary>
+    private bool HasRunSinceEarlierRestore =>
+        disk.ReadText(Mark, MaxBytes) is { } process
+        && process != ThisProcess
+        && disk.Exists(Path.Combine(settings.Storage.DataDirectory, NodeIdentity.FileName));
 
-    /// <exception cref="RestoreException">The process that has last run the node had restored it too.</exception>
+    /// <exception cref="RestoreException">The node was restored before its last start too.</exception>
     public void RefuseRepetition()
     {
-        // Restored data has no identity until the node starts with it.
-        if (IsOfAnotherProcess && disk.Exists(Path.Combine(settings.Storage.DataDirectory, NodeIdentity.FileName)))
+        if (HasRunSinceEarlierRestore)
         {
+            Refused[Mark] = true;
             throw new RestoreException(
                 $"The application has restored node {settings.Node} at its last start too. A restore at every start would discard the "
                     + "writes since the backup each time. Nothing was changed. Call RestoreAsync only when an operator asks for it. "
@@ -35,9 +43,10 @@ internal sealed class RestoreAtStart(NodeSettings settings, IDisk disk)
 
     public void NoteRestore() => disk.ReplaceText(Mark, ThisProcess);
 
+    /// <summary>Call it before the node opens its data.</summary>
     public void NoteStart()
     {
-        if (IsOfAnotherProcess)
+        if (HasRunSinceEarlierRestore && !Refused.ContainsKey(Mark))
         {
             disk.Delete(Mark);
         }

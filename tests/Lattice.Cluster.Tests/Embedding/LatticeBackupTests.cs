@@ -48,26 +48,27 @@ public sealed class LatticeBackupTests : IDisposable
     }
 
     [Fact]
-    public async Task A_restore_at_every_start_is_refused_the_second_time()
+    public async Task A_restore_at_every_start_is_refused_from_the_second_time_on()
     {
-        await using (Application application = await StartAsync())
+        await RestoreInEarlierProcessAsync();
+
+        for (int start = 0; start < 2; start++)
         {
-            await LatticeBackup.WriteAsync(application.Services.GetRequiredService<LatticeClient>(), BackupFile);
+            await StartAndStopAsync();
+            IOException refusal = await Assert.ThrowsAnyAsync<IOException>(() => LatticeBackup.RestoreAsync(Configure, BackupFile));
+            Assert.Contains("at its last start too", refusal.Message, StringComparison.Ordinal);
         }
+    }
 
-        await LatticeBackup.RestoreAsync(Configure, BackupFile);
+    [Fact]
+    public async Task A_restore_is_accepted_again_after_a_start_without_one()
+    {
+        await RestoreInEarlierProcessAsync();
         await StartAndStopAsync();
-        string mark = Path.Combine(_folder.File("data"), "restored-at-start");
-        Assert.True(File.Exists(mark));
-        await File.WriteAllTextAsync(mark, "an earlier process");
-
-        IOException refusal = await Assert.ThrowsAnyAsync<IOException>(() => LatticeBackup.RestoreAsync(Configure, BackupFile));
-        Assert.Contains("at its last start too", refusal.Message, StringComparison.Ordinal);
 
         await StartAndStopAsync();
+
         Assert.NotNull((await LatticeBackup.RestoreAsync(Configure, BackupFile)).FormerData);
-
-        async Task StartAndStopAsync() => await (await StartAsync()).DisposeAsync();
     }
 
     [Fact]
@@ -80,6 +81,21 @@ public sealed class LatticeBackupTests : IDisposable
         Assert.Contains("Nothing was changed", refusal.Message, StringComparison.Ordinal);
         Assert.Equal([BackupFile], Directory.GetFileSystemEntries(_folder.Path));
     }
+
+    private async Task RestoreInEarlierProcessAsync()
+    {
+        await using (Application application = await StartAsync())
+        {
+            await LatticeBackup.WriteAsync(application.Services.GetRequiredService<LatticeClient>(), BackupFile);
+        }
+
+        await LatticeBackup.RestoreAsync(Configure, BackupFile);
+        string mark = Path.Combine(_folder.File("data"), "restored-at-start");
+        Assert.True(File.Exists(mark));
+        await File.WriteAllTextAsync(mark, "an earlier process");
+    }
+
+    private async Task StartAndStopAsync() => await (await StartAsync()).DisposeAsync();
 
     private void Configure(LatticeOptions options) => options.DataDirectory = _folder.File("data");
 
