@@ -62,6 +62,9 @@ internal sealed class EtcdLayer : IAsyncDisposable
 
     public bool IsIsolated => _follower.IsIsolated;
 
+    /// <inheritdoc cref="Follower.LeaderLacksLayer"/>
+    public bool LeaderLacksLayer => _follower.LeaderLacksLayer;
+
     /// <summary>Whether the key space is loaded, and has all writes that this node has acknowledged.</summary>
     public bool HasOwnWrites => Space.Position is not null && Space.State.Revision >= Volatile.Read(ref _acknowledged);
 

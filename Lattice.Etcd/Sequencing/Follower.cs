@@ -13,9 +13,13 @@ internal sealed class Follower(IEtcdGroup group, KeySpace space, ReadBarrier bar
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     private long _lastContact = group.Time.GetTimestamp();
+    private int _nodeWithoutLayer;
 
     /// <summary>Whether this node has had no contact with a leader for the timeout of a request.</summary>
     public bool IsIsolated => group.Time.GetElapsedTime(Volatile.Read(ref _lastContact)) > timeout + PollTime;
+
+    /// <summary>Whether the leader has answered the last poll without a layer, and so executes no write.</summary>
+    public bool LeaderLacksLayer => Volatile.Read(ref _nodeWithoutLayer) is not 0 and var node && node == group.Leader;
 
     public async Task RunAsync(CancellationToken draining)
     {
@@ -57,6 +61,7 @@ internal sealed class Follower(IEtcdGroup group, KeySpace space, ReadBarrier bar
         if (group.Send(leader, new PeerRequest { Hash = hash }.ToByteArray()) is { } call)
         {
             await Task.WhenAny(call, change).WaitAtMostAsync(2 * PollTime, group.Time, draining);
+            Volatile.Write(ref _nodeWithoutLayer, call.IsCompletedSuccessfully && (await call).IsEmpty ? leader : 0);
             if (call.IsCompletedSuccessfully && PeerResponse.Parser.ParseFrom((await call).Span) is { Leads: true } response)
             {
                 return response.Hash;

@@ -24,7 +24,9 @@ internal static class HealthRoutes
     }
 
     private static async Task<bool> HasMajorityAsync(HttpContext http, EtcdLayer layer) =>
-        layer.Group.Leader != 0 && await layer.Barrier.TryPassAsync(layer.Options.RequestTimeout, http.RequestAborted);
+        layer.Group.Leader != 0
+        && !layer.LeaderLacksLayer
+        && await layer.Barrier.TryPassAsync(layer.Options.RequestTimeout, http.RequestAborted);
 
     private static async Task HealthAsync(HttpContext http, EtcdLayer layer)
     {

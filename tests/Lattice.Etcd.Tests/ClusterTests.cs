@@ -2,11 +2,44 @@ using System.Collections.Concurrent;
 using Etcdserverpb;
 using Grpc.Core;
 using Lattice.Grains;
+using Lattice.Node.Hosting;
+using Lattice.Silo.Hosting;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Etcd.Tests;
 
 public sealed class ClusterTests
 {
+    [Fact]
+    public async Task The_endpoint_is_unhealthy_while_a_node_without_the_layer_leads()
+    {
+        await using EtcdCluster cluster = await EtcdCluster.StartAsync(3, s =>
+            s.Node == 3 ? s with { Etcd = s.Etcd with { Address = "" } } : s
+        );
+        await cluster.Nodes.StopAsync(3);
+        cluster.Nodes.ConfigureSilo = silo => silo.Services.AddSingleton<IEtcdHost, MissingEtcd>();
+        await cluster.Nodes.StartAsync(3);
+        using var http = new HttpClient { BaseAddress = new Uri(cluster[1].Url) };
+
+        foreach ((int leader, bool isHealthy) in (List<(int, bool)>)[(3, false), (2, true)])
+        {
+            await cluster.OperateAsync(
+                OperationKind.TransferLeadership,
+                r => r with { Node = leader },
+                () => cluster.Nodes.Leads(leader, cluster.Group)
+            );
+            await Eventually.HoldsAsync(IsHealthyAsync, healthy => healthy == isHealthy, Deadline, $"the health with leader {leader}");
+        }
+
+        Assert.Contains("LatticeKv.Hosting", cluster.Nodes[3].Services.GetRequiredService<IEtcdHost>().Absence, StringComparison.Ordinal);
+
+        async Task<bool> IsHealthyAsync()
+        {
+            using HttpResponseMessage answer = await http.GetAsync(new Uri("/health", UriKind.Relative));
+            return answer.IsSuccessStatusCode;
+        }
+    }
+
     [Fact]
     public async Task Reads_and_a_watch_have_every_write_while_leaders_change_and_the_slot_moves()
     {

@@ -6,6 +6,7 @@ using Grpc.Core;
 using Lattice.Etcd.Hosting;
 using Lattice.Etcd.Services;
 using Lattice.Etcd.Transport;
+using Lattice.Silo.Etcd;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Etcd.Tests;
@@ -106,7 +107,8 @@ public sealed class IsolationTests : IAsyncLifetime, IDisposable
             );
         string[] tokens = [await _cluster.CreateAsync("shop", "write:shop/"), await AddUserAsync()];
         var methods = new MethodList();
-        var administration = ActivatorUtilities.CreateInstance<EtcdAdministration>(_cluster.Nodes[1].Services);
+        IServiceProvider services = _cluster.Nodes[1].Services;
+        var administration = ActivatorUtilities.CreateInstance<EtcdAdministration>(services, new EtcdPort(services));
         EtcdServer.AddMethods(methods, null!, new Gatekeeper(null!, administration));
 
         Assert.Equal(Harmless.Order(), methods.Paths.Except(Rows.Select(row => row.Path)).Order());
