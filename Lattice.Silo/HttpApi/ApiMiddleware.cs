@@ -3,10 +3,12 @@ using System.Globalization;
 using System.Reflection;
 using Lattice.Core.Hosting;
 using Lattice.Core.Telemetry;
+using Lattice.Core.Upgrade;
 using Lattice.Grains.Access;
 using Lattice.Node.Admission;
 using Lattice.Node.Telemetry;
 using Lattice.Protocol.Streams;
+using Lattice.Protocol.Threading;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Connections;
 using Lattice.Silo.Monitoring;
@@ -37,6 +39,8 @@ internal sealed partial class ApiMiddleware(
 )
 {
     private const string Bearer = "Bearer ";
+
+    private static readonly TimeSpan FirstLevelTimeout = TimeSpan.FromSeconds(5);
 
     private static readonly ClientIdentity Anonymous = new(Token: null, Certificate: null, "the HTTP API");
 
@@ -96,6 +100,11 @@ internal sealed partial class ApiMiddleware(
         ClientIdentity identity = Identify(http, route, out TokenRecord? bearer);
         CheckParameters(http.Request, route);
         using Activity? activity = StartActivity(http.Request, route);
+        if (host.Level < FeatureLevels.Receipts && http.Request.Headers.ContainsKey(IdempotencyKey.Header))
+        {
+            await WaitForFirstLevelAsync(http.RequestAborted).ConfigureAwait(false);
+        }
+
         ConnectionContext connection = http.Features.GetRequiredFeature<ConnectionContext>();
         using ConnectionMemory.Account memory = connectionMemory.Open(() => Close(connection, RefusalReason.Memory));
         var unread = new UnreadLimit(UnreadLimit.OfClients, () => Close(connection, RefusalReason.Unread));
@@ -210,6 +219,16 @@ internal sealed partial class ApiMiddleware(
         }
 
         return identity;
+    }
+
+    /// <summary>A new cluster records its feature level a moment after its bootstrap. Until then it seems outdated.</summary>
+    private async Task WaitForFirstLevelAsync(CancellationToken cancellation)
+    {
+        var retry = new RetryTimer(time, FirstLevelTimeout, cancellation);
+        while (host.Status().ClusterLevel.Level is var recorded && (recorded == 0 || recorded > host.Level) && !retry.IsOver)
+        {
+            await retry.NextAsync().ConfigureAwait(false);
+        }
     }
 
     private void Close(ConnectionContext connection, RefusalReason reason)
