@@ -123,7 +123,11 @@ internal static class Envelope
         byte[] key = keys.Find(id)
             ?? throw new InvalidDataException(
                 $"is encrypted with the key {id:x16}, "
-                    + (keys.Current is null ? "and no key file is given" : "which is not in the key file")
+                    + (
+                        keys.Current is null
+                            ? "and no key file is given (--key-file, or [archive] key_file)"
+                            : "which is not in the key file"
+                    )
             );
         using AesGcm cipher = CipherOf(key, header);
         try

@@ -8,6 +8,8 @@ namespace Lattice.Archive.Timelines;
 /// </summary>
 public static class TimelineSelection
 {
+    private const string MayStillGrow = " The archive ends there. A running cluster adds its writes within seconds.";
+
     /// <summary>Returns the timeline that has a moment.</summary>
     /// <param name="ranges">The timelines, the oldest first.</param>
     /// <exception cref="ArchiveException">None has it, or the choice is not certain.</exception>
@@ -147,8 +149,9 @@ public static class TimelineSelection
     private static string Nearest(IEnumerable<TimelineRange> ranges, ulong atMs)
     {
         TimelineRange[] usable = [.. ranges.Where(range => range.IsRestorable)];
+        bool isBeyondEnd = Array.TrueForAll(usable, range => range.ToMs < atMs);
         return usable.Where(range => range.ToMs < atMs).Max(range => range.ToMs) is { } before
-                ? $"The last moment before it that can be restored is {Moment.Text(before)}."
+                ? $"The last moment before it that can be restored is {Moment.Text(before)}.{(isBeyondEnd ? MayStillGrow : "")}"
             : usable.Min(range => range.FromMs) is { } first ? $"The first moment that can be restored is {Moment.Text(first)}."
             : "It has no complete snapshot yet. Check the target, and 'lattice status'.";
     }

@@ -62,6 +62,11 @@ internal static class ArchiveHistoryCommand
                     }
                 }
 
+                if (tracedMs is { } lastMs && lastMs < untilMs)
+                {
+                    await shell.Error.WriteLineAsync($"lattice: The archive ends at {Moment.Text(lastMs)}. Later changes are not shown.");
+                }
+
                 if (changes == 0)
                 {
                     await shell.Error.WriteLineAsync(

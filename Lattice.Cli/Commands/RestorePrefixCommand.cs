@@ -160,7 +160,8 @@ internal static class RestorePrefixCommand
             else
             {
                 await Call.Shell.Error.WriteLineAsync(
-                    $"lattice: The {source} has no records {Selection}; nothing was changed. Expired and leased records do not count."
+                    $"lattice: The {source} has no records {Selection}{(replay is null ? "" : " at that moment")}; nothing was changed. "
+                        + "Expired and leased records do not count."
                 );
             }
 

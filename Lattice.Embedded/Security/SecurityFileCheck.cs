@@ -54,8 +54,7 @@ internal static class SecurityFileCheck
     {
         foreach ((string key, string path) in Files(security).Where(f => !File.Exists(f.Path)))
         {
-            yield return $"{key}: {path} does not exist on this "
-                + $"machine{(path == security.TokensFile ? ", so its node accepts only tokens that the cluster knows" : "")}.";
+            yield return $"{key}: {path} does not exist on this " + $"machine{ConsequenceOfMissing(path, security)}.";
         }
 
         IEnumerable<TokenRecord> tokens = File.Exists(security.TokensFile) ? new TokenFile(security.TokensFile).Read() : [];
@@ -67,6 +66,11 @@ internal static class SecurityFileCheck
             yield return $"{CredentialExpiry.Describe(credential, now)}.";
         }
     }
+
+    private static string ConsequenceOfMissing(string path, SecuritySettings security) =>
+        path == security.TokensFile ? ", so its node accepts only tokens that the cluster knows"
+        : path == security.OperatorTokenFile ? ""
+        : ", so its node cannot start here";
 
     private static TlsMaterial? TryLoad(TlsSettings? tls)
     {

@@ -20,7 +20,9 @@ public sealed record ArchiveReport(DateTimeOffset? Until, double? AgeSeconds, IR
         List<string> failures = [.. reachable.Select(node => node.ArchiveFailure).OfType<string>().Distinct(StringComparer.Ordinal)];
         if (reachable.Where(node => node.ArchivedUntilMs is null).Select(node => node.Node).ToList() is [_, ..] others)
         {
-            failures.Add($"Node {string.Join(", ", others)} has no [archive] target, so the archive may stall. Set it on every node.");
+            failures.Add(
+                $"The [archive] target is missing on node {string.Join(", ", others)}, so the archive may stall. Set it on every node."
+            );
         }
 
         failures.AddRange(FindDifferences([.. reachable.Where(node => node.ArchiveTarget is not null)]));
