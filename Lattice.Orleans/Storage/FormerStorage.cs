@@ -3,7 +3,6 @@ using Lattice.Client;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.Indexes;
 using Lattice.Orleans.States;
-using Lattice.Protocol.Applications;
 using Orleans.Serialization.Serializers;
 using Orleans.Storage;
 

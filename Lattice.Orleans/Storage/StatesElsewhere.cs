@@ -46,7 +46,7 @@ internal sealed class StatesElsewhere(string storage, StateRecords states, SiloW
                 throw Refusal(
                     "move",
                     $"The state '{id.Name}' of the grain {id.Grain} is not in Lattice, and may still be in the storage '{move.Text}': no "
-                        + $"copy of all states has finished. Set MoveFrom of '{storage}' again, and copy all states with CopyAsync. To give up "
+                        + $"copy of all states has finished. Set MoveFrom of '{storage}' again, and finish it with CopyAsync. To give up "
                         + $"the states that were not copied, delete the record '{Encoding.UTF8.GetString(begun)}'."
                 );
             }
