@@ -8,7 +8,7 @@ namespace Lattice.Silo.Hosting;
 
 /// <summary>
 /// Notices an application that restores its node at every start, and so would set a cluster of one node back each time. A restore leaves
-/// a file with the id of its process. The first start that no call of the restore has preceded deletes that file.
+/// a file with the id of its process. That file is deleted when the node next starts without a call of the restore.
 /// </summary>
 internal sealed class RestoreAtStart(NodeSettings settings, IDisk disk)
 {

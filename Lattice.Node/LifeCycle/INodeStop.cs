@@ -10,7 +10,7 @@ public interface INodeStop
     void Begin(HostingApplication application);
 
     /// <summary>The host's other services have ended, and everything of the silo still works.</summary>
-    /// <param name="hasFailed">Whether the silo stops because of a failure. Nobody can count on its node then.</param>
+    /// <param name="hasFailed">Whether the silo stops because of a failure. Other silos cannot rely on its node then.</param>
     /// <param name="cancellation">The host's timeout.</param>
     Task BeforeGrainsAsync(bool hasFailed, CancellationToken cancellation);
 

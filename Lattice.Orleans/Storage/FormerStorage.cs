@@ -42,9 +42,14 @@ internal sealed class FormerStorage(
     /// <summary>Reads a state from Lattice. If only the former storage has it, it is copied first.</summary>
     public async Task<ReadState> ReadOrCopyAsync<T>(StateId id, CancellationToken cancellation)
     {
-        await NoteBeginAsync(cancellation).ConfigureAwait(false);
         ReadState stored = await states.ReadAsync(id, cancellation).ConfigureAwait(false);
-        if (stored.Record is not null || await ReadAsync<T>(id, cancellation).ConfigureAwait(false) is not { RecordExists: true } former)
+        if (stored.Record is not null)
+        {
+            return stored;
+        }
+
+        await NoteBeginAsync(cancellation).ConfigureAwait(false);
+        if (await ReadAsync<T>(id, cancellation).ConfigureAwait(false) is not { RecordExists: true } former)
         {
             return stored;
         }

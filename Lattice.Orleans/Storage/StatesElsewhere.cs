@@ -51,9 +51,7 @@ internal sealed class StatesElsewhere(string storage, StateRecords states, SiloW
                 );
             }
 
-            // A restore of some records deletes the other mark, and must not reopen a move that is over.
-            ILatticeClient lattice = await states.ConnectAsync().ConfigureAwait(false);
-            await lattice.DeleteAsync(begun, cancellation).ConfigureAwait(false);
+            await TryCloseMoveAsync(begun, cancellation).ConfigureAwait(false);
         }
 
         _hasNoUnfinishedMove = true;
@@ -92,6 +90,20 @@ internal sealed class StatesElsewhere(string storage, StateRecords states, SiloW
                 $"The journal of the grain {id.Grain} has changes that its log of LogStorage lacks. Use AddLatticeLogConsistencyProvider "
                     + $"again. To give these changes up, delete the records with the prefix '{Encoding.UTF8.GetString(prefix)}'."
             );
+        }
+    }
+
+    /// <summary>A restore of some records deletes the mark of a finished move. That must not reopen a move that is over.</summary>
+    private async Task TryCloseMoveAsync(byte[] begun, CancellationToken cancellation)
+    {
+        ILatticeClient lattice = await states.ConnectAsync().ConfigureAwait(false);
+        try
+        {
+            await lattice.DeleteAsync(begun, cancellation).ConfigureAwait(false);
+        }
+        catch (LatticeAccessException)
+        {
+            // This silo may only read. One that may write deletes the mark.
         }
     }
 
