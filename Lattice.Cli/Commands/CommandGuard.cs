@@ -1,14 +1,16 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
+using System.Runtime.InteropServices;
 
 namespace Lattice.Cli.Commands;
 
 /// <summary>
 /// Kills a command if this process is killed, since its lock expires then. The guard is a shell that waits for a pipe from this process.
-/// On Linux it finds the command's processes by their parents, and those whose parent has ended by a variable that they inherit.
+/// On Linux it finds the command's processes by their parents, and those whose parent has ended by two marks that they inherit: a variable,
+/// which a process may clear, and a limit, which a lock inside of the command replaces.
 /// </summary>
-internal sealed class CommandGuard : IDisposable
+internal sealed partial class CommandGuard : IDisposable
 {
     // The first line of input is the command's process id. A second one says that this process is done with the command.
     private const string Script = """
@@ -23,8 +25,13 @@ internal sealed class CommandGuard : IDisposable
             kill -KILL "$1"
         }
         kill_tree "$command"
-        for orphan in $(find_processes -zx "$1" environ); do kill_tree "$orphan"; done
+        for orphan in $(find_processes -zx "$1" environ) $(find_processes -E "^Max file locks +$2 " limits); do
+            kill_tree "$orphan"
+        done
         """;
+
+    // RLIMIT_LOCKS, which Linux shows for each process, but does not enforce.
+    private const int LimitOfFileLocks = 10;
 
     // Takes the guard out of this process group, which may be killed as a whole.
     private static readonly string[] OwnSession = ["/usr/bin/setsid", "/bin/setsid"];
@@ -41,11 +48,14 @@ internal sealed class CommandGuard : IDisposable
         // The name is unique, so that a lock inside of this command does not replace it.
         string variable = $"LATTICE_LOCK_RUN_{Guid.NewGuid():N}";
         command.Environment[variable] = "1";
+        long limit = Random.Shared.NextInt64(int.MaxValue, long.MaxValue);
         try
         {
-            string[] words = [.. OwnSession.Where(File.Exists).Take(1), "/bin/sh", "-c", Script, "guard", $"{variable}=1"];
+            string[] words = [.. OwnSession.Where(File.Exists).Take(1), "/bin/sh", "-c", Script, "guard", $"{variable}=1", $"{limit}"];
             var shell = new ProcessStartInfo(words[0], words[1..]) { RedirectStandardInput = true };
-            return OperatingSystem.IsWindows() ? null : new CommandGuard(Process.Start(shell)!);
+            CommandGuard? guard = OperatingSystem.IsWindows() ? null : new CommandGuard(Process.Start(shell)!);
+            MarkLaterProcesses(limit);
+            return guard;
         }
         catch (Win32Exception)
         {
@@ -62,6 +72,18 @@ internal sealed class CommandGuard : IDisposable
         Send("ended\nended");
         _shell.Dispose();
     }
+
+    private static void MarkLaterProcesses(long limit)
+    {
+        if (OperatingSystem.IsLinux())
+        {
+            // Where the hard limit is lower, this fails, and the variable is the only mark.
+            _ = SetLimit(LimitOfFileLocks, [(ulong)limit, ulong.MaxValue]);
+        }
+    }
+
+    [LibraryImport("libc", EntryPoint = "setrlimit")]
+    private static partial int SetLimit(int resource, ReadOnlySpan<ulong> softAndHard);
 
     private void Send(string line)
     {

@@ -38,6 +38,20 @@ internal sealed class FormerLog<TEvent>(IGrainStorage? storage, string name, Gra
         }
     }
 
+    /// <summary>Call it for a grain that begins without its log.</summary>
+    public async Task WarnIfItHasEventsAsync()
+    {
+        if (await ReadAsync().ConfigureAwait(true) is [_, ..] events)
+        {
+            warnings.AddOneOfMany(
+                $"log {name}",
+                $"The grain {grain} has begun empty, without the {events.Count} events in its log of LogStorage, because ContinueLogStorage "
+                    + "is false. Set it to true, so that grains without a journal take their logs over. To give the events up, clear the "
+                    + $"state '{name}' of the grain"
+            );
+        }
+    }
+
     /// <summary>A silo that still uses LogStorage appends to the log, although the journal has taken over from it.</summary>
     public async Task WarnIfAheadOfAsync(GrainJournal journal)
     {

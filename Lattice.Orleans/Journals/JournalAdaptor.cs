@@ -156,14 +156,14 @@ internal sealed class JournalAdaptor<TView, TEvent>(
     private async Task<bool> LoadAsync()
     {
         JournalHead head = await journal.ReadHeadAsync().ConfigureAwait(true);
-        if (head.Revision is null && await former.ReadAsync().ConfigureAwait(true) is [_, ..] events)
+        if (head.Revision is null && options.ContinueLogStorage && await former.ReadAsync().ConfigureAwait(true) is [_, ..] events)
         {
             head = await journal.BeginWithAsync(AppendsOf(events)).ConfigureAwait(true);
         }
-        else if (head.Revision is not null && !_hasLoaded)
+        else if (!_hasLoaded)
         {
-            // The journal does not need the log any more, so the grain neither waits for it nor fails with its storage.
-            TaskWaits.Observe(former.WarnIfAheadOfAsync(journal));
+            // The grain does not need the log, so it neither waits for it nor fails with its storage.
+            TaskWaits.Observe(WarnOfEventsInLogAsync(head));
         }
 
         _hasLoaded = true;
@@ -179,6 +179,14 @@ internal sealed class JournalAdaptor<TView, TEvent>(
 
         return true;
     }
+
+    private Task WarnOfEventsInLogAsync(JournalHead head) =>
+        (HasJournal: head.Revision is not null, options.ContinueLogStorage) switch
+        {
+            (HasJournal: true, ContinueLogStorage: true) => former.WarnIfAheadOfAsync(journal),
+            (HasJournal: false, ContinueLogStorage: false) => former.WarnIfItHasEventsAsync(),
+            _ => Task.CompletedTask,
+        };
 
     /// <summary>Returns the snapshot or else the initial state, and the appends that follow it.</summary>
     private async Task<(TView View, AppendChain Later)> FindStartAsync(JournalHead head)

@@ -72,8 +72,7 @@ internal sealed class JournalProvider(
     {
         string name = grainClass.GetCustomAttribute<StorageProviderAttribute>()?.ProviderName
             ?? ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME;
-        IGrainStorage? storage = options.ContinueLogStorage ? silo.GetKeyedService<IGrainStorage>(name) : null;
-        return new(storage, grainClass.FullName!, grain, silo.GetRequiredService<SiloWarnings>());
+        return new(silo.GetKeyedService<IGrainStorage>(name), grainClass.FullName!, grain, silo.GetRequiredService<SiloWarnings>());
     }
 
     private static IEnumerable<Type> WithBaseClasses(Type type) =>

@@ -69,10 +69,11 @@ public sealed class CoordinationCommandTests(OneNode shared)
     [Fact]
     public void No_process_of_a_command_outlives_a_killed_holder_of_the_lock()
     {
-        const string Script = "(sleep 300 & echo $!); env -i sleep 300 & echo $! $$ held; exec env -i sleep 300";
+        const string Script =
+            "(sleep 300 & echo $!); (setsid env -i sleep 300 & echo $!); env -i sleep 300 & echo $! $$ held; exec env -i sleep 300";
         using var holder = new NodeProcess(_cluster.Root, "lock", "killed", "--", "sh", "-c", Script);
         string output = Eventually.Holds(() => holder.Output, text => text.Contains("held", StringComparison.Ordinal), Timeout);
-        string[] processes = output.Split((char[])[' ', '\n'])[..3];
+        string[] processes = output.Split((char[])[' ', '\n'])[..4];
         Assert.Equal(processes, processes.Where(IsRunning));
 
         holder.Kill();

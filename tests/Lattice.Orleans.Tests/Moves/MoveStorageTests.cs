@@ -241,12 +241,25 @@ public sealed class MoveStorageTests(LatticeFixture lattice) : IAsyncLifetime
         Assert.Contains("has changes that its log of LogStorage lacks", refused.Message, StringComparison.Ordinal);
 
         Task RaiseAsync() => Grains.GetGrain<ILedgerGrain>("ann").AddAsync(new Cart());
+    }
 
-        static void WithLogStorage(ISiloBuilder silo)
+    [Fact]
+    public async Task A_silo_warns_of_a_grain_that_begins_empty_although_it_has_a_log()
+    {
+        await DeployAsync(WithLogStorage);
+        await Grains.GetGrain<ILedgerGrain>("ann").AddAsync(new Cart());
+        await DeployAsync(silo =>
         {
-            silo.AddLogStorageBasedLogConsistencyProvider("ledgers");
+            silo.AddLatticeLogConsistencyProvider("ledgers", options => options.ContinueLogStorage = false);
             Array.ForEach(Storages, name => silo.AddLatticeGrainStorage(name));
-        }
+        });
+
+        Assert.Equal(0, (await Grains.GetGrain<ILedgerGrain>("new").GetAsync()).Version);
+        Assert.Equal(0, (await Grains.GetGrain<ILedgerGrain>("ann").GetAsync()).Version);
+
+        SiloWarnings warnings = Silo.GetRequiredService<SiloWarnings>();
+        await Eventually.HoldsAsync(() => warnings.Texts is not null, OrderApplication.Timeout, "the silo warns");
+        Assert.Contains("ledger/ann has begun empty, without the 1 events", Assert.Single(warnings.Texts!), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -330,6 +343,12 @@ public sealed class MoveStorageTests(LatticeFixture lattice) : IAsyncLifetime
     {
         silo.AddLatticeLogConsistencyProvider("ledgers");
         Array.ForEach(Storages, name => silo.AddLatticeGrainStorage(name, configure));
+    }
+
+    private static void WithLogStorage(ISiloBuilder silo)
+    {
+        silo.AddLogStorageBasedLogConsistencyProvider("ledgers");
+        Array.ForEach(Storages, name => silo.AddLatticeGrainStorage(name));
     }
 
     private ICartGrain Cart(string key) => Grains.GetGrain<ICartGrain>(key);
