@@ -7,27 +7,34 @@ namespace Lattice.Cli.Commands;
 
 /// <summary>
 /// Kills a command if this process is killed, since its lock expires then. The guard is a shell that waits for a pipe from this process.
-/// On Linux it finds the command's processes by their parents, and those whose parent has ended by two marks that they inherit: a variable,
-/// which a process may clear, and a limit, which a lock inside of the command replaces.
+/// On Linux it finds the command's processes by their parents. Those whose parent has ended are in a list that it gets every second, or
+/// have one of two marks that they inherit: a variable, which a process may clear, and a limit, which a lock inside of the command
+/// replaces.
 /// </summary>
 internal sealed partial class CommandGuard : IDisposable
 {
-    // The first line of input is the command's process id. A second one says that this process is done with the command.
+    // Each line of input lists the command's processes as ID:START, where the time of the start tells whether the id was used again.
+    // All are stopped before any is killed, so that none loses its parent.
     private const string Script = """
         exec >/dev/null 2>&1
         trap '' HUP INT QUIT TERM USR1 USR2
-        read -r command
-        read -r ended && exit
-        find_processes() { grep -l "$1" "$2" /proc/[0-9]*/"$3" | cut -d/ -f3; }
-        kill_tree() {
-            kill -STOP "$1" || return
-            for child in $(find_processes -x "PPid:.$1" status); do kill_tree "$child"; done
-            kill -KILL "$1"
-        }
-        kill_tree "$command"
-        for orphan in $(find_processes -zx "$1" environ) $(find_processes -E "^Max file locks +$2 " limits); do
-            kill_tree "$orphan"
+        PATH=/usr/bin:/bin:$PATH
+        while read -r line; do
+            [ "$line" != ended ] || exit
+            listed=$line
         done
+        find_processes() { grep -l "$1" "$2" /proc/[0-9]*/"$3" | cut -d/ -f3; }
+        has_start() { [ -z "$2" ] || { read -r stat <"/proc/$1/stat" && set -- "$2" ${stat##*) } && [ "$1" = "${21}" ]; }; }
+        next=$(find_processes -zx "$1" environ; find_processes -E "^Max file locks +$2 " limits)
+        for process in $listed; do
+            has_start "${process%:*}" "${process#*:}" && next="$next ${process%:*}"
+        done
+        while [ -n "$next" ]; do
+            kill -STOP $next
+            stopped="$stopped $next"
+            next=$(find_processes -xE "PPid:.($(echo $next | tr ' ' '|'))" status)
+        done
+        kill -KILL $stopped
         """;
 
     // RLIMIT_LOCKS, which Linux shows for each process, but does not enforce.
@@ -63,13 +70,14 @@ internal sealed partial class CommandGuard : IDisposable
         }
     }
 
-    public void Watch(Process command) => Send(command.Id.ToString(CultureInfo.InvariantCulture));
+    /// <param name="processes">The processes of the command, each with the time of its start; that is empty if it is unknown.</param>
+    public void Watch(IEnumerable<(int Id, string Start)> processes) =>
+        Send(string.Join(' ', processes.Select(process => string.Create(CultureInfo.InvariantCulture, $"{process.Id}:{process.Start}"))));
 
     /// <summary>Ends the guard. Processes that the command has left behind continue.</summary>
     public void Dispose()
     {
-        // Two lines, because the command may not have started.
-        Send("ended\nended");
+        Send("ended");
         _shell.Dispose();
     }
 

@@ -15,10 +15,12 @@ internal sealed partial class SupervisedCommand : IDisposable
     private const int SigTerm = 15;
     private const int SignalExitBase = 128;
     private const int SetChildSubreaper = 36;
+    private const int StartField = 19;
 
     // Shorter than the time after which TerminationSignals ends this process.
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan ListInterval = TimeSpan.FromSeconds(1);
 
     private readonly List<PosixSignalRegistration> _registrations = [];
     private readonly Process _child;
@@ -53,7 +55,7 @@ internal sealed partial class SupervisedCommand : IDisposable
             _child = Process.Start(start)!;
         }
 
-        guard?.Watch(_child);
+        guard?.Watch([(_child.Id, StartOf(_child.Id))]);
     }
 
     /// <summary>Waits for the program, and returns its exit code. If it was interrupted, its processes have ended, too.</summary>
@@ -61,7 +63,12 @@ internal sealed partial class SupervisedCommand : IDisposable
     /// <param name="kill">Kills them at once.</param>
     public async Task<int> WaitAsync(CancellationToken stop, CancellationToken kill)
     {
-        await _child.WaitForExitAsync(kill).WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Task ended = _child.WaitForExitAsync(kill).WaitAsync(stop);
+        while (await Task.WhenAny(ended, Task.Delay(ListInterval, CancellationToken.None)) != ended)
+        {
+            _guard?.Watch(Running().Select(process => (process, StartOf(process))));
+        }
+
         if (
             _child.HasExited
             && _child.ExitCode <= SignalExitBase
@@ -105,19 +112,22 @@ internal sealed partial class SupervisedCommand : IDisposable
     }
 
     /// <summary>Returns the parent of a process; 0 if the process has ended.</summary>
-    private static int ParentOf(int process)
+    private static int ParentOf(int process) =>
+        StatusOf(process) is [not "Z", var parent, ..] ? int.Parse(parent, CultureInfo.InvariantCulture) : 0;
+
+    private static string StartOf(int process) => StatusOf(process).ElementAtOrDefault(StartField) ?? "";
+
+    /// <summary>Returns the fields after the name in <c>/proc/ID/stat</c>: state, parent, and so on. None after its end.</summary>
+    private static string[] StatusOf(int process)
     {
         try
         {
-            // pid (name) state ppid …
             string stat = File.ReadAllText($"/proc/{process}/stat");
-            return stat[(stat.LastIndexOf(')') + 1)..].Split(' ') is [_, not "Z", var parent, ..]
-                ? int.Parse(parent, CultureInfo.InvariantCulture)
-                : 0;
+            return stat[(stat.LastIndexOf(')') + 1)..].Split(' ', StringSplitOptions.RemoveEmptyEntries);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return 0;
+            return [];
         }
     }
 

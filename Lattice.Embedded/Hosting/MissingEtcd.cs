@@ -22,7 +22,8 @@ internal sealed partial class MissingEtcd(NodeInfo self, ILogger<MissingEtcd> lo
     public string? Absence => Volatile.Read(ref _wasAskedByPeer) == 1 ? Remedy : null;
 
     private string Remedy =>
-        $"Node {self.Node} cannot serve etcd's keys, because its application lacks the package LatticeKv.Hosting. Add it on all nodes.";
+        $"Node {self.Node} cannot serve etcd's keys, because its application lacks the package LatticeKv.Hosting. Add it on all nodes. "
+        + "Until then, 'lattice admin transfer-leadership N' lets another node lead.";
 
     public long? BytesOf(TokenRecord token) => null;
 

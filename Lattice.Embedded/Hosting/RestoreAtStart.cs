@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Lattice.Core.Disk;
 using Lattice.Core.Startup;
 using Lattice.Node.LifeCycle;
@@ -14,10 +13,11 @@ internal sealed class RestoreAtStart(NodeSettings settings, IDisk disk)
 {
     private const int MaxBytes = 64;
 
-    private static readonly string ThisProcess = Guid.NewGuid().ToString("N");
+    // In place of the id, from a refusal until the next start. That may be in another process, and may ignore the refusal.
+    private const string Refused = "refused";
+    private const string StartedAfterRefusal = "started";
 
-    // The marks for which this process was refused. An application may catch that, and start anyway.
-    private static readonly ConcurrentDictionary<string, bool> Refused = new(StringComparer.Ordinal);
+    private static readonly string ThisProcess = Guid.NewGuid().ToString("N");
 
     private string Mark => Path.Combine(settings.Storage.DataDirectory, "restored-at-start");
 
@@ -32,7 +32,7 @@ internal sealed class RestoreAtStart(NodeSettings settings, IDisk disk)
     {
         if (HasRunSinceEarlierRestore)
         {
-            Refused[Mark] = true;
+            disk.ReplaceText(Mark, Refused);
             throw new RestoreException(
                 $"The application has restored node {settings.Node} at its last start too. A restore at every start would discard the "
                     + "writes since the backup each time. Nothing was changed. Call RestoreAsync only when an operator asks for it. "
@@ -46,7 +46,11 @@ internal sealed class RestoreAtStart(NodeSettings settings, IDisk disk)
     /// <summary>Call it before the node opens its data.</summary>
     public void NoteStart()
     {
-        if (HasRunSinceEarlierRestore && !Refused.ContainsKey(Mark))
+        if (disk.ReadText(Mark, MaxBytes) == Refused)
+        {
+            disk.ReplaceText(Mark, StartedAfterRefusal);
+        }
+        else if (HasRunSinceEarlierRestore)
         {
             disk.Delete(Mark);
         }

@@ -14,6 +14,10 @@ namespace Lattice.Orleans.Journals;
 internal sealed class FormerLog<TEvent>(IGrainStorage? storage, string name, GrainId grain, SiloWarnings warnings)
     where TEvent : class
 {
+    private string Dismissal =>
+        $"To end this warning, delete the record of the state '{name}' in the grain storage. "
+        + "Do not call ClearLogAsync, which clears the journal";
+
     public async Task<List<TEvent>> ReadAsync()
     {
         if (storage is null)
@@ -45,9 +49,8 @@ internal sealed class FormerLog<TEvent>(IGrainStorage? storage, string name, Gra
         {
             warnings.AddOneOfMany(
                 $"log {name}",
-                $"The grain {grain} has begun empty, without the {events.Count} events in its log of LogStorage, because ContinueLogStorage "
-                    + "is false. Set it to true, so that grains without a journal take their logs over. To give the events up, clear the "
-                    + $"state '{name}' of the grain"
+                $"The grain {grain} has begun empty, without the {events.Count} events in its log of LogStorage, because "
+                    + $"ContinueLogStorage is false. Set it to true, so that grains without a journal take their logs over. {Dismissal}"
             );
         }
     }
@@ -56,14 +59,14 @@ internal sealed class FormerLog<TEvent>(IGrainStorage? storage, string name, Gra
     public async Task WarnIfAheadOfAsync(GrainJournal journal)
     {
         int logged = (await ReadAsync().ConfigureAwait(true)).Count;
-        int missing = logged == 0 ? 0 : logged - await journal.CountInitialEventsAsync().ConfigureAwait(true);
-        if (missing > 0)
+        int takenOver = logged == 0 ? 0 : await journal.CountInitialEventsAsync().ConfigureAwait(true);
+        if (logged != takenOver)
         {
             warnings.AddOneOfMany(
                 $"log {name}",
-                $"The journal of the grain {grain} lacks the last {missing} of the {logged} events in its log of LogStorage, which a silo "
-                    + "with that provider has written after the switch. Stop such silos, raise the missing events again, and clear the "
-                    + $"state '{name}' of the grain"
+                $"The journal of the grain {grain} began with {takenOver} events, and its log of LogStorage has {logged}. "
+                    + "Either a silo with that provider has changed the log after the switch, or ContinueLogStorage was false. "
+                    + $"Stop such silos, and raise the missing events again. {Dismissal}"
             );
         }
     }

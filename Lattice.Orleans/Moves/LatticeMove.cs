@@ -23,7 +23,7 @@ public sealed class LatticeMove
     public Task<MoveReport> CopyAsync(FormerStore store, CancellationToken cancellation = default) =>
         RunAsync(store, copies: true, cancellation);
 
-    /// <summary>Checks that each state and reminder has been copied, and is unchanged in the former store. Writes nothing.</summary>
+    /// <summary>Checks that each state and reminder has been copied, and is unchanged in the former store. Changes none.</summary>
     public Task<MoveReport> CompareAsync(FormerStore store, CancellationToken cancellation = default) =>
         RunAsync(store, copies: false, cancellation);
 

@@ -2,6 +2,7 @@ using System.Data.Common;
 using System.IO.Hashing;
 using System.Reflection;
 using System.Text;
+using Lattice.Client;
 using Lattice.Orleans.Indexes;
 using Lattice.Orleans.Journals;
 using Lattice.Orleans.States;
@@ -34,6 +35,8 @@ internal sealed class MoveRun(LatticeGrainStorage[] storages, MovedKinds kinds, 
 
     public async Task RunAsync(FormerStore store, string service, CancellationToken cancellation)
     {
+        await Task.WhenAll(storages.Where(_ => copies).Select(storage => storage.Former!.NoteBeginAsync(cancellation)))
+            .ConfigureAwait(false);
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = Concurrency, CancellationToken = cancellation };
         await Parallel.ForEachAsync(store.ListAsync(service, kinds, cancellation), parallel, HandleAsync).ConfigureAwait(false);
         foreach (LatticeGrainStorage storage in storages)
@@ -46,9 +49,16 @@ internal sealed class MoveRun(LatticeGrainStorage[] storages, MovedKinds kinds, 
 
         // Storages with another former provider may move from another store.
         string[] providers = [.. storages.Where(storage => _hasAll.ContainsKey(storage.Name)).Select(storage => storage.Former!.Name)];
-        foreach (LatticeGrainStorage storage in storages.Where(storage => copies && providers.Contains(storage.Former!.Name)))
+        foreach (LatticeGrainStorage storage in storages.Where(storage => providers.Contains(storage.Former!.Name)))
         {
-            await storage.Former!.SetFinishedAsync(_hasAll.GetValueOrDefault(storage.Name, true), cancellation).ConfigureAwait(false);
+            try
+            {
+                await storage.Former!.SetFinishedAsync(_hasAll.GetValueOrDefault(storage.Name, true), cancellation).ConfigureAwait(false);
+            }
+            catch (LatticeAccessException) when (!copies)
+            {
+                // A comparison also works with a token that only reads.
+            }
         }
     }
 

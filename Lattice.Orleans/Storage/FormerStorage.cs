@@ -105,12 +105,18 @@ internal sealed class FormerStorage(
 
     public async Task SetFinishedAsync(bool isFinished, CancellationToken cancellation)
     {
+        if (await IsFinishedAsync(cancellation).ConfigureAwait(false) == isFinished)
+        {
+            return;
+        }
+
         ILatticeClient lattice = await states.ConnectAsync().ConfigureAwait(false);
         Operation write = isFinished ? Operation.Put(_finished, "1"u8.ToArray()) : Operation.Delete(_finished);
         await lattice.ExecuteAsync(new Command([], [write]), cancellation).ConfigureAwait(false);
     }
 
-    private async Task NoteBeginAsync(CancellationToken cancellation)
+    /// <summary>From now on, a silo without <c>MoveFrom</c> refuses the states that Lattice lacks, until the move is finished.</summary>
+    public async Task NoteBeginAsync(CancellationToken cancellation)
     {
         if (_hasBegun)
         {

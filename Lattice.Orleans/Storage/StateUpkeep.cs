@@ -24,11 +24,15 @@ internal sealed partial class StateUpkeep : Upkeep
     private readonly ILogger _logger;
     private readonly SiloWarnings _warnings;
     private readonly List<Target> _targets = [];
+    private readonly Lazy<FormerStorage[]> _moves;
 
     public StateUpkeep(IServiceProvider services, ILogger<StateUpkeep> logger)
         : base("its states", logger)
     {
         (_clients, _logger) = (services.GetRequiredService<ProviderClients>(), logger);
+        _moves = new(() =>
+            [.. services.GetKeyedServices<LatticeGrainStorage>(KeyedService.AnyKey).Select(s => s.Former).OfType<FormerStorage>()]
+        );
         _warnings = services.GetRequiredService<SiloWarnings>();
         _cluster = services.GetRequiredService<IOptions<ClusterOptions>>().Value;
         foreach (DataProvider provider in services.GetServices<DataProvider>())
@@ -50,6 +54,7 @@ internal sealed partial class StateUpkeep : Upkeep
     protected override async Task<TimeSpan> StepAsync(CancellationToken cancellation)
     {
         await Task.WhenAll(_targets.Select(target => StepAsync(target, cancellation))).ConfigureAwait(false);
+        await Task.WhenAll(_moves.Value.Select(move => move.NoteBeginAsync(cancellation))).ConfigureAwait(false);
         return Announcer.Interval;
     }
 
@@ -80,6 +85,12 @@ internal sealed partial class StateUpkeep : Upkeep
         if (added.Length > 0)
         {
             layout = layout with { States = [.. known.Where(state => !Array.Exists(added, state.IsSameKind)), .. added] };
+        }
+
+        // Status finds an application by its layout. One that has only journals would have none.
+        if (layout.Version == 0 && _warnings.Texts is not null)
+        {
+            layout = layout with { };
         }
 
         string self = $"'{target.Announcer.Plain.Application}' with the ClusterId '{_cluster.ClusterId}'";

@@ -6,13 +6,14 @@ using Lattice.Orleans.States;
 using Lattice.Protocol.Applications;
 using Microsoft.Extensions.Logging;
 using Orleans.EventSourcing.LogStorage;
+using Orleans.EventSourcing.StateStorage;
 using Orleans.Transactions;
 
 namespace Lattice.Orleans.Storage;
 
 /// <summary>
 /// Refuses to read a state that would be empty or outdated, because the application has removed the provider that has it. Orleans asks a
-/// grain storage for transactional states and for the logs of LogStorage too.
+/// grain storage for transactional states, the logs of LogStorage and the states of StateStorage too.
 /// </summary>
 internal sealed class StatesElsewhere(string storage, StateRecords states, SiloWarnings warnings)
 {
@@ -20,14 +21,17 @@ internal sealed class StatesElsewhere(string storage, StateRecords states, SiloW
 
     /// <summary>Whether Orleans reads a state with this holder in place of another provider.</summary>
     public static bool MayBeOfOtherProvider<T>(IGrainState<T> holder) =>
-        (Is(typeof(T), typeof(TransactionalStateRecord<>)) || Is(typeof(T), typeof(LogStateWithMetaData<>)))
-        && !Is(holder.GetType(), typeof(InspectedState<>));
+        (
+            Is(typeof(T), typeof(TransactionalStateRecord<>))
+            || Is(typeof(T), typeof(LogStateWithMetaData<>))
+            || Is(typeof(T), typeof(GrainStateWithMetaData<>))
+        ) && !Is(holder.GetType(), typeof(InspectedState<>));
 
     /// <exception cref="InvalidOperationException">The transactional storage has the state, or a journal is ahead.</exception>
     public Task RequireNotInOtherProviderAsync<T>(StateId id, CancellationToken cancellation) =>
         Is(typeof(T), typeof(TransactionalStateRecord<>))
             ? RequireNoTransactionalStateAsync(id, cancellation)
-            : RequireNoLaterJournalAsync(id, cancellation);
+            : RequireNoLaterJournalAsync(id, isLog: Is(typeof(T), typeof(LogStateWithMetaData<>)), cancellation);
 
     /// <summary>Call it for a state without a record, in a storage without <c>MoveFrom</c>.</summary>
     /// <exception cref="InvalidOperationException">A former storage may have the state.</exception>
@@ -74,23 +78,40 @@ internal sealed class StatesElsewhere(string storage, StateRecords states, SiloW
         }
     }
 
-    private async Task RequireNoLaterJournalAsync(StateId id, CancellationToken cancellation)
+    private async Task RequireNoLaterJournalAsync(StateId id, bool isLog, CancellationToken cancellation)
     {
         byte[] prefix = GrainKeys.PrefixOfJournal(states.Service, id.Grain);
-        if (await TryGetAsync(GrainKeys.HeadOfJournal(prefix), cancellation).ConfigureAwait(false) is not { } head)
+        if (
+            await TryGetAsync(GrainKeys.HeadOfJournal(prefix), cancellation).ConfigureAwait(false) is { } head
+            && !(isLog && await TryReturnToLogAsync(id, prefix, head, cancellation).ConfigureAwait(false))
+        )
         {
-            return;
-        }
-
-        LatticeRecord? takenOver = await TryGetAsync(GrainKeys.InitialOfJournal(prefix), cancellation).ConfigureAwait(false);
-        if (head.Text != $"0 {takenOver?.Text ?? "0"}")
-        {
+            string former = isLog ? "log of LogStorage" : "state of StateStorage";
             throw Refusal(
                 id.Name,
-                $"The journal of the grain {id.Grain} has changes that its log of LogStorage lacks. Use AddLatticeLogConsistencyProvider "
-                    + $"again. To give these changes up, delete the records with the prefix '{Encoding.UTF8.GetString(prefix)}'."
+                $"The journal of the grain {id.Grain} has changes that its {former} lacks. "
+                    + "Use AddLatticeLogConsistencyProvider again. To give these changes up, delete the records with the prefix "
+                    + $"'{Encoding.UTF8.GetString(prefix)}'."
             );
         }
+    }
+
+    /// <summary>
+    /// Ends a journal that is only a copy of the log, which may change from now on. A later activation with Lattice's provider takes the
+    /// log over again. Returns false if the journal has more than the log.
+    /// </summary>
+    private async Task<bool> TryReturnToLogAsync(StateId id, byte[] journal, LatticeRecord head, CancellationToken cancellation)
+    {
+        (byte[] headKey, byte[] initialKey) = (GrainKeys.HeadOfJournal(journal), GrainKeys.InitialOfJournal(journal));
+        LatticeRecord? takenOver = await TryGetAsync(initialKey, cancellation).ConfigureAwait(false);
+        if (head.Text != $"0 {takenOver?.Text}" || (await states.ReadAsync(id, cancellation).ConfigureAwait(false)).Bytes is null)
+        {
+            return false;
+        }
+
+        ILatticeClient lattice = await states.ConnectAsync().ConfigureAwait(false);
+        var end = new Command([Condition.HasRevision(headKey, head.Revision)], [Operation.Delete(headKey), Operation.Delete(initialKey)]);
+        return (await lattice.ExecuteAsync(end, cancellation).ConfigureAwait(false)).Status == CommandStatus.Done;
     }
 
     /// <summary>A restore of some records deletes the mark of a finished move. That must not reopen a move that is over.</summary>

@@ -13,6 +13,7 @@ namespace Lattice.EndToEnd.Tests;
 public sealed class ApplicationsCommandTests
 {
     private const string Silo = "shop/silos/blue/10.0.0.1:11111@5/states-0";
+    private const string StreamsOfSilo = "shop/silos/blue/10.0.0.1:11111@5/streams-events";
     private const string Announcement = """{"format":1,"application":"Shop","warnings":["Cart has no Tip."]}""";
     private const string Layout = """
         {"format":1,"version":3,"states":[{"storage":"Default","name":"items","grain":"cart"}],
@@ -66,6 +67,9 @@ public sealed class ApplicationsCommandTests
             """[{"number":1,"length":4,"deadLetters":0,"behind":["mail"],"oldestEvent":"2026-01-01T00:00:00+00:00"}]""",
             streams.GetProperty("queues").GetRawText()
         );
+
+        await client.DeleteAsync(StreamsOfSilo);
+        Assert.Contains("no running silo has that provider", Run("show"), StringComparison.Ordinal);
 
         string Run(params string[] arguments)
         {
@@ -153,6 +157,7 @@ public sealed class ApplicationsCommandTests
 
     private static async Task StoreProvidersRecordsAsync(LatticeClient client)
     {
+        await client.PutAsync(StreamsOfSilo, """{"format":1,"application":"Shop"}""");
         var kept = new ArrayBufferWriter<byte>();
         kept.Write("event"u8);
         EventTime.Append(kept, new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero));

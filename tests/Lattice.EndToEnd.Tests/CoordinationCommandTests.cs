@@ -66,12 +66,15 @@ public sealed class CoordinationCommandTests(OneNode shared)
         Assert.Empty(File.Exists(status) ? File.ReadAllText(status) : "");
     }
 
-    [Fact]
-    public void No_process_of_a_command_outlives_a_killed_holder_of_the_lock()
+    [Theory]
+    [InlineData("(setsid env -i sleep 300 & echo $!)")]
+    // It has none of the marks, as under 'su -'. The guard learns of it within a second.
+    [InlineData("(setsid env -i prlimit --locks=unlimited sleep 300 & echo $!); sleep 3")]
+    public void No_process_of_a_command_outlives_a_killed_holder_of_the_lock(string daemon)
     {
-        const string Script =
-            "(sleep 300 & echo $!); (setsid env -i sleep 300 & echo $!); env -i sleep 300 & echo $! $$ held; exec env -i sleep 300";
-        using var holder = new NodeProcess(_cluster.Root, "lock", "killed", "--", "sh", "-c", Script);
+        string script = $"PATH=/usr/bin:/bin; (sleep 300 & echo $!); {daemon}; env -i sleep 300 & echo $! $$ held; exec env -i sleep 300";
+        string[] lattice = ["PATH=/none", $"LATTICE_ROOT={_cluster.Root}", LatticeBinary.Path];
+        using var holder = NodeProcess.OfProgram("env", [.. lattice, "lock", $"killed-{daemon.Length}", "--", "/bin/sh", "-c", script]);
         string output = Eventually.Holds(() => holder.Output, text => text.Contains("held", StringComparison.Ordinal), Timeout);
         string[] processes = output.Split((char[])[' ', '\n'])[..4];
         Assert.Equal(processes, processes.Where(IsRunning));

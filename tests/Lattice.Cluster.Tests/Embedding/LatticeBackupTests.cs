@@ -52,7 +52,7 @@ public sealed class LatticeBackupTests : IDisposable
     {
         await RestoreInEarlierProcessAsync();
 
-        for (int start = 0; start < 2; start++)
+        for (int start = 0; start < 3; start++)
         {
             await StartAndStopAsync();
             IOException refusal = await Assert.ThrowsAnyAsync<IOException>(() => LatticeBackup.RestoreAsync(Configure, BackupFile));

@@ -1,6 +1,7 @@
 using Lattice.Orleans.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.EventSourcing.LogStorage;
+using Orleans.EventSourcing.StateStorage;
 using Orleans.Persistence;
 using Orleans.Serialization;
 using Orleans.Storage;
@@ -219,28 +220,100 @@ public sealed class MoveStorageTests(LatticeFixture lattice) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_silo_warns_of_events_that_LogStorage_has_stored_after_the_switch_and_refuses_a_log_that_is_behind()
+    public async Task A_silo_warns_of_events_that_LogStorage_has_stored_in_another_storage_after_the_switch()
     {
-        await DeployAsync(WithLogStorage);
+        await BeginAsync(FormerDatabase.Redis);
         await RaiseAsync();
-        await DeployAsync(silo => AddLattice(silo, _ => { }));
+        await DeployAsync(WithJournals);
         Assert.Equal(1, (await Grains.GetGrain<ILedgerGrain>("ann").GetAsync()).Version);
-        await DeployAsync(WithLogStorage);
+        await DeployOldAsync();
         await RaiseAsync();
 
-        await DeployAsync(silo => AddLattice(silo, _ => { }));
+        await DeployAsync(WithJournals);
         await RaiseAsync();
 
         SiloWarnings warnings = Silo.GetRequiredService<SiloWarnings>();
         await Eventually.HoldsAsync(() => warnings.Texts is not null, OrderApplication.Timeout, "the silo warns");
-        Assert.Contains("ledger/ann lacks the last 1 of the 2 events", Assert.Single(warnings.Texts!), StringComparison.Ordinal);
-        InvalidOperationException refused = await Assert.ThrowsAsync<InvalidOperationException>(() =>
-            Silo.GetRequiredKeyedService<IGrainStorage>("Default")
-                .ReadStateAsync(typeof(LedgerGrain).FullName!, GrainId.Create("ledger", "ann"), new LogStateWithMetaDataAndETag<Cart>())
+        Assert.Contains(
+            "ledger/ann began with 1 events, and its log of LogStorage has 2",
+            Assert.Single(warnings.Texts!),
+            StringComparison.Ordinal
         );
-        Assert.Contains("has changes that its log of LogStorage lacks", refused.Message, StringComparison.Ordinal);
 
         Task RaiseAsync() => Grains.GetGrain<ILedgerGrain>("ann").AddAsync(new Cart());
+
+        void WithJournals(ISiloBuilder silo) =>
+            Array.ForEach(Storages, name =>
+                _former.AddStorage(name == "Default" ? silo.AddLatticeLogConsistencyProvider("ledgers") : silo, name)
+            );
+    }
+
+    [Fact]
+    public async Task A_journal_follows_a_log_that_has_changed_after_a_return_and_other_providers_cannot_hide_its_own_events()
+    {
+        await DeployAsync(WithLogStorage);
+        await Ledger().AddAsync(new Cart { Reminders = 1 }, new Cart { Reminders = 2 });
+        await DeployAsync(silo => AddLattice(silo, _ => { }));
+        Assert.Equal(2, (await Ledger().GetAsync()).Version);
+        await DeployAsync(WithLogStorage);
+        await Ledger().ClearAsync();
+        await Ledger().AddAsync(new Cart { Reminders = 3 });
+
+        await DeployAsync(silo => AddLattice(silo, _ => { }));
+        await Ledger().AddAsync(new Cart { Reminders = 4 });
+
+        int[] events = await Ledger().EventsAsync(0, 2);
+        Assert.Equal([3, 4], events);
+        Assert.Contains(
+            "its log of LogStorage lacks",
+            await RefusalAsync(new LogStateWithMetaDataAndETag<Cart>()),
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "its state of StateStorage lacks",
+            await RefusalAsync(new GrainStateWithMetaDataAndETag<Cart>()),
+            StringComparison.Ordinal
+        );
+
+        ILedgerGrain Ledger() => Grains.GetGrain<ILedgerGrain>("ann");
+
+        async Task<string> RefusalAsync<T>(IGrainState<T> state) =>
+            (
+                await Assert.ThrowsAsync<InvalidOperationException>(() =>
+                    Silo.GetRequiredKeyedService<IGrainStorage>("Default")
+                        .ReadStateAsync(typeof(LedgerGrain).FullName!, GrainId.Create("ledger", "ann"), state)
+                )
+            ).Message;
+    }
+
+    [Fact]
+    public async Task A_move_is_unfinished_from_its_first_copy_until_a_comparison_finds_every_state()
+    {
+        await BeginAsync(FormerDatabase.Redis);
+        await Cart("ann").PutAsync("milk");
+        await DeployMovingAsync();
+        await Move.CopyAsync(FormerStore.Redis(AsyncEnumerable.Empty<string>()));
+        await AssertRefusedAsync("ann");
+
+        await DeployMovingAsync();
+        await ItemsAsync("ann");
+        AssertCanBeSwitchedOff(await Move.CompareAsync(_former.Store()), states: 1);
+        await DeployAsync(silo => AddLattice(silo, _ => { }));
+        Assert.Equal(["milk", ""], await ItemsAsync("ann", "new"));
+
+        await DeployOldAsync();
+        await Cart("bob").PutAsync("tea");
+        await DeployMovingAsync();
+        await ItemsAsync("joe");
+        Assert.False((await Move.CompareAsync(_former.Store())).CanBeSwitchedOff);
+        await AssertRefusedAsync("bob");
+
+        async Task AssertRefusedAsync(string key)
+        {
+            await DeployAsync(silo => AddLattice(silo, _ => { }));
+            Exception refused = await Assert.ThrowsAnyAsync<Exception>(() => ItemsAsync(key));
+            Assert.Contains("may still be in the storage 'former'", $"{refused}", StringComparison.Ordinal);
+        }
     }
 
     [Fact]
