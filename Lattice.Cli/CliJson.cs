@@ -23,6 +23,7 @@ namespace Lattice.Cli;
 )]
 [JsonSerializable(typeof(DevRuntime))]
 [JsonSerializable(typeof(StatusReport))]
+[JsonSerializable(typeof(StandbyReport))]
 [JsonSerializable(typeof(RecordReport))]
 [JsonSerializable(typeof(ChangeReport))]
 [JsonSerializable(typeof(LeaseReport))]

@@ -26,9 +26,11 @@ internal static class UsageReport
             using var help = new StringWriter();
             parsed.CommandResult.Command.Parse(["--help"]).Invoke(new InvocationConfiguration { Output = help, Error = shell.Error });
 
-            // Without description and options, so that the list of commands fits a screen.
+            // Only the list of commands, so that it fits a screen.
             string[] sections = help.ToString().ReplaceLineEndings("\n").Split("\n\n");
-            shell.Out.WriteLine(string.Join("\n\n", sections.Where(s => s.Split(':')[0] is not ("Description" or "Options"))).TrimEnd());
+            shell.Out.WriteLine(
+                string.Join("\n\n", sections.Where(s => s.Split(':')[0] is not ("Description" or "Usage" or "Options"))).TrimEnd()
+            );
             shell.Error.WriteLine($"lattice: Name one of the commands of '{name}'.");
             return ExitCodes.Usage;
         }

@@ -70,6 +70,13 @@ public static class SiloBuilderExtensions
     /// </summary>
     public static ISiloBuilder AddLattice(this ISiloBuilder silo, NodeSettings settings)
     {
+        if (settings.Standby.IsOn)
+        {
+            throw new OrleansConfigurationException(
+                $"{settings.File} has [standby] source, and only 'lattice start' runs a standby. This node would begin an empty cluster."
+            );
+        }
+
         silo.Services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, SecurityFilesStartCheck>();
         ServerFeatures.OfApplication.PrepareDatabaseAtStart(silo.Services, settings);
         silo.Services.AddSingleton<IPostConfigureOptions<LatticeClientOptions>, LocalGateway>();

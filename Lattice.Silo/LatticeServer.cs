@@ -10,11 +10,11 @@ using Lattice.Silo.Analysis;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Connections;
 using Lattice.Silo.Hosting;
-using Lattice.Silo.Logging;
 using Lattice.Silo.Membership;
 using Lattice.Silo.Monitoring;
 using Lattice.Silo.Page;
 using Lattice.Silo.Security;
+using Lattice.Silo.Standby;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Routing;
@@ -137,7 +137,7 @@ public static class LatticeServer
         try
         {
             PortCheck.Run(settings, errors, cancellation);
-            WebApplication app = await PrepareAsync(settings, process, cancellation).ConfigureAwait(false);
+            WebApplication app = await PrepareAfterStandbyAsync(settings, process, cancellation).ConfigureAwait(false);
             int exitCode = await RunAsync(settings, app, process, errors, cancellation).ConfigureAwait(false);
             if (exitCode == Diverged)
             {
@@ -224,7 +224,7 @@ public static class LatticeServer
             }
         }
 
-        if (fatal.Reason is (NodeStartException or AbandonedHistoryException) and var cannotRun)
+        if (fatal.Reason is (NodeStartException or AbandonedHistoryException) and var cannotRun && !process.Restarts.IsPlanned)
         {
             // The log has it too, but before the errors of an interrupted start.
             await errors.WriteLineAsync($"lattice: ERROR: {cannotRun.Message}").ConfigureAwait(false);
@@ -328,6 +328,28 @@ public static class LatticeServer
         await Task.Delay(ShutdownTimeout + ShutdownGrace, process.Deadlines, CancellationToken.None).ConfigureAwait(false);
     }
 
+    /// <summary>A node with <c>[standby]</c> first follows its source, unless it has the data of a cluster that goes on.</summary>
+    private static async Task<WebApplication> PrepareAfterStandbyAsync(
+        NodeSettings settings,
+        NodeProcess process,
+        CancellationToken cancellation
+    )
+    {
+        var standby = new StandbyHost(settings, process.Watchdog, process.MapMetrics);
+        for (AbandonedHistoryException? abandoned = null; ; )
+        {
+            await standby.RunIfDueAsync(abandoned, cancellation).ConfigureAwait(false);
+            try
+            {
+                return await PrepareAsync(settings, process, cancellation).ConfigureAwait(false);
+            }
+            catch (AbandonedHistoryException e) when (e.Promoted is not null && settings.Standby.IsOn)
+            {
+                abandoned = e;
+            }
+        }
+    }
+
     /// <summary>
     /// Opens the node's data and prepares the membership database in parallel. Both are slow because their code runs for the
     /// first time, and the cluster may lack a majority until this node is up.
@@ -360,20 +382,14 @@ public static class LatticeServer
 
     private static async Task<WebApplication> BuildAsync(NodeSettings settings, NodeProcess process, CancellationToken cancellation)
     {
-        // The node's file is the only configuration. The host must not read or watch files in the working directory.
-        WebApplicationBuilder builder = WebApplication.CreateSlimBuilder(
-            new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory, Args = ["--hostBuilder:reloadConfigOnChange=false"] }
-        );
-        NodeLogging.Configure(builder.Logging, settings);
+        WebApplicationBuilder builder = NodeBuilder.Create(settings);
         builder.Services.AddSingleton<ISystemdNotifier, SystemdNotifier>();
         builder.Services.AddSingleton<IHostLifetime, NodeLifetime>();
         builder.Services.AddSingleton(process.Watchdog);
         builder.Services.AddSingleton(process.Restarts).AddSingleton<IRestartPolicy>(process.Restarts);
         builder.Services.AddSingleton<IRebuildParticipant>(process.Analysis);
-        NodeTelemetry.AddTo(builder, settings);
         OperatorPage.AddTo(builder.Services);
         builder.Services.Configure<HostOptions>(o => o.ShutdownTimeout = ShutdownTimeout);
-        HttpEndpoint.Configure(builder, settings);
         builder.Host.UseOrleans(silo =>
         {
             silo.Services.AddSingleton(ClientMessageLimit.OfServer);

@@ -49,6 +49,7 @@
     - { name: Status page, href: page.md }
     - { name: Operations, href: operations/README.md }
     - { name: Continuous archive, href: operations/archive.md }
+    - { name: Standby in a second region, href: operations/standby.md }
     - { name: Scale out, href: operations/scaling.md }
     - { name: Software update, href: operations/software-update.md }
     - { name: Upgrades, href: upgrades.md }
@@ -61,6 +62,7 @@
     - { name: Verification, href: internals/verification.md }
     - { name: Formats and versions, href: internals/versions.md }
     - { name: Archive, href: internals/archive.md }
+    - { name: Standby, href: internals/standby.md }
     - { name: Wire formats, href: internals/wire-format.md }
     - { name: State format, href: internals/state-format.md }
     - { name: Layout of an application, href: internals/layout.md }

@@ -33,7 +33,7 @@ jobs:
           key: releases-${{ inputs.arguments }}-${{ hashFiles('tests/build-binary.sh', 'tests/Lattice.FormerClient/*.cs*') }}
       # Installs kube-apiserver, kubectl and Helm.
       - uses: mamba-org/setup-micromamba@v2
-        if: inputs.arguments == 'full etcd' || inputs.arguments == 'full kubernetes' || inputs.arguments == 'full archive' || inputs.arguments == 'full http'
+        if: inputs.arguments == 'full etcd' || inputs.arguments == 'full kubernetes' || inputs.arguments == 'full archive' || inputs.arguments == 'full standby' || inputs.arguments == 'full http'
         with:
           init-shell: none
       - name: .ci/run ${{ inputs.arguments }}

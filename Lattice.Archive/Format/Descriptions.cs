@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Lattice.Core.Consensus;
 using Lattice.Core.Histories;
 
 namespace Lattice.Archive.Format;
@@ -20,11 +21,14 @@ public enum TimelineCause
 
     /// <summary>Encryption was turned on. In version 0.4.0, also that it was turned off.</summary>
     Encryption,
+
+    /// <summary>A standby has taken the cluster's place. The header is the seal, or the first of the new cluster after it.</summary>
+    Promotion,
 }
 
 /// <summary>The first object of a timeline. Each snapshot has a copy. It is not encrypted, so that it outlasts every key.</summary>
 /// <param name="Id">Random. Binds the other objects to this timeline.</param>
-/// <param name="Replaces">The timeline that the same cluster has left for this one; 0: none.</param>
+/// <param name="Replaces">The timeline that the same cluster has left for this one, or that a seal ends; 0: none.</param>
 /// <param name="History">The history of all its entries; null if it began before the cluster had one.</param>
 public sealed record TimelineHeader(
     ulong Id,
@@ -34,14 +38,33 @@ public sealed record TimelineHeader(
     bool IsEncrypted,
     TimelineCause Cause,
     int Replaces,
-    History? History = null
+    History? History = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] Promotion? Promotion = null
 );
+
+/// <summary>What the seal of a target says beside the new history.</summary>
+/// <param name="UntilMs">The new cluster has every write that was acknowledged before this time.</param>
+/// <param name="IsComplete">Whether the primary had paused, so that the new cluster has all its writes.</param>
+/// <param name="Nodes">The nodes of the new cluster.</param>
+/// <param name="Target">Its archive; empty if it has none.</param>
+public sealed record Promotion(ulong UntilMs, bool IsComplete, int[] Nodes, string Target)
+{
+    /// <summary>Says where the later writes are.</summary>
+    public string DescribeTarget() => Target.Length == 0 ? "The new cluster has no archive." : $"The new cluster archives to {Target}.";
+}
+
+/// <summary>Asks the cluster that writes a timeline to pause, and the nodes of a standby to get ready.</summary>
+/// <param name="Seal">The number of the header that is to seal the target.</param>
+/// <param name="Participants">The nodes of the standby.</param>
+/// <param name="AtMs">The moment to promote; null: the end of the timeline.</param>
+public sealed record PromotionRequest(int Seal, Member[] Participants, ulong? AtMs);
 
 /// <summary>The last object of a snapshot.</summary>
 /// <param name="Parts">Number of the objects that make up its file.</param>
 /// <param name="LoggedBytes">The timeline's <see cref="Segment.LoggedBytes"/> when it was taken.</param>
 /// <param name="KeyId">The key of all its objects; 0: it is not encrypted, or version 0.4.0 wrote it.</param>
-public sealed record SnapshotManifest(int Parts, long Bytes, long LoggedBytes, ulong KeyId = 0);
+/// <param name="CompleteMs">It has every write that was acknowledged before this time; 0: a version up to 0.5.0 wrote it.</param>
+public sealed record SnapshotManifest(int Parts, long Bytes, long LoggedBytes, ulong KeyId = 0, ulong CompleteMs = 0);
 
 /// <summary>Names a snapshot of all groups.</summary>
 /// <param name="TakenMs">It has no later write.</param>
@@ -51,4 +74,5 @@ public readonly record struct SnapshotName(ulong TakenMs, long FirstSegment);
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, UseStringEnumConverter = true)]
 [JsonSerializable(typeof(TimelineHeader))]
 [JsonSerializable(typeof(SnapshotManifest))]
+[JsonSerializable(typeof(PromotionRequest))]
 internal sealed partial class ArchiveJson : JsonSerializerContext;

@@ -5,6 +5,19 @@ using Lattice.Protocol;
 
 namespace Lattice.Archive.Format;
 
+/// <summary>What a segment says about a promotion. The numbers are part of the format.</summary>
+[Flags]
+public enum SegmentMarks : byte
+{
+    None = 0,
+
+    /// <summary>The timeline has all acknowledged writes, and the cluster acknowledges no other until a segment lacks this mark.</summary>
+    Paused = 1,
+
+    /// <summary>A standby has written it, and no segment follows. It has no entries.</summary>
+    Closed = 2,
+}
+
 /// <summary>The next entries of all groups, and all that a writer needs to continue after them.</summary>
 public sealed record Segment
 {
@@ -24,6 +37,8 @@ public sealed record Segment
     public required ImmutableSortedDictionary<uint, LogPosition> Ends { get; init; }
 
     public IReadOnlyList<ArchivedEntry> Entries { get; init; } = [];
+
+    public SegmentMarks Marks { get; init; }
 
     internal static Segment Decode(long number, ReadOnlyMemory<byte> bytes)
     {
@@ -50,6 +65,7 @@ public sealed record Segment
             Incarnations = incarnations.ToImmutable(),
             Ends = ends.ToImmutable(),
             Entries = EntryCodec.ReadAll(ref reader, bytes),
+            Marks = reader.AtEnd ? SegmentMarks.None : (SegmentMarks)reader.U8(),
         };
         return reader.AtEnd ? segment : throw new InvalidDataException("is no segment");
     }
@@ -73,5 +89,9 @@ public sealed record Segment
         }
 
         EntryCodec.WriteAll(writer, Entries);
+        if (Marks != SegmentMarks.None)
+        {
+            writer.U8((byte)Marks);
+        }
     }
 }

@@ -18,8 +18,8 @@ public sealed class PointInTime(Timeline timeline, IDisk disk, string scratch, F
     // A consistent state may be earlier than the moment, by the difference of the leaders' clocks.
     private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(5);
 
-    // An entry waits for those of other groups until the archive is complete this far beyond it.
-    private static readonly TimeSpan LongestWaitForCause = TimeSpan.FromMinutes(1);
+    // Far enough for the cause of an entry, and for several segments, which may be a minute apart.
+    private const ulong LookAheadMs = 5 * 60_000;
 
     private readonly HashSet<(uint Group, ulong Index)> _invented = [];
     private long _bytes;
@@ -90,7 +90,7 @@ public sealed class PointInTime(Timeline timeline, IDisk disk, string scratch, F
     private void Advance(ClusterReplay replay, ulong untilMs, ulong completeMs)
     {
         replay.Advance(untilMs);
-        while (replay.FindInvented(untilMs, Moment.Before(completeMs, LongestWaitForCause)) is var (group, timeMs))
+        while (replay.FindInvented(untilMs, ClusterReplay.OverdueAt(completeMs)) is var (group, timeMs))
         {
             Warn?.Invoke(
                 $"At {Moment.Text(timeMs)}, group {group} has executed a step of a transaction whose earlier steps are in no group. "
@@ -119,9 +119,7 @@ public sealed class PointInTime(Timeline timeline, IDisk disk, string scratch, F
         int known = _invented.Count;
         try
         {
-            // Far enough for several segments, which may be a minute apart.
-            ulong laterMs = atMs + (5 * (ulong)LongestWaitForCause.TotalMilliseconds);
-            (await ReplayAsync(fetched, laterMs, changed: null)).State.Dispose();
+            (await ReplayAsync(fetched, atMs + LookAheadMs, changed: null)).State.Dispose();
         }
         catch (ArchiveException)
         {
@@ -139,25 +137,10 @@ public sealed class PointInTime(Timeline timeline, IDisk disk, string scratch, F
         {
             try
             {
-                SnapshotManifest manifest = await timeline.ReadAsync(snapshot);
-                var progress = new ReplayProgress(timeline.Header.Id, atMs, snapshot);
-                progress = Journal?.Continue(progress) ?? progress;
-                using IDiskFile file = disk.Open(SnapshotPath, disk.Exists(SnapshotPath) ? DiskFileMode.ReadWrite : DiskFileMode.Create);
-                file.Truncate(progress.Bytes);
-                while (progress.Parts < manifest.Parts)
-                {
-                    ReadOnlyMemory<byte> bytes = await timeline.ReadPartAsync(snapshot, progress.Parts);
-                    file.Write(progress.Bytes, bytes.Span);
-                    progress = progress with { Parts = progress.Parts + 1, Bytes = progress.Bytes + bytes.Length };
-                    if (Journal is not null)
-                    {
-                        file.Sync();
-                        Journal.Save(progress);
-                    }
-
-                    Progress?.Invoke(_bytes += bytes.Length, snapshot.TakenMs);
-                }
-
+                var download = new SnapshotDownload(timeline, disk, SnapshotPath) { Journal = Journal };
+                ReplayProgress progress = await download.RunAsync(snapshot, atMs, bytes =>
+                    Progress?.Invoke(_bytes += bytes, snapshot.TakenMs)
+                );
                 failures.ForEach(failure => Warn?.Invoke($"{failure} An older snapshot is used."));
                 return progress;
             }

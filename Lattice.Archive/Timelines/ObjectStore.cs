@@ -49,18 +49,12 @@ public sealed class ObjectStore(IArchiveTarget target, TimeProvider time, Cancel
         RetryAsync(() => RunAsync(token => target.ReadAsync(name, token)), DownloadAttempts, DownloadRetryTime, failed: null);
 
     /// <exception cref="ArchiveException">The object is missing, or <paramref name="decode"/> has rejected it.</exception>
-    internal async Task<T> ReadAsync<T>(string name, Func<byte[], T> decode)
-    {
-        byte[]? bytes = await FindAsync(name);
-        try
-        {
-            return decode(bytes ?? throw new InvalidDataException("is missing"));
-        }
-        catch (InvalidDataException e)
-        {
-            throw new ArchiveException($"The object {name} {e.Message}.", e);
-        }
-    }
+    internal async Task<T> ReadAsync<T>(string name, Func<byte[], T> decode) =>
+        Decode(name, await FindAsync(name) ?? throw new ArchiveException($"The object {name} is missing."), decode);
+
+    /// <summary>Like <see cref="ReadAsync"/>, but returns null for a missing object.</summary>
+    internal async Task<T?> FindAsync<T>(string name, Func<byte[], T> decode)
+        where T : class => await FindAsync(name) is { } bytes ? Decode(name, bytes, decode) : null;
 
     internal Task<IReadOnlyList<string>> ListAsync(string folder) => RunAsync(token => target.ListAsync(folder, token));
 
@@ -77,6 +71,18 @@ public sealed class ObjectStore(IArchiveTarget target, TimeProvider time, Cancel
             await target.DeleteAsync(name, token);
             return true;
         });
+
+    private static T Decode<T>(string name, byte[] bytes, Func<byte[], T> decode)
+    {
+        try
+        {
+            return decode(bytes);
+        }
+        catch (InvalidDataException e)
+        {
+            throw new ArchiveException($"The object {name} {e.Message}.", e);
+        }
+    }
 
     private static long[] NumbersAmong(IEnumerable<string> names) => [.. names.Select(NumberOf).OfType<long>().Order()];
 

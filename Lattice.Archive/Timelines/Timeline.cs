@@ -29,6 +29,9 @@ public sealed class Timeline(ObjectStore store, Func<ArchiveKeys> keys, int numb
 
     private string Parts => $"{number:D6}/parts";
 
+    /// <summary>The request for a promotion. It is encrypted like a segment, so only a holder of the key can pause the cluster.</summary>
+    public RequestObject Request => new(store, $"{number:D6}/promotion", (name, content) => Seal(name, content, compress: false), Open);
+
     /// <summary>Returns this timeline with the keys that it has now, whatever happens to the key file.</summary>
     public Timeline WithPresentKeys()
     {
@@ -51,6 +54,10 @@ public sealed class Timeline(ObjectStore store, Func<ArchiveKeys> keys, int numb
     }
 
     public Task<Segment> ReadAsync(long segment) => ReadAsync(NameOf(segment), bytes => Segment.Decode(segment, bytes));
+
+    /// <summary>Returns null if there is no such segment.</summary>
+    public Task<Segment?> FindAsync(long segment) =>
+        store.FindAsync(NameOf(segment), bytes => Segment.Decode(segment, Open(NameOf(segment), bytes)));
 
     /// <summary>Returns the number of the last segment; null if there is none.</summary>
     public async Task<long?> FindLastAsync()
@@ -218,6 +225,7 @@ public sealed class Timeline(ObjectStore store, Func<ArchiveKeys> keys, int numb
     internal async Task DeleteAsync()
     {
         await DeleteBeforeAsync(new SnapshotName(ulong.MaxValue, long.MaxValue), partsBeforeMs: ulong.MaxValue);
+        await Request.DeleteAsync();
         await _headers.DeleteAsync(number);
     }
 

@@ -39,7 +39,9 @@ public sealed record TimelineRange(Timeline Timeline, ulong? FromMs, ulong? ToMs
 
     internal bool Contains(ulong atMs) => FromMs <= atMs && atMs <= ToMs;
 
-    /// <summary>Whether its cluster has left it for one of these timelines.</summary>
+    /// <summary>Whether its cluster has left it for one of these timelines, or one of them is its seal.</summary>
     public bool IsReplacedBy(IEnumerable<TimelineRange> others) =>
-        others.Any(other => other.HasSegments && other.Timeline.Header.Replaces == Timeline.Number);
+        others.Any(other =>
+            (other.HasSegments || other.Timeline.Header.Promotion is not null) && other.Timeline.Header.Replaces == Timeline.Number
+        );
 }

@@ -64,6 +64,18 @@ public static class TimelineSelection
             );
         }
 
+        if (
+            ranges.LastOrDefault(other => other.Timeline.Number > only.Timeline.Number && other.Timeline.Header.Promotion is not null) is
+            { } seal
+        )
+        {
+            TimelineHeader header = seal.Timeline.Header;
+            throw new ArchiveException(
+                $"This archive lacks the latest writes, because a standby was promoted at {Moment.Text(header.BeganMs)}. "
+                    + $"{header.Promotion!.DescribeTarget()} To restore this one anyway, give a time that 'lattice archive list' shows."
+            );
+        }
+
         if (!only.IsRestorable)
         {
             string cause = only.Damage ?? $"Timeline {only.Timeline.Number} is the last one, and has no complete snapshot.";

@@ -33,12 +33,8 @@ internal sealed class ClusterConnection : IAsyncDisposable
             ClusterName = location.Name,
             RequestTimeout = timeout,
             Token = location.Token,
+            Tls = location.ClientTls,
         };
-        if (location.Tls is { } tls)
-        {
-            options.Tls = new LatticeTls(tls.CertificateFile, tls.KeyFile, tls.AuthorityFile);
-        }
-
         options.AttemptTimeout = attempt ?? options.AttemptTimeout;
         foreach (MemberLocation member in location.Members)
         {
@@ -54,7 +50,11 @@ internal sealed class ClusterConnection : IAsyncDisposable
         catch (Exception e)
             when (!cancellation.IsCancellationRequested && e is not LatticeAccessException && e is LatticeException or TimeoutException)
         {
-            throw new CommandFailedException(ExitCodes.Unavailable, DescribeFailure(location), e);
+            string cause = await SiteQuery.FindStandbyAsync(location, cancellation) is null
+                ? DescribeFailure(location)
+                : $"The nodes of {location.Source} are a standby, which serves no reads or writes. Nothing was done. Use the primary. "
+                    + "If that is lost, run 'lattice admin promote'.";
+            throw new CommandFailedException(ExitCodes.Unavailable, cause, e);
         }
     }
 

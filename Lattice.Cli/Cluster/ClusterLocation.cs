@@ -1,3 +1,4 @@
+using Lattice.Client;
 using Lattice.Silo.Configuration;
 
 namespace Lattice.Cli.Cluster;
@@ -8,11 +9,16 @@ namespace Lattice.Cli.Cluster;
 /// <param name="Source">The configuration file or option with the addresses, for messages.</param>
 internal sealed record ClusterLocation(string Name, IReadOnlyList<MemberLocation> Members, string Source)
 {
+    /// <summary>Whether the configuration has <c>[standby]</c>, so that the nodes may be one.</summary>
+    public bool MayBeStandby { get; init; }
+
     /// <summary>Access token; null for none.</summary>
     public string? Token { get; init; }
 
     /// <summary>Certificate files; null for unencrypted connections.</summary>
     public TlsSettings? Tls { get; init; }
+
+    public LatticeTls? ClientTls => Tls is { } tls ? new LatticeTls(tls.CertificateFile, tls.KeyFile, tls.AuthorityFile) : null;
 }
 
 /// <summary>Addresses of one node.</summary>

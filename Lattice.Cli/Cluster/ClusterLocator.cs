@@ -54,6 +54,7 @@ internal sealed class ClusterLocator(LatticePaths paths, string? configVariable,
             file
         )
         {
+            MayBeStandby = settings.Standby.IsOn,
             Token = OperatorToken.Find(tokenFile, settings.Security),
             Tls = ChooseTls(settings.Security.Tls, isNamed: (config ?? configVariable) is { Length: > 0 }),
         };

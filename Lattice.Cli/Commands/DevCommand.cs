@@ -4,7 +4,7 @@ using Lattice.Cli.Dev;
 
 namespace Lattice.Cli.Commands;
 
-/// <summary><c>lattice dev</c>: runs a local cluster. <c>--demo</c> demonstrates a failover, <c>--demo-restore</c> the archive.</summary>
+/// <summary><c>lattice dev</c>: runs a local cluster. Its demonstrations show a failover, the archive and a standby.</summary>
 internal static class DevCommand
 {
     private const int MaxNodes = 9;
@@ -33,28 +33,34 @@ internal static class DevCommand
             Description =
                 "Demonstrate the archive: write, delete by mistake, restore the second before. Exit code 1 if anything went wrong",
         };
-        var command = new Command("dev", "Runs a local cluster as child processes until Ctrl-C.") { nodes, root, demo, restore };
+        var standby = new Option<bool>("--demo-standby")
+        {
+            Description = "Demonstrate a standby: write, lose the site, promote, read back. Exit code 1 if anything went wrong",
+        };
+        Option<bool>[] demos = [demo, restore, standby];
+        var command = new Command("dev", "Runs a local cluster as child processes until Ctrl-C.") { nodes, root, demo, restore, standby };
         command.Validators.Add(result =>
         {
-            if (result.GetValue(demo) && result.GetValue(restore))
+            if (demos.Count(result.GetValue) > 1)
             {
-                result.AddError("Give --demo or --demo-restore, not both.");
+                result.AddError("Give only one of --demo, --demo-restore and --demo-standby.");
             }
         });
         command.SetAction(
             async (parsed, cancellation) =>
             {
-                (bool failsOver, bool restores) = (parsed.GetValue(demo), parsed.GetValue(restore));
+                Option<bool>? chosen = Array.Find(demos, parsed.GetValue);
                 await using DevCluster cluster = DevCluster.Create(
                     parsed.GetValue(root),
                     parsed.GetValue(nodes),
-                    usualPorts: !failsOver && !restores,
-                    restores ? RestoreDemo.CreateArchive : null,
+                    usualPorts: chosen is null,
+                    chosen == restore || chosen == standby ? RestoreDemo.CreateArchive : null,
                     shell.TokenFile
                 );
                 return await (
-                    failsOver ? new FailoverDemo(cluster, shell.Out).RunAsync(cancellation)
-                    : restores ? new RestoreDemo(cluster, shell).RunAsync(cancellation)
+                    chosen == demo ? new FailoverDemo(cluster, shell.Out).RunAsync(cancellation)
+                    : chosen == restore ? new RestoreDemo(cluster, shell).RunAsync(cancellation)
+                    : chosen == standby ? new StandbyDemo(cluster, shell).RunAsync(cancellation)
                     : new DevRunner(cluster, shell, DevRuntimeFile.OfUser()).RunAsync(cancellation)
                 );
             }

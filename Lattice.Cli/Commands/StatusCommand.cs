@@ -42,7 +42,18 @@ internal static class StatusCommand
             {
                 ClusterLocation location = ClusterLocator.Of(shell).Locate(parsed.GetValue(config));
                 int? only = parsed.GetValue(node);
+                // Other addresses are asked for that only when they have not answered as a cluster.
+                if (location.MayBeStandby && await SiteQuery.FindStandbyAsync(location, cancellation) is { } standby)
+                {
+                    return StandbyStatusText.Write(shell, location, standby, only, parsed.GetValue(json));
+                }
+
                 ClusterView view = await StatusQuery.AskAsync(location, TimeSpan.FromSeconds(parsed.GetValue(timeout)), cancellation);
+                if (view.Health == ClusterHealth.Unknown && await SiteQuery.FindStandbyAsync(location, cancellation) is { } found)
+                {
+                    return StandbyStatusText.Write(shell, location, found, only, parsed.GetValue(json));
+                }
+
                 if (only is not null && view.Nodes.Any(n => n.Status.Reachable) && view.Nodes.All(n => n.Status.Node != only))
                 {
                     throw new CommandFailedException(

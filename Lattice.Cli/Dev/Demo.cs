@@ -83,9 +83,19 @@ internal abstract class Demo(DevCluster cluster, TextWriter output)
         }
     }
 
-    protected void Show(ClusterView view)
+    protected static void Require(bool holds, string failure)
     {
-        foreach (string line in StatusText.Render(view).TrimEnd().Split('\n'))
+        if (!holds)
+        {
+            throw new DemoFailedException(failure);
+        }
+    }
+
+    protected void Show(ClusterView view) => Show(StatusText.Render(view).TrimEnd().Split('\n'));
+
+    protected void Show(IEnumerable<string> lines)
+    {
+        foreach (string line in lines)
         {
             output.WriteLine($"           {line}");
         }

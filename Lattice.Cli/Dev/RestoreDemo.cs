@@ -55,15 +55,7 @@ internal sealed class RestoreDemo(DevCluster cluster, Shell shell) : Demo(cluste
         return $"all {Records:N0} records are back.";
     }
 
-    private static string TargetIn(string root) => Path.Combine(root, "archive");
+    public static string TargetIn(string root) => Path.Combine(root, "archive");
 
-    private static string KeyFileIn(string root) => Path.Combine(root, "archive.key");
-
-    private static void Require(bool holds, string failure)
-    {
-        if (!holds)
-        {
-            throw new DemoFailedException(failure);
-        }
-    }
+    public static string KeyFileIn(string root) => Path.Combine(root, "archive.key");
 }

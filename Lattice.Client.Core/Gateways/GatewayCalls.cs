@@ -151,6 +151,7 @@ internal sealed class GatewayCalls(IGatewayPool pool, LatticeClientOptions optio
         cancellation.ThrowIfCancellationRequested();
         throw new LatticeUnavailableException(
             $"No node of the cluster '{options.ClusterName}' answered within {options.RequestTimeout.TotalSeconds:0.#} s. "
+                + (pool.StandbyNotice is { } standby ? $"{standby} " : "")
                 + $"Check that the nodes run: {string.Join(", ", options.Gateways)}.",
             last
         );
@@ -174,8 +175,9 @@ internal sealed class GatewayCalls(IGatewayPool pool, LatticeClientOptions optio
             cancellation.ThrowIfCancellationRequested();
             throw new LatticeUnavailableException(
                 $"No gateway of the cluster '{options.ClusterName}' answered within {options.RequestTimeout.TotalSeconds:0.#} s: "
-                    + $"{string.Join(", ", options.Gateways)}. Check that the nodes run, that these are the addresses of their "
-                    + "gateways, and that the cluster has this name."
+                    + $"{string.Join(", ", options.Gateways)}. "
+                    + (pool.StandbyNotice is { } standby ? $"{standby} " : "")
+                    + "Check that the nodes run, that these are the addresses of their gateways, and that the cluster has this name."
                     + (options.Tls is null ? " If the cluster uses TLS, this client needs it too." : ""),
                 e
             );

@@ -58,6 +58,9 @@ internal sealed class GatewayPool : IGatewayPool
         Array.Exists(_gateways, g => g.IsConnected) ? null : _gateways.Select(g => g.Refusal).FirstOrDefault(r => r is not null);
 
     /// <inheritdoc/>
+    public string? StandbyNotice => _gateways.Select(g => g.StandbyNotice).FirstOrDefault(notice => notice is not null);
+
+    /// <inheritdoc/>
     public IEnumerable<NodeGateway> Connected => _gateways.Where(g => g.IsConnected);
 
     /// <inheritdoc/>

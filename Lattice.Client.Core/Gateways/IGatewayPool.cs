@@ -14,6 +14,9 @@ internal interface IGatewayPool : IAsyncDisposable
     /// <summary>Why the cluster rejects this client; null if it does not.</summary>
     LatticeAccessException? Refusal { get; }
 
+    /// <inheritdoc cref="NodeGateway.StandbyNotice"/>
+    string? StandbyNotice => null;
+
     /// <summary>Connects to the first gateway that answers. Concurrent calls share the connections.</summary>
     /// <exception cref="LatticeAccessException">A gateway rejects this client, and no other accepted it soon after.</exception>
     Task ConnectAsync(CancellationToken cancellation);

@@ -43,6 +43,7 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
     private Task _connecting = Task.CompletedTask;
     private TaskCompletionSource _outcome = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile LatticeAccessException? _refusal;
+    private volatile string? _standbyNotice;
     private readonly ConnectionActivity _activity = new();
     private long _suspectUntil;
     private long _failingSince;
@@ -73,6 +74,9 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
 
     /// <summary>Why the node rejected this client last; null if it is connected, or did not answer.</summary>
     public LatticeAccessException? Refusal => _connection is null ? _refusal : null;
+
+    /// <summary>What the node has said instead of a greeting, because it belongs to a standby; null if it has not.</summary>
+    public string? StandbyNotice => _connection is null ? _standbyNotice : null;
 
     /// <summary>The connection, if reads and writes may use it.</summary>
     private NodeConnection? Admitted => _connection is { } open && histories.Admits(open.History) ? open : null;
@@ -359,6 +363,7 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
         {
             // The next attempt may succeed. Callers get an error only if no gateway is left.
             requests?.Dispose();
+            _standbyNotice = (e as StandbyReplyException)?.Message;
             return e is LatticeAccessException or TlsFilesException
                 ? throw new LatticeAccessException((e as LatticeAccessException)?.Refusal, e.Message, e)
                 : null;

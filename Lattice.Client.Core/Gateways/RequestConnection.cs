@@ -48,6 +48,7 @@ internal sealed class RequestConnection(Socket socket, ConnectionActivity activi
     /// <returns>The connection; null if the node closed it without a greeting.</returns>
     /// <exception cref="SocketException">The address refuses connections or is unreachable.</exception>
     /// <exception cref="LatticeAccessException">The node rejects this client.</exception>
+    /// <exception cref="StandbyReplyException">The node belongs to a standby.</exception>
     public static async Task<RequestConnection?> OpenAsync(
         IPEndPoint gateway,
         string? token,
@@ -77,6 +78,11 @@ internal sealed class RequestConnection(Socket socket, ConnectionActivity activi
             {
                 connection.Greeting = NodeGreeting.Decode(answer.Payload);
                 return connection;
+            }
+
+            if (answer.Status == ShardStatus.Unavailable)
+            {
+                throw new StandbyReplyException(answer.Message, answer.Payload);
             }
         }
         catch (LatticeUnavailableException) when (connection._tlsProblem is { } problem)

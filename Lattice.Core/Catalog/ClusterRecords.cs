@@ -19,6 +19,7 @@ internal sealed class ClusterRecords
     private ClusterLevel _level = ClusterLevel.Unset;
     private Configuration _members = Configuration.Empty;
     private ulong _catalogRevision;
+    private ulong _pausedHistory;
     private TaskCompletionSource _catalogChange = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Groups and shard map.</summary>
@@ -45,6 +46,9 @@ internal sealed class ClusterRecords
     /// <summary>The protections that every node needs.</summary>
     public SystemValue Protections => _protections.Current;
 
+    /// <inheritdoc cref="SystemRecordIndex.PausedHistory"/>
+    public ulong PausedHistory => Volatile.Read(ref _pausedHistory);
+
     /// <summary>Reads the records again if the system group has applied entries.</summary>
     /// <returns>A new catalog; null: unchanged.</returns>
     public SystemCatalog? Read(StateMachine state)
@@ -56,6 +60,7 @@ internal sealed class ClusterRecords
         Volatile.Write(ref _registry, SystemRecord.Read(state, NodeRegistry.Key, static v => NodeRegistry.Decode(v)) ?? NodeRegistry.Empty);
         Volatile.Write(ref _level, SystemRecord.Read(state, ClusterLevel.Key, static v => ClusterLevel.Decode(v)) ?? ClusterLevel.Unset);
         Volatile.Write(ref _members, state.Configuration);
+        Volatile.Write(ref _pausedHistory, state.SystemRecords.PausedHistory);
         _tokens.Renew(state);
         _protections.Renew(state);
         ulong revision = state.Records.ReadToWrite(CatalogKey).Revision;

@@ -139,7 +139,10 @@ internal sealed class CommandRules(StateLimits limits, SlotOwnership slots)
             return (RefusalReason.Malformed, "A key is empty; keys have at least one byte.");
         }
 
-        if (phase == TransactionPhase.Execute && key.SequenceEqual(SystemKeys.Barrier))
+        if (
+            phase == TransactionPhase.Execute
+            && (key.SequenceEqual(SystemKeys.Barrier) || (level >= FeatureLevels.Pauses && key.SequenceEqual(SystemKeys.Pause)))
+        )
         {
             return default;
         }

@@ -47,7 +47,7 @@ public static class ReservedRecords
 
             foreach ((Range key, _) in command.StepKeys)
             {
-                if (SystemKeys.IsOfEtcd(bytes[key]) || bytes[key].SequenceEqual(SystemKeys.Barrier))
+                if (SystemKeys.IsOfEtcd(bytes[key]) || SystemKeys.KindOf(bytes[key]) is SystemKind.Barrier or SystemKind.Pause)
                 {
                     return Reserved(bytes[key]);
                 }

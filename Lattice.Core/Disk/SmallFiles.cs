@@ -1,3 +1,4 @@
+using System.IO.Hashing;
 using System.Text;
 
 namespace Lattice.Core.Disk;
@@ -21,6 +22,14 @@ public static class SmallFiles
         return Encoding.UTF8.GetString(content, 0, file.Read(0, content));
     }
 
+    /// <summary>Reads a file of <see cref="ReplaceCheckedLine"/>; null if it is missing or damaged.</summary>
+    public static string? ReadCheckedLine(this IDisk disk, string path, int maxBytes) =>
+        disk.ReadText(path, maxBytes)?.Split('\n') is [var line, var checksum, ""] && checksum == ChecksumOf(line) ? line : null;
+
+    /// <summary>Like <see cref="ReplaceText"/>, for one line. A second one has its checksum.</summary>
+    public static void ReplaceCheckedLine(this IDisk disk, string path, string line) =>
+        disk.ReplaceText(path, $"{line}\n{ChecksumOf(line)}\n");
+
     /// <summary>Creates or replaces a file atomically and durably.</summary>
     public static void ReplaceText(this IDisk disk, string path, string text)
     {
@@ -34,4 +43,6 @@ public static class SmallFiles
         disk.Rename(path + Unfinished, path);
         disk.SyncDirectory(Path.GetDirectoryName(path)!);
     }
+
+    private static string ChecksumOf(string line) => Convert.ToHexStringLower(XxHash3.Hash(Encoding.UTF8.GetBytes(line)));
 }

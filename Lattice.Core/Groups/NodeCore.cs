@@ -169,7 +169,10 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
     public bool IsLogStalled => Stall.IsStalled;
 
     /// <inheritdoc/>
-    public bool DeclinesLeadership => Stall.IsRecent || IsLeaving || Layer?.IsLoading == true;
+    public bool DeclinesLeadership => Stall.IsRecent || IsLeaving || AwaitsArchive || Layer?.IsLoading == true;
+
+    /// <inheritdoc/>
+    public bool AwaitsArchive { get; set; }
 
     public IReplicaLayer? Layer { get; set; }
 
@@ -313,6 +316,9 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
 
     /// <inheritdoc/>
     public ulong CalendarMs(ImmutableSortedSet<int> voters) => _wallClock.NowMs(voters);
+
+    /// <inheritdoc/>
+    public bool HasHistory(ulong id) => Histories.History.Match(id, History.Id);
 
     /// <inheritdoc/>
     public bool MayJoin(int node) => _options.Peers.Contains(node) || _records.Registry.Addresses.ContainsKey(node);

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Lattice.Core.Consensus;
 
 namespace Lattice.Core.Histories;
@@ -21,6 +22,10 @@ public sealed record Branch(
     uint[] Unbroken
 )
 {
+    /// <summary>Whether the participants were a standby. No node of the parent can join them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsPromotion { get; init; }
+
     public BranchPoint? PointOf(uint group) => Array.Find(Points, point => point.Group == group);
 
     /// <summary>Returns the revision up to which the new history has all writes of a group; 0 if no participant had the group.</summary>

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Lattice.Core.Catalog;
+using Lattice.Core.Consensus;
 
 namespace Lattice.Core.Histories;
 
@@ -60,6 +61,25 @@ public sealed record History(ulong Id, Branch[] Branches, ulong[] Replaced)
 
     /// <summary>Returns the branches that another history does not have.</summary>
     public Branch[] Beyond(History? other) => [.. Branches.ExceptBy(other?.Branches.Select(b => b.Id) ?? [], branch => branch.Id)];
+
+    /// <summary>
+    /// Whether a standby has taken the place of the cluster that has another history. That includes one which forced elections have begun
+    /// without knowing of it. A later restore or promotion is an operator's choice.
+    /// </summary>
+    public bool HasTakenOverFrom(History other) =>
+        !other.Ends(Id)
+        && Array.Exists(Beyond(other), branch => branch.IsPromotion)
+        && (Ends(other.Id) || !Array.Exists(other.Beyond(this), branch => branch.IsRestore || branch.IsPromotion));
+
+    /// <summary>Returns the history that a standby begins on a state of this one.</summary>
+    /// <param name="ends">Where the state ends.</param>
+    /// <param name="replaced">The history of the primary, if the standby has not reached it.</param>
+    public History Promote(Member[] participants, IEnumerable<GroupEnd> ends, IEnumerable<ulong> replaced, ulong nowMs, Random random)
+    {
+        BranchPoint[] points = [.. ends.Select(end => new BranchPoint(end.Group, end.Last, end.Revision, Replicas: []))];
+        var branch = new Branch(NewBranchId(random), Id, nowMs, IsRestore: false, participants, Absent: [], points, Unbroken: []);
+        return Continue(branch with { IsPromotion = true }, replaced);
+    }
 
     /// <summary>Returns the history that a branch begins.</summary>
     /// <param name="replaced">The histories that its first nodes had before they were restored.</param>

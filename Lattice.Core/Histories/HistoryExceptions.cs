@@ -5,4 +5,11 @@ public sealed class HistoryEndedException(History successor)
     : Exception($"The cluster was restored or recovered without this node, and has continued with the history {successor}.");
 
 /// <summary>The node cannot join the history that has ended its own. The message has the remedy.</summary>
-public sealed class AbandonedHistoryException(string message) : Exception(message);
+public sealed class AbandonedHistoryException(string message) : Exception(message)
+{
+    /// <summary>The history of a standby that has taken the cluster's place; null if there is another cause.</summary>
+    public History? Promoted { get; init; }
+
+    /// <summary>False if that history is known to have all writes of the node.</summary>
+    public bool HasLaterWrites { get; init; } = true;
+}

@@ -1,5 +1,3 @@
-using System.IO.Hashing;
-using System.Text;
 using System.Text.Json;
 using Lattice.Core.Disk;
 using Lattice.Core.Startup;
@@ -49,16 +47,11 @@ public sealed record HistoryFile(ulong Incarnation, History? Own, History? Succe
         }
     }
 
-    internal void Save(IDisk disk, string directory)
-    {
-        string json = JsonSerializer.Serialize(this, HistoryJson.Default.HistoryFile);
-        disk.ReplaceText(Path.Combine(directory, Name), $"{json}\n{ChecksumOf(json)}\n");
-    }
+    internal void Save(IDisk disk, string directory) =>
+        disk.ReplaceCheckedLine(Path.Combine(directory, Name), JsonSerializer.Serialize(this, HistoryJson.Default.HistoryFile));
 
     private static HistoryFile? TryRead(IDisk disk, string directory) =>
-        disk.ReadText(Path.Combine(directory, Name), MaxBytes)?.Split('\n') is [var json, var checksum, ""] && checksum == ChecksumOf(json)
+        disk.ReadCheckedLine(Path.Combine(directory, Name), MaxBytes) is { } json
             ? JsonSerializer.Deserialize(json, HistoryJson.Default.HistoryFile)
             : null;
-
-    private static string ChecksumOf(string json) => Convert.ToHexStringLower(XxHash3.Hash(Encoding.UTF8.GetBytes(json)));
 }

@@ -1,4 +1,3 @@
-using System.Text;
 using Lattice.Core.Catalog;
 using Lattice.Core.Commands;
 using Lattice.Core.Consensus;
@@ -16,13 +15,6 @@ namespace Lattice.Core.Histories;
 /// </summary>
 internal sealed class HistoryJoin(NodeIdentity node, HistoryFile known, WriteAheadLog log, IStateEngine engine)
 {
-    // The other records of the system group are the nodes' own bookkeeping, which changes without any client.
-    private static readonly byte[][] OperatorRecords =
-    [
-        Encoding.UTF8.GetBytes(SystemCatalog.Key),
-        Encoding.UTF8.GetBytes(SystemValue.TokensKey),
-    ];
-
     /// <summary>The recoveries that have happened without this node; null if its data is not of an ancestor.</summary>
     public Branch[]? Missed { get; } =
         known.Successor!.Since(known.Own?.Id ?? 0)?.Where(b => !b.Participants.Contains(new Member(node.Node, node.Incarnation))).ToArray();
@@ -61,6 +53,11 @@ internal sealed class HistoryJoin(NodeIdentity node, HistoryFile known, WriteAhe
     /// <exception cref="AbandonedHistoryException">The node cannot join. Nothing was changed.</exception>
     public HistoryFile Run(NodeIdentityFile identity, IDisk disk, string directory)
     {
+        if (known.Own is { } own && known.Successor!.HasTakenOverFrom(own))
+        {
+            throw DescribeTakeover();
+        }
+
         if (FindObstacle() is { } obstacle)
         {
             throw new AbandonedHistoryException(
@@ -88,9 +85,24 @@ internal sealed class HistoryJoin(NodeIdentity node, HistoryFile known, WriteAhe
             return false;
         }
 
-        return group == SystemCatalog.Group
-            ? Array.Exists(OperatorRecords, key => entry.Data.Span.IndexOf(key) >= 0)
-            : EntryPayload.Decode(entry.Data).Batches.Count > 0;
+        return group == SystemCatalog.Group ? OperatorRecords.AreIn(entry.Data.Span) : EntryPayload.Decode(entry.Data).Batches.Count > 0;
+    }
+
+    private AbandonedHistoryException DescribeTakeover()
+    {
+        bool hasLaterWrites = Missed is null || Points.Any(HasLaterWrites);
+        string writes = hasLaterWrites
+            ? $"'lattice admin export-abandoned {node.Node}' prints the records that only this node has."
+            : "The new cluster has all its writes.";
+        return new AbandonedHistoryException(
+            $"Node {node.Node} is of a former primary. A standby was promoted, and has continued with the history {known.Successor}. "
+                + $"The node keeps its data, and never serves it again. {writes} With the archive of the new cluster as its "
+                + "[standby] source, it becomes a node of the standby."
+        )
+        {
+            Promoted = known.Successor,
+            HasLaterWrites = hasLaterWrites,
+        };
     }
 
     private string DescribeReturn() =>
@@ -115,7 +127,7 @@ internal sealed class HistoryJoin(NodeIdentity node, HistoryFile known, WriteAhe
     {
         StateMachine state = StateOf(point.Group);
         ulong revision =
-            point.Group == SystemCatalog.Group ? OperatorRecords.Max(key => state.Records.ReadToWrite(key).Revision) : state.Revision;
+            point.Group == SystemCatalog.Group ? OperatorRecords.Keys.Max(key => state.Records.ReadToWrite(key).Revision) : state.Revision;
         return (!point.Includes(state.Applied) || HasSkippedTermOf(point)) && revision > point.Revision;
     }
 

@@ -78,6 +78,15 @@ public sealed class ReplicaHost : IAsyncDisposable
         set => Core.Hold.Archived = value;
     }
 
+    /// <summary>While it is set, the data groups that this node leads take no writes.</summary>
+    public bool AwaitsArchive
+    {
+        set => Core.AwaitsArchive = value;
+    }
+
+    /// <summary>Whether the cluster pauses for the promotion of a standby, as applied here.</summary>
+    public bool IsPaused => Core.Records.PausedHistory is not 0 and var history && Core.HasHistory(history);
+
     /// <summary>Milliseconds since 1970 by the clocks of most nodes.</summary>
     public ulong CalendarMs => Core.CalendarMs(Records.Members.Voters);
 

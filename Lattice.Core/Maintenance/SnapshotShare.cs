@@ -16,7 +16,7 @@ namespace Lattice.Core.Maintenance;
 public static class SnapshotShare
 {
     // These records name the former nodes. With Orleans' membership table, the new silos would join those that still run.
-    private static readonly byte[][] NodeRecords =
+    internal static readonly byte[][] NodeRecords =
     [
         Encoding.UTF8.GetBytes(NodeRegistry.Key),
         Encoding.UTF8.GetBytes(LeaderPreference.Key),

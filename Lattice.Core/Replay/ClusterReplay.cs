@@ -18,10 +18,12 @@ public sealed class ClusterReplay
 
     private readonly SortedDictionary<uint, ReplayedGroup> _groups = [];
 
+    // An entry waits for those of other groups until the archive is complete this far beyond it.
+    private const ulong LongestWaitForCauseMs = 60_000;
+
     // An invented step can make entries wait for each other, and then a valid one may have to go first. That is safe here, since its cause
     // is before the moment too. A replay to an earlier moment could end between both, so these are not Invented.
     private readonly HashSet<(uint Group, ulong Index)> _aheadOfCause = [];
-    private readonly RecordCache _cache = new(0);
     private readonly ScratchState _scratch;
     private readonly CausalOrder _order;
     private SystemCatalog _catalog = SystemCatalog.Empty;
@@ -49,8 +51,19 @@ public sealed class ClusterReplay
         }
     }
 
+    /// <summary>Continues with the state that an earlier replay has left in the engine.</summary>
+    internal ClusterReplay(ScratchState scratch)
+    {
+        (_scratch, _order) = (scratch, new CausalOrder(_groups));
+        CreateState(SystemCatalog.Group);
+        OpenGroupsOfCatalog();
+    }
+
     /// <summary>Gets each change of a record, with the time of its entry.</summary>
     public Action<ulong, Effect>? Changed { get; set; }
+
+    /// <summary>Gets the effects of each entry of a data group, before they are written.</summary>
+    internal Action<IReadOnlyList<Effect>>? Committing { get; set; }
 
     /// <summary>Entries that wait for no cause, because they have none in any log.</summary>
     public HashSet<(uint Group, ulong Index)> Invented { get; init; } = [];
@@ -61,12 +74,21 @@ public sealed class ClusterReplay
     /// <summary>Time of the earliest entry that waits; null if none does.</summary>
     internal ulong? WaitingMs => _groups.Values.Select(group => group.Next?.TimeMs).Where(timeMs => timeMs > 0).Min();
 
+    /// <summary>Whether an entry waits that is older than its time says, because the clock of its group is ahead.</summary>
+    internal bool WaitsWithInexactTime => Groups.Any(group => group.Next is { TimeMs: > 0 } next && next.TimeMs < group.State!.ClockMs);
+
+    /// <summary>The first segment of which an entry waits; null if none does.</summary>
+    internal long? WaitingSegment => _groups.Values.Where(group => group.Next is not null).Min(group => (long?)group.NextSegment);
+
     /// <summary>Whether all added entries are committed, and all groups proven.</summary>
     public bool IsSettled => _groups.Values.All(group => group is { Next: null, IsProven: true });
 
     public long Entries { get; private set; }
 
     internal IEnumerable<ReplayedGroup> Groups => _groups.Values.Where(group => group.State is not null);
+
+    /// <summary>Returns the time before which an entry should have got its cause, if the archive is complete up to another one.</summary>
+    public static ulong OverdueAt(ulong completeMs) => completeMs - Math.Min(completeMs, LongestWaitForCauseMs);
 
     /// <param name="segment">Number of the segment that has the entries.</param>
     public void Add(IEnumerable<ArchivedEntry> entries, long segment)
@@ -80,14 +102,18 @@ public sealed class ClusterReplay
 
     /// <summary>Commits all entries up to a time that need not wait.</summary>
     /// <exception cref="ReplayException">An entry is missing, or a digest differs.</exception>
-    public void Advance(ulong untilMs)
+    public void Advance(ulong untilMs) => Advance(untilMs, untilMs);
+
+    /// <inheritdoc cref="Advance(ulong)"/>
+    /// <param name="knownMs">The time up to which all entries are added. Only the steps of moves shortly before it wait for others.</param>
+    internal void Advance(ulong untilMs, ulong knownMs)
     {
         for (long before = -1; before < Entries; )
         {
             before = Entries;
             foreach (ReplayedGroup group in Groups.ToList())
             {
-                while (MayCommit(group, untilMs))
+                while (MayCommit(group, untilMs, knownMs))
                 {
                     Commit(group);
                 }
@@ -190,7 +216,7 @@ public sealed class ClusterReplay
 
     private List<GroupSnapshot> OpenViews() => [.. Groups.Select(group => group.State!.OpenSnapshot())];
 
-    private bool MayCommit(ReplayedGroup group, ulong untilMs)
+    private bool MayCommit(ReplayedGroup group, ulong untilMs, ulong knownMs)
     {
         if (group.Next is not { } next || next.TimeMs > untilMs)
         {
@@ -203,7 +229,7 @@ public sealed class ClusterReplay
         }
 
         // Earlier steps do not wait: the entries that they need are all before the moment, and a rare order could block them for ever.
-        return next.TimeMs < BeforeLastSteps(untilMs) || !BreaksLayout(group);
+        return next.TimeMs < BeforeLastSteps(knownMs) || !BreaksLayout(group);
     }
 
     private bool NeedsNoCause((uint Group, ulong Index) entry) => Invented.Contains(entry) || _aheadOfCause.Contains(entry);
@@ -238,15 +264,24 @@ public sealed class ClusterReplay
             CausalOrder.OwnEffects(group.State!, effects).ToList().ForEach(effect => Changed(timeMs, effect));
         }
 
+        Committing?.Invoke(isSystem ? [] : effects);
         group.Commit();
         Entries++;
         LayoutChangedMs = changesLayout ? Math.Max(LayoutChangedMs, timeMs) : LayoutChangedMs;
         if (changesLayout && isSystem)
         {
-            _catalog = SystemCatalog.Decode(group.State!.Get(CatalogKey));
-            foreach (GroupRecord added in _catalog.Groups.Where(record => GroupOf(record.Id).State is null))
+            OpenGroupsOfCatalog();
+        }
+    }
+
+    private void OpenGroupsOfCatalog()
+    {
+        _catalog = SystemCatalog.Decode(_groups[SystemCatalog.Group].State!.Get(CatalogKey));
+        foreach (GroupRecord added in _catalog.Groups.Where(record => GroupOf(record.Id).State is null))
+        {
+            if (CreateState(added.Id) is { Applied.Index: 0 } state)
             {
-                CreateState(added.Id).Bootstrap(_catalog.FirstMembersOf(added), GroupRecord.FirstEntry);
+                state.Bootstrap(_catalog.FirstMembersOf(added), GroupRecord.FirstEntry);
             }
         }
     }
@@ -263,7 +298,7 @@ public sealed class ClusterReplay
         SystemCatalog first = _catalog;
         return GroupOf(group).State =
             group == SystemCatalog.Group
-                ? new StateMachine(_scratch.Engine, group, new StateLimits(), _cache)
-                : new StateMachine(_scratch.Engine, group, first.Limits, _cache, slot => first.FirstGroupOf(slot) == group);
+                ? new StateMachine(_scratch.Engine, group, new StateLimits(), _scratch.Cache)
+                : new StateMachine(_scratch.Engine, group, first.Limits, _scratch.Cache, slot => first.FirstGroupOf(slot) == group);
     }
 }

@@ -33,6 +33,7 @@ internal sealed class ReplayedGroup(uint id)
         else if (entry.Position.Index == State.Applied.Index)
         {
             Compare(entry, State.Digest);
+            IsProven |= entry.Digest is not null;
         }
     }
 

@@ -1,3 +1,4 @@
+using Lattice.Core.State;
 using Lattice.Core.Storage;
 
 namespace Lattice.Core.Replay;
@@ -15,6 +16,8 @@ public sealed class ScratchState : IDisposable
         (_inner, _buffer) = (inner, new BufferedStateEngine(inner, MemTableBytes, () => _isFull = true));
 
     internal IStateEngine Engine => _buffer;
+
+    internal RecordCache Cache { get; init; } = new(0);
 
     public void FlushIfFull()
     {

@@ -33,6 +33,7 @@ internal sealed class ClientRequests
     private readonly ReplicaCounters _counters;
     private readonly SessionIdleTracker _sessionIdle;
     private readonly GroupClock _clock;
+    private readonly PauseGate _pause;
 
     // Removed bytes of the state when this leader proposed an entry for expired records; null: none is under way.
     private long? _expiringFrom;
@@ -61,6 +62,7 @@ internal sealed class ClientRequests
         _queries = new QueryQueue(settings, inbox, time, _watches, new WaitingPages(_state, _reservations, time));
         _sessionIdle = new SessionIdleTracker(_state.Limits.SessionTimeout, time);
         _clock = new GroupClock(time);
+        _pause = new PauseGate(_state, context);
     }
 
     /// <summary>Writes that are not in an entry yet.</summary>
@@ -113,6 +115,11 @@ internal sealed class ClientRequests
                 _inbox.QueryDone();
                 input.Completed!(Outcome.Failed(OutcomeKind.ShuttingDown));
                 break;
+            case ReplicaInputKind.Query when _pause.RefusesRead(input.Payload.Span):
+            case ReplicaInputKind.LocalQuery when _pause.RefusesRead(input.Payload.Span):
+                _inbox.QueryDone();
+                input.Completed!(Outcome.Failed(OutcomeKind.NotLeader));
+                break;
             case ReplicaInputKind.Query:
                 _queries.Add(input.Payload, input.Completed!);
                 break;
@@ -160,6 +167,11 @@ internal sealed class ClientRequests
             Refused(waiting - _writes.WaitingCount, isLeaving ? RefusalCause.NotLeader : RefusalCause.DiskFull);
         }
 
+        if (_pause.HoldsWrites)
+        {
+            _writes.RefuseWaiting(OutcomeKind.NotLeader, leader: 0, except: _pause.Admits);
+        }
+
         if (_writes.WaitingCount > 0)
         {
             Refused(_writes.Propose(_raft, Stamp(), _context.Level, IdleSince), RefusalCause.Overloaded);
@@ -183,12 +195,18 @@ internal sealed class ClientRequests
     /// <summary>Entries are committed.</summary>
     public void Committed(IReadOnlyList<Entry> entries) => _writes.Committed(entries);
 
-    /// <summary>Completes the writes of an applied entry.</summary>
-    public void Applied(AppliedEntry entry, ApplyTimes times) => _writes.Applied(entry, _raft.Leader, times);
+    /// <summary>Completes the writes of an applied entry. A new leader may have proposed them before it has applied a pause.</summary>
+    public void Applied(AppliedEntry entry, ApplyTimes times) =>
+        _writes.Applied(entry, _raft.Leader, times, acknowledges: _pause.IsPaused ? _pause.Admits : null);
 
     /// <summary>Executes the queries whose read index has been applied.</summary>
     public void Answer(EntryApplier applier)
     {
+        if (_pause.HasJustBegun())
+        {
+            _queries.RefuseAll(OutcomeKind.NotLeader);
+        }
+
         if (applier.MayServe)
         {
             _queries.Answer(_state, _raft.Leader, applier.ComparedIndex, _raft.Role == RaftRole.Leader);
@@ -252,6 +270,7 @@ internal sealed class ClientRequests
         if (
             _state.NextExpiryMs is { } next
             && (next <= now || MustPersistClock(now))
+            && !_pause.IsPaused
             && _writes.WaitingCount == 0
             && _raft.AppliedIndex == _raft.LastIndex
         )

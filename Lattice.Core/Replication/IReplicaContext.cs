@@ -25,6 +25,9 @@ internal interface IReplicaContext
     /// <summary>Whether the node has met a later history of its cluster, so that its replicas have to end.</summary>
     bool HasHistoryEnded { get; }
 
+    /// <summary>Whether the node has just started, and does not know yet whether a standby has taken the cluster's place.</summary>
+    bool AwaitsArchive { get; }
+
     /// <summary>Whether this node would be a bad leader at present. It still leads if it wins an election.</summary>
     bool DeclinesLeadership { get; }
 
@@ -46,6 +49,8 @@ internal interface IReplicaContext
     CopyLimit Copies { get; }
 
     Prefetcher Prefetcher { get; }
+
+    bool HasHistory(ulong id);
 
     /// <summary>Milliseconds since 1970 by the clocks of most of these nodes.</summary>
     ulong CalendarMs(ImmutableSortedSet<int> voters);

@@ -104,9 +104,14 @@ internal sealed class ReplicaDiskSpace(uint group, ReplicaSettings settings, IRe
         _ticks = 0;
     }
 
-    /// <summary>Without the membership, nodes that have restarted would not find each other, and could not even pass deletes on.</summary>
+    /// <summary>
+    /// Without the membership, nodes that have restarted would not find each other, and could not even pass deletes on. Without the pause,
+    /// a standby could not take over without a loss.
+    /// </summary>
     private bool MayUseReserve(OperationKind kind, ReadOnlySpan<byte> key) =>
-        DiskReserve.Admits(kind, key) || (group == SystemCatalog.Group && key.SequenceEqual(SystemCatalog.MembershipKey));
+        DiskReserve.Admits(kind, key)
+        || key.SequenceEqual(SystemKeys.Pause)
+        || (group == SystemCatalog.Group && key.SequenceEqual(SystemCatalog.MembershipKey));
 
     private bool HasMajority(ImmutableSortedSet<int> voters)
     {

@@ -171,7 +171,8 @@ internal sealed class WriteQueue(
     }
 
     /// <summary>Completes the writes of an applied entry, and of earlier entries that it proves to be lost.</summary>
-    public void Applied(AppliedEntry applied, int leader, ApplyTimes times)
+    /// <param name="acknowledges">Says which batches get their results; null: all. The outcome of the others stays unknown.</param>
+    public void Applied(AppliedEntry applied, int leader, ApplyTimes times, Func<ReadOnlySpan<byte>, bool>? acknowledges = null)
     {
         while (_inFlight.TryPeek(out InFlight first) && first.Position.Index <= applied.Index)
         {
@@ -187,7 +188,11 @@ internal sealed class WriteQueue(
                         first.Trace!.RecordActivities(caller, first.Writes[i].Since, times);
                     }
 
-                    first.Writes[i].Completed(new Outcome(OutcomeKind.Done, applied.BatchResults[i], leader));
+                    Outcome outcome =
+                        acknowledges?.Invoke(first.Writes[i].Batch.Span) == false
+                            ? Outcome.Failed(OutcomeKind.Unknown)
+                            : new Outcome(OutcomeKind.Done, applied.BatchResults[i], leader);
+                    first.Writes[i].Completed(outcome);
                 }
             }
             else

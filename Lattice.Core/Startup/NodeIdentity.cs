@@ -45,6 +45,10 @@ public sealed record NodeIdentity
     /// <summary>Whether the node never joined a cluster. Only then may it bootstrap one, or vote for nodes that do.</summary>
     public bool MayBootstrap => ClusterId == 0;
 
+    /// <summary>Returns a number that is higher than those of the node's earlier incarnations, unless its clock was set back.</summary>
+    public static ulong NewIncarnation(TimeProvider time, Random random) =>
+        ((ulong)time.GetUtcNow().ToUnixTimeMilliseconds() << 16) | (uint)random.Next(1, 1 << 16);
+
     /// <summary>Reads the identity in a data directory; null: the node has never run there.</summary>
     /// <exception cref="NodeIdentityException">The file is damaged, or has a newer version.</exception>
     public static NodeIdentity? Load(IDisk disk, string directory)

@@ -84,6 +84,13 @@ internal sealed record StartupIdentity(NodeIdentity Identity, bool MayBootstrap)
         return New(options, devices, found.ClusterId, isFresh: false);
     }
 
+    /// <summary>Notes which incarnation writes the log.</summary>
+    public static void MarkLog(NodeCoreOptions options, IDisk disk, ulong incarnation)
+    {
+        disk.CreateDirectory(LogDirectory(options));
+        disk.ReplaceText(Path.Combine(LogDirectory(options), Marker), incarnation.ToString("x16", CultureInfo.InvariantCulture));
+    }
+
     private static StartupIdentity New(NodeCoreOptions options, NodeDevices devices, ulong clusterId, bool isFresh)
     {
         SnapshotSeed? seed = SnapshotSeed.Find(options, devices, clusterId);
@@ -97,7 +104,7 @@ internal sealed record StartupIdentity(NodeIdentity Identity, bool MayBootstrap)
 
         Clear(devices.Engine.Value);
         seed?.Install(devices.Engine.Value);
-        ulong incarnation = ((ulong)devices.Time.GetUtcNow().ToUnixTimeMilliseconds() << 16) | (uint)devices.Random.Next(1, 1 << 16);
+        ulong incarnation = NodeIdentity.NewIncarnation(devices.Time, devices.Random);
         var identity = new NodeIdentity
         {
             Node = options.Node,
@@ -106,7 +113,7 @@ internal sealed record StartupIdentity(NodeIdentity Identity, bool MayBootstrap)
         };
 
         // The marker is written first: an identity without a marker would mean a lost log after a crash at this point.
-        devices.Disk.ReplaceText(Path.Combine(LogDirectory(options), Marker), incarnation.ToString("x16", CultureInfo.InvariantCulture));
+        MarkLog(options, devices.Disk, incarnation);
         identity.Save(devices.Disk, options.DataDirectory);
         return new StartupIdentity(identity, MayBootstrap: isFresh && seed is null);
     }

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Lattice.Core.Commands;
 using Lattice.Core.Storage;
 using Lattice.Grains.Requests;
@@ -21,6 +22,9 @@ internal sealed class SystemRecordIndex(RecordStore store)
 
     /// <inheritdoc cref="LeaseIndex.HasEnded"/>
     public bool HasEndedLeases => Leases.HasEnded;
+
+    /// <summary>The history in which the group answers no client; 0: none.</summary>
+    public ulong PausedHistory { get; private set; }
 
     /// <summary>Reads all system records of a state.</summary>
     public static SystemRecordIndex Load(RecordStore store)
@@ -115,6 +119,10 @@ internal sealed class SystemRecordIndex(RecordStore store)
                 break;
             case SystemKind.Transaction:
                 _committed.Remove(SystemKeys.TransactionOf(key));
+                break;
+            case SystemKind.Pause:
+                bool hasHistory = after.Exists && after.ValueLength == sizeof(ulong);
+                PausedHistory = hasHistory ? BinaryPrimitives.ReadUInt64LittleEndian(after.ValueStart) : 0;
                 break;
             case SystemKind.Lease:
                 Leases.Written(SystemKeys.LeaseOf(key), after);

@@ -46,6 +46,9 @@ public static class FeatureLevels
     /// <summary>A transaction can write the receipt of an idempotency key.</summary>
     public const int Receipts = 6;
 
+    /// <summary>The record with which a primary pauses for the promotion of its standby.</summary>
+    internal const int Pauses = 6;
+
 #if LATTICE_NEXT
     // The next version, as built by the tests of upgrades (-p:LatticeNext=true). Every entry contains the level at which it was
     // written, so the current version rejects entries of the next one.

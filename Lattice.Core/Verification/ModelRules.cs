@@ -73,7 +73,8 @@ internal sealed class ModelRules(StateLimits limits, SlotOwnership slots, Parsed
     {
         bool isStep = command.Phase != TransactionPhase.None;
         SystemKind kind = isStep ? SystemKeys.KindOf(key) : SystemKind.None;
-        if (kind == SystemKind.Barrier && command.Phase == TransactionPhase.Execute)
+        bool isOfGroup = kind == SystemKind.Barrier || (kind == SystemKind.Pause && Level >= FeatureLevels.Pauses);
+        if (isOfGroup && command.Phase == TransactionPhase.Execute)
         {
             return RefusalReason.None;
         }

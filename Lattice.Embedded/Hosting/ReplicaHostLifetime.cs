@@ -1,6 +1,8 @@
+using Lattice.Core.Histories;
 using Lattice.Grains;
 using Lattice.Node.LifeCycle;
 using Lattice.Node.Peers;
+using Lattice.Silo.Configuration;
 using Lattice.Silo.Membership;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -96,9 +98,20 @@ internal sealed class ReplicaHostLifetime(
 
     private void Start()
     {
-        Task serving = start.ServeAsync(reason => fatal.TrySet(reason), lifetime.ApplicationStopping);
+        Task serving = start.ServeAsync(Fail, lifetime.ApplicationStopping);
         _table?.OnReplicasStarted();
         _ = StopApplicationAfterAsync(serving);
+    }
+
+    private void Fail(Exception reason)
+    {
+        if (reason is AbandonedHistoryException { Promoted: not null } && services.GetRequiredService<NodeSettings>().Standby.IsOn)
+        {
+            // The next start makes it a node of the standby.
+            services.GetService<IRestartPolicy>()?.TryPlan();
+        }
+
+        fatal.TrySet(reason);
     }
 
     private async Task StopApplicationAfterAsync(Task serving)

@@ -29,7 +29,7 @@ internal sealed partial class FrameConnector : IPeerConnector
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     private readonly Lazy<ConnectionDelegate> _pipeline;
-    private readonly ILocalSiloDetails _silo;
+    private readonly Func<string> _address;
     private readonly bool _noDelay;
     private readonly ILogger _logger;
 
@@ -43,7 +43,7 @@ internal sealed partial class FrameConnector : IPeerConnector
     )
         : this(
             services,
-            silo,
+            AddressOf(silo),
             ((SiloConnectionOptions.ISiloConnectionBuilderOptions)options.Value).ConfigureSiloOutboundBuilder,
             sockets,
             logger
@@ -51,7 +51,7 @@ internal sealed partial class FrameConnector : IPeerConnector
 
     private FrameConnector(
         IServiceProvider services,
-        ILocalSiloDetails silo,
+        Func<string> address,
         Action<IConnectionBuilder> addMiddleware,
         IOptions<SocketConnectionOptions> sockets,
         ILogger<FrameConnector> logger
@@ -66,17 +66,19 @@ internal sealed partial class FrameConnector : IPeerConnector
             return builder.Run(static context => context.Features.Get<PendingConnection>()!.Use(context)).Build();
         });
         _noDelay = sockets.Value.NoDelay;
-        (_silo, _logger) = (silo, logger);
+        (_address, _logger) = (address, logger);
     }
 
     /// <inheritdoc/>
-    public string Address => _silo.SiloAddress.Endpoint.ToString();
+    public string Address => _address();
 
     /// <summary>Returns a connector without the failure detection, which needs the node's replicas.</summary>
-    public static FrameConnector WithoutReplicas(IServiceProvider services) =>
+    /// <param name="services">The services of the process.</param>
+    /// <param name="address">The address of a node that has no silo; null: that of the silo.</param>
+    public static FrameConnector WithoutReplicas(IServiceProvider services, string? address = null) =>
         new(
             services,
-            services.GetRequiredService<ILocalSiloDetails>(),
+            address is null ? AddressOf(services.GetRequiredService<ILocalSiloDetails>()) : () => address,
             ConnectionGuards.ProtectOutgoing,
             services.GetRequiredService<IOptions<SocketConnectionOptions>>(),
             services.GetRequiredService<ILogger<FrameConnector>>()
@@ -106,6 +108,8 @@ internal sealed partial class FrameConnector : IPeerConnector
     /// <inheritdoc/>
     public Task<byte[]> AskAsync(EndPoint peer, ReadOnlyMemory<byte> beginning, CancellationToken deadline) =>
         OpenAsync<byte[]>(peer, (context, _, answered) => ReadResponseAsync(context, beginning, answered), deadline);
+
+    private static Func<string> AddressOf(ILocalSiloDetails silo) => () => silo.SiloAddress.Endpoint.ToString();
 
     /// <summary>Holds an outgoing connection until it closes.</summary>
     private static async Task HoldOpenAsync(

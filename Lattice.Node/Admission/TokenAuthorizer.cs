@@ -9,7 +9,8 @@ namespace Lattice.Node.Admission;
 /// Authorizes every call from outside the cluster, whichever port and protocol it uses. Reports rejections to the caller, the log and the
 /// audit log.
 /// </summary>
-internal sealed class TokenAuthorizer(TokenStore tokens, AccessLog log, RefusalAudit audit, NodeInfo node, TimeProvider time)
+/// <param name="audit">Null on a standby, which cannot write.</param>
+internal sealed class TokenAuthorizer(TokenStore tokens, AccessLog log, NodeInfo node, TimeProvider time, RefusalAudit? audit = null)
     : ITokenAuthorizer
 {
     public TokenRecord? FindValid(string token) =>
@@ -99,7 +100,7 @@ internal sealed class TokenAuthorizer(TokenStore tokens, AccessLog log, RefusalA
         log.Call(reason, demand.Call, who, client.Address, happened);
         if (demand.Role == LatticeRole.Admin)
         {
-            audit.Note(who, demand.Call, happened);
+            audit?.Note(who, demand.Call, happened);
         }
 
         return new AccessRefusedException(

@@ -52,6 +52,18 @@ internal sealed partial class ArchiveLog(NodeInfo node, ArchiveState state, ILog
     )]
     public partial void TimesAreUnknown(uint group, int timeline, string end);
 
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "The cluster pauses, because 'lattice admin promote' on a standby has asked for that"
+    )]
+    public partial void Pauses();
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The cluster serves again, because the promotion of its standby was given up")]
+    public partial void Resumes();
+
+    [LoggerMessage(Level = LogLevel.Debug, Message = "It is unknown whether a standby asks for a pause")]
+    public partial void RequestIsUnread(Exception cause);
+
     private void LogChange(string? before, string? after)
     {
         if (after is not null && before is null)

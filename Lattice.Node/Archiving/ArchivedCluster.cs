@@ -30,6 +30,9 @@ internal sealed class ArchivedCluster(ReplicaHost host, MemberDirectory members,
     public bool IsArchiver =>
         host.Catalog.IsBootstrapped && !host.History.HasEnded && host.StatusOf(SystemCatalog.Group)?.Role == RaftRole.Leader;
 
+    /// <inheritdoc cref="ReplicaHost.IsPaused"/>
+    public bool IsPaused => host.IsPaused;
+
     /// <summary>False while this node's data is being replaced.</summary>
     public bool KnowsMembers => Members is not null;
 

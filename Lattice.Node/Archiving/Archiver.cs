@@ -16,6 +16,7 @@ internal sealed class Archiver(
     NodeInfo node,
     ArchivedCluster cluster,
     SnapshotBarrier barrier,
+    PauseRecords pauses,
     ArchiveState state,
     ArchiveLog log,
     HistoryWatch histories,
@@ -24,6 +25,7 @@ internal sealed class Archiver(
 ) : BackgroundService
 {
     private TimelineEnd? _ended;
+    private (ulong TimelineId, long At)? _closed;
     private int _failedCaptures;
 
     private ArchivePolicy Policy => node.Archive!;
@@ -67,6 +69,7 @@ internal sealed class Archiver(
             return;
         }
 
+        RequireNoPromotion(choice);
         WithdrawClaim(choice);
         History? history = cluster.History;
         ClusterCapture? first = null;
@@ -90,6 +93,8 @@ internal sealed class Archiver(
             check,
             new SnapshotSchedule(cluster, barrier, Policy, own.Timeline, state, snapshots)
         );
+        var handover = new Handover(cluster, Policy, own.Timeline, pauses, log);
+        Task handingOver = handover.RunAsync(ended.Token);
         try
         {
             if (first is not null)
@@ -97,13 +102,31 @@ internal sealed class Archiver(
                 upkeep.Start(first);
             }
 
-            var writer = new TimelineWriter(cluster, Policy, own, upkeep, state, log, flushes);
+            var writer = new TimelineWriter(cluster, Policy, own, upkeep, state, log, flushes, handover);
             _ended = await writer.RunAsync(ended.Token) is { } cause ? new TimelineEnd(own.Timeline.Header.Id, cause) : _ended;
         }
         finally
         {
             await ended.CancelAsync();
-            await upkeep.Running.WaitAsync(stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.WhenAll(upkeep.Running, handingOver).WaitAsync(stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>A new timeline would take the number of the seal, and so defeat a promotion that is about to succeed.</summary>
+    private void RequireNoPromotion(TimelineChoice choice)
+    {
+        if (choice.Own is not { IsClosed: true, Timeline: var closed } || !cluster.HasHistoryOf(closed.Header))
+        {
+            return;
+        }
+
+        _closed = _closed?.TimelineId == closed.Header.Id ? _closed : (closed.Header.Id, cluster.Time.GetTimestamp());
+        if (cluster.Time.GetElapsedTime(_closed!.Value.At) < Policy.LongestPromotion)
+        {
+            throw new ArchiveException(
+                $"A standby has closed timeline {closed.Number} for its promotion. If that was interrupted, repeat 'lattice admin promote' "
+                    + $"there. Otherwise this cluster begins another timeline after {Policy.LongestPromotion.TotalMinutes:0} minutes."
+            );
         }
     }
 

@@ -10,6 +10,7 @@ internal static class ArchivingServices
             .AddSingleton<ArchiveSource>()
             .AddSingleton<ArchivedCluster>()
             .AddSingleton<SnapshotBarrier>()
+            .AddSingleton<PauseRecords>()
             .AddSingleton<ArchiveLog>()
             .AddSingleton<FlushRequests>()
             .AddSingleton<SnapshotRequests>()

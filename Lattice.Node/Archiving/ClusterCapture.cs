@@ -56,7 +56,7 @@ internal sealed class ClusterCapture(ArchivedCluster cluster, ulong id, IReadOnl
     public async Task<SnapshotManifest> UploadAsync(Timeline timeline, long next, long loggedBytes, Action<long> progress)
     {
         var name = new SnapshotName(TakenMs, next);
-        var manifest = new SnapshotManifest(0, 0, loggedBytes, timeline.KeyId);
+        var manifest = new SnapshotManifest(0, 0, loggedBytes, timeline.KeyId, BeganMs);
         var uploads = new Queue<Task<bool>>();
         var part = new ArrayBufferWriter<byte>();
         var info = new SnapshotFileInfo(0, TakenMs, 0, timeline.Header.ClusterId, timeline.Header.ClusterName);

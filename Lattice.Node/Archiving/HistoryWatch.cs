@@ -7,6 +7,7 @@ using Lattice.Core.Histories;
 using Lattice.Core.Hosting;
 using Lattice.Node.Hosting;
 using Lattice.Node.Routing;
+using Lattice.Node.Status;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -22,10 +23,14 @@ internal sealed partial class HistoryWatch(
     ReplicaHost host,
     ArchivedCluster cluster,
     SystemRecordStore records,
+    ArchiveState state,
     ILogger<HistoryWatch> logger
 ) : BackgroundService
 {
     private static readonly TimeSpan RecordTimeout = TimeSpan.FromSeconds(5);
+
+    // A target that fails delays the first writes of a cluster this long.
+    private static readonly TimeSpan LongestFirstLook = TimeSpan.FromSeconds(5);
 
     // Longer than a failover, or a short outage of the target.
     private static readonly TimeSpan LongestAbsence = TimeSpan.FromMinutes(2);
@@ -33,9 +38,9 @@ internal sealed partial class HistoryWatch(
     // The restored histories that have appeared beside this cluster, and whether each has its record.
     private readonly ConcurrentDictionary<ulong, bool> _copies = new();
     private volatile Look? _lastWhileServing;
-    private (int Number, long ListedAt)? _nextTimeline;
 
-    private ArchivePolicy Policy => node.Archive!;
+    /// <summary>The cluster's own archive, and that of the site which may have taken its place.</summary>
+    private IEnumerable<ArchivePolicy> Targets => new[] { node.Archive, node.Standby?.Source }.OfType<ArchivePolicy>();
 
     private bool HasServedMeanwhile =>
         _lastWhileServing is { } last && last.History == host.HistoryId && cluster.Time.GetElapsedTime(last.At) < LongestAbsence;
@@ -44,13 +49,21 @@ internal sealed partial class HistoryWatch(
     public async Task<bool> MayContinueAsync(IEnumerable<Timeline> timelines)
     {
         ulong own = host.HistoryId;
-        IEnumerable<History> later = timelines
-            .Reverse()
-            .Where(timeline => timeline.Header.ClusterId == host.Catalog.ClusterId)
-            .Select(timeline => timeline.Header.History)
-            .OfType<History>()
-            .Where(history => history.Ends(own));
-        foreach (History history in later)
+        History[] histories =
+        [
+            .. timelines
+                .Reverse()
+                .Where(timeline => timeline.Header.ClusterId == host.Catalog.ClusterId)
+                .Select(timeline => timeline.Header.History)
+                .OfType<History>(),
+        ];
+        if (host.History.Own is { } present && Array.Find(histories, history => history.HasTakenOverFrom(present)) is { } promoted)
+        {
+            host.History.Meet(promoted with { Replaced = [.. promoted.Replaced.Union([own])] });
+            return false;
+        }
+
+        foreach (History history in histories.Where(history => history.Ends(own)))
         {
             bool? isCopy = FindRestore(history, own) is { } restore ? await IsCopyAsync(restore) : false;
             if (isCopy == false)
@@ -68,26 +81,47 @@ internal sealed partial class HistoryWatch(
         return true;
     }
 
-    /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    /// <summary>Holds the writes of a starting node until it has looked for a seal. A former primary would lose them.</summary>
+    /// <returns>Never faulted.</returns>
+    public async Task LookBeforeFirstWriteAsync()
     {
-        while (node.Archive is not null && !stoppingToken.IsCancellationRequested)
+        if (!Targets.Any())
+        {
+            return;
+        }
+
+        host.AwaitsArchive = true;
+        using var deadline = new CancellationTokenSource(LongestFirstLook, cluster.Time);
+        Task looks = Task.WhenAll(Targets.Select(policy => Task.Run(() => WatchAsync(policy, isOnce: true, deadline.Token))));
+        await looks.WaitAsync(deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        host.AwaitsArchive = false;
+    }
+
+    /// <inheritdoc/>
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        Task.WhenAll(Targets.Select(policy => WatchAsync(policy, isOnce: false, stoppingToken)));
+
+    private async Task WatchAsync(ArchivePolicy policy, bool isOnce, CancellationToken stopping)
+    {
+        while (!stopping.IsCancellationRequested)
         {
             try
             {
-                using IArchiveTarget target = Policy.OpenTarget();
-                var root = new ArchiveRoot(new ObjectStore(target, cluster.Time, stoppingToken), Policy.LoadKeys);
-                while (true)
+                using IArchiveTarget target = policy.OpenTarget();
+                var root = new ArchiveRoot(new ObjectStore(target, cluster.Time, stopping), policy.LoadKeys);
+                for (Listing? last = await LookAsync(root, policy, null); !isOnce; last = await LookAsync(root, policy, last))
                 {
-                    await LookAsync(root);
-                    await Task.Delay(Policy.Interval, cluster.Time, stoppingToken);
+                    await Task.Delay(policy.Interval, cluster.Time, stopping);
                 }
+
+                return;
             }
             catch (Exception e)
             {
                 // Whatever the target's SDK throws, the node goes on. The archiver and the probe report a failing target.
                 LogUnread(e);
-                await Task.Delay(Policy.Interval, cluster.Time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                TimeSpan pause = isOnce ? policy.Pause : policy.Interval;
+                await Task.Delay(pause, cluster.Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
@@ -96,28 +130,30 @@ internal sealed partial class HistoryWatch(
     private static ulong? FindRestore(History later, ulong own) =>
         later.Since(own) is { } branches ? Array.Find(branches, branch => branch.IsRestore)?.Id : later.Id;
 
-    private async Task LookAsync(ArchiveRoot root)
+    /// <summary>Returns the listing on which the next look can rely; null if that has to list the timelines again.</summary>
+    private async Task<Listing?> LookAsync(ArchiveRoot root, ArchivePolicy policy, Listing? last)
     {
         // A restored node is meant to have an earlier history. It serves nothing until it has begun or joined another one.
         if (host.History.Report() is not { HasVote: true, Own: not null, Successor: null } own)
         {
-            _nextTimeline = null;
-            return;
+            return null;
         }
 
-        if (
-            _nextTimeline is var (next, listedAt)
-            && cluster.Time.GetElapsedTime(listedAt) < Policy.CleanupInterval
-            && !await root.HasAsync(next)
-        )
+        if (last is not null && cluster.Time.GetElapsedTime(last.At) < policy.CleanupInterval && !await root.HasAsync(last.NextNumber))
         {
             NoteLook(own.Id);
-            return;
+            return last;
         }
 
         int number = await root.NextNumberAsync();
-        bool isSettled = await MayContinueAsync(await root.ListAsync(damaged: static _ => { }));
-        _nextTimeline = isSettled ? (number, cluster.Time.GetTimestamp()) : null;
+        List<Timeline> timelines = await root.ListAsync(damaged: static _ => { });
+        if (policy == node.Standby?.Source)
+        {
+            state.HasForeignSource = timelines.Exists(timeline => timeline.Header.ClusterId != host.Catalog.ClusterId);
+        }
+
+        bool isSettled = await MayContinueAsync(timelines);
+        return isSettled ? new Listing(number, cluster.Time.GetTimestamp()) : null;
     }
 
     private void NoteLook(ulong history)
@@ -162,6 +198,8 @@ internal sealed partial class HistoryWatch(
 
     [LoggerMessage(Level = LogLevel.Debug, Message = "The histories in the archive could not be read")]
     private partial void LogUnread(Exception cause);
+
+    private sealed record Listing(int NextNumber, long At);
 
     private sealed record Look(ulong History, long At);
 }

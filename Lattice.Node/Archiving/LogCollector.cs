@@ -40,6 +40,9 @@ internal sealed class LogCollector
     /// <summary>Whether a write is not yet within the restorable time of the segments.</summary>
     public bool HasNews => _entries.Count > 0 || (Last.CompleteMs < _latestEntryMs && Last.CompleteMs < CompleteMs);
 
+    /// <summary>Whether the last poll has brought all entries that the leaders had committed.</summary>
+    public bool IsCurrent { get; private set; }
+
     /// <summary>A group with entries whose times cannot be told any more; null if there is none. They are not collected.</summary>
     public uint? GroupWithoutTimes { get; private set; }
 
@@ -80,6 +83,7 @@ internal sealed class LogCollector
         ulong nowMs = confirms ? beganMs : _cluster.NowMs;
         ulong currentMs = confirms ? beganMs : Moment.Before(beganMs, StaleLeader);
         bool hasMore = false;
+        IsCurrent = true;
         ILookup<uint, LogSlice> byGroup = slices.ToLookup(slice => slice.Group);
         foreach ((uint id, GroupProgress group) in _groups)
         {
@@ -88,6 +92,7 @@ internal sealed class LogCollector
             // Any replica's entries are committed. But only the latest leader knows that there are no others.
             LogSlice best = answers.MaxBy(slice => (slice.Entries.Count, slice.Term, slice.End == SliceEnd.Current))!;
             bool isCurrent = best.End == SliceEnd.Current && answers.All(slice => slice.Term <= best.Term);
+            IsCurrent &= isCurrent;
             if (HasUnknownTimes(best, nowMs) && group.CompleteMs < Moment.Before(nowMs, _largestUncertainty))
             {
                 GroupWithoutTimes = id;
@@ -101,11 +106,12 @@ internal sealed class LogCollector
         return hasMore;
     }
 
-    public Segment Take()
+    public Segment Take(SegmentMarks marks)
     {
         Last = new Segment
         {
             Number = Last.Number + 1,
+            Marks = marks,
             CompleteMs = CompleteMs,
             LoggedBytes = Last.LoggedBytes + Bytes,
             Incarnations = _cluster.Incarnations,

@@ -12,8 +12,11 @@ internal sealed record OwnTimeline(Timeline Timeline, Segment Last, bool HasDama
 {
     private const int MostStepsBack = 3;
 
+    /// <summary>Whether a standby has written the last segment.</summary>
+    public bool IsClosed => Last.Marks.HasFlag(SegmentMarks.Closed);
+
     /// <param name="timelines">All timelines of the target, the oldest first.</param>
-    public static async Task<OwnTimeline?> FindAsync(IEnumerable<Timeline> timelines, ArchivedCluster cluster)
+    public static async Task<OwnTimeline?> FindAsync(IReadOnlyList<Timeline> timelines, ArchivedCluster cluster)
     {
         var replaced = new HashSet<int>();
         foreach (Timeline timeline in timelines.Reverse())
@@ -28,7 +31,7 @@ internal sealed record OwnTimeline(Timeline Timeline, Segment Last, bool HasDama
             if (
                 !replaced.Contains(timeline.Number)
                 && await ReadBackFromAsync(timeline, number) is { } last
-                && IsOf(cluster, timeline.Header, last)
+                && IsOf(cluster, HistoryOf(timeline, timelines), last)
             )
             {
                 return new OwnTimeline(timeline, last, HasDamagedEnd: last.Number != number);
@@ -45,9 +48,17 @@ internal sealed record OwnTimeline(Timeline Timeline, Segment Last, bool HasDama
         return snapshots.Concat(Last.Entries.Select(entry => entry.TimeMs)).Append(Last.CompleteMs).Max();
     }
 
-    private static bool IsOf(ArchivedCluster cluster, TimelineHeader header, Segment last) =>
-        cluster.KnowsMembers && header.History is { } written && cluster.History is { } own
-            ? own.Id == written.Id || own.Since(written.Id)?.Any(branch => branch.IsRestore) == false
+    /// <summary>A timeline may have begun before its cluster had a history. Its seal names that.</summary>
+    private static ulong? HistoryOf(Timeline timeline, IEnumerable<Timeline> all) =>
+        timeline.Header.History?.Id
+        ?? all.Select(other => other.Header)
+            .FirstOrDefault(seal => seal.Promotion is not null && seal.Replaces == timeline.Number)
+            ?.History!.Branches[^1]
+            .Parent;
+
+    private static bool IsOf(ArchivedCluster cluster, ulong? history, Segment last) =>
+        cluster.KnowsMembers && history is { } written && cluster.History is { } own
+            ? own.Id == written || own.Since(written)?.Any(branch => branch.IsRestore) == false
             // Without histories, only the new incarnations of its nodes show that a cluster was restored.
             : last.Incarnations.Intersect(cluster.Incarnations).Any();
 

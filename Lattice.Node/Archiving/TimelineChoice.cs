@@ -56,14 +56,17 @@ internal sealed record TimelineChoice(OwnTimeline? Own, TimelineCause? Cause, in
         }
 
         TimelineCause? cause =
-            own is not null ? await FindEndAsync(own, root, cluster, ended)
+            own is { IsClosed: true } && !cluster.HasHistoryOf(own.Timeline.Header) && timelines[^1].Header.Promotion is not null
+                ? TimelineCause.Promotion
+            : own is not null ? await FindEndAsync(own, root, cluster, ended)
             : timelines.Count == 0 ? TimelineCause.First
             : TimelineCause.Restore;
         return new TimelineChoice(own, cause, next);
     }
 
     private static async Task<bool> IsBeginningAsync(Timeline timeline, ulong nowMs) =>
-        (Moment.ToTime(nowMs) - Moment.ToTime(timeline.Header.BeganMs)).Duration() < LongestBeginning
+        timeline.Header.Promotion is null
+        && (Moment.ToTime(nowMs) - Moment.ToTime(timeline.Header.BeganMs)).Duration() < LongestBeginning
         && await timeline.FindLastAsync() is null;
 
     private static async Task<TimelineCause?> FindEndAsync(OwnTimeline own, ArchiveRoot root, ArchivedCluster cluster, TimelineEnd? ended)
@@ -78,7 +81,7 @@ internal sealed record TimelineChoice(OwnTimeline? Own, TimelineCause? Cause, in
             return TimelineCause.Clock;
         }
 
-        if (own.HasDamagedEnd || !cluster.HasHistoryOf(own.Timeline.Header))
+        if (own.HasDamagedEnd || own.IsClosed || !cluster.HasHistoryOf(own.Timeline.Header))
         {
             return TimelineCause.Gap;
         }

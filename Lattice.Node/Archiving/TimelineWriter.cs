@@ -15,7 +15,8 @@ internal sealed class TimelineWriter(
     TimelineUpkeep upkeep,
     ArchiveState state,
     ArchiveLog log,
-    FlushRequests flushes
+    FlushRequests flushes,
+    Handover handover
 )
 {
     private const int SegmentBytes = 4 << 20;
@@ -30,6 +31,8 @@ internal sealed class TimelineWriter(
     private readonly LogCollector _collector = new(cluster, own.Last, policy.Pause);
     private Segment _archived = own.Last;
     private Task<bool>? _writing;
+    private TaskCompletionSource? _resumption;
+    private Handover.Pause? _marked;
     private long _takenAt = cluster.Time.GetTimestamp();
     private ulong _latestNowMs;
     private bool _hasWritten;
@@ -85,6 +88,11 @@ internal sealed class TimelineWriter(
 
         bool isWritten = await _writing;
         (_writing, _archived, _hasWritten, _uploadFailure) = (null, _collector.Last, true, null);
+        if (isWritten)
+        {
+            _resumption?.TrySetResult();
+        }
+
         return isWritten;
     }
 
@@ -109,7 +117,10 @@ internal sealed class TimelineWriter(
         }
 
         long before = _collector.Bytes;
-        bool hasMore = await _collector.PollAsync(Request, _archived, nowMs, confirms: flushes.WantedMs > _collector.CompleteMs);
+        Handover.Pause? uncollected = handover.Present is { IsCollected: false } begun ? begun : null;
+        bool confirms = uncollected is not null || flushes.WantedMs > _collector.CompleteMs;
+        bool hasMore = await _collector.PollAsync(Request, _archived, nowMs, confirms);
+        uncollected?.IsCollected = _collector.IsCurrent;
         _latestNowMs = Math.Max(_latestNowMs, cluster.NowMs);
         if (hasMore)
         {
@@ -153,9 +164,15 @@ internal sealed class TimelineWriter(
         bool completesFlush = _archived.CompleteMs < wantedMs && wantedMs <= _collector.CompleteMs;
         bool hasNews = _collector.HasNews || upkeep.WaitsForSegment(_archived);
         bool isDue = cluster.Time.GetElapsedTime(_takenAt) >= (hasNews ? policy.Interval : IdleInterval);
-        if (_writing is null && (isDue || completesFlush || _collector.Bytes >= SegmentBytes))
+
+        // In this order: a segment that ends a pause must not have its mark.
+        TaskCompletionSource? resumption = handover.Resumption;
+        Handover.Pause? pause = handover.Present is { IsCollected: true } collected ? collected : null;
+        bool tellsStandby = resumption is not null || pause != _marked;
+        if (_writing is null && (isDue || completesFlush || tellsStandby || _collector.Bytes >= SegmentBytes))
         {
-            Segment next = _collector.Take();
+            (_resumption, _marked) = (resumption, pause);
+            Segment next = _collector.Take(pause is null ? SegmentMarks.None : SegmentMarks.Paused);
             _takenAt = cluster.Time.GetTimestamp();
             _writing = Task.Run(() => own.Timeline.AppendAsync(next, failure => _uploadFailure = log.DescribeFailedWrite(failure)), ended);
             TaskWaits.Observe(_writing);

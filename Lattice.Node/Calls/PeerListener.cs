@@ -110,6 +110,11 @@ internal sealed partial class PeerListener(
             PeerRequest.NeedsMajority or PeerRequest.WritesStates => stop.Answer(kind),
             PeerRequest.Protections => new Outcome(OutcomeKind.Done, host.Protections.Value, 0),
             PeerRequest.Starting => starts.Note(body.Span),
+            PeerRequest.History when host.Catalog.IsBootstrapped && !host.History.HasEnded => new Outcome(
+                OutcomeKind.Done,
+                BitConverter.GetBytes(host.HistoryId),
+                0
+            ),
             _ => Outcome.Failed(OutcomeKind.Malformed),
         };
         return [(byte)outcome.Kind, .. outcome.Result.Span];

@@ -23,6 +23,12 @@ public sealed record ArchivePolicy(string Address, Func<IArchiveTarget> OpenTarg
     /// <summary>Time between two checks of the target, and between two deletions of old objects.</summary>
     public TimeSpan CleanupInterval { get; init; } = TimeSpan.FromMinutes(5);
 
+    /// <summary>Time for which the cluster pauses, if the standby that has asked for it does not close the timeline.</summary>
+    public TimeSpan LongestPause { get; init; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>Time for which the cluster waits for the seal, after a standby has closed the timeline.</summary>
+    public TimeSpan LongestPromotion { get; init; } = TimeSpan.FromMinutes(10);
+
     /// <summary>Returns null if the settings name no target.</summary>
     internal static ArchivePolicy? Of(ArchiveSettings settings)
     {

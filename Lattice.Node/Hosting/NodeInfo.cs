@@ -34,6 +34,9 @@ public sealed record NodeInfo(NodeSettings Settings, DateTimeOffset StartedAt)
     /// <summary>Null: the node's configuration names no archive.</summary>
     public ArchivePolicy? Archive { get; init; } = ArchivePolicy.Of(Settings.Archive);
 
+    /// <summary>Null: the node is never a standby.</summary>
+    public StandbyPolicy? Standby { get; init; } = StandbyPolicy.Of(Settings.Standby);
+
     /// <summary>Describes the hardware, for divergence reports.</summary>
     public Func<ReportedMachine> ReadMachine { get; init; } = static () => MachineFacts.Read();
 

@@ -1,6 +1,7 @@
 using Lattice.Core.Disk;
 using Lattice.Core.Reports;
 using Lattice.Core.Startup;
+using Lattice.Node.Standby;
 
 namespace Lattice.Node.LifeCycle;
 
@@ -12,7 +13,7 @@ internal static class ForeignDirectory
 {
     private const int MostNamesShown = 3;
 
-    private static readonly string[] FilesOfNode = [NodeIdentity.FileName, NodeIdentity.FileName + SmallFiles.Unfinished];
+    private static readonly string[] FilesOfNode = [NodeIdentity.FileName, NodeIdentity.FileName + SmallFiles.Unfinished, StandbyFile.Name];
 
     // A data directory that has lost its identity file still has one of these folders.
     private static readonly string[] FoldersOfNode = ["wal", "state", "snapshots", DivergedData.FolderName];

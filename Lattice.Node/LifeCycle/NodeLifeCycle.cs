@@ -4,9 +4,11 @@ using Lattice.Core.Divergences;
 using Lattice.Core.Histories;
 using Lattice.Core.Hosting;
 using Lattice.Core.Reports;
+using Lattice.Core.Startup;
 using Lattice.Core.Storage;
 using Lattice.Node.Divergences;
 using Lattice.Node.Hosting;
+using Lattice.Node.Standby;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -86,6 +88,7 @@ public sealed partial class NodeLifeCycle(NodeInfo node, IDisk disk, TimeProvide
         _held = disk.Directories.Lock(node.DataDirectory);
         try
         {
+            RefuseDataOfStandby();
             await SettleDivergenceAsync().ConfigureAwait(false);
             _replicas = OpenReplicas();
             _phase = NodePhase.Open;
@@ -159,6 +162,18 @@ public sealed partial class NodeLifeCycle(NodeInfo node, IDisk disk, TimeProvide
             ? $"It keeps its data from before a divergence in {kept}. Move that folder to another volume or free other space"
             : $"Free space on the volume of {node.DataDirectory}";
         return $"Node {node.Node} cannot start without free space. {cause.Message} {remedy}, then start the node again.";
+    }
+
+    /// <summary>Such nodes would begin an empty cluster.</summary>
+    private void RefuseDataOfStandby()
+    {
+        if (StandbyFile.Exists(disk, node.DataDirectory))
+        {
+            throw new NodeStartException(
+                $"{node.DataDirectory} has the data of a standby. To let it serve, start the node with 'lattice start' and its [standby] "
+                    + "source, and run 'lattice admin promote'. To begin an empty cluster, move the directory aside. Nothing was changed."
+            );
+        }
     }
 
     private void ReleaseData()

@@ -25,8 +25,11 @@ internal sealed class NodeStart(NodeLifeCycle lifeCycle, IServiceProvider servic
     public AddressedRoute CreateRoute(int node, EndPoint address) =>
         new(() => Get<IPeerConnector>().ConnectAsync(address, Get<PeerRoutes>().BeginningWithDatabase(node)));
 
-    public Task ServeAsync(Action<Exception> failed, CancellationToken stopping) =>
-        lifeCycle.ServeAsync(Get<DivergenceHalt>(), [.. services.GetServices<IRebuildParticipant>()], failed, stopping);
+    public Task ServeAsync(Action<Exception> failed, CancellationToken stopping)
+    {
+        _ = Get<HistoryWatch>().LookBeforeFirstWriteAsync();
+        return lifeCycle.ServeAsync(Get<DivergenceHalt>(), [.. services.GetServices<IRebuildParticipant>()], failed, stopping);
+    }
 
     public Task StartArchiverAsync(CancellationToken cancellation) => Get<Archiver>().StartAsync(cancellation);
 

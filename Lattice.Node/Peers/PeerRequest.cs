@@ -37,4 +37,7 @@ internal enum PeerRequest : byte
 
     /// <summary>Says what a node does before it opens its ports: its id, and a text.</summary>
     Starting,
+
+    /// <summary>Asks for the id of the receiver's history. Only a node that may go on with its cluster has an answer.</summary>
+    History,
 }

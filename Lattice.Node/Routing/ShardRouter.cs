@@ -83,6 +83,10 @@ internal sealed class ShardRouter(
     private async ValueTask<ShardReply> WriteIfReachedAsync(ulong revision, uint group, ShardRequest request, ActivityContext caller) =>
         await revisions.CheckAsync(revision).ConfigureAwait(false) ?? await WriteOwnAsync(group, request, caller).ConfigureAwait(false);
 
+    /// <summary>Like <see cref="WriteOwnAsync"/>, also for the system group. It does not count as load.</summary>
+    public Task<ShardReply> WriteToLeaderAsync(uint group, ShardRequest request) =>
+        leaders.WriteAsync(group, request.Payload, TimerOf(request));
+
     /// <summary>Executes a write batch of this node, which may change reserved records.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<ShardReply> WriteOwnAsync(uint group, ShardRequest request, ActivityContext caller = default)

@@ -1,4 +1,3 @@
-using Lattice.Archive.Format;
 using Lattice.Archive.Targets;
 using static Lattice.Silo.Configuration.SettingDefinition;
 
@@ -52,21 +51,9 @@ public sealed record ArchiveSettings(string Target, string KeyFile, int KeepDays
 
     public string[] Files => IsOn && KeyFile.Length > 0 ? [KeyFile] : [];
 
-    public IEnumerable<string> MissingFiles() =>
-        Files.Where(file => !File.Exists(file)).Select(file => $"archive.key_file: {file} does not exist on this machine.");
+    public IEnumerable<string> MissingFiles() => KeyFiles.Missing("archive", Files);
 
-    public string[] KeyErrors()
-    {
-        try
-        {
-            Array.ForEach(Array.FindAll(Files, File.Exists), file => ArchiveKeys.Load(file));
-            return [];
-        }
-        catch (IOException e)
-        {
-            return [$"archive.key_file: {e.Message}"];
-        }
-    }
+    public string[] KeyErrors() => KeyFiles.Errors("archive", Files);
 
     public void Check(Action<string, string> error)
     {

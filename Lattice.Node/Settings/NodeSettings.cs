@@ -57,6 +57,9 @@ public sealed record NodeSettings
     /// <summary><c>[archive]</c></summary>
     internal ArchiveSettings Archive { get; init; } = ArchiveSettings.Off;
 
+    /// <summary><c>[standby]</c></summary>
+    internal StandbySettings Standby { get; init; } = StandbySettings.Off;
+
     /// <summary><c>[etcd]</c></summary>
     internal EtcdSettings Etcd { get; init; } = EtcdSettings.Off;
 

@@ -22,6 +22,8 @@ public static class ServerSettings
     {
         public ArchiveSettings Archive => settings.Archive;
 
+        public StandbySettings Standby => settings.Standby;
+
         public EtcdSettings Etcd => settings.Etcd;
 
         public HttpSettings Http => settings.Http;

@@ -21,6 +21,7 @@ public static class SettingsSchema
         .. AiSettings.Schema,
         .. SecuritySettings.Schema,
         .. ArchiveSettings.Schema,
+        .. StandbySettings.Schema,
         .. EtcdSettings.Schema,
         .. HttpSettings.Schema,
         .. NodeSettings.MetricsSchema,

@@ -88,6 +88,9 @@ internal sealed class ArchiveState
         set => _probeFailure = value;
     }
 
+    /// <summary>Whether <c>[standby] source</c> has the archive of another cluster than the one that this node serves.</summary>
+    public bool HasForeignSource { get; set; }
+
     /// <inheritdoc cref="NodeStatus.ArchiveFailure"/>
     public string? Failures
     {

@@ -18,6 +18,7 @@ internal sealed class NodeProblems(
     DuplicateNodes duplicates,
     OtherHistories histories,
     RebuildNotice rebuild,
+    ArchiveState archive,
     INodeCredentials credentials,
     IEtcdHost etcd
 )
@@ -29,6 +30,19 @@ internal sealed class NodeProblems(
         {
             yield return $"The disk of node {node.Node} has completed no write for {status.LogStall.TotalSeconds:0} s. "
                 + "Check the disk and its file system.";
+        }
+
+        if (host.IsPaused)
+        {
+            yield return "The cluster answers no client, because 'lattice admin promote' on a standby has asked it to pause. "
+                + "If that command was interrupted, repeat it. Otherwise the cluster serves again within ten minutes, "
+                + "if it reaches its archive.";
+        }
+
+        if (archive.HasForeignSource)
+        {
+            yield return "These nodes are no standby, although they have [standby] source: they had begun a cluster of their own before. "
+                + "To make them one, stop them all, move their data directories aside, and start them.";
         }
 
         if (rebuild.Pending is { } rebuilt)

@@ -15,6 +15,7 @@ internal enum SystemKind : byte
     Changes = (byte)'c',
     Intent = (byte)'i',
     Lease = (byte)'l',
+    Pause = (byte)'p',
     Receipt = (byte)'r',
     Transaction = (byte)'t',
     Topics = (byte)'w',
@@ -47,6 +48,9 @@ internal static class SystemKeys
 
     /// <summary>While this record exists, the records of transactions cannot change.</summary>
     public static byte[] Barrier { get; } = Start(SystemKind.Barrier);
+
+    /// <summary>While this record has the id of the node's history, the group answers no client.</summary>
+    public static byte[] Pause { get; } = Start(SystemKind.Pause);
 
     public static byte[] Topics { get; } = Start(SystemKind.Topics);
 
@@ -94,7 +98,7 @@ internal static class SystemKeys
             SystemKind.Receipt => key.Length == ReceiptKeyLength && key[HeaderLength] == '{' && key[^1] == '}',
             SystemKind.Intent => key.Length > TaggedLength,
             SystemKind.Changes => key.Length == HeaderLength + sizeof(ulong),
-            SystemKind.Barrier or SystemKind.Topics or SystemKind.Trimmed => key.Length == HeaderLength,
+            SystemKind.Barrier or SystemKind.Pause or SystemKind.Topics or SystemKind.Trimmed => key.Length == HeaderLength,
             _ => false,
         };
         return isWellFormed ? kind : SystemKind.None;
@@ -102,7 +106,8 @@ internal static class SystemKeys
 
     /// <summary>Whether a record belongs to its group instead of a slot, so that it never moves. The slot table is one.</summary>
     public static bool IsOfGroup(ReadOnlySpan<byte> key) =>
-        key.IsEmpty || KindOf(key) is SystemKind.Barrier or SystemKind.Changes or SystemKind.Topics or SystemKind.Trimmed;
+        key.IsEmpty
+        || KindOf(key) is SystemKind.Barrier or SystemKind.Pause or SystemKind.Changes or SystemKind.Topics or SystemKind.Trimmed;
 
     public static byte[] Start(SystemKind kind) => [.. Prefix, (byte)kind];
 

@@ -161,7 +161,7 @@ internal static class OperatorPage
         await context.Response.WriteAsync(message, context.RequestAborted).ConfigureAwait(false);
     }
 
-    private static void Protect(IHeaderDictionary headers)
+    public static void Protect(IHeaderDictionary headers)
     {
         headers.ContentSecurityPolicy = Policy;
         headers.XContentTypeOptions = "nosniff";

@@ -13,13 +13,13 @@ internal static class ClientPort
     /// <param name="node">Services of the node.</param>
     /// <param name="port">The port for which metrics and log count its connections.</param>
     /// <param name="what">Describes a connection for the log.</param>
-    /// <param name="protocols">Application protocols that TLS negotiates.</param>
+    /// <param name="protocols">Application protocols that TLS negotiates; null: none.</param>
     public static void Guard(
         IConnectionBuilder connections,
         IServiceProvider node,
         NodePort port,
         string what,
-        List<SslApplicationProtocol> protocols
+        List<SslApplicationProtocol>? protocols
     )
     {
         SecuritySettings security = node.GetRequiredService<NodeSettings>().Security;

@@ -11,7 +11,7 @@ public sealed class StartCheck(NodeSettings settings)
 
     /// <summary>The files that the node reads besides its configuration.</summary>
     public IEnumerable<string> Files =>
-        [.. SecurityFileCheck.Files(settings.Security).Select(file => file.Path), .. settings.Archive.Files];
+        [.. SecurityFileCheck.Files(settings.Security).Select(file => file.Path), .. settings.Archive.Files, .. settings.Standby.Files];
 
     /// <summary>Returns what would prevent a start.</summary>
     public IEnumerable<string> FindErrors() =>
@@ -19,6 +19,7 @@ public sealed class StartCheck(NodeSettings settings)
             .. BootstrapSettings.Conflicts(settings, _layout),
             .. SecurityFileCheck.Errors(settings.Security),
             .. settings.Archive.KeyErrors(),
+            .. settings.Standby.KeyErrors(),
         ];
 
     /// <summary>Returns settings without an effect, credentials that expire soon, and files that are missing.</summary>
@@ -27,5 +28,6 @@ public sealed class StartCheck(NodeSettings settings)
             .. _layout is null ? [] : BootstrapSettings.Ineffective(settings, _layout),
             .. SecurityFileCheck.Warnings(settings.Security, now),
             .. settings.Archive.MissingFiles(),
+            .. settings.Standby.MissingFiles(),
         ];
 }

@@ -11,6 +11,7 @@ return await new RootCommand("Measures Lattice, alone and in comparison with its
     HttpCommand.Create(),
     BackupCommand.Create(),
     ArchiveCommand.Create(),
+    StandbyCommand.Create(),
     GrantsCommand.Create(),
     GrainsCommand.Create(),
     NeighboursCommand.Create(),

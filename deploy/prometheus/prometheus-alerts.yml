@@ -150,8 +150,26 @@ groups:
           summary: "The archive was not verified for two days"
           runbook_url: docs/operations/alerts.md#latticearchiveunverified
 
+      - alert: LatticeStandbyBehind
+        expr: lattice_standby_digest_age_seconds - lattice_standby_delay_seconds > 300
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The standby {{ $labels.instance }} is {{ $value | humanizeDuration }} behind"
+          runbook_url: docs/operations/alerts.md#latticestandbybehind
+
+      - alert: LatticeStandbyFailing
+        expr: lattice_standby_failing == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The standby {{ $labels.instance }} reports a problem"
+          runbook_url: docs/operations/alerts.md#latticestandbyfailing
+
       - alert: LatticeNeverBackedUp
-        expr: absent(lattice_backup_last_success_timestamp_seconds) and on () (up{job="lattice"} == 1)
+        expr: absent(lattice_backup_last_success_timestamp_seconds) and on () (up{job="lattice"} == 1 unless on (instance) lattice_standby_failing)
         for: 2h
         labels:
           severity: warning

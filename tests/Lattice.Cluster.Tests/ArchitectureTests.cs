@@ -41,14 +41,14 @@ public sealed class ArchitectureTests
         ["Lattice.Archive"] = "Targets Format Timelines Replay Backups",
         ["Lattice.Node"] =
             "Balancing Settings Hosting Peers Telemetry Routing Compatibility Verifiers Status Operations Backup Archiving Tokens Usage "
-            + "Calls Admission Applications Divergences LifeCycle",
+            + "Calls Admission Applications Divergences Standby LifeCycle",
         ["Lattice.Grains.Abstractions"] = "Access Connections Compatibility",
         ["Lattice.Grains"] = "Placement",
         ["Lattice.Etcd"] = "Mvcc Snapshots Storage Keys Sequencing Services Transport Hosting",
         ["Lattice.Embedded"] = "Configuration Connections Security Peers Requests Membership Hosting Embedding",
         ["Lattice.Silo"] =
             "Configuration Connections Security Membership Analysis Logging Records Status Page Monitoring Etcd HttpApi Hosting "
-            + "Compatibility",
+            + "Standby Compatibility",
         ["Lattice.Client.Core"] = "Gateways Commits Groups Watches Recipes Coordination InMemory Applications",
         ["Lattice.Client"] = "Compatibility",
         ["Lattice.Orleans"] =

@@ -18,6 +18,8 @@ internal sealed record Mode(string Name, string Project, string[] Arguments, int
 
     public static Mode Disasters { get; } = new("disasters", NodeProject, ["--disasters"], 15);
 
+    public static Mode Standby { get; } = new("standby", NodeProject, ["--standby"], 10);
+
     public static Mode Scale { get; } = new("scale", NodeProject, ["--scale", "18"], 1);
 
     public static IReadOnlyList<Mode> All { get; } =
@@ -29,6 +31,7 @@ internal sealed record Mode(string Name, string Project, string[] Arguments, int
         Archive,
         ArchiveLife,
         Disasters,
+        Standby,
         Scale,
     ];
 

@@ -3,6 +3,7 @@ using Lattice.NodeSimulation;
 using Lattice.NodeSimulation.Archives.Life;
 using Lattice.NodeSimulation.Disasters;
 using Lattice.NodeSimulation.Scale;
+using Lattice.NodeSimulation.Standbys;
 using Lattice.Simulation;
 using Lattice.Simulation.CommandLine;
 
@@ -20,6 +21,7 @@ Option<bool> life = new("--archive-life") { Description = "Runs 60 days of an ar
 
 Option<bool> disasters = new("--disasters") { Description = "Runs forced elections instead, after which the lost nodes return." };
 
+Option<bool> standby = new("--standby") { Description = "Runs a primary and its standbys instead, which take over from each other." };
 Option<int> scale = new("--scale") { Description = "Runs a cluster of this many nodes instead, in three zones, with ten groups each." };
 scale.Validators.Add(result =>
 {
@@ -40,6 +42,7 @@ RootCommand root = new("Runs one cluster of whole nodes per seed, with an operat
     archive,
     life,
     disasters,
+    standby,
     scale,
 };
 root.SetAction(result =>
@@ -48,12 +51,14 @@ root.SetAction(result =>
         {
             Project = "Lattice.NodeSimulation",
             Arguments =
-                string.Concat(((Option<bool>[])[archive, life, disasters]).Where(result.GetValue).Select(option => $" {option.Name}"))
-                + (result.GetValue(scale) > 0 ? $" --scale {result.GetValue(scale)}" : ""),
+                string.Concat(
+                    ((Option<bool>[])[archive, life, disasters, standby]).Where(result.GetValue).Select(option => $" {option.Name}")
+                ) + (result.GetValue(scale) > 0 ? $" --scale {result.GetValue(scale)}" : ""),
             Execute = options =>
                 result.GetValue(scale) > 0 ? new ScaleRun(result.GetValue(scale), options).Execute()
                 : result.GetValue(life) ? ArchiveLife.Execute(options)
                 : result.GetValue(disasters) ? DisasterRun.Execute(options)
+                : result.GetValue(standby) ? StandbyRun.Execute(options)
                 : NodeRun.Execute(options, result.GetValue(archive)),
             Seeds = seeds.SeedsOf(result),
             ReportsEachSeed = seeds.ReportsEachSeed(result),

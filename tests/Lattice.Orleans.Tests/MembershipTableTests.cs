@@ -1,4 +1,6 @@
 using System.Net;
+using Lattice.Orleans.Membership;
+using Lattice.Protocol.Applications;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;
@@ -35,6 +37,24 @@ public sealed class MembershipTableTests : IDisposable
         Assert.Empty(read.Members);
         Assert.Equal(0, read.Version.Version);
         Assert.NotNull(read.Version.VersionEtag);
+    }
+
+    [Fact]
+    public void The_silos_of_a_lost_site_are_dead_in_a_later_version_of_the_table()
+    {
+        SiloTable before = SiloTable
+            .Empty.With(Entry(1, SiloStatus.Dead))
+            .With(Entry(2, SiloStatus.Active))
+            .With(Entry(3, SiloStatus.Joining));
+
+        var after = SiloTable.Decode(LostSilos.DeclareDead(before.Encode()));
+
+        Assert.Equal((before.Id, 4), (after.Id, after.Version));
+        Assert.Equal(
+            [(SiloStatus.Dead, 1), (SiloStatus.Dead, 4), (SiloStatus.Dead, 4)],
+            after.Silos.Select(silo => (silo.Status, silo.Changed))
+        );
+        Assert.Null(LostSilos.DeclareDead("""{"format":1,"silos":"of another program"}"""u8));
     }
 
     [Fact]

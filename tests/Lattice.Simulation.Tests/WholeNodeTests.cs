@@ -123,6 +123,27 @@ public sealed class WholeNodeTests
     [Full(Part.Simulator)]
     public Task A_former_fault_is_detected_within_200_seeds(string fault, string finding) => FindAsync(Mode.Nodes.Breaking(fault), finding);
 
+    [Fact]
+    [Full(Part.Simulator)]
+    public async Task A_standby_takes_over_with_the_writes_that_it_has_promised()
+    {
+        string output = await PassAsync(SeedBatch.OfRange(Mode.Standby, first: 1, count: 20));
+
+        string[] cases = ["Planned, complete", "Disaster, forced", "Partition, forced", "Mistake, forced", "promotions that lost"];
+        Assert.All(cases, name => Assert.Contains($"standby: {name}", output, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    [Full(Part.Simulator)]
+    public Task A_former_primary_that_crashes_while_it_deletes_its_data_completes_that() => PassAsync(new(Mode.Standby, [54]));
+
+    [Theory]
+    [InlineData("overlook-seal", "the former primary as a standby")]
+    [InlineData("overwrite-seal", "2 standbys were promoted")]
+    [InlineData("skip-flush", "The entries in between are missing")]
+    [Full(Part.Simulator)]
+    public Task A_defect_of_a_standby_is_detected(string defect, string finding) => FindAsync(Mode.Standby.Breaking(defect), finding);
+
     private static async Task FindAsync(Mode broken, string finding)
     {
         // A fault has several symptoms. The search continues after the others.

@@ -24,6 +24,9 @@ public enum Part
     /// <summary>The continuous archive, in a directory, S3 and Azure, and restores from it.</summary>
     Archive,
 
+    /// <summary>A standby that follows an archive, and takes over.</summary>
+    Standby,
+
     /// <summary>etcd's own server and clients.</summary>
     Etcd,
 

@@ -14,6 +14,7 @@ internal static class AdminCommand
             DrillCommand.Create(shell),
             ClearDivergenceCommand.Create(shell),
             AcknowledgeRebuildCommand.Create(shell),
+            PromoteCommand.Create(shell),
             ExportAbandonedCommand.Create(shell),
             SnapshotCommand.Create(shell),
             CompactLogCommand.Create(shell),

@@ -13,6 +13,7 @@ using Lattice.Core.Storage;
 using Lattice.Core.Wire;
 using Lattice.Grains.Requests;
 using Lattice.Node.LifeCycle;
+using Lattice.Node.Standby;
 using Lattice.Silo.Configuration;
 using Command = System.CommandLine.Command;
 
@@ -52,11 +53,16 @@ internal static class ExportAbandonedCommand
                 NodeSettings settings = parsed.GetValue(data) is { } directory
                     ? SettingsSchema.Defaults(id, SettingsTemplate.DefaultPeers(id), Path.GetFullPath(directory))
                     : LocalNode.Load(shell, id, parsed.GetValue(config), ", or its directory with --data-dir DIR");
-                return RunAsync(shell, ReplicaOptions.Of(settings, MemoryBudget.Of(settings)).Node, parsed.GetValue(backup), cancellation);
+                NodeCoreOptions options = ReplicaOptions.Of(settings, MemoryBudget.Of(settings)).Node;
+                return RunAsync(shell, WithFormerData(options), parsed.GetValue(backup), cancellation);
             }
         );
         return command;
     }
+
+    /// <summary>A node of a former primary has moved its data aside to become a standby, and may have been promoted since.</summary>
+    private static NodeCoreOptions WithFormerData(NodeCoreOptions node) =>
+        StandbyNode.FindFormerData(new PhysicalDisk(), node.DataDirectory) is { } kept ? node with { DataDirectory = kept } : node;
 
     private static async Task<int> RunAsync(Shell shell, NodeCoreOptions node, string? backup, CancellationToken cancellation)
     {

@@ -80,6 +80,14 @@ archive:
   # Its temporary volume, with the class of storage.className. A replay needs about three times the data.
   verifyStorage: 60Gi
 
+# Makes the nodes a standby of another cluster (docs/operations/standby.md), until 'lattice admin promote'.
+standby:
+  # The archive.target of that cluster. Empty: no standby.
+  source: ""
+  # With archive.key of the access secret.
+  encrypted: true
+  delayMinutes: 0
+
 # halt: a diverged node waits for an operator. rebuild: it takes its data from the others (docs/operations/state-divergence.md).
 onDivergence: halt
 

@@ -19,7 +19,7 @@ public sealed class LatticeOptionsTests
     public void Every_setting_of_a_node_has_an_option()
     {
         IEnumerable<string> settings = SettingsSchema
-            .All.Where(s => s.Section is not ("metrics" or "telemetry") && !WithoutOption.Contains(s.Name))
+            .All.Where(s => s.Section is not ("metrics" or "telemetry" or "standby") && !WithoutOption.Contains(s.Name))
             .Select(OptionNames.Of);
         IEnumerable<string> options = typeof(LatticeOptions)
             .GetProperties()

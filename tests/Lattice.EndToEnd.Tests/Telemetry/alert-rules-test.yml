@@ -422,6 +422,39 @@ tests:
               summary: 'The archive was not verified for two days'
               runbook_url: docs/operations/alerts.md#latticearchiveunverified
 
+  # A standby with a delay of an hour, whose source is away after ten minutes. Nobody backs a standby up.
+  - interval: 1m
+    input_series:
+      - series: 'up{job="lattice", instance="s1"}'
+        values: '1x150'
+      - series: 'lattice_standby_digest_age_seconds{instance="s1", job="lattice"}'
+        values: '3600x10 3660+60x140'
+      - series: 'lattice_standby_delay_seconds{instance="s1", job="lattice"}'
+        values: '3600x150'
+      - series: 'lattice_standby_failing{instance="s1", job="lattice"}'
+        values: '0x10 1x140'
+    alert_rule_test:
+      - eval_time: 14m
+        alertname: LatticeStandbyBehind
+      - eval_time: 20m
+        alertname: LatticeStandbyBehind
+        exp_alerts:
+          - exp_labels: {severity: "warning", instance: "s1", job: "lattice"}
+            exp_annotations:
+              summary: 'The standby s1 is 10m 0s behind'
+              runbook_url: docs/operations/alerts.md#latticestandbybehind
+      - eval_time: 14m
+        alertname: LatticeStandbyFailing
+      - eval_time: 20m
+        alertname: LatticeStandbyFailing
+        exp_alerts:
+          - exp_labels: {severity: "warning", instance: "s1", job: "lattice"}
+            exp_annotations:
+              summary: 'The standby s1 reports a problem'
+              runbook_url: docs/operations/alerts.md#latticestandbyfailing
+      - eval_time: 140m
+        alertname: LatticeNeverBackedUp
+
   # There has never been a backup.
   - interval: 1m
     input_series:

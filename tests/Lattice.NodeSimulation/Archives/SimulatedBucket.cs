@@ -27,9 +27,11 @@ internal sealed class SimulatedBucket(SimulatedCluster cluster, SeededRandom ran
     public void Lose(string name) => _objects.Remove(name);
 
     /// <param name="process">Null for the operator, whose requests always succeed at once.</param>
-    public IArchiveTarget Connect(NodeProcess? process) => new Connection(this, process);
+    public IArchiveTarget Connect(NodeProcess? process) => new Connection(this, process is null ? null : BucketCaller.Of(process));
 
-    private async Task<bool> UploadAsync(NodeProcess? process, string name, byte[] content, CancellationToken cancellation)
+    public IArchiveTarget ConnectAs(BucketCaller caller) => new Connection(this, caller);
+
+    private async Task<bool> UploadAsync(BucketCaller? process, string name, byte[] content, CancellationToken cancellation)
     {
         if (HoldsParts && process is not null && name.Contains("/parts/", StringComparison.Ordinal))
         {
@@ -61,7 +63,7 @@ internal sealed class SimulatedBucket(SimulatedCluster cluster, SeededRandom ran
         return [.. below.Select(name => name[prefix.Length..].Split('/')[0]).Distinct()];
     }
 
-    private Task<T> RunAsync<T>(NodeProcess? process, Func<T> request, CancellationToken cancellation)
+    private Task<T> RunAsync<T>(BucketCaller? process, Func<T> request, CancellationToken cancellation)
     {
         if (process is null)
         {
@@ -71,10 +73,11 @@ internal sealed class SimulatedBucket(SimulatedCluster cluster, SeededRandom ran
         var done = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
 
         // A request that has left takes effect even if its process has died or given up.
-        cluster.Clock.After(process.Alive ? Delay() : long.MaxValue / 2, () =>
+        cluster.Clock.After(process.IsAlive() ? Delay() : long.MaxValue / 2, () =>
         {
-            T? result = IsAway ? default : request();
-            bool fails = IsAway || (HasFaults && random.Chance(0.01));
+            bool isAway = IsAway || process.IsCutOff();
+            T? result = isAway ? default : request();
+            bool fails = isAway || (HasFaults && random.Chance(0.01));
             cluster.Coverage.Count("archive: failed requests", fails ? 1 : 0);
             process.After(Delay(), () => _ = fails ? done.TrySetException(new IOException("No reply.")) : done.TrySetResult(result!));
         });
@@ -83,7 +86,7 @@ internal sealed class SimulatedBucket(SimulatedCluster cluster, SeededRandom ran
         long Delay() => random.Exponential(_meanDelayMs * VirtualClock.Millisecond / 2);
     }
 
-    private sealed class Connection(SimulatedBucket bucket, NodeProcess? process) : IArchiveTarget
+    private sealed class Connection(SimulatedBucket bucket, BucketCaller? process) : IArchiveTarget
     {
         public Task<bool> CreateAsync(string name, ArraySegment<byte> content, CancellationToken cancellation) =>
             bucket.UploadAsync(process, name, [.. content], cancellation);
@@ -99,4 +102,14 @@ internal sealed class SimulatedBucket(SimulatedCluster cluster, SeededRandom ran
 
         public void Dispose() { }
     }
+}
+
+/// <summary>A process that uses a bucket.</summary>
+/// <param name="After">Runs an action in the process after some microseconds, unless it has died.</param>
+internal sealed record BucketCaller(Func<bool> IsAlive, Action<long, Action> After)
+{
+    /// <summary>Whether its requests fail, although those of others may not.</summary>
+    public Func<bool> IsCutOff { get; init; } = static () => false;
+
+    public static BucketCaller Of(NodeProcess process) => new(() => process.Alive, process.After);
 }

@@ -32,6 +32,9 @@ internal sealed class Silos
     /// <summary>Returns the settings of the archive for a new process. Null: the nodes have none.</summary>
     public Func<NodeProcess, ArchivePolicy>? Archive { get; init; }
 
+    /// <summary>Returns the settings of the standby for a new process, if it has them. Null: the nodes are never a standby.</summary>
+    public Func<NodeProcess, StandbyPolicy?>? Standby { get; init; }
+
     /// <summary>Null: clients need no token.</summary>
     public SimulatedTokens? Tokens { get; init; }
 

@@ -49,7 +49,7 @@ internal sealed class SimulatedConnector(Silos silos, SimulatedNode self) : IPee
             new SocketException((int)SocketError.ConnectionRefused)
         );
 
-    private static async Task<byte[]> ServeAsync(SimulatedNode node, ReadOnlyMemory<byte> beginning)
+    public static async Task<byte[]> ServeAsync(SimulatedNode node, ReadOnlyMemory<byte> beginning)
     {
         var reply = new Pipe(new PipeOptions(pauseWriterThreshold: 0));
         var request = PipeReader.Create(new ReadOnlySequence<byte>(beginning[NodeProtocol.GreetedMark.Length..]));

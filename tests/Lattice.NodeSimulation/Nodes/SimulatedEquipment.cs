@@ -19,6 +19,11 @@ internal sealed class SimulatedEquipment(Silos silos, SimulatedNode node, NodeCo
     /// <summary>The rows are not on the simulated disk. A file stands for them, so that they go where their directory goes.</summary>
     public IStateEngine OpenEngine()
     {
+        if (silos.Standby is not null)
+        {
+            return node.Process.Machine.UseStoreIn(options.StateDirectory).Open();
+        }
+
         string marker = Path.Combine(options.StateDirectory, "CURRENT");
         if (!devices.Disk.Exists(marker))
         {

@@ -41,7 +41,11 @@ internal sealed class SimulatedNode : IHostApplicationLifetime, IFailureDetector
         (_silos, Process, Clock) = (silos, process, new ProcessClock(process));
         Address = new PeerProcess(IPAddress.Loopback, (ushort)Id, process.Machine.Starts);
         var log = new RunLog(silos.Cluster, process.Machine);
-        NodeInfo node = silos.Describe(process.Machine) with { Archive = silos.Archive?.Invoke(process) };
+        NodeInfo node = silos.Describe(process.Machine) with
+        {
+            Archive = silos.Archive?.Invoke(process),
+            Standby = silos.Standby?.Invoke(process),
+        };
         Meter = new LatticeMeter();
         process.Died += Meter.Dispose;
         _lifeCycle = new NodeLifeCycle(node, devices.Disk, Clock, log);
@@ -140,6 +144,7 @@ internal sealed class SimulatedNode : IHostApplicationLifetime, IFailureDetector
     private async Task RunAsync(Task serving)
     {
         Host.Layer = Get<SimulatedEtcdHost>();
+        _ = Get<HistoryWatch>().LookBeforeFirstWriteAsync();
         foreach (IHostedService service in Get<IEnumerable<IHostedService>>().Append(Get<Archiver>()))
         {
             await service.StartAsync(CancellationToken.None);

@@ -1,6 +1,7 @@
 using Lattice.Core.Consensus;
 using Lattice.Core.Startup;
 using Lattice.Core.Upgrade;
+using Lattice.NodeSimulation.Standbys;
 using Lattice.Simulation.Breaks;
 
 namespace Lattice.NodeSimulation.Runtime;
@@ -8,7 +9,7 @@ namespace Lattice.NodeSimulation.Runtime;
 /// <summary>A fault of a former version that is put back, outside of the product's code.</summary>
 internal sealed class FormerFault(string? name) : DeliberateBreak
 {
-    public static string[] Names => ["unnamed-frames", "hide-unserved-slots", "skip-barrier", "no-histories"];
+    public static string[] Names => ["unnamed-frames", "hide-unserved-slots", "skip-barrier", "no-histories", .. StandbyDefects.Names];
 
     /// <summary>False: a node with the backup of another cluster takes part in elections.</summary>
     public override bool NamesCluster => name != "unnamed-frames";

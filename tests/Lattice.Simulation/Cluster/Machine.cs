@@ -1,3 +1,5 @@
+using System.Globalization;
+using Lattice.Core.Disk;
 using Lattice.Core.Upgrade;
 using Lattice.Simulation.Disk;
 using Lattice.Simulation.Faults;
@@ -9,7 +11,10 @@ namespace Lattice.Simulation.Cluster;
 /// <summary>One computer: everything that survives the death of its process.</summary>
 internal sealed class Machine
 {
+    private const string StorePrefix = "STORE-";
+
     private readonly Coverage _coverage;
+    private readonly List<SimulatedStateStore> _storesOfDirectories = [];
 
     public Machine(int id, VirtualClock clock, SeededRandom random, Coverage coverage)
     {
@@ -31,7 +36,11 @@ internal sealed class Machine
 
     public SimulatedDisk Disk { get; }
 
-    public SimulatedStateStore Store { get; }
+    /// <summary>The state of the node.</summary>
+    public SimulatedStateStore Store { get; private set; }
+
+    /// <summary>Raised when the process on this machine has died, or the power has failed.</summary>
+    public event Action? Crashed;
 
     /// <summary>The running process, if any.</summary>
     public NodeProcess? Process { get; set; }
@@ -91,7 +100,7 @@ internal sealed class Machine
     {
         Process = null;
         Disk.ProcessDied();
-        Store.Crash();
+        CrashStores();
     }
 
     public void PowerLost()
@@ -99,8 +108,30 @@ internal sealed class Machine
         Process = null;
         Power.TurnOff();
         Disk.Crash();
-        Store.Crash();
+        CrashStores();
     }
+
+    /// <summary>
+    /// For a machine with several states, as a standby has them. The rows are not on the simulated disk. A file stands for them, so that
+    /// they go where their directory goes.
+    /// </summary>
+    public SimulatedStateStore StoreIn(string directory)
+    {
+        string? marker = Disk.List(directory).FirstOrDefault(name => name.StartsWith(StorePrefix, StringComparison.Ordinal));
+        if (marker is null)
+        {
+            marker = FormattableString.Invariant($"{StorePrefix}{_storesOfDirectories.Count}");
+            _storesOfDirectories.Add(new SimulatedStateStore(Random.Fork(), Power, _coverage));
+            Disk.CreateDirectory(directory);
+            Disk.Open(Path.Combine(directory, marker), DiskFileMode.Create).Dispose();
+        }
+
+        Disk.SyncDirectory(directory);
+        return _storesOfDirectories[int.Parse(marker[StorePrefix.Length..], CultureInfo.InvariantCulture)];
+    }
+
+    /// <summary>Makes the state in a directory that of the node.</summary>
+    public SimulatedStateStore UseStoreIn(string directory) => Store = StoreIn(directory);
 
     public void Wipe()
     {
@@ -112,5 +143,11 @@ internal sealed class Machine
             CorruptionSummary.Wiped(_coverage, gone.Kind);
             Corruption = null;
         }
+    }
+
+    private void CrashStores()
+    {
+        _storesOfDirectories.Union([Store]).ToList().ForEach(store => store.Crash());
+        Crashed?.Invoke();
     }
 }

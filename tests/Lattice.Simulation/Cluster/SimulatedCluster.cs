@@ -85,6 +85,12 @@ internal sealed class SimulatedCluster : ICluster
     /// <summary>Passes the end of its history to a whole node, which opens its data again. Null: its process is restarted.</summary>
     public Action<Machine, Exception>? Reopen { get; set; }
 
+    /// <summary>Returns true if a machine runs something else than a node, such as a standby. Null: none does.</summary>
+    public Func<Machine, bool>? RunsOther { get; set; }
+
+    /// <summary>Gets a node that cannot join its cluster. Null: it waits for the operator.</summary>
+    public Action<Machine, AbandonedHistoryException>? Abandon { get; set; }
+
     /// <summary>False if the run lets two histories go on side by side. It then judges them itself.</summary>
     public bool HasOneHistory { get; set; } = true;
 
@@ -205,7 +211,7 @@ internal sealed class SimulatedCluster : ICluster
 
     public void Start(Machine machine)
     {
-        if (machine.Process is not null || machine.KeptDown)
+        if (machine.Process is not null || machine.KeptDown || RunsOther?.Invoke(machine) == true)
         {
             return;
         }
@@ -310,6 +316,12 @@ internal sealed class SimulatedCluster : ICluster
     /// <summary>The node keeps the data of a history that the cluster has left, and waits for the operator.</summary>
     public void Abandoned(Machine machine, AbandonedHistoryException reason)
     {
+        if (Abandon is not null)
+        {
+            Abandon(machine, reason);
+            return;
+        }
+
         if (HasOneHistory && !machine.IsStranger)
         {
             if (!machine.WasRemovedBeforeRecovery)

@@ -45,6 +45,12 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
 
     public async Task StartAsync(CancellationToken cancellation)
     {
+        await StartProcessesAsync(cancellation).ConfigureAwait(false);
+        await UntilHealthyAsync(cancellation).ConfigureAwait(false);
+    }
+
+    public async Task StartProcessesAsync(CancellationToken cancellation)
+    {
         if (!File.Exists(setup.Binary))
         {
             throw new FileNotFoundException(
@@ -75,8 +81,6 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
 
             StartNode(node);
         }
-
-        await UntilHealthyAsync(cancellation).ConfigureAwait(false);
     }
 
     /// <summary>The ports on which the nodes connect to each other.</summary>
@@ -86,7 +90,7 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
 
     public LocalProcesses Processes => _processes;
 
-    private string Archive => Path.Combine(folder, "archive");
+    public string Archive => Path.Combine(folder, "archive");
 
     private string Secrets => Path.Combine(folder, "security");
 
@@ -182,6 +186,7 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
         text.AppendLine(ServesHttp ? $"[http]\naddress = \"{HttpAddress(node)}\"" : "");
         text.AppendLine(setup.MemoryMb > 0 ? $"[performance]\nmemory_mb = {setup.MemoryMb}" : "");
         text.AppendLine(setup.IsArchived ? $"[archive]\ntarget = '{Archive}'\nkey_file = '{Archive}.key'" : "");
+        text.AppendLine(setup.Source is { } source ? $"[standby]\nsource = '{source}'\nkey_file = '{source}.key'" : "");
         text.AppendLine(
             setup.HasTokens
                 ? $"[security]\ntokens_file = '{Secrets}.json'\noperator_token_file = '{Secrets}.token'\n"

@@ -19,6 +19,9 @@ internal sealed record LatticeSetup(string Binary, int Shards, bool Verify, int 
     /// <summary>Whether the cluster writes an encrypted archive to a directory on the same disk.</summary>
     public bool IsArchived { get; init; }
 
+    /// <summary>The archive that the nodes follow as a standby, with its key beside it; null: none.</summary>
+    public string? Source { get; init; }
+
     /// <summary>Whether clients need tokens.</summary>
     public bool HasTokens { get; init; }
 }

@@ -105,6 +105,15 @@ archive.keep_days = {{ toJson .Values.archive.keepDays }}
 archive.key_file = "/run/secrets/lattice/archive.key"
 {{- end }}
 {{- end }}
+{{- with .Values.standby }}
+{{- if .source }}
+standby.source = {{ toJson .source }}
+standby.delay_minutes = {{ toJson .delayMinutes }}
+{{- if .encrypted }}
+standby.key_file = "/run/secrets/lattice/archive.key"
+{{- end }}
+{{- end }}
+{{- end }}
 {{- range $table, $keys := .Values.settings }}
 {{- range $key, $value := $keys }}
 {{ $table }}.{{ $key }} = {{ toJson $value }}

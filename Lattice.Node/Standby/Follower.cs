@@ -1,0 +1,136 @@
+using Lattice.Archive.Format;
+using Lattice.Archive.Timelines;
+using Lattice.Core.Histories;
+using Lattice.Core.Replay;
+using Lattice.Protocol.Threading;
+
+namespace Lattice.Node.Standby;
+
+/// <summary>Replays the segments of one timeline on the state in the data directory.</summary>
+internal sealed class Follower : IDisposable
+{
+    private readonly StandbyDirectory _directory;
+
+    // The replayed segments from the first one on of which an entry waits.
+    private readonly Queue<(long Number, ulong CompleteMs)> _unsettled = [];
+    private Task<Segment?>? _fetching;
+    private ulong _completeMs;
+
+    /// <param name="state">The state that the directory names. The follower owns it.</param>
+    public Follower(StandbyDirectory directory, FollowedState state)
+    {
+        (_directory, State) = (directory, state);
+        (NextSegment, UntilMs, MatchedMs) = directory.File.Checkpoint;
+        _completeMs = UntilMs;
+        state.MembershipAdded = NoteMembership;
+    }
+
+    public FollowedState State { get; }
+
+    public long NextSegment { get; private set; }
+
+    /// <inheritdoc cref="StandbyStatus.UntilMs"/>
+    public ulong UntilMs { get; private set; }
+
+    /// <inheritdoc cref="StandbyStatus.MatchedMs"/>
+    public ulong MatchedMs { get; private set; }
+
+    /// <summary>The segment with which a standby has closed the timeline, once the replay has reached it.</summary>
+    public Segment? Closing { get; private set; }
+
+    /// <summary>Whether the last attempt has found no next segment.</summary>
+    public bool IsAtEnd { get; private set; }
+
+    /// <summary>Null below the feature level of histories.</summary>
+    public History? History => Loaded.Timeline.History ?? State.RecordedHistory;
+
+    private LoadedState Loaded => _directory.File.State!;
+
+    /// <summary>Replays the next segment, unless it has a write after a time. Returns whether it has.</summary>
+    /// <param name="isFinal">Whether the state is to end at that time. Then a segment is also replayed in part.</param>
+    /// <exception cref="ArchiveException">The segment does not open.</exception>
+    /// <exception cref="ReplayException">An entry is missing, or a digest differs.</exception>
+    public async Task<bool> TryReplayNextAsync(Timeline timeline, ulong boundMs, bool isFinal)
+    {
+        if (await FetchAsync(timeline) is not { } segment || Closing is not null)
+        {
+            return false;
+        }
+
+        ulong latestMs = segment.Entries.Select(entry => entry.TimeMs).DefaultIfEmpty().Max();
+        if (latestMs > boundMs && !(isFinal && _completeMs < boundMs))
+        {
+            return false;
+        }
+
+        _fetching = timeline.FindAsync(NextSegment + 1);
+        TaskWaits.Observe(_fetching);
+        Replay(segment, Math.Min(latestMs, boundMs), untilMs: isFinal ? boundMs : ulong.MaxValue);
+        return true;
+    }
+
+    public void SaveCheckpoint()
+    {
+        var reached = new Checkpoint(State.WaitingSegment ?? NextSegment, UntilMs, MatchedMs);
+        State.Flush();
+        _directory.Save(_directory.File with { Checkpoint = reached });
+    }
+
+    /// <summary>Makes the state durable as it is, for a promotion. Returns null if a slot is in no group or in two.</summary>
+    public StandbyCut? TryCut(PromotionRequest request, bool isCurrent)
+    {
+        bool isPaused = isCurrent && request.AtMs is null && Closing?.Marks.HasFlag(SegmentMarks.Paused) == true;
+        bool isComplete = isPaused && State.TryReachPause(History!.Id);
+        UntilMs = isComplete ? Math.Max(UntilMs, _completeMs) : UntilMs;
+        SaveCheckpoint();
+        return State.IsWhole ? new StandbyCut(request.Seal, request.AtMs, UntilMs, isComplete, History!, State.Ends) : null;
+    }
+
+    public void Dispose() => State.Dispose();
+
+    /// <summary>A segment that has to wait is kept. One that was missing while the last one was replayed may exist now.</summary>
+    private async Task<Segment?> FetchAsync(Timeline timeline)
+    {
+        (Task<Segment?>? begun, _fetching) = (_fetching, null);
+        Segment? segment = (begun is null ? null : await begun) ?? await timeline.FindAsync(NextSegment);
+        _fetching = Task.FromResult(segment);
+        IsAtEnd = segment is null;
+        Closing = segment?.Marks.HasFlag(SegmentMarks.Closed) == true ? segment : null;
+        return segment;
+    }
+
+    private void Replay(Segment segment, ulong reachedMs, ulong untilMs)
+    {
+        if (reachedMs > Loaded.ReachedMs)
+        {
+            _directory.Save(_directory.File with { State = Loaded with { ReachedMs = reachedMs } });
+        }
+
+        State.Replay(segment.Entries, segment.Number, segment.CompleteMs, untilMs);
+        NextSegment++;
+        _completeMs = Math.Max(_completeMs, segment.CompleteMs);
+        _unsettled.Enqueue((segment.Number, _completeMs));
+        UntilMs = Math.Max(UntilMs, Math.Min(untilMs, FindCommittedMs()));
+        MatchedMs = State.IsProven ? UntilMs : MatchedMs;
+    }
+
+    /// <summary>Returns a time before which no write was acknowledged whose entry waits.</summary>
+    private ulong FindCommittedMs()
+    {
+        ulong settledMs = 0;
+        while (_unsettled.TryPeek(out var oldest) && oldest.Number < (State.WaitingSegment ?? long.MaxValue))
+        {
+            settledMs = _unsettled.Dequeue().CompleteMs;
+        }
+
+        return State.WaitsWithInexactTime ? settledMs : Math.Min(_completeMs, (State.WaitingMs - 1) ?? ulong.MaxValue);
+    }
+
+    private void NoteMembership(byte[] key)
+    {
+        if (!Array.Exists(Loaded.Memberships, known => known.AsSpan().SequenceEqual(key)))
+        {
+            _directory.Save(_directory.File with { State = Loaded with { Memberships = [.. Loaded.Memberships, key] } });
+        }
+    }
+}

@@ -1,0 +1,18 @@
+using Lattice.Core.Disk;
+using Lattice.Core.Startup;
+using Lattice.Core.Storage;
+using Lattice.Node.Peers;
+
+namespace Lattice.Node.Standby;
+
+/// <summary>What a host provides so that a node can be a standby.</summary>
+/// <param name="Options">Those that the node has after its promotion.</param>
+/// <param name="OpenEngine">Opens the state in a directory, or creates it.</param>
+public sealed record StandbyDevices(
+    NodeCoreOptions Options,
+    IDisk Disk,
+    Func<string, IStateEngine> OpenEngine,
+    IPeerConnector Peers,
+    TimeProvider Time,
+    Random Random
+);

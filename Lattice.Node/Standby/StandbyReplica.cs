@@ -1,0 +1,212 @@
+using Lattice.Archive.Format;
+using Lattice.Archive.Timelines;
+using Lattice.Core.Wire;
+using Lattice.Node.Hosting;
+
+namespace Lattice.Node.Standby;
+
+/// <summary>Keeps the state of a standby's node as close to the source as its delay allows, with segments or a snapshot.</summary>
+internal sealed class StandbyReplica(NodeInfo node, StandbyDirectory directory, StandbyDevices devices, StandbyLog log) : IAsyncDisposable
+{
+    private readonly SnapshotLoader _loader = new(directory, devices);
+    private long _checkpointedAt = devices.Time.GetTimestamp();
+    private long _advancedAt = devices.Time.GetTimestamp();
+
+    // Why the next segment cannot be replayed; null if it can, or does not exist yet.
+    private string? _break;
+    private bool _isOutdated;
+
+    /// <summary>Null until a snapshot is loaded, and after a failure.</summary>
+    public Follower? Follower { get; private set; }
+
+    /// <inheritdoc cref="StandbyStatus.LoadedBytes"/>
+    public long? LoadedBytes => _loader.Bytes;
+
+    /// <summary>Whether the segments of its timeline lead to the present state of the primary.</summary>
+    public bool IsCurrent { get; private set; }
+
+    /// <summary>Whether it needs a snapshot, or has had no segment for too long.</summary>
+    public bool IsUnsettled => !IsCurrent || IsSilent;
+
+    private StandbyPolicy Policy => node.Standby!;
+
+    private bool IsSilent => devices.Time.GetElapsedTime(_advancedAt) > Policy.LongestSilence;
+
+    private ulong DelayedMs =>
+        Policy.Delay == TimeSpan.Zero ? ulong.MaxValue : Moment.Before(Moment.Of(devices.Time.GetUtcNow()), Policy.Delay);
+
+    public void Open()
+    {
+        if (Follower is null && directory.File.State is not null)
+        {
+            Follower = new Follower(directory, directory.OpenState());
+        }
+    }
+
+    /// <summary>Forgets what is not durable. <see cref="Open"/> continues from the last checkpoint.</summary>
+    public void Close()
+    {
+        Follower?.Dispose();
+        Follower = null;
+    }
+
+    /// <summary>Replays segments for a moment. Returns whether there are more.</summary>
+    public async Task<bool> ReplayAsync(SourceWatch source)
+    {
+        ulong? followed = directory.File.State?.Timeline.Id;
+        Timeline? timeline = source.Survey.Timelines.FirstOrDefault(each => each.Header.Id == followed);
+        bool hasMore = timeline is not null && !_isOutdated && await TryReplayAsync(timeline, source);
+        IsCurrent = timeline is not null && timeline == source.Survey.Current && _break is null;
+        if (Follower is not null && devices.Time.GetElapsedTime(_checkpointedAt) >= Policy.CheckpointInterval)
+        {
+            Follower.SaveCheckpoint();
+            _checkpointedAt = devices.Time.GetTimestamp();
+        }
+
+        return hasMore;
+    }
+
+    /// <summary>Loads a snapshot if the segments do not lead on, and changes to it when it is loaded.</summary>
+    public async Task RenewAsync(SourceWatch source)
+    {
+        // A promotion counts on the state that the node has reported.
+        if (source.Request is not null)
+        {
+            return;
+        }
+
+        if (await _loader.TakeAsync() is { } loaded)
+        {
+            ChangeTo(loaded);
+        }
+        else if (!IsCurrent && source.IsFresh && _loader.Bytes is null && FindRefusal(source.Survey) is null)
+        {
+            Timeline current = source.Survey.Current!;
+            if (_loader.TryBegin(current, ChooseAmong(await current.ListSnapshotsAsync(), current)) is { } snapshot)
+            {
+                log.Loads(Moment.Text(snapshot.TakenMs), current.Number);
+            }
+        }
+    }
+
+    /// <summary>Returns why the node does not advance; null if it does, or has everything.</summary>
+    public string? FindProblem(SourceSurvey survey)
+    {
+        if (FindRefusal(survey) is { } refusal)
+        {
+            return refusal;
+        }
+
+        if (IsCurrent)
+        {
+            TimeSpan silence = devices.Time.GetElapsedTime(_advancedAt);
+            return IsSilent
+                ? $"The primary has added nothing to {Policy.Source.Address} for {silence.TotalSeconds:0} s. "
+                    + "Check 'lattice status' there. If it is lost, run 'lattice admin promote' here."
+                : null;
+        }
+
+        string cause = _break ?? $"The primary writes timeline {survey.Current!.Number}.";
+        return _loader switch
+        {
+            { Failure: { } failure } => failure,
+            { Bytes: null } when Follower is not null && !_isOutdated => $"{cause} The node waits for a later snapshot{DescribeDelay()}. "
+                + "'lattice archive snapshot' on the primary adds one.",
+            _ => _break,
+        };
+
+        string DescribeDelay() => Policy.Delay == TimeSpan.Zero ? "" : " that is as old as its delay";
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _loader.DisposeAsync();
+        Close();
+    }
+
+    private async Task<bool> TryReplayAsync(Timeline timeline, SourceWatch source)
+    {
+        ulong requestedMs = source.Request?.AtMs ?? ulong.MaxValue;
+        ulong boundMs = source.IsClosed ? requestedMs : Math.Min(requestedMs, DelayedMs);
+        try
+        {
+            for (long began = devices.Time.GetTimestamp(); await Follower!.TryReplayNextAsync(timeline, boundMs, source.IsClosed); )
+            {
+                (_break, _advancedAt) = (null, devices.Time.GetTimestamp());
+                if (devices.Time.GetElapsedTime(began) >= Policy.Source.Pause)
+                {
+                    return true;
+                }
+            }
+
+            bool isMissing = Follower.IsAtEnd && timeline == source.Survey.Current && source.LastSegment >= Follower.NextSegment;
+            _break = isMissing ? $"Segment {Follower.NextSegment} of timeline {timeline.Number} is missing." : null;
+
+            // A segment that waits for the delay is no silence.
+            _advancedAt = Follower is { IsAtEnd: false, Closing: null } ? devices.Time.GetTimestamp() : _advancedAt;
+        }
+        catch (ArchiveException e)
+        {
+            _break = e.Message;
+        }
+        catch (StateFormatException)
+        {
+            (_isOutdated, _break) = (true, "The primary runs a later version of Lattice, and uses its features. Update this node.");
+            Follower!.SaveCheckpoint();
+            Close();
+            Open();
+        }
+
+        return false;
+    }
+
+    /// <summary>Returns why the node must not load a snapshot of the source; null if it may.</summary>
+    private string? FindRefusal(SourceSurvey survey)
+    {
+        string address = Policy.Source.Address;
+        TimelineHeader? own = directory.File.State?.Timeline;
+        return (survey.Seal, survey.Current?.Header) switch
+        {
+            ({ } seal, _) =>
+                $"A standby was promoted from {address} at {Moment.Text(seal.BeganMs)}, and no cluster has written there since. "
+                    + $"{seal.Promotion!.DescribeTarget()} To follow that cluster, set [standby] source to its archive.",
+            (_, null) => $"{address} has no archive yet. Check [standby] source, and 'lattice status' on the primary.",
+            (_, { } source) when source.ClusterName != node.ClusterName => $"{address} has the archive of the cluster "
+                + $"'{source.ClusterName}'. Give the standby that [cluster] name, or correct [standby] source.",
+            (_, { } source) when own is not null && IsOtherOrOlder(source, own) => $"{address} has another or an earlier cluster than the "
+                + $"one that this node has followed. Correct [standby] source. To follow it anyway, move {directory.Data} aside.",
+            _ => null,
+        };
+
+        static bool IsOtherOrOlder(TimelineHeader source, TimelineHeader own) =>
+            source.ClusterId != own.ClusterId || (source.History is { } history && own.History?.Ends(history.Id) == true);
+    }
+
+    /// <summary>Returns the snapshots that lead on, the best first. A node without a state also takes one that is too young.</summary>
+    private SnapshotName[] ChooseAmong(SnapshotName[] oldestFirst, Timeline current)
+    {
+        long after = directory.File.State?.Timeline.Id == current.Header.Id ? Follower!.NextSegment : -1;
+        SnapshotName[] later = _isOutdated ? [] : Array.FindAll(oldestFirst, snapshot => snapshot.FirstSegment > after);
+        SnapshotName[] due = [.. later.Where(snapshot => snapshot.TakenMs <= DelayedMs).Reverse()];
+        return directory.File.State is null ? [.. due.Union(later)] : due;
+    }
+
+    private void ChangeTo(LoadedSnapshot loaded)
+    {
+        Close();
+        try
+        {
+            directory.Save(directory.File with { State = loaded.Description, Checkpoint = loaded.Start });
+        }
+        catch
+        {
+            loaded.State.Dispose();
+            throw;
+        }
+
+        (Follower, IsCurrent, _break, _advancedAt) = (new Follower(directory, loaded.State), true, null, devices.Time.GetTimestamp());
+        log.HasLoaded(Moment.Text(loaded.Description.ReachedMs));
+        devices.Disk.Directories.Delete(directory.Download);
+        directory.DeleteLeftovers();
+    }
+}

@@ -1,0 +1,22 @@
+using Lattice.Silo.Configuration;
+using Lattice.Silo.Logging;
+using Lattice.Silo.Monitoring;
+using Microsoft.AspNetCore.Builder;
+
+namespace Lattice.Silo.Hosting;
+
+/// <summary>Begins the host of a node or a standby, with its log, its telemetry and the endpoint for page and metrics.</summary>
+internal static class NodeBuilder
+{
+    public static WebApplicationBuilder Create(NodeSettings settings)
+    {
+        // The node's file is the only configuration. The host must not read or watch files in the working directory.
+        WebApplicationBuilder builder = WebApplication.CreateSlimBuilder(
+            new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory, Args = ["--hostBuilder:reloadConfigOnChange=false"] }
+        );
+        NodeLogging.Configure(builder.Logging, settings);
+        NodeTelemetry.AddTo(builder, settings);
+        HttpEndpoint.Configure(builder, settings);
+        return builder;
+    }
+}

@@ -1,0 +1,80 @@
+using Lattice.Archive.Format;
+using Lattice.Archive.Timelines;
+using Lattice.Node.Standby;
+
+namespace Lattice.NodeSimulation.Standbys;
+
+/// <summary><c>lattice admin promote --yes</c> on one site. The operator repeats it if it fails or is killed.</summary>
+internal sealed class PromoteCommand(Region site, StandbyDefects defects, SeededRandom random) : IPromotionSite
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+
+    private OtherProcess _process = null!;
+
+    /// <summary>The moment to promote; null: the latest one.</summary>
+    public ulong? AtMs { get; set; }
+
+    /// <summary>Whether the operator refuses any loss, and repeats the command until none is announced.</summary>
+    public bool RefusesLoss { get; init; }
+
+    public bool MayBeKilled { get; init; }
+
+    /// <summary>The last warning about a loss that the operator has accepted; null: none.</summary>
+    public string? AcceptedLoss { get; private set; }
+
+    /// <summary>Returns the seal; null if another standby was faster.</summary>
+    public async Task<TimelineHeader?> RunAsync()
+    {
+        for (int attempt = 1; ; attempt++)
+        {
+            _process = new OtherProcess(site.Cluster.Clock, site.Cluster.Machines[0].Clock);
+            var store = new ObjectStore(
+                defects.OfSite(site.Source!.ConnectAs(_process.Caller), site.Name),
+                _process,
+                CancellationToken.None
+            );
+            var options = new PromotionOptions("the bucket", site.Name, AtMs, Patience);
+            Task<TimelineHeader> running = new Promoter(
+                new ArchiveRoot(store, () => site.Keys),
+                this,
+                options,
+                _process,
+                random.Fork()
+            ).RunAsync(default);
+            bool isKilled = MayBeKilled && attempt < 4 && random.Chance(0.4);
+            await Task.WhenAny(running, site.Cluster.DelayAsync(isKilled ? random.Exponential(2_500) : 1_000_000));
+            _process.Die();
+            string? failure = running.Exception?.InnerException is IOException known ? known.Message : null;
+            if (running.IsCompleted && failure is null)
+            {
+                return await running;
+            }
+
+            site.Cluster.Trace.Line(0, $"OPERATOR of site {site.Name}: {failure ?? "the command is killed"}");
+            site.Cluster.Coverage.Count($"standby: commands {(failure is null ? "killed" : "failed")}");
+            if (failure?.StartsWith("Another standby", StringComparison.Ordinal) == true)
+            {
+                return null;
+            }
+
+            // While the operator hesitated, the standby may have passed the moment.
+            AtMs = failure?.Contains("cannot go back", StringComparison.Ordinal) == true ? null : AtMs;
+            await site.Cluster.DelayAsync(random.Chance(0.15) ? 25_000 : random.Exponential(1_000));
+        }
+    }
+
+    public Task<SiteAnswer[]> AskNodesAsync(CancellationToken cancellation) => Task.FromResult(site.Ask());
+
+    public void Tell(string progress) => site.Cluster.Trace.Line(0, $"PROMOTE on site {site.Name}: {progress}");
+
+    public Task ConfirmAsync(string warning, CancellationToken cancellation)
+    {
+        Tell(warning);
+        if (warning.Contains("may be lost", StringComparison.Ordinal))
+        {
+            AcceptedLoss = RefusesLoss ? throw new IOException("Not confirmed.") : warning;
+        }
+
+        return Task.CompletedTask;
+    }
+}
