@@ -126,7 +126,8 @@ internal static class StandbyCommand
         {
             await primary.PutAsync("tick", "", cancellation: cancellation);
             await Task.Delay(10 * PollInterval, cancellation);
-            if (Stopwatch.GetElapsedTime(began) > TimeSpan.FromHours(1))
+            bool hasNodeEnded = standby.GatewayPorts.Where((_, i) => standby.Processes[i + 1].HasExited).Any();
+            if (hasNodeEnded || Stopwatch.GetElapsedTime(began) > TimeSpan.FromHours(1))
             {
                 throw new TimeoutException($"The standby has not caught up: {await standby.StatusAsync(cancellation)}");
             }

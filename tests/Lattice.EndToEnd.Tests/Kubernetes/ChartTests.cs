@@ -11,7 +11,7 @@ public sealed class ChartTests
     private const string AllOptions =
         "--set nodes=5,etcd.enabled=true,http.enabled=true,secrets.tls=certificate,placement.zones=required,"
         + "placement.nodeSelector.disk=fast,"
-        + "archive.target=s3://bucket/lattice,serviceAccountName=archiver,onDivergence=rebuild,"
+        + "archive.target=s3://bucket/lattice,standby.source=s3://other/lattice,serviceAccountName=archiver,onDivergence=rebuild,"
         + "placement.tolerations[0].operator=Exists,imagePullSecrets[0].name=registry,storage.className=fast,settings.cluster.replicas=3,"
         + "podLabels.team=shop,podAnnotations.owner=shop,imagePullPolicy=Always,podSecurityContext.fsGroupChangePolicy=OnRootMismatch,"
         + "env[0].name=TZ,env[0].value=UTC,prometheus.serviceMonitor=true,prometheus.rules=true,prometheus.labels.release=main";

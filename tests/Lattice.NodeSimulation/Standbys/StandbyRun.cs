@@ -12,6 +12,7 @@ namespace Lattice.NodeSimulation.Standbys;
 internal sealed class StandbyRun
 {
     private const int Switches = 2;
+    private const long LongestFaults = 90 * VirtualClock.Second;
 
     private readonly SeededRandom _random;
     private readonly StandbyDefects _defects;
@@ -113,7 +114,7 @@ internal sealed class StandbyRun
         Region[] candidates = occasion == Occasion.Mistake ? [_random.Pick(Standbys)] : Standbys;
         Follow(Standbys, occasion == Occasion.Mistake ? candidates[0] : null);
 
-        using var calm = new CancellationTokenSource();
+        var calm = new CancellationTokenSource();
         using var quiet = new CancellationTokenSource();
         (CancellationToken calmed, CancellationToken quieted) = (calm.Token, quiet.Token);
         Task writing = Cluster.Spawn(() => _ledger.RunAsync(quieted));
@@ -127,6 +128,8 @@ internal sealed class StandbyRun
             LoseSegment();
         }
 
+        // While the clocks of its groups are ahead, each fault ends the primary's timeline. A planned switch needs one that lasts.
+        Cluster.Clock.After(LongestFaults, calm.Cancel);
         (PromoteCommand command, TimelineHeader seal) = Promote(occasion, candidates);
         calm.Cancel();
         Cluster.Await("the end of the faults", () => disturbing);
