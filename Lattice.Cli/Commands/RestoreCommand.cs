@@ -62,6 +62,11 @@ internal static class RestoreCommand
                     parsed.GetValue(newMembers) || parsed.GetValue(copy),
                     parsed.GetValue(copy)
                 );
+                if (!options.IsCopy)
+                {
+                    await OtherSite.RequireStoppedAsync(shell, settings, cancellation);
+                }
+
                 List<string> warnings = [];
                 if (parsed.GetValue(file) is { } path)
                 {

@@ -17,5 +17,6 @@ internal static class ArchivingServices
             .AddSingleton<Archiver>()
             .AddSingleton<HistoryWatch>()
             .AddHostedService(static provided => provided.GetRequiredService<HistoryWatch>())
+            .AddHostedService<SecondPrimaryWatch>()
             .AddHostedService<TargetProbe>();
 }

@@ -1,4 +1,6 @@
 using System.Globalization;
+using Lattice.Core.Histories;
+using Lattice.Core.Hosting;
 using Lattice.Node.Hosting;
 using Lattice.Node.Telemetry;
 using Microsoft.Extensions.DependencyInjection;
@@ -18,6 +20,9 @@ public sealed partial class OperationManager : IDisposable
 
     // Name of the fact that stores the title of the replaced operation.
     private const string Corrected = "corrected";
+
+    // Name of the fact that stores the Promotion at the start of the operation.
+    private const string PromotionFact = "promotion";
 
     private readonly Func<OperationRequest, IOperation?> _find;
     private readonly IStateStore<JournalContent> _store;
@@ -39,6 +44,9 @@ public sealed partial class OperationManager : IDisposable
         ILogger logger
     ) => (_find, _store, _metric, _time, _logger) = (find, store, running, time, logger);
 
+    /// <summary>Returns the history with which the present nodes have taken over as a standby; null if they have not.</summary>
+    internal Func<string?> Promotion { get; init; } = static () => null;
+
     /// <summary>Creates the manager on a node. Its host has to keep one in the whole cluster.</summary>
     public static OperationManager Create(IServiceProvider node, IStateStore<JournalContent> store, ILogger logger) =>
         new(
@@ -47,7 +55,13 @@ public sealed partial class OperationManager : IDisposable
             node.GetRequiredService<RunningOperations>(),
             node.GetRequiredService<TimeProvider>(),
             logger
-        );
+        )
+        {
+            Promotion = () =>
+                node.GetRequiredService<ReplicaHost>().History.Own?.Branches.LastOrDefault(branch => branch.IsPromotion) is { } last
+                    ? History.Format(last.Id)
+                    : null,
+        };
 
     public async Task<OperationPlan> PlanAsync(OperationRequest request)
     {
@@ -180,12 +194,9 @@ public sealed partial class OperationManager : IDisposable
                 continue;
             }
 
-            if ((FindConflicting(known.Request, operation)?.Report ?? FindLaterConflicting(known, operation)) is { } other)
+            if (FindObstacleToResumption(known, operation) is { } obstacle)
             {
-                // The other operation started while the journal was unavailable. The later decision takes precedence.
-                string why =
-                    $"The node that ran it failed, and '{other.Request.Title}' was started before it could be resumed. "
-                    + "The effects of its completed steps remain; see 'lattice status'.";
+                string why = $"{obstacle} The effects of its completed steps remain; see 'lattice status'.";
                 Note(known.Request, "failed", why);
                 _ended.Add(known with { State = OperationState.Failed, Failure = why });
                 _hasUnwritten = true;
@@ -224,6 +235,21 @@ public sealed partial class OperationManager : IDisposable
     /// </summary>
     private static OperationRequest Resumed(OperationRequest request) =>
         request.Kind == OperationKind.TransferLeadership ? request with { IsConfirmed = false } : request;
+
+    private string? FindObstacleToResumption(OperationReport known, IOperation operation)
+    {
+        // The ids of nodes mean other machines now. A move of slots has to end, on whatever nodes.
+        bool movesSlots = known.Request.Kind is OperationKind.SplitGroup or OperationKind.MergeGroups;
+        if (!movesSlots && known.Facts.GetValueOrDefault(PromotionFact) != Promotion())
+        {
+            return "It was meant for the nodes of a former primary, and a standby has taken over since.";
+        }
+
+        // The other operation started while the journal was unavailable. The later decision takes precedence.
+        return (FindConflicting(known.Request, operation)?.Report ?? FindLaterConflicting(known, operation)) is { } other
+            ? $"The node that ran it failed, and '{other.Request.Title}' was started before it could be resumed."
+            : null;
+    }
 
     private OperationReport? FindKnown(Guid id) =>
         _running.TryGetValue(id, out OperationRun? run) ? run.Report : _ended.Find(o => o.Request.Id == id);
@@ -269,6 +295,14 @@ public sealed partial class OperationManager : IDisposable
                 {
                     [Corrected] = corrected.Report.Request.Title,
                 },
+            };
+        }
+
+        if (Promotion() is { } promotion)
+        {
+            report = report with
+            {
+                Facts = new Dictionary<string, string>(report.Facts, StringComparer.Ordinal) { [PromotionFact] = promotion },
             };
         }
 

@@ -18,6 +18,8 @@ public sealed record PromotionOptions(string Source, string Target, ulong? AtMs,
 /// <param name="root">The source. Its requests do not end with the cancellation, so that a request can be withdrawn.</param>
 public sealed class Promoter(ArchiveRoot root, IPromotionSite site, PromotionOptions options, TimeProvider time, Random random)
 {
+    private const string PrimaryWaits = "If the promotion is not completed, a running primary serves again after ten minutes.";
+
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
     // Time after which the command goes on without nodes that make no progress. Longer than a restart of a node.
@@ -33,6 +35,12 @@ public sealed class Promoter(ArchiveRoot root, IPromotionSite site, PromotionOpt
 
     private Timeline Current => _survey.Current!;
 
+    /// <summary>The archive that this site writes as a primary; null if it has none.</summary>
+    public OwnArchive? OwnArchive { get; init; }
+
+    /// <summary>Whether the site was promoted before this run.</summary>
+    public bool WasPromoted { get; private set; }
+
     /// <summary>Returns the seal of the source, when a node of the site serves its history.</summary>
     /// <exception cref="PromotionException">The promotion was refused, or another standby was faster.</exception>
     public async Task<TimelineHeader> RunAsync(CancellationToken cancellation)
@@ -40,6 +48,15 @@ public sealed class Promoter(ArchiveRoot root, IPromotionSite site, PromotionOpt
         _survey = await SourceSurvey.TakeAsync(root);
         SiteAnswer[] answers = await site.AskNodesAsync(cancellation);
         TimelineHeader? seal = _survey.Seal ?? FindServedSeal(answers);
+        WasPromoted = seal is not null && Array.Exists(answers, answer => answer.Histories.Contains(seal.History!.Id));
+        if (WasPromoted && OwnArchive is { } own && await own.IsTakenOverAsync(seal!.History!))
+        {
+            throw PromotionChecks.Refused(
+                "This site is no standby yet: the other one is just taking over from it. Repeat the command when 'lattice status' here "
+                    + "says 'Standby Status: Healthy'."
+            );
+        }
+
         try
         {
             seal ??= await PromoteAsync(answers, cancellation);
@@ -75,6 +92,15 @@ public sealed class Promoter(ArchiveRoot root, IPromotionSite site, PromotionOpt
         {
             throw PromotionChecks.Refused(
                 $"The archive ends at {Moment.Text(last.CompleteMs)}. Choose an earlier time, or leave --at out."
+            );
+        }
+
+        if (OwnArchive is { } own && await own.IsOfOtherClusterAsync(Current.Header.ClusterId))
+        {
+            await site.ConfirmAsync(
+                $"The [archive] target of this site, {options.Target}, has the archive of another cluster. The new cluster will have no "
+                    + "archive and no standby until you empty that target, or choose another one.",
+                cancellation
             );
         }
 
@@ -164,6 +190,12 @@ public sealed class Promoter(ArchiveRoot root, IPromotionSite site, PromotionOpt
             throw PromotionChecks.Refused("The nodes of the standby no longer answer.");
         }
 
+        // The last writes of the primary may have brought an obstacle.
+        if (Array.TrueForAll(nodes, node => node.Obstacle is not null))
+        {
+            throw PromotionChecks.Refused(nodes[0].Obstacle!);
+        }
+
         StandbyStatus[] current = Array.FindAll(nodes, node =>
             node.Cut is not null || (node.Timeline == Current.Header.Id && !MustReplay(node, last))
         );
@@ -204,13 +236,15 @@ public sealed class Promoter(ArchiveRoot root, IPromotionSite site, PromotionOpt
 
     private async Task<TimelineHeader> SealAsync(int[] allNodes, CancellationToken cancellation)
     {
-        site.Tell("The archive is closed. The nodes replay it to its end, and compare their digests.");
+        site.Tell($"The archive is closed. The nodes replay it to its end, and compare their digests. {PrimaryWaits}");
         StandbyStatus[] answers = await AwaitNodesAsync(node => node.Cut?.Seal == _request.Seal, keepsRequest: true, cancellation);
         StandbyStatus[] ready = Array.FindAll(answers, node => node.Cut?.Seal == _request.Seal && node.Cut.AtMs == options.AtMs);
         if (ready.Length == 0)
         {
             string causes = string.Join(' ', answers.Select(node => node.Obstacle ?? node.Problem).OfType<string>().Distinct());
-            throw PromotionChecks.Refused($"No node has got ready. {causes} Check 'lattice status', and repeat the command.");
+            throw PromotionChecks.Refused(
+                $"No node has got ready. {causes} Check 'lattice status', and repeat the command. {PrimaryWaits}"
+            );
         }
 
         // Nodes differ only if some have loaded a later snapshot, or have stopped at a damaged object.

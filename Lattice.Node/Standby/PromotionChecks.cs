@@ -44,7 +44,7 @@ internal static class PromotionChecks
         {
             throw Refused(
                 $"Node {ahead.Self.Node} has replayed the writes until {Moment.Text(ahead.ReachedMs)} already, and cannot go back. "
-                    + "Choose a later time, or use 'lattice restore --at'."
+                    + "Choose a later time, or use 'lattice restore --at' on the primary."
             );
         }
     }

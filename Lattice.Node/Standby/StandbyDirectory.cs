@@ -51,7 +51,9 @@ internal sealed class StandbyDirectory(StandbyDevices devices)
         {
             Disk.Directories.Delete(Folder);
             var self = new Member(devices.Options.Node, NodeIdentity.NewIncarnation(devices.Time, devices.Random));
-            FormerData? former = abandoned is null ? null : new FormerData(NameForFormerData(), IsMoved: false, abandoned.HasLaterWrites);
+            FormerData? former = abandoned is null
+                ? null
+                : new FormerData(NameForFormerData(), IsMoved: false, abandoned.HasLaterWrites, abandoned.Promoted!.Id);
             Save(new StandbyFile(self, [.. abandoned?.Promoted?.Ended ?? []]) { Former = former });
         }
 

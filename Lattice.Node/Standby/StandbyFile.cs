@@ -52,7 +52,8 @@ internal sealed record StandbyFile(Member Self, ulong[] Ended, int Version = 1)
 /// <param name="Folder">Name of its folder in the data directory.</param>
 /// <param name="IsMoved">Whether all of it is in that folder.</param>
 /// <param name="HasLaterWrites">False: it is deleted as soon as the node has loaded a snapshot.</param>
-internal sealed record FormerData(string Folder, bool IsMoved, bool HasLaterWrites);
+/// <param name="Successor">The history that has taken over. The first snapshot has to be of it, or of a later one.</param>
+internal sealed record FormerData(string Folder, bool IsMoved, bool HasLaterWrites, ulong Successor);
 
 /// <param name="Number">Names its directory.</param>
 /// <param name="Timeline">The timeline of its snapshot.</param>

@@ -1,5 +1,6 @@
 using Lattice.Archive.Format;
 using Lattice.Archive.Timelines;
+using Lattice.Core.Histories;
 using Lattice.Core.Wire;
 using Lattice.Node.Hosting;
 
@@ -167,6 +168,13 @@ internal sealed class StandbyReplica(NodeInfo node, StandbyDirectory directory, 
         TimelineHeader? own = directory.File.State?.Timeline;
         return (survey.Seal, survey.Current?.Header) switch
         {
+            (_, var source) when directory.File.Former is { } former && !Continues(source?.History, former.Successor) =>
+                $"{address} does not have the archive of the cluster that has taken over from this node. The node keeps its data, and "
+                    + "waits. Check [standby] source here, and 'lattice status' on that cluster.",
+            ({ } seal, _) when seal.Promotion!.Target == node.Settings.Archive.Target =>
+                $"This site was promoted from {address} at {Moment.Text(seal.BeganMs)}, and no cluster has written there since. If the "
+                    + "other site has taken over again, check 'lattice status' there. "
+                    + "If all nodes here have lost their data, restore them.",
             ({ } seal, _) =>
                 $"A standby was promoted from {address} at {Moment.Text(seal.BeganMs)}, and no cluster has written there since. "
                     + $"{seal.Promotion!.DescribeTarget()} To follow that cluster, set [standby] source to its archive.",
@@ -177,6 +185,8 @@ internal sealed class StandbyReplica(NodeInfo node, StandbyDirectory directory, 
                 + $"one that this node has followed. Correct [standby] source. To follow it anyway, move {directory.Data} aside.",
             _ => null,
         };
+
+        static bool Continues(History? history, ulong earlier) => history is not null && (history.Id == earlier || history.Ends(earlier));
 
         static bool IsOtherOrOlder(TimelineHeader source, TimelineHeader own) =>
             source.ClusterId != own.ClusterId || (source.History is { } history && own.History?.Ends(history.Id) == true);

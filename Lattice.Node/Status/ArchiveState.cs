@@ -91,6 +91,9 @@ internal sealed class ArchiveState
     /// <summary>Whether <c>[standby] source</c> has the archive of another cluster than the one that this node serves.</summary>
     public bool HasForeignSource { get; set; }
 
+    /// <summary>Says that the site of <c>[standby] source</c> serves this cluster too; null if it does not.</summary>
+    public string? SecondPrimary { get; set; }
+
     /// <inheritdoc cref="NodeStatus.ArchiveFailure"/>
     public string? Failures
     {

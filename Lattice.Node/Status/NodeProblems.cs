@@ -39,10 +39,16 @@ internal sealed class NodeProblems(
                 + "if it reaches its archive.";
         }
 
+        if (archive.SecondPrimary is { } secondPrimary)
+        {
+            yield return secondPrimary;
+        }
+
         if (archive.HasForeignSource)
         {
-            yield return "These nodes are no standby, although they have [standby] source: they had begun a cluster of their own before. "
-                + "To make them one, stop them all, move their data directories aside, and start them.";
+            yield return "[standby] source has the archive of another cluster. One of the two sites was first started without [standby], "
+                + "and has begun a cluster of its own. Find out which one has your data. On the other site, stop all nodes, move their "
+                + "data directories aside, empty their [archive] target, and start them.";
         }
 
         if (rebuild.Pending is { } rebuilt)

@@ -37,6 +37,7 @@ internal sealed partial class OtherHistories : PeriodicService
     public OtherHistories(
         ReplicaHost host,
         MemberDirectory members,
+        ArchiveState archive,
         LatticeMeter meter,
         BackgroundTimeProvider time,
         ILogger<OtherHistories> logger
@@ -46,7 +47,7 @@ internal sealed partial class OtherHistories : PeriodicService
         (_host, _members, _logger) = (host, members, logger);
         meter.CreateObservableGauge(
             "lattice_nodes_with_other_history",
-            () => Find().Count(),
+            () => Find().Count() + (archive.SecondPrimary is null ? 0 : 1),
             description: "Nodes that this node has met with another history of the cluster, and that need an operator."
         );
     }

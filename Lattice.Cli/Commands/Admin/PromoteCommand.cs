@@ -83,9 +83,18 @@ internal static class PromoteCommand
         try
         {
             using IArchiveTarget source = CommandTarget.Open(shell, options.Source);
-            var keys = ArchiveKeys.Load(settings.Standby.KeyFile);
-            var root = new ArchiveRoot(new ObjectStore(source, TimeProvider.System, CancellationToken.None), () => keys);
-            return await new Promoter(root, site, options, TimeProvider.System, Random.Shared).RunAsync(cancellation);
+            using IArchiveTarget? own = TryOpen(shell, options.Target);
+            var promoter = new Promoter(RootOf(source, settings.Standby.KeyFile), site, options, TimeProvider.System, Random.Shared)
+            {
+                OwnArchive = own is null ? null : new OwnArchive(RootOf(own, settings.Archive.KeyFile), TimeProvider.System),
+            };
+            TimelineHeader seal = await promoter.RunAsync(cancellation);
+            if (promoter.WasPromoted)
+            {
+                await shell.Out.WriteLineAsync($"This site is the primary already, since its promotion at {Moment.Text(seal.BeganMs)}:");
+            }
+
+            return seal;
         }
         catch (PromotionException e)
         {
@@ -101,6 +110,25 @@ internal static class PromoteCommand
         }
     }
 
+    private static ArchiveRoot RootOf(IArchiveTarget target, string keyFile)
+    {
+        var keys = ArchiveKeys.Load(keyFile);
+        return new ArchiveRoot(new ObjectStore(target, TimeProvider.System, CancellationToken.None), () => keys);
+    }
+
+    private static IArchiveTarget? TryOpen(Shell shell, string target)
+    {
+        try
+        {
+            return target.Length == 0 ? null : CommandTarget.Open(shell, target);
+        }
+        catch (IOException e)
+        {
+            shell.Error.WriteLine($"lattice: The [archive] target of this site cannot be used: {e.Message}");
+            return null;
+        }
+    }
+
     private static string Describe(TimelineHeader seal, PromotionOptions options)
     {
         Promotion promotion = seal.Promotion!;
@@ -112,7 +140,8 @@ internal static class PromoteCommand
         string archive =
             promotion.Target.Length == 0
                 ? "The new cluster has no archive, and so no standby. Set [archive] target on its nodes."
-                : promotion.DescribeTarget();
+                : $"Check that 'lattice status' soon says 'Archive: restorable until'. "
+                    + $"The way back needs the new archive, {promotion.Target}.";
         return $"{outcome}\n{archive}";
     }
 

@@ -98,6 +98,27 @@ public sealed class OperationManagerTests : IAsyncDisposable
         Assert.Equal((2, 1), (_operations[begun.Request.Id].TakenBack, _operations[begun.Request.Id].Begun));
     }
 
+    [Theory]
+    [InlineData(OperationKind.RemoveNode, null, "east", OperationState.Failed)]
+    [InlineData(OperationKind.RemoveNode, "east", "west", OperationState.Failed)]
+    [InlineData(OperationKind.RemoveNode, "east", "east", OperationState.Running)]
+    [InlineData(OperationKind.SplitGroup, null, "east", OperationState.Running)]
+    public async Task An_operation_on_nodes_is_not_resumed_by_a_promoted_standby(
+        OperationKind kind,
+        string? before,
+        string after,
+        OperationState state
+    )
+    {
+        using OperationManager former = Book(before);
+        OperationReport begun = await former.StartAsync(Request("change") with { Kind = kind });
+        await former.CloseAsync();
+
+        using OperationManager promoted = Book(after);
+
+        Assert.Equal(state, (await promoted.FindAsync(begun.Request.Id))?.State);
+    }
+
     [Fact]
     public async Task An_operation_is_not_reported_as_unknown_while_the_journal_cannot_be_read()
     {
@@ -151,7 +172,7 @@ public sealed class OperationManagerTests : IAsyncDisposable
             Title = title,
         };
 
-    private OperationManager Book() =>
+    private OperationManager Book(string? promotion = null) =>
         new(
             request =>
                 _operations.TryGetValue(request.Id, out LongOperation? known)
@@ -168,7 +189,10 @@ public sealed class OperationManagerTests : IAsyncDisposable
             new RunningOperations(),
             TimeProvider.System,
             NullLogger.Instance
-        );
+        )
+        {
+            Promotion = () => promotion,
+        };
 
     /// <summary>Runs until it is cancelled.</summary>
     private sealed class LongOperation(OperationRequest request) : IOperation

@@ -214,6 +214,66 @@ public sealed class StandbyTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task A_restore_makes_no_second_primary_unnoticed()
+    {
+        using var sites = new StandbySites(primaryNodes: 1, standbyNodes: 1);
+        sites.Follow(sites.West, "east");
+        sites.West.Start(1);
+        sites.East.StartAll();
+        WaitForStandby(sites.East, sites.West, DateTimeOffset.UtcNow);
+        DateTimeOffset before = DateTimeOffset.UtcNow;
+        WaitForStandby(sites.East, sites.West, before);
+        Promote(sites.East);
+        Assert.Contains("is the primary already", Promote(sites.East), StringComparison.Ordinal);
+        WaitForStandby(sites.West, sites.East, DateTimeOffset.UtcNow);
+        Kill(sites.West);
+
+        Assert.Contains("two sites would serve", sites.West.Run("restore", "1", "--at", Text(before)).Errors, StringComparison.Ordinal);
+
+        sites.West.Set(1, $"source = \"{sites.TargetOf("east")}", "source = \"/away");
+        sites.West.Succeed("restore", "1", "--at", Text(before));
+        sites.West.Set(1, "source = \"/away", $"source = \"{sites.TargetOf("east")}");
+        sites.West.Start(1);
+        TestCluster[] both = [sites.West, sites.East];
+        Eventually.Holds(
+            () => Array.ConvertAll(both, site => $"{site.Run("put", "tick", "")}{site.Run("status")}"),
+            texts => texts.All(text => text.Contains("Two sites serve this cluster", StringComparison.Ordinal)),
+            Deadline,
+            () => sites.West.Logs() + sites.East.Logs()
+        );
+        Assert.Matches(@"(?m)^lattice_nodes_with_other_history\S* 1\b", await sites.East.MetricsOfAsync(1));
+    }
+
+    [Fact]
+    public void A_former_primary_does_not_follow_the_archive_of_a_stray_cluster()
+    {
+        using var sites = new StandbySites(primaryNodes: 1, standbyNodes: 1);
+        sites.East.Set(1, $"source = \"{sites.TargetOf("west")}", "source = \"");
+        sites.East.StartAll();
+        sites.East.WaitForArchive(DateTimeOffset.UtcNow);
+        Kill(sites.East);
+        Directory.Delete(sites.East.DataOf(1), recursive: true);
+        sites.East.Set(1, "source = \"", $"source = \"{sites.TargetOf("west")}");
+        sites.East.Start(1);
+        sites.Follow(sites.West, "east");
+        sites.West.Start(1);
+        WaitForStandby(sites.East, sites.West, DateTimeOffset.UtcNow);
+
+        ProcessResult declined = sites.East.RunWithInput("no\n"u8.ToArray(), "admin", "promote");
+        Assert.Matches("(?s)has the archive of another cluster.*Not confirmed", declined.Errors);
+        Promote(sites.East, "--yes");
+
+        const string Refusal = "does not have the archive of the cluster that has taken over";
+        Eventually.Holds(
+            () => sites.West.Run("status").Output,
+            text => text.Contains(Refusal, StringComparison.Ordinal),
+            Deadline,
+            sites.West.Logs
+        );
+        Assert.Single(Directory.GetDirectories(sites.West.DataOf(1), "abandoned-*"));
+    }
+
+    [Fact]
     public void The_demonstration_loses_a_site_and_takes_over()
     {
         ProcessResult demo = ProcessResult.OfTool(LatticeBinary.Path, "dev", "--demo-standby");
