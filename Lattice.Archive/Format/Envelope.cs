@@ -127,7 +127,8 @@ internal static class Envelope
                         keys.Current is null
                             ? "and no key file is given (--key-file, or [archive] key_file)"
                             : "which is not in the key file"
-                    )
+                    ),
+                new KeyNotFoundException()
             );
         using AesGcm cipher = CipherOf(key, header);
         try

@@ -86,7 +86,7 @@ public sealed class Promoter(ArchiveRoot root, IPromotionSite site, PromotionOpt
     {
         StandbyStatus[] nodes = PromotionChecks.Require(answers, _survey, options.Source, options.AtMs);
         _request = new PromotionRequest(_survey.NextNumber, [.. nodes.Select(node => node.Self)], options.AtMs);
-        _tail = new TimelineTail(Current);
+        _tail = new TimelineTail(Current, replayed: nodes.Max(node => node.NextSegment) - 1, mayLackKey: options.AtMs is not null);
         Segment last = await _tail.ReadAsync();
         if (options.AtMs > last.CompleteMs)
         {
@@ -209,6 +209,11 @@ public sealed class Promoter(ArchiveRoot root, IPromotionSite site, PromotionOpt
 
         if (options.AtMs is not null || current.Length == 0 || !IsPaused(last) || _survey.IsCurrentReplaced)
         {
+            if (current.Length == 0 && nodes.Select(node => node.Problem).FirstOrDefault(problem => problem is not null) is { } problem)
+            {
+                site.Tell($"The standby has not reached the end of the archive. {problem}");
+            }
+
             // A node with a delay replays the rest only when the timeline is closed.
             ulong untilMs = nodes.Max(node => current.Contains(node) && node.Delay > TimeSpan.Zero ? last.CompleteMs : node.UntilMs);
             await AcceptLossAsync(Math.Min(untilMs, options.AtMs ?? ulong.MaxValue), IsPaused(last), cancellation);
@@ -284,6 +289,7 @@ public sealed class Promoter(ArchiveRoot root, IPromotionSite site, PromotionOpt
     private async Task<TimelineHeader> AwaitClusterAsync(TimelineHeader seal, CancellationToken cancellation)
     {
         Member[] participants = seal.History!.Branches[^1].Participants;
+        site.Tell($"Waiting for the start of the promoted nodes: {string.Join(", ", participants.Select(member => member.Node))}.");
         for (
             long began = time.GetTimestamp();
             time.GetElapsedTime(began) < LongestStart;

@@ -15,6 +15,7 @@ internal sealed class StandbyReplica(NodeInfo node, StandbyDirectory directory, 
 
     // Why the next segment cannot be replayed; null if it can, or does not exist yet.
     private string? _break;
+    private bool _lacksKey;
     private bool _isOutdated;
 
     /// <summary>Null until a snapshot is loaded, and after a failure.</summary>
@@ -110,6 +111,7 @@ internal sealed class StandbyReplica(NodeInfo node, StandbyDirectory directory, 
         string cause = _break ?? $"The primary writes timeline {survey.Current!.Number}.";
         return _loader switch
         {
+            _ when _lacksKey && _break is not null => $"{_break} Add the primary's key to [standby] key_file.",
             { Failure: { } failure } => failure,
             { Bytes: null } when Follower is not null && !_isOutdated => $"{cause} The node waits for a later snapshot{DescribeDelay()}. "
                 + "'lattice archive snapshot' on the primary adds one.",
@@ -133,7 +135,7 @@ internal sealed class StandbyReplica(NodeInfo node, StandbyDirectory directory, 
         {
             for (long began = devices.Time.GetTimestamp(); await Follower!.TryReplayNextAsync(timeline, boundMs, source.IsClosed); )
             {
-                (_break, _advancedAt) = (null, devices.Time.GetTimestamp());
+                (_break, _lacksKey, _advancedAt) = (null, false, devices.Time.GetTimestamp());
                 if (devices.Time.GetElapsedTime(began) >= Policy.Source.Pause)
                 {
                     return true;
@@ -148,7 +150,7 @@ internal sealed class StandbyReplica(NodeInfo node, StandbyDirectory directory, 
         }
         catch (ArchiveException e)
         {
-            _break = e.Message;
+            (_break, _lacksKey) = (e.Message, e.LacksKey);
         }
         catch (StateFormatException)
         {
@@ -171,10 +173,10 @@ internal sealed class StandbyReplica(NodeInfo node, StandbyDirectory directory, 
             (_, var source) when directory.File.Former is { } former && !Continues(source?.History, former.Successor) =>
                 $"{address} does not have the archive of the cluster that has taken over from this node. The node keeps its data, and "
                     + "waits. Check [standby] source here, and 'lattice status' on that cluster.",
-            ({ } seal, _) when seal.Promotion!.Target == node.Settings.Archive.Target =>
-                $"This site was promoted from {address} at {Moment.Text(seal.BeganMs)}, and no cluster has written there since. If the "
-                    + "other site has taken over again, check 'lattice status' there. "
-                    + "If all nodes here have lost their data, restore them.",
+            ({ } seal, _) when seal.Promotion!.Target is { Length: > 0 } target && target == node.Settings.Archive.Target =>
+                $"This site was promoted from {address} at {Moment.Text(seal.BeganMs)}, with the nodes "
+                    + $"{string.Join(", ", seal.History!.Branches[^1].Participants.Select(member => member.Node))}. Start those. If their "
+                    + "data is lost, restore the cluster. If the other site has taken over again, check 'lattice status' there.",
             ({ } seal, _) =>
                 $"A standby was promoted from {address} at {Moment.Text(seal.BeganMs)}, and no cluster has written there since. "
                     + $"{seal.Promotion!.DescribeTarget()} To follow that cluster, set [standby] source to its archive.",

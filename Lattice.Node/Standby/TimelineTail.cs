@@ -4,7 +4,9 @@ using Lattice.Archive.Timelines;
 namespace Lattice.Node.Standby;
 
 /// <summary>The end of the timeline that a primary writes, as a promotion reads and closes it.</summary>
-internal sealed class TimelineTail(Timeline timeline)
+/// <param name="replayed">The last segment that the standby has replayed.</param>
+/// <param name="mayLackKey">Whether segments with an unknown key count as damaged.</param>
+internal sealed class TimelineTail(Timeline timeline, long replayed, bool mayLackKey)
 {
     private const int MostStepsBack = 16;
 
@@ -12,6 +14,7 @@ internal sealed class TimelineTail(Timeline timeline)
 
     /// <summary>Returns the last segment, without its entries. One that is damaged has the times of an earlier one, and no marks.</summary>
     /// <exception cref="ArchiveException">None of the last segments opens, as with a wrong key.</exception>
+    /// <exception cref="PromotionException">The last segment has an unknown key.</exception>
     public async Task<Segment> ReadAsync()
     {
         long last = await timeline.FindLastAsync() ?? throw new ArchiveException($"Timeline {timeline.Number} has lost its segments.");
@@ -21,6 +24,17 @@ internal sealed class TimelineTail(Timeline timeline)
             {
                 Segment read = await timeline.ReadAsync(number);
                 _last = read with { Number = last, Entries = [], Marks = number == last ? read.Marks : SegmentMarks.None };
+            }
+            catch (ArchiveException e) when (e.LacksKey && !mayLackKey)
+            {
+                throw PromotionChecks.Refused(
+                    $"{e.Message} Add the primary's key to [standby] key_file on all nodes, and repeat the command. If that key is lost, "
+                        + "give --at with the time up to which 'lattice status' says that the standby has every write."
+                );
+            }
+            catch (ArchiveException e) when (e.LacksKey && number <= last - MostStepsBack && number > replayed)
+            {
+                number = replayed + 1;
             }
             catch (ArchiveException) when (number > Math.Max(0, last - MostStepsBack))
             {

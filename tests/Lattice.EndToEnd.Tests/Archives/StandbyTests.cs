@@ -1,4 +1,5 @@
 using System.Net;
+using System.Security.Cryptography;
 using System.Text;
 using System.Text.RegularExpressions;
 using Lattice.Archive.Format;
@@ -271,6 +272,31 @@ public sealed class StandbyTests(ITestOutputHelper output)
             sites.West.Logs
         );
         Assert.Single(Directory.GetDirectories(sites.West.DataOf(1), "abandoned-*"));
+    }
+
+    [Fact]
+    public void A_promotion_is_refused_until_the_standby_has_the_new_key_of_the_archive()
+    {
+        using var sites = new StandbySites(primaryNodes: 1, standbyNodes: 1);
+        string formerKey = $"{sites.KeyFile}.former";
+        File.Copy(sites.KeyFile, formerKey);
+        sites.East.Set(1, $"{sites.KeyFile}\"\ndelay", $"{formerKey}\"\ndelay");
+        sites.East.StartAll();
+        WaitForStandby(sites.East, sites.West, DateTimeOffset.UtcNow);
+        File.WriteAllText(sites.KeyFile, $"{Convert.ToBase64String(RandomNumberGenerator.GetBytes(32))}\n{File.ReadAllText(formerKey)}");
+        Eventually.Holds(
+            () => $"{sites.West.Run("put", "late", "with the new key")}{sites.East.Run("status")}",
+            text => text.Contains("Add the primary's key", StringComparison.Ordinal),
+            Deadline,
+            sites.East.Logs
+        );
+
+        Assert.Matches("Add the primary's key.*Nothing was promoted", sites.East.Run("admin", "promote", "--yes").Errors);
+
+        File.Copy(sites.KeyFile, formerKey, overwrite: true);
+        WaitForStandby(sites.East, sites.West, DateTimeOffset.UtcNow);
+        Assert.Contains("nothing is lost", Promote(sites.East), StringComparison.Ordinal);
+        Assert.Equal("late\twith the new key\n", sites.East.Succeed("scan", "late"));
     }
 
     [Fact]
