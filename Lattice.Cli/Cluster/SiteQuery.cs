@@ -45,7 +45,8 @@ internal static class SiteQuery
             StandbyStatus status = StandbyStatus.TryDecode(reply.Status.Span)
                 ?? throw new CommandFailedException(
                     ExitCodes.NotPermitted,
-                    $"{reply.Message} Its status needs a token with a role: one from its [security] tokens_file, or one of the primary."
+                    $"{reply.Message} Its status needs a token with a role: one from its own [security] tokens_file, "
+                        + "or one that 'lattice token create' has stored in the primary."
                 );
             return new SiteAnswer(status.Self.Node, status, Histories: []);
         }

@@ -97,7 +97,7 @@ internal static partial class SettingsRules
         }
 
         settings.Archive.Check(Error);
-        settings.Standby.Check(Error);
+        settings.Standby.Check(settings.Archive, Error);
         settings.Etcd.Check(settings.Limits, others.Append(settings.HealthAddress), Error);
         settings.Http.Check([.. others, settings.HealthAddress, settings.Etcd.Address], Error);
         ProxyList.Check(settings.Proxies, Error);

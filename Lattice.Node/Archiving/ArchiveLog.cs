@@ -76,7 +76,7 @@ internal sealed partial class ArchiveLog(NodeInfo node, ArchiveState state, ILog
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "The archive needs attention. Clients are not affected. {Reason}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The archive needs attention. {Reason}")]
     private partial void LogFailed(string reason);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "The archive works again")]

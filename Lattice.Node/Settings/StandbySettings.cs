@@ -38,11 +38,16 @@ public sealed record StandbySettings(string Source, string KeyFile, TimeSpan Del
 
     public string[] KeyErrors() => KeyFiles.Errors("standby", Files);
 
-    public void Check(Action<string, string> error)
+    public void Check(ArchiveSettings archive, Action<string, string> error)
     {
         if (IsOn && TargetAddress.MistakeIn(Source) is { } mistake)
         {
             error("standby.source", $"not valid; {mistake}");
+        }
+
+        if (Files.Length > 0 && archive is { Target.Length: > 0, KeyFile: "" })
+        {
+            error("archive.key_file", "missing; [standby] source is encrypted, and a promotion would archive its data in plain text");
         }
     }
 }

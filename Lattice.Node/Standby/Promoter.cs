@@ -18,7 +18,7 @@ public sealed record PromotionOptions(string Source, string Target, ulong? AtMs,
 /// <param name="root">The source. Its requests do not end with the cancellation, so that a request can be withdrawn.</param>
 public sealed class Promoter(ArchiveRoot root, IPromotionSite site, PromotionOptions options, TimeProvider time, Random random)
 {
-    private const string PrimaryWaits = "If the promotion is not completed, a running primary serves again after ten minutes.";
+    private const string PrimaryWaits = "If the promotion is not completed, a running primary serves again after about ten minutes.";
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 

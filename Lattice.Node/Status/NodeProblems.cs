@@ -35,7 +35,7 @@ internal sealed class NodeProblems(
         if (host.IsPaused)
         {
             yield return "The cluster answers no client, because 'lattice admin promote' on a standby has asked it to pause. "
-                + "If that command was interrupted, repeat it. Otherwise the cluster serves again within ten minutes, "
+                + "If that command was interrupted, repeat it. Otherwise the cluster serves again after about ten minutes, "
                 + "if it reaches its archive.";
         }
 

@@ -54,6 +54,11 @@ internal static class PromoteCommand
                     cancellation
                 );
                 await shell.Out.WriteLineAsync(Describe(seal, options));
+                if (!seal.Promotion!.IsComplete && settings.Security.TokensFile.Length > 0)
+                {
+                    await shell.Error.WriteLineAsync("lattice: If you have revoked or rotated a token after that time, do that again.");
+                }
+
                 return await AwaitLeadersAsync(shell, location, cancellation);
             }
         );

@@ -374,6 +374,14 @@ public sealed class SettingsFileTests
         Assert.Contains(mistake, Assert.Single(Errors($"{Peers}[ai]\n{keys}\n")), StringComparison.Ordinal);
 
     [Fact]
+    public void A_standby_of_an_encrypted_archive_must_encrypt_its_own()
+    {
+        string text = $"{Peers}[standby]\nsource = \"s3://west/lattice\"\nkey_file = \"/key\"\n[archive]\ntarget = \"s3://east/lattice\"\n";
+
+        Assert.Contains("archive.key_file: missing", Assert.Single(Errors(text)), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void An_API_key_in_the_file_is_refused_and_not_repeated()
     {
         string error = Assert.Single(Errors($"{Peers}[ai]\napi_key_env = \"sk-abc-123\"\n"));
