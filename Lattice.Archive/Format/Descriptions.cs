@@ -57,7 +57,8 @@ public sealed record Promotion(ulong UntilMs, bool IsComplete, int[] Nodes, stri
 /// <param name="Seal">The number of the header that is to seal the target.</param>
 /// <param name="Participants">The nodes of the standby.</param>
 /// <param name="AtMs">The moment to promote; null: the end of the timeline.</param>
-public sealed record PromotionRequest(int Seal, Member[] Participants, ulong? AtMs);
+/// <param name="Id">Random. A cluster that pauses confirms each request anew.</param>
+public sealed record PromotionRequest(int Seal, Member[] Participants, ulong? AtMs, long Id);
 
 /// <summary>The last object of a snapshot.</summary>
 /// <param name="Parts">Number of the objects that make up its file.</param>

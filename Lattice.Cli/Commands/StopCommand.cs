@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Net.Sockets;
 using Lattice.Cli.Cluster;
 using Lattice.Grains;
+using Lattice.Node.Standby;
 using Lattice.Protocol.Threading;
 using Lattice.Silo.Configuration;
 
@@ -66,6 +67,7 @@ internal static class StopCommand
 
         if (door == PortState.Closed)
         {
+            await RequireNoStandbyAsync(location, node, cancellation);
             await shell.Out.WriteLineAsync($"Node {node} is not running.");
             return ExitCodes.Success;
         }
@@ -103,6 +105,20 @@ internal static class StopCommand
 
         await shell.Out.WriteLineAsync($"Node {node} has stopped.");
         return ExitCodes.Success;
+    }
+
+    /// <summary>A node of a standby has no silo, so its address is closed while it runs.</summary>
+    private static async Task RequireNoStandbyAsync(ClusterLocation location, int node, CancellationToken cancellation)
+    {
+        SiteAnswer[] answers = location.MayBeStandby ? await SiteQuery.AskAsync(location, cancellation) : [];
+        if (Array.Exists(answers, answer => answer.Node == node && answer.Standby is not null))
+        {
+            throw new CommandFailedException(
+                ExitCodes.Negative,
+                $"Node {node} runs as a standby, and takes no commands. "
+                    + $"Use 'systemctl stop lattice@{node}', or send SIGTERM to its process."
+            );
+        }
     }
 
     /// <summary>Looks up a node that is not in the configuration.</summary>

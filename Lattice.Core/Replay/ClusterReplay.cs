@@ -1,10 +1,12 @@
 using System.Text;
 using Lattice.Core.Catalog;
 using Lattice.Core.Commands;
+using Lattice.Core.Consensus;
 using Lattice.Core.Sharding;
 using Lattice.Core.Snapshots;
 using Lattice.Core.State;
 using Lattice.Core.Storage;
+using Lattice.Core.Wire;
 
 namespace Lattice.Core.Replay;
 
@@ -75,7 +77,12 @@ public sealed class ClusterReplay
     internal ulong? WaitingMs => _groups.Values.Select(group => group.Next?.TimeMs).Where(timeMs => timeMs > 0).Min();
 
     /// <summary>Whether an entry waits that is older than its time says, because the clock of its group is ahead.</summary>
-    internal bool WaitsWithInexactTime => Groups.Any(group => group.Next is { TimeMs: > 0 } next && next.TimeMs < group.State!.ClockMs);
+    internal bool WaitsWithInexactTime =>
+        Groups.Any(group =>
+            group.Next is { Kind: EntryKind.Command } next
+            && EntryPayload.TryReadTime(next.Data.Span, out ulong stampMs)
+            && stampMs > next.TimeMs
+        );
 
     /// <summary>The first segment of which an entry waits; null if none does.</summary>
     internal long? WaitingSegment => _groups.Values.Where(group => group.Next is not null).Min(group => (long?)group.NextSegment);

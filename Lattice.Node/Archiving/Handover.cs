@@ -1,3 +1,4 @@
+using Lattice.Archive.Format;
 using Lattice.Archive.Timelines;
 using Lattice.Node.Hosting;
 
@@ -43,8 +44,8 @@ internal sealed class Handover(ArchivedCluster cluster, ArchivePolicy policy, Ti
 
     private async Task StepAsync(CancellationToken ended)
     {
-        bool isAsked = await timeline.Request.FindAsync() is not null;
-        _askedAt = isAsked ? _askedAt ?? cluster.Time.GetTimestamp() : null;
+        PromotionRequest? request = await timeline.Request.FindAsync();
+        _askedAt = request is null ? null : _askedAt ?? cluster.Time.GetTimestamp();
         if (_askedAt is not { } askedAt)
         {
             await ResumeAsync(ended);
@@ -55,11 +56,11 @@ internal sealed class Handover(ArchivedCluster cluster, ArchivePolicy policy, Ti
             await timeline.Request.DeleteAsync();
             _askedAt = null;
         }
-        else if (_pause is null && cluster.History is { } history && await records.ReadAsync() is { } revisions)
+        else if (_pause?.Request != request!.Id && cluster.History is { } history && await records.ReadAsync() is { } revisions)
         {
             if (await records.PauseAsync(revisions, history.Id))
             {
-                _pause = new Pause();
+                _pause = new Pause(request.Id);
                 log.Pauses();
             }
         }
@@ -83,8 +84,11 @@ internal sealed class Handover(ArchivedCluster cluster, ArchivePolicy policy, Ti
     }
 
     /// <summary>One pause of all groups.</summary>
-    public sealed class Pause
+    public sealed class Pause(long request)
     {
+        /// <summary>Id of the request that it answers.</summary>
+        public long Request => request;
+
         /// <summary>Whether the writer has collected all entries that were committed when it began.</summary>
         public bool IsCollected { get; set; }
     }

@@ -85,7 +85,7 @@ public sealed class Promoter(ArchiveRoot root, IPromotionSite site, PromotionOpt
     private async Task<TimelineHeader> PromoteAsync(SiteAnswer[] answers, CancellationToken cancellation)
     {
         StandbyStatus[] nodes = PromotionChecks.Require(answers, _survey, options.Source, options.AtMs);
-        _request = new PromotionRequest(_survey.NextNumber, [.. nodes.Select(node => node.Self)], options.AtMs);
+        _request = new PromotionRequest(_survey.NextNumber, [.. nodes.Select(node => node.Self)], options.AtMs, random.NextInt64());
         _tail = new TimelineTail(Current, replayed: nodes.Max(node => node.NextSegment) - 1, mayLackKey: options.AtMs is not null);
         Segment last = await _tail.ReadAsync();
         if (options.AtMs > last.CompleteMs)
@@ -126,6 +126,7 @@ public sealed class Promoter(ArchiveRoot root, IPromotionSite site, PromotionOpt
         try
         {
             await Current.Request.DeleteAsync();
+            await _tail.ForgetPauseAsync();
             site.Tell("Asking the primary to stop.");
             Segment last = await AwaitConfirmationAsync(cancellation);
             for (; !await TryCloseAsync(last, cancellation); last = await _tail.ReadAsync())

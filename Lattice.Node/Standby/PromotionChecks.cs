@@ -33,6 +33,14 @@ internal static class PromotionChecks
             throw Refused($"An interrupted promotion has fixed the state of the standby already. Repeat the command {repetition}.");
         }
 
+        if (atMs is null && Array.TrueForAll(usable, node => node is { Delay.Ticks: > 0, Timeline: 0, Cut: null }))
+        {
+            throw Refused(
+                "The latest writes need a snapshot that the standby does not load yet, because of its delay. Set [standby] delay_minutes "
+                    + "to 0, restart the nodes, and repeat the command. Or give --at with an earlier time."
+            );
+        }
+
         RequireNotPassed(usable, atMs);
         return usable;
     }

@@ -63,12 +63,13 @@ public sealed class StandbyNode : IAsyncDisposable
         node.Standby is not null
         && (StandbyFile.Exists(disk, node.DataDirectory) || !StandbyDirectory.HasDataOfNode(disk, node.DataDirectory));
 
-    /// <summary>Returns the newest folder with the data that a node had as part of a former primary; null if it has none.</summary>
-    public static string? FindFormerData(IDisk disk, string directory) =>
-        disk.Directories.List(directory).LastOrDefault(name => name.StartsWith(StandbyDirectory.FormerPrefix, StringComparison.Ordinal))
-            is { } newest
-            ? Path.Combine(directory, newest)
-            : null;
+    /// <summary>Returns the folders with data that a node had as part of a former primary, the oldest first.</summary>
+    public static string[] ListFormerData(IDisk disk, string directory) =>
+        [
+            .. from name in disk.Directories.List(directory)
+            where name.StartsWith(StandbyDirectory.FormerPrefix, StringComparison.Ordinal)
+            select Path.Combine(directory, name),
+        ];
 
     /// <summary>Locks and opens the data directory.</summary>
     /// <param name="abandoned">Why the node has refused to start with the data that it has; null if it has not.</param>
@@ -315,6 +316,12 @@ public sealed class StandbyNode : IAsyncDisposable
         };
     }
 
+    private string? DescribeFormerData() =>
+        _directory.File.Former is null && ListFormerData(_devices.Disk, _node.DataDirectory) is [_, ..] kept
+            ? $"Node {_node.Node} keeps writes that the primary may lack, in {string.Join(" and ", kept)}. Print them with "
+                + $"'lattice admin export-abandoned {_node.Node} --data-dir FOLDER', and then delete the folder."
+            : null;
+
     private void Publish(SourceWatch? source, string? failure)
     {
         StandbyFile file = _directory.File;
@@ -344,7 +351,7 @@ public sealed class StandbyNode : IAsyncDisposable
             LoadedBytes = _replica.LoadedBytes,
             Request = source?.Request,
             Cut = file.Cut,
-            Problem = problem,
+            Problem = problem ?? DescribeFormerData(),
             Obstacle = phase == StandbyPhase.Following ? FindObstacle(source?.Request) : null,
         };
         _log.Report(problem ?? _status.Obstacle, _devices.Time);

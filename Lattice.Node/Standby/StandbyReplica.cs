@@ -113,12 +113,12 @@ internal sealed class StandbyReplica(NodeInfo node, StandbyDirectory directory, 
         {
             _ when _lacksKey && _break is not null => $"{_break} Add the primary's key to [standby] key_file.",
             { Failure: { } failure } => failure,
-            { Bytes: null } when Follower is not null && !_isOutdated => $"{cause} The node waits for a later snapshot{DescribeDelay()}. "
-                + "'lattice archive snapshot' on the primary adds one.",
+            { Bytes: null } when Follower is not null && !_isOutdated => $"{cause} The node waits for a later snapshot{DescribeWait()}",
             _ => _break,
         };
 
-        string DescribeDelay() => Policy.Delay == TimeSpan.Zero ? "" : " that is as old as its delay";
+        string DescribeWait() =>
+            Policy.Delay == TimeSpan.Zero ? ". 'lattice archive snapshot' on the primary adds one." : " that is as old as its delay.";
     }
 
     public async ValueTask DisposeAsync()

@@ -62,7 +62,15 @@ internal static class ExportAbandonedCommand
 
     /// <summary>A node of a former primary has moved its data aside to become a standby, and may have been promoted since.</summary>
     private static NodeCoreOptions WithFormerData(NodeCoreOptions node) =>
-        StandbyNode.FindFormerData(new PhysicalDisk(), node.DataDirectory) is { } kept ? node with { DataDirectory = kept } : node;
+        StandbyNode.ListFormerData(new PhysicalDisk(), node.DataDirectory) switch
+        {
+            [] => node,
+            [var only] => node with { DataDirectory = only },
+            var several => throw new CommandFailedException(
+                ExitCodes.Usage,
+                $"The node has the data of several former primaries: {string.Join(", ", several)}. Export each with --data-dir."
+            ),
+        };
 
     private static async Task<int> RunAsync(Shell shell, NodeCoreOptions node, string? backup, CancellationToken cancellation)
     {

@@ -128,6 +128,7 @@ public sealed class StandbyTests(ITestOutputHelper output)
         WaitForStandby(sites.East, sites.West, DateTimeOffset.UtcNow);
         sites.East.Start(1);
         WaitForStandby(sites.East, sites.West, DateTimeOffset.UtcNow);
+        Assert.Contains("runs as a standby", sites.East.Run("stop", "1").Errors, StringComparison.Ordinal);
         Assert.DoesNotContain("loads the snapshot", sites.East[1].Output, StringComparison.Ordinal);
         Assert.Contains("are a standby", sites.East.Run("get", "kept", "--timeout", "1").Errors, StringComparison.Ordinal);
         LatticeClientOptions options = sites.East.ClientOptions();
@@ -155,6 +156,7 @@ public sealed class StandbyTests(ITestOutputHelper output)
         sites.West.Start(1);
 
         WaitForStandby(sites.West, sites.East, DateTimeOffset.UtcNow);
+        Assert.Contains("keeps writes that the primary may lack", sites.West.Run("status").Output, StringComparison.Ordinal);
         byte[] exported = Encoding.UTF8.GetBytes(sites.West.Succeed("admin", "export-abandoned", "1"));
         Assert.Equal(1, sites.East.Run("get", "late").ExitCode);
         sites.East.RunWithInput(exported, "import", "-").AssertSucceeded();
@@ -194,7 +196,7 @@ public sealed class StandbyTests(ITestOutputHelper output)
         WaitForStandby(sites.East, sites.West, DateTimeOffset.UtcNow);
         Kill(sites.West);
 
-        await AppendEntryWithOtherDigestAsync(sites);
+        await AppendAsync(sites, WithOtherDigest);
 
         Eventually.Holds(
             () => NodesOf(sites.East),
@@ -300,6 +302,20 @@ public sealed class StandbyTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task The_pause_of_an_earlier_attempt_is_no_confirmation()
+    {
+        using var sites = new StandbySites(primaryNodes: 1, standbyNodes: 1);
+        sites.East.StartAll();
+        WaitForStandby(sites.East, sites.West, DateTimeOffset.UtcNow);
+        Kill(sites.West);
+        await AppendAsync(sites, last => last with { Entries = [], Marks = SegmentMarks.Paused });
+
+        ProcessResult declined = sites.East.RunWithInput("no\n"u8.ToArray(), "admin", "promote", "--timeout", "1");
+
+        Assert.Matches("(?s)The primary has not confirmed.*Later writes may be lost.*Not confirmed", declined.Errors);
+    }
+
+    [Fact]
     public void The_demonstration_loses_a_site_and_takes_over()
     {
         ProcessResult demo = ProcessResult.OfTool(LatticeBinary.Path, "dev", "--demo-standby");
@@ -309,24 +325,21 @@ public sealed class StandbyTests(ITestOutputHelper output)
         Assert.Matches("(?s)digests matched until.*killed all nodes.*writes again.*with all 1,000 records", demo.Output);
     }
 
-    private static async Task AppendEntryWithOtherDigestAsync(StandbySites sites)
+    /// <summary>Adds a segment to the primary's archive, which is made from the last one.</summary>
+    private static async Task AppendAsync(StandbySites sites, Func<Segment, Segment> change)
     {
         using IArchiveTarget target = TargetAddress.Open(sites.TargetOf("west"));
         var root = new ArchiveRoot(new ObjectStore(target, TimeProvider.System, default), () => ArchiveKeys.Load(sites.KeyFile));
         Timeline timeline = (await SourceSurvey.TakeAsync(root)).Current!;
         Segment last = await timeline.ReadAsync((await timeline.FindLastAsync())!.Value);
+        Assert.True(await timeline.AppendAsync(change(last) with { Number = last.Number + 1 }));
+    }
+
+    private static Segment WithOtherDigest(Segment last)
+    {
         LogPosition end = last.Ends[1];
         var entry = new ArchivedEntry(1, end with { Index = end.Index + 1 }, EntryKind.Noop, default, last.CompleteMs, Digest: 1);
-        Assert.True(
-            await timeline.AppendAsync(
-                last with
-                {
-                    Number = last.Number + 1,
-                    Entries = [entry],
-                    Ends = last.Ends.SetItem(1, entry.Position),
-                }
-            )
-        );
+        return last with { Entries = [entry], Ends = last.Ends.SetItem(1, entry.Position) };
     }
 
     private string Promote(TestCluster standby, params string[] options)

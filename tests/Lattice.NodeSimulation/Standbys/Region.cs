@@ -107,7 +107,7 @@ internal sealed class Region
         var keys = new HashSet<string>();
         foreach (Machine machine in Cluster.Machines)
         {
-            while (StandbyNode.FindFormerData(machine.Disk, machine.DataDirectory) is { } kept)
+            while (StandbyNode.ListFormerData(machine.Disk, machine.DataDirectory) is [.., var kept])
             {
                 var options = Cluster.OptionsOf(machine) with { DataDirectory = kept };
                 using (var data = AbandonedData.Open(options, machine.Disk, () => machine.StoreIn(options.StateDirectory).Open()))
