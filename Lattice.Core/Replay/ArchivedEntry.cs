@@ -1,4 +1,5 @@
 using Lattice.Core.Consensus;
+using Lattice.Core.Wire;
 
 namespace Lattice.Core.Replay;
 
@@ -18,4 +19,8 @@ public readonly record struct ArchivedEntry(
 
     /// <summary>In place of a time between nodes: the archiver has to place the entry. No segment has it.</summary>
     internal const ulong UnknownTime = ulong.MaxValue;
+
+    /// <summary>How far the clock of its group was ahead of the archiver's, at least. Its time is then that of its collection.</summary>
+    public ulong AheadMs =>
+        Kind == EntryKind.Command && EntryPayload.TryReadTime(Data.Span, out ulong stampMs) && stampMs > TimeMs ? stampMs - TimeMs : 0;
 }

@@ -76,14 +76,6 @@ public sealed class ClusterReplay
     /// <summary>Time of the earliest entry that waits; null if none does.</summary>
     internal ulong? WaitingMs => _groups.Values.Select(group => group.Next?.TimeMs).Where(timeMs => timeMs > 0).Min();
 
-    /// <summary>Whether an entry waits that is older than its time says, because the clock of its group is ahead.</summary>
-    internal bool WaitsWithInexactTime =>
-        Groups.Any(group =>
-            group.Next is { Kind: EntryKind.Command } next
-            && EntryPayload.TryReadTime(next.Data.Span, out ulong stampMs)
-            && stampMs > next.TimeMs
-        );
-
     /// <summary>The first segment of which an entry waits; null if none does.</summary>
     internal long? WaitingSegment => _groups.Values.Where(group => group.Next is not null).Min(group => (long?)group.NextSegment);
 

@@ -43,9 +43,6 @@ public sealed class FollowedState : IDisposable
     /// <inheritdoc cref="ClusterReplay.WaitingMs"/>
     public ulong? WaitingMs => _replay.WaitingMs;
 
-    /// <inheritdoc cref="ClusterReplay.WaitsWithInexactTime"/>
-    public bool WaitsWithInexactTime => _replay.WaitsWithInexactTime;
-
     /// <inheritdoc cref="ClusterReplay.WaitingSegment"/>
     public long? WaitingSegment => _replay.WaitingSegment;
 

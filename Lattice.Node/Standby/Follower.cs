@@ -10,9 +10,7 @@ namespace Lattice.Node.Standby;
 internal sealed class Follower : IDisposable
 {
     private readonly StandbyDirectory _directory;
-
-    // The replayed segments from the first one on of which an entry waits.
-    private readonly Queue<(long Number, ulong CompleteMs)> _unsettled = [];
+    private readonly TimeMargin _margin;
     private Task<Segment?>? _fetching;
     private ulong _completeMs;
 
@@ -22,6 +20,7 @@ internal sealed class Follower : IDisposable
         (_directory, State) = (directory, state);
         (NextSegment, UntilMs, MatchedMs) = directory.File.Checkpoint;
         _completeMs = UntilMs;
+        _margin = new TimeMargin(Loaded.Timeline.History?.Branches.LastOrDefault(branch => branch.IsPromotion)?.BeganMs);
         state.MembershipAdded = NoteMembership;
     }
 
@@ -109,21 +108,9 @@ internal sealed class Follower : IDisposable
         State.Replay(segment.Entries, segment.Number, segment.CompleteMs, untilMs);
         NextSegment++;
         _completeMs = Math.Max(_completeMs, segment.CompleteMs);
-        _unsettled.Enqueue((segment.Number, _completeMs));
-        UntilMs = Math.Max(UntilMs, Math.Min(untilMs, FindCommittedMs()));
+        ulong committedMs = Math.Min(Math.Min(_completeMs, untilMs), (State.WaitingMs - 1) ?? ulong.MaxValue);
+        UntilMs = Math.Max(UntilMs, Moment.Before(committedMs, _margin.After(segment)));
         MatchedMs = State.IsProven ? UntilMs : MatchedMs;
-    }
-
-    /// <summary>Returns a time before which no write was acknowledged whose entry waits.</summary>
-    private ulong FindCommittedMs()
-    {
-        ulong settledMs = 0;
-        while (_unsettled.TryPeek(out var oldest) && oldest.Number < (State.WaitingSegment ?? long.MaxValue))
-        {
-            settledMs = _unsettled.Dequeue().CompleteMs;
-        }
-
-        return State.WaitsWithInexactTime ? settledMs : Math.Min(_completeMs, (State.WaitingMs - 1) ?? ulong.MaxValue);
     }
 
     private void NoteMembership(byte[] key)

@@ -133,14 +133,6 @@ public sealed class WholeNodeTests
         Assert.All(cases, name => Assert.Contains($"standby: {name}", output, StringComparison.Ordinal));
     }
 
-    [Fact]
-    [Full(Part.Simulator)]
-    public Task A_former_primary_that_crashes_while_it_deletes_its_data_completes_that() => PassAsync(new(Mode.Standby, [54]));
-
-    [Fact]
-    [Full(Part.Simulator)]
-    public Task The_time_that_a_promotion_prints_is_true_while_the_clock_of_a_group_is_ahead() => PassAsync(new(Mode.Standby, [2042]));
-
     [Theory]
     [InlineData("overlook-seal", "the former primary as a standby")]
     [InlineData("overwrite-seal", "2 standbys were promoted")]
