@@ -21,7 +21,7 @@ internal static class StandbyCommand
     public static Command Create()
     {
         var megabytes = BenchOptions.Positive("--megabytes", "Size of the data, in MiB", 512);
-        var nodes = BenchOptions.Positive("--nodes", "Nodes of each standby", 3);
+        var nodes = BenchOptions.Positive("--nodes", "Nodes of each site", 3);
         var seconds = BenchOptions.Positive("--seconds", "Seconds at half of the highest rate of writes", 30);
         var binary = BenchOptions.Binary();
         var command = new Command("standby", "Measures the lag of a standby, a planned switch, and the takeover after a disaster.")
@@ -35,11 +35,14 @@ internal static class StandbyCommand
             async (parsed, cancellation) =>
             {
                 using var folder = new ScratchFolder();
-                var setup = new LatticeSetup(Path.GetFullPath(parsed.GetValue(binary)!), 1, Verify: true) { IsArchived = true };
-                LatticeSetup standby = setup with { Nodes = parsed.GetValue(nodes) };
+                var setup = new LatticeSetup(Path.GetFullPath(parsed.GetValue(binary)!), 1, Verify: true)
+                {
+                    IsArchived = true,
+                    Nodes = parsed.GetValue(nodes),
+                };
                 await using var first = new LatticePeer(Path.Combine(folder.Path, "first"), setup);
-                await using var second = new LatticePeer(Path.Combine(folder.Path, "second"), standby with { Source = first.Archive });
-                await using var third = new LatticePeer(Path.Combine(folder.Path, "third"), standby with { Source = second.Archive });
+                await using var second = new LatticePeer(Path.Combine(folder.Path, "second"), setup with { Source = first.Archive });
+                await using var third = new LatticePeer(Path.Combine(folder.Path, "third"), setup with { Source = second.Archive });
                 await first.StartAsync(cancellation);
                 await using LatticeClient client = await ConnectAsync([first, second, third], cancellation);
                 await using IStoreClient store = await StoreClients.ConnectAsync(first.Name, first.Address, cancellation);
@@ -60,7 +63,7 @@ internal static class StandbyCommand
                 TimeSpan pause = await FindLongestPauseAsync(client, second.RunAsync(["admin", "promote"], cancellation), cancellation);
 
                 await StartStandbyAsync(third, client, cancellation);
-                await Task.WhenAll(Enumerable.Range(1, standby.Nodes).Select(second.KillAsync));
+                await Task.WhenAll(Enumerable.Range(1, setup.Nodes).Select(second.KillAsync));
                 TimeSpan takeover = await FindLongestPauseAsync(
                     client,
                     third.RunAsync(["admin", "promote", "--yes"], cancellation),
