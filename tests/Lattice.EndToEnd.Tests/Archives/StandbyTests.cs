@@ -237,14 +237,24 @@ public sealed class StandbyTests(ITestOutputHelper output)
         sites.West.Succeed("restore", "1", "--at", Text(before));
         sites.West.Set(1, "source = \"/away", $"source = \"{sites.TargetOf("east")}");
         sites.West.Start(1);
-        TestCluster[] both = [sites.West, sites.East];
-        Eventually.Holds(
-            () => Array.ConvertAll(both, site => $"{site.Run("put", "tick", "")}{site.Run("status")}"),
-            texts => texts.All(text => text.Contains("Two sites serve this cluster", StringComparison.Ordinal)),
-            Deadline,
-            () => sites.West.Logs() + sites.East.Logs()
-        );
-        Assert.Matches(@"(?m)^lattice_nodes_with_other_history\S* 1\b", await sites.East.MetricsOfAsync(1));
+
+        await AssertBothReportAsync(sites);
+    }
+
+    [Fact]
+    public async Task A_primary_that_was_restored_before_the_promotion_does_not_serve_unnoticed()
+    {
+        using var sites = new StandbySites(primaryNodes: 1, standbyNodes: 1);
+        sites.Follow(sites.West, "east");
+        sites.East.StartAll();
+        WaitForStandby(sites.East, sites.West, DateTimeOffset.UtcNow);
+        Kill(sites.West);
+        sites.West.Succeed("restore", "1", "--at", "latest");
+        Promote(sites.East, "--yes", "--timeout", "1");
+
+        sites.West.Start(1);
+
+        await AssertBothReportAsync(sites);
     }
 
     [Fact]
@@ -323,6 +333,18 @@ public sealed class StandbyTests(ITestOutputHelper output)
         output.WriteLine(demo.ToString());
         demo.AssertSucceeded();
         Assert.Matches("(?s)digests matched until.*killed all nodes.*writes again.*with all 1,000 records", demo.Output);
+    }
+
+    private static async Task AssertBothReportAsync(StandbySites sites)
+    {
+        TestCluster[] both = [sites.West, sites.East];
+        Eventually.Holds(
+            () => Array.ConvertAll(both, site => $"{site.Run("put", "tick", "")}{site.Run("status")}"),
+            texts => texts.All(text => text.Contains("Two sites serve this cluster", StringComparison.Ordinal)),
+            Deadline,
+            () => sites.West.Logs() + sites.East.Logs()
+        );
+        Assert.Matches(@"(?m)^lattice_nodes_with_other_history\S* 1\b", await sites.East.MetricsOfAsync(1));
     }
 
     /// <summary>Adds a segment to the primary's archive, which is made from the last one.</summary>
