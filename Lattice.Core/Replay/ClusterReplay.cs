@@ -1,12 +1,10 @@
 using System.Text;
 using Lattice.Core.Catalog;
 using Lattice.Core.Commands;
-using Lattice.Core.Consensus;
 using Lattice.Core.Sharding;
 using Lattice.Core.Snapshots;
 using Lattice.Core.State;
 using Lattice.Core.Storage;
-using Lattice.Core.Wire;
 
 namespace Lattice.Core.Replay;
 

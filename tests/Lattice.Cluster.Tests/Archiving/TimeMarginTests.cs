@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Lattice.Archive.Format;
 using Lattice.Core.Consensus;
 using Lattice.Core.Replay;
-using Lattice.Core.State;
 using Lattice.Core.Upgrade;
 using Lattice.Core.Wire;
 using Lattice.Node.Standby;
