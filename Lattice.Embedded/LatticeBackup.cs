@@ -1,8 +1,10 @@
 using Lattice.Archive.Backups;
+using Lattice.Archive.Targets;
 using Lattice.Client;
 using Lattice.Core.Disk;
 using Lattice.Node.Backup;
 using Lattice.Node.LifeCycle;
+using Lattice.Node.Standby;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Embedding;
 using Lattice.Silo.Hosting;
@@ -58,19 +60,23 @@ public static class LatticeBackup
         NodeSettings settings = OptionSettings.Read(node);
         options ??= new LatticeRestoreOptions();
         var restore = new RestoreOptions(Who, options.Force, options.NewMembers || options.Copy, options.Copy);
-        return Task.Run(Restore, cancellation);
+        return Task.Run(RunAsync, cancellation);
 
-        LatticeRestoreResult Restore()
+        async Task<LatticeRestoreResult> RunAsync()
         {
             string file = Path.GetFullPath(path);
             RequireUnencrypted(file);
             var atStart = new RestoreAtStart(settings, new PhysicalDisk());
             atStart.RefuseRepetition();
+            List<string> warnings = [];
+            restore = await new OtherSite(settings, TargetAddress.Open, warnings.Add, cancellation)
+                .CheckAsync(restore)
+                .ConfigureAwait(false);
             RestoredNode restored = NodeLifeCycle
                 .OfStoppedNode(settings)
                 .Restore(BackupFile.At(file), restore, progress: null, cancellation);
             atStart.NoteRestore();
-            return new LatticeRestoreResult(restored.Backup.TakenAt, restored.FormerData, [.. restored.Warnings]);
+            return new LatticeRestoreResult(restored.Backup.TakenAt, restored.FormerData, [.. warnings, .. restored.Warnings]);
         }
     }
 

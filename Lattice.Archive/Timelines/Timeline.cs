@@ -109,7 +109,17 @@ public sealed class Timeline(ObjectStore store, Func<ArchiveKeys> keys, int numb
 
     /// <summary>Returns the newest moment in its segments; null if there are none.</summary>
     /// <exception cref="ArchiveException">The last segment cannot be read.</exception>
-    internal async Task<ulong?> FindEndAsync() => await FindLastAsync() is { } last ? (await ReadAsync(last)).CompleteMs : null;
+    internal async Task<ulong?> FindEndAsync()
+    {
+        if (await FindLastAsync() is not { } number)
+        {
+            return null;
+        }
+
+        // A standby that closes a timeline may not have been able to read its last segments.
+        Segment last = await ReadAsync(number);
+        return (last.Marks.HasFlag(SegmentMarks.Closed) ? await FindAsync(number - 1) ?? last : last).CompleteMs;
+    }
 
     /// <summary>Returns the last <see cref="Segment.CompleteMs"/> up to a time; null if every segment has a later one.</summary>
     /// <exception cref="ArchiveException">A segment cannot be read.</exception>

@@ -8,6 +8,7 @@ using Lattice.Cli.Backup;
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Output;
 using Lattice.Node.LifeCycle;
+using Lattice.Node.Standby;
 using Lattice.Silo.Configuration;
 
 namespace Lattice.Cli.Commands;
@@ -62,15 +63,17 @@ internal static class RestoreCommand
                     parsed.GetValue(newMembers) || parsed.GetValue(copy),
                     parsed.GetValue(copy)
                 );
-                if (!options.IsCopy)
-                {
-                    await OtherSite.RequireStoppedAsync(shell, settings, cancellation);
-                }
-
+                var otherSite = new OtherSite(
+                    settings,
+                    address => CommandTarget.Open(shell, address),
+                    warning => shell.Error.WriteLine($"lattice: {warning}"),
+                    cancellation
+                );
                 List<string> warnings = [];
                 if (parsed.GetValue(file) is { } path)
                 {
                     using var backup = new BackupLocation(shell, parsed, path, cancellation) { Settings = settings };
+                    options = await otherSite.CheckAsync(options);
                     RestoreReport report = Restore(backup.Fetch());
                     return Print(shell, settings, report, warnings, (options, parsed.GetValue(json)));
                 }
@@ -81,6 +84,7 @@ internal static class RestoreCommand
                 ArchivedMoment moment = await source.FindAsync(parsed.GetValue(archive.At)!.Value);
                 TimelineHeader header = moment.Timeline.Header;
                 lifeCycle.RequireFit((header.ClusterName, header.ClusterId), source.Address, options);
+                options = await otherSite.CheckAsync(options, source.Address);
                 ReplayReport replay = await source.ExportAsync(moment);
                 RestoreReport restored = Restore(BackupFile.At(source.Exported));
                 return Print(shell, settings, restored with { File = source.Address }, warnings, (options, parsed.GetValue(json)), replay);

@@ -34,7 +34,7 @@ internal static class StatusQuery
             try
             {
                 await using ClusterConnection connection = await ClusterConnection.OpenAsync(location, timeout, deadline.Token, Attempt);
-                return await PollAsync(connection.Administration, deadline.Token);
+                return WithFormerPrimary(await PollAsync(connection.Administration, deadline.Token), location, connection.Client);
             }
             catch (Exception e) when (!cancellation.IsCancellationRequested && IsNoAnswer(e))
             {
@@ -67,6 +67,25 @@ internal static class StatusQuery
     public static bool IsNoAnswer(Exception e) =>
         e is not LatticeAccessException
         && e is CommandFailedException or LatticeException or TimeoutException or OperationCanceledException;
+
+    /// <summary>The cluster reports such nodes among its members. It does not know the other addresses of <c>--endpoints</c>.</summary>
+    private static ClusterView WithFormerPrimary(ClusterView view, ClusterLocation location, LatticeClient client)
+    {
+        string[] ended = [.. client.Gateways.Where(gateway => gateway.HasEndedHistory).Select(gateway => gateway.Address)];
+        if (ended.Length == 0 || location.Members.Any(member => member.Id != 0))
+        {
+            return view;
+        }
+
+        string problem =
+            $"The nodes at {string.Join(", ", ended)} still answer with a history that this cluster has left, as a former primary "
+            + "does. Writes that they acknowledge are lost. Stop them.";
+        return view with
+        {
+            Health = view.Health == ClusterHealth.Healthy ? ClusterHealth.Degraded : view.Health,
+            Problems = [problem, .. view.Problems],
+        };
+    }
 
     private static async Task<ClusterView> PollAsync(LatticeAdminClient client, CancellationToken deadline)
     {

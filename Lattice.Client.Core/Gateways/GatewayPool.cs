@@ -15,6 +15,9 @@ internal sealed class GatewayPool : IGatewayPool
     // How long other gateways may still accept the client after one has rejected it.
     private static readonly TimeSpan RejectionGrace = TimeSpan.FromMilliseconds(500);
 
+    // How long a new client waits for the other gateways of a cluster that may have a standby. Those of a lost site do not answer.
+    private static readonly TimeSpan OtherSitePatience = TimeSpan.FromSeconds(1);
+
     // Delay before the other gateways are connected. A process that makes one call and ends does not need them.
     private static readonly TimeSpan OtherGatewaysDelay = TimeSpan.FromSeconds(1);
 
@@ -41,6 +44,7 @@ internal sealed class GatewayPool : IGatewayPool
     // Only the discovery loop replaces the array.
     private volatile NodeGateway[] _gateways;
     private readonly Lock _starting = new();
+    private Task? _greetings;
     private Task _discovery = Task.CompletedTask;
     private volatile bool _isStarted;
     private volatile TaskCompletionSource _connectionLost = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -84,6 +88,7 @@ internal sealed class GatewayPool : IGatewayPool
         }
 
         await FirstOfAsync(attempts, cancellation).ConfigureAwait(false);
+        await GreetOtherSiteAsync().WaitAsync(cancellation).ConfigureAwait(false);
         lock (_starting)
         {
             if (!_isStarted && !IsDisposed)
@@ -182,11 +187,29 @@ internal sealed class GatewayPool : IGatewayPool
         await refused!.ConfigureAwait(false);
     }
 
+    /// <summary>
+    /// The first gateway may belong to a former primary that does not know of the promotion. The greeting of the new cluster ends that
+    /// history. All calls share one wait, so it also ends if their timeouts are shorter.
+    /// </summary>
+    private Task GreetOtherSiteAsync()
+    {
+        lock (_starting)
+        {
+            if (_greetings is null && Array.Exists(_gateways, gateway => gateway.HasArchive))
+            {
+                ConnectToAll();
+                _greetings = Task.WhenAny(Task.WhenAll(_gateways.Select(gateway => gateway.FirstAttempt)), Task.Delay(OtherSitePatience));
+            }
+
+            return _greetings ?? Task.CompletedTask;
+        }
+    }
+
     private Rank RankOf(NodeGateway gateway, int preferred, IGateway? not) =>
         gateway switch
         {
             { IsConnected: false } => Rank.None,
-            _ when !_histories.Admits(gateway.History) => _histories.HasEnded(gateway.History) ? Rank.EndedHistory : Rank.OtherHistory,
+            _ when !_histories.Admits(gateway.History) => gateway.HasEndedHistory ? Rank.EndedHistory : Rank.OtherHistory,
             _ when gateway == not => Rank.JustFailed,
             { IsSuspect: true } => Rank.Suspect,
             _ => gateway.Node == preferred ? Rank.Preferred : Rank.Good,

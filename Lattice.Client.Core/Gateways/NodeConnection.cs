@@ -20,6 +20,9 @@ internal sealed class NodeConnection(int node, RequestConnection requests, Forme
     /// <summary>Id of the node's history; 0: it has none.</summary>
     public ulong History => requests.History.Id;
 
+    /// <inheritdoc cref="NodeFeatures.Archive"/>
+    public bool HasArchive => requests.Greeting?.Features.HasFlag(NodeFeatures.Archive) == true;
+
     /// <summary>The node is shutting down: until this time, other gateways are preferred.</summary>
     public long AvoidUntil { get; set; }
 

@@ -39,6 +39,7 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
 
     private readonly CancellationTokenSource _disposed = new();
     private readonly Lock _gate = new();
+    private readonly TaskCompletionSource _firstAttempt = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile NodeConnection? _connection;
     private Task _connecting = Task.CompletedTask;
     private TaskCompletionSource _outcome = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -68,6 +69,15 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
 
     /// <inheritdoc cref="NodeConnection.History"/>
     public ulong History => _connection?.History ?? 0;
+
+    /// <summary>Whether the client knows a history that has ended the node's.</summary>
+    public bool HasEndedHistory => histories.HasEnded(History);
+
+    /// <inheritdoc cref="NodeConnection.HasArchive"/>
+    public bool HasArchive => _connection?.HasArchive == true;
+
+    /// <summary>Completes when the first attempt to connect has ended, whatever its outcome.</summary>
+    public Task FirstAttempt => _firstAttempt.Task;
 
     /// <summary>Whether a call failed a moment ago, or the node is shutting down. Other gateways are preferred.</summary>
     public bool IsSuspect => Environment.TickCount64 < Math.Max(Interlocked.Read(ref _suspectUntil), _connection?.AvoidUntil ?? 0);
@@ -308,6 +318,10 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
                 // Retries continue: the token may be created, or the certificate renewed, later. Callers wait for the next attempt.
                 _refusal = e;
                 ReportRejection(e);
+            }
+            finally
+            {
+                _firstAttempt.TrySetResult();
             }
 
             await Task.Delay(pause, _disposed.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

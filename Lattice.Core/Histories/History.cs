@@ -63,13 +63,13 @@ public sealed record History(ulong Id, Branch[] Branches, ulong[] Replaced)
     public Branch[] Beyond(History? other) => [.. Branches.ExceptBy(other?.Branches.Select(b => b.Id) ?? [], branch => branch.Id)];
 
     /// <summary>
-    /// Whether a standby has taken the place of the cluster that has another history. That includes one which forced elections have begun
-    /// without knowing of it. A later restore or promotion is an operator's choice.
+    /// Whether a standby has taken the place of the cluster that has another history. That includes one which restores or forced
+    /// elections have begun without knowing of it. A later promotion is an operator's choice.
     /// </summary>
     public bool HasTakenOverFrom(History other) =>
         !other.Ends(Id)
-        && Array.Exists(Beyond(other), branch => branch.IsPromotion)
-        && (Ends(other.Id) || !Array.Exists(other.Beyond(this), branch => branch.IsRestore || branch.IsPromotion));
+        && Array.Exists(Beyond(other), branch => branch.IsPromotion && !other.Ends(branch.Id))
+        && (Ends(other.Id) || !Array.Exists(other.Beyond(this), branch => branch.IsPromotion));
 
     /// <summary>Returns the history that a standby begins on a state of this one.</summary>
     /// <param name="ends">Where the state ends.</param>

@@ -39,11 +39,13 @@ public sealed record HistoryFile(ulong Incarnation, History? Own, History? Succe
     }
 
     /// <summary>Tells restored data which histories it replaces. If it begins a history, that one ends them.</summary>
-    public static void CarryOver(IDisk disk, string former, string restored)
+    /// <param name="others">Those beside the ones in the former directory.</param>
+    public static void CarryOver(IDisk disk, string former, string restored, ulong[] others)
     {
-        if (TryRead(disk, former) is { } found)
+        ulong[] replaced = [.. others.Union(TryRead(disk, former)?.AllIds ?? [])];
+        if (replaced.Length > 0)
         {
-            new HistoryFile(Incarnation: 0, Own: null, Successor: null, [.. found.AllIds]).Save(disk, restored);
+            new HistoryFile(Incarnation: 0, Own: null, Successor: null, replaced).Save(disk, restored);
         }
     }
 

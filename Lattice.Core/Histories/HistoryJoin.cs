@@ -94,10 +94,13 @@ internal sealed class HistoryJoin(NodeIdentity node, HistoryFile known, WriteAhe
         string writes = hasLaterWrites
             ? $"'lattice admin export-abandoned {node.Node}' prints the records that only this node has."
             : "The new cluster has all its writes.";
+        string restore = known.Own!.Beyond(known.Successor).Any(branch => branch.IsRestore)
+            ? " Its restore did not know of that promotion. If the promoted cluster is lost, restore all nodes again."
+            : "";
         return new AbandonedHistoryException(
             $"Node {node.Node} is of a former primary. A standby was promoted, and has continued with the history {known.Successor}. "
                 + $"The node keeps its data, and never serves it again. {writes} With the archive of the new cluster as its "
-                + "[standby] source, it becomes a node of the standby."
+                + $"[standby] source, it becomes a node of the standby.{restore}"
         )
         {
             Promoted = known.Successor,

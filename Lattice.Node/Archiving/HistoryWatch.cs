@@ -32,6 +32,8 @@ internal sealed partial class HistoryWatch(
     // A target that fails delays the first writes of a cluster this long.
     private static readonly TimeSpan LongestFirstLook = TimeSpan.FromSeconds(5);
 
+    private static readonly TimeSpan VoteInterval = TimeSpan.FromMilliseconds(100);
+
     // Longer than a failover, or a short outage of the target.
     private static readonly TimeSpan LongestAbsence = TimeSpan.FromMinutes(2);
 
@@ -83,7 +85,7 @@ internal sealed partial class HistoryWatch(
 
     /// <summary>Holds the writes of a starting node until it has looked for a seal. A former primary would lose them.</summary>
     /// <returns>Never faulted.</returns>
-    public async Task LookBeforeFirstWriteAsync()
+    public async Task LookBeforeFirstWriteAsync(CancellationToken stopping)
     {
         if (!Targets.Any())
         {
@@ -91,6 +93,13 @@ internal sealed partial class HistoryWatch(
         }
 
         host.AwaitsArchive = true;
+
+        // A look tells a restored node nothing until it has begun or joined a history.
+        while (host.History.Report() is { HasVote: false, IsEmpty: false } && !stopping.IsCancellationRequested)
+        {
+            await Task.Delay(VoteInterval, cluster.Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
         using var deadline = new CancellationTokenSource(LongestFirstLook, cluster.Time);
         Task looks = Task.WhenAll(Targets.Select(policy => Task.Run(() => WatchAsync(policy, isOnce: true, deadline.Token))));
         await looks.WaitAsync(deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

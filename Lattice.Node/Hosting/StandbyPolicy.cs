@@ -5,11 +5,14 @@ namespace Lattice.Node.Hosting;
 /// <param name="Delay">Time by which the standby stays behind.</param>
 public sealed record StandbyPolicy(ArchivePolicy Source, TimeSpan Delay)
 {
+    /// <inheritdoc cref="LongestSilence"/>
+    internal static readonly TimeSpan UsualSilence = TimeSpan.FromSeconds(90);
+
     /// <summary>Time between two flushes of the state. A restart replays the segments since the last one.</summary>
     public TimeSpan CheckpointInterval { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>An idle primary writes a segment a minute. After a longer silence, the standby looks for its cause.</summary>
-    public TimeSpan LongestSilence { get; init; } = TimeSpan.FromSeconds(90);
+    public TimeSpan LongestSilence { get; init; } = UsualSilence;
 
     /// <summary>Returns null if the settings name no source.</summary>
     public static StandbyPolicy? Of(StandbySettings settings) =>

@@ -248,7 +248,7 @@ public sealed partial class NodeLifeCycle(NodeInfo node, IDisk disk, TimeProvide
         }
         catch (AbandonedHistoryException e)
         {
-            LogAbandoned(e.Message);
+            LogAbandoned(e.HasLaterWrites ? LogLevel.Critical : LogLevel.Warning, e.Message);
             failed(e);
         }
         catch (Exception e)
@@ -360,11 +360,11 @@ public sealed partial class NodeLifeCycle(NodeInfo node, IDisk disk, TimeProvide
     )]
     private partial void LogRebuilds();
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "{Reason} The node joins it, unless it has writes that the cluster lacks")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "{Reason} The node checks whether it can join")]
     private partial void LogHistoryEnded(string reason);
 
-    [LoggerMessage(Level = LogLevel.Critical, Message = "{Reason}")]
-    private partial void LogAbandoned(string reason);
+    [LoggerMessage(Message = "{Reason}")]
+    private partial void LogAbandoned(LogLevel level, string reason);
 
     [LoggerMessage(Level = LogLevel.Error, Message = "{Reason}")]
     private partial void LogWaits(string reason);

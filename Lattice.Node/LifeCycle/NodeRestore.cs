@@ -19,7 +19,11 @@ namespace Lattice.Node.LifeCycle;
 /// <param name="Force">Whether to accept a backup of another node, or of another cluster with the same name.</param>
 /// <param name="NewMembers">Whether the peers in the node's settings replace the members in the backup.</param>
 /// <param name="IsCopy">Whether the result is a cluster of its own, with the name in the node's settings. Needs new members.</param>
-public sealed record RestoreOptions(string Who, bool Force = false, bool NewMembers = false, bool IsCopy = false);
+public sealed record RestoreOptions(string Who, bool Force = false, bool NewMembers = false, bool IsCopy = false)
+{
+    /// <summary>The histories of the promoted standbys that were in the archives. The restore takes their place.</summary>
+    public ulong[] KnownPromotions { get; init; } = [];
+}
 
 /// <summary>A node after a restore.</summary>
 /// <param name="FormerData">Where its former data directory is now; null if it had none.</param>
@@ -204,7 +208,7 @@ internal sealed class NodeRestore(NodeSettings settings, IDisk disk, RestoreOpti
         disk.Link(snapshot, Path.Combine(Snapshots, SnapshotFile.LatestName));
         disk.SyncDirectory(Snapshots);
         NoteClearedDivergence(now);
-        HistoryFile.CarryOver(disk, Data, _staging.Prepared);
+        HistoryFile.CarryOver(disk, Data, _staging.Prepared, options.KnownPromotions);
 
         // The restore may run as another user than the service.
         disk.Directories.CopyOwner(Data, _staging.Prepared);

@@ -27,7 +27,7 @@ internal sealed class NodeStart(NodeLifeCycle lifeCycle, IServiceProvider servic
 
     public Task ServeAsync(Action<Exception> failed, CancellationToken stopping)
     {
-        _ = Get<HistoryWatch>().LookBeforeFirstWriteAsync();
+        _ = Get<HistoryWatch>().LookBeforeFirstWriteAsync(stopping);
         return lifeCycle.ServeAsync(Get<DivergenceHalt>(), [.. services.GetServices<IRebuildParticipant>()], failed, stopping);
     }
 

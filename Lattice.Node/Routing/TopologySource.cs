@@ -20,6 +20,7 @@ internal sealed class TopologySource(NodeInfo info, ReplicaHost host, GatewayDir
     private NodeFeatures Features =>
         NodeFeatures.Calls
         | NodeFeatures.TopologyRequests
+        | (info.Archive is null ? NodeFeatures.None : NodeFeatures.Archive)
         | (host.Level >= FeatureLevels.SlotMoves ? NodeFeatures.SlotChecks : NodeFeatures.None)
         | (host.Level >= FeatureLevels.Decisions ? NodeFeatures.Decisions : NodeFeatures.None);
 

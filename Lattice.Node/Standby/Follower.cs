@@ -10,7 +10,7 @@ namespace Lattice.Node.Standby;
 internal sealed class Follower : IDisposable
 {
     private readonly StandbyDirectory _directory;
-    private readonly TimeMargin _margin;
+    private readonly TimeMargin _margin = new();
     private Task<Segment?>? _fetching;
     private ulong _completeMs;
 
@@ -20,7 +20,6 @@ internal sealed class Follower : IDisposable
         (_directory, State) = (directory, state);
         (NextSegment, UntilMs, MatchedMs) = directory.File.Checkpoint;
         _completeMs = UntilMs;
-        _margin = new TimeMargin(Loaded.Timeline.History?.Branches.LastOrDefault(branch => branch.IsPromotion)?.BeganMs);
         state.MembershipAdded = NoteMembership;
     }
 

@@ -113,6 +113,15 @@ public sealed class Promoter(ArchiveRoot root, IPromotionSite site, PromotionOpt
             );
         }
 
+        if (last.Marks == (SegmentMarks.Paused | SegmentMarks.Closed))
+        {
+            await site.ConfirmAsync(
+                $"The primary has stopped for an earlier promotion at {Moment.Text(last.CompleteMs)}, and cannot confirm that again. If "
+                    + "you have changed its [archive] target since, it has gone on, and the standby lacks its later writes.",
+                cancellation
+            );
+        }
+
         // The primary does not have to pause while the standby catches up.
         await AwaitReplayAsync(last, cancellation);
         await CloseAsync(cancellation);
@@ -233,7 +242,7 @@ public sealed class Promoter(ArchiveRoot root, IPromotionSite site, PromotionOpt
             : $" If the primary still runs, it stops when it reaches {options.Source}. Until then it cannot know, and acknowledges writes "
                 + "that are lost too: stop it or its clients if you can.";
         await site.ConfirmAsync(
-            $"The standby has every write that the primary has acknowledged until {Moment.Text(untilMs)}. "
+            $"The standby has every write that the primary has acknowledged until {Moment.Text(TimeMargin.PromiseFor(untilMs))}. "
                 + $"Later writes may be lost.{primary}",
             cancellation
         );
@@ -267,7 +276,7 @@ public sealed class Promoter(ArchiveRoot root, IPromotionSite site, PromotionOpt
         TimelineHeader seal = DescribeSeal(
             cut,
             [.. chosen.Select(node => node.Self)],
-            new Promotion(cut.UntilMs, isComplete, allNodes, options.Target)
+            new Promotion(isComplete ? cut.UntilMs : TimeMargin.PromiseFor(cut.UntilMs), isComplete, allNodes, options.Target)
         );
         return await root.BeginAsync(_request.Seal, seal) is null ? throw new OvertakenException() : seal;
     }

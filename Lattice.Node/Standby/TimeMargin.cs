@@ -6,8 +6,7 @@ namespace Lattice.Node.Standby;
 /// While the clock of a group is ahead, the archive gives its writes a later time than that of their acknowledgement. So a standby has to
 /// promise an earlier moment than the archive's. That is the case after a promotion from a site whose clocks were ahead.
 /// </summary>
-/// <param name="promotedMs">The time at which the primary was promoted; null if it was not.</param>
-internal sealed class TimeMargin(ulong? promotedMs)
+internal sealed class TimeMargin
 {
     // The clocks of nodes may differ by this much anyway.
     private const ulong UsualAheadMs = 500;
@@ -23,14 +22,13 @@ internal sealed class TimeMargin(ulong? promotedMs)
 
     private ulong? _aheadAtMs;
 
-    /// <summary>Returns by how much the times may be too late, up to the end of the next segment.</summary>
+    /// <summary>Returns the moment that a promotion promises, if the nodes report a time.</summary>
+    public static ulong PromiseFor(ulong untilMs) => Moment.Before(untilMs, HiddenLead);
+
+    /// <summary>Returns by how much the times are known to be too late at most, up to the end of the next segment.</summary>
     public TimeSpan After(Segment next)
     {
         _aheadAtMs = next.Entries.Any(entry => entry.AheadMs > UsualAheadMs) ? next.CompleteMs : _aheadAtMs;
-        return Lasts(LargestError, _aheadAtMs) ? LargestError
-            : Lasts(HiddenLead, promotedMs) ? HiddenLead
-            : TimeSpan.Zero;
-
-        bool Lasts(TimeSpan lead, ulong? sinceMs) => sinceMs >= Moment.Before(next.CompleteMs, CatchingUp * lead);
+        return _aheadAtMs >= Moment.Before(next.CompleteMs, CatchingUp * LargestError) ? LargestError : TimeSpan.Zero;
     }
 }

@@ -21,6 +21,9 @@ internal enum NodeFeatures : uint
 
     /// <summary>All nodes of the cluster accept <see cref="TransactionPhase.Decide"/>, and their recovery respects tickets.</summary>
     Decisions = 8,
+
+    /// <summary>The cluster has an archive, so a standby may have taken its place without its knowledge.</summary>
+    Archive = 16,
 }
 
 /// <summary>

@@ -140,8 +140,9 @@ internal static class PromoteCommand
         string outcome = promotion.IsComplete
             ? "Promoted. The primary had stopped, and nothing is lost."
             : $"Promoted, with every write that the primary has acknowledged until {Moment.Text(promotion.UntilMs)}.\n"
-                + $"The former primary stops for good when it reaches {options.Source}. One that does not cannot know, and may go on "
-                + "serving its clients. 'lattice admin export-abandoned N' there prints the records that only it has.";
+                + $"The former primary stops for good when it reaches {options.Source}. Unless it has confirmed its stop, it cannot "
+                + "know until then, and may go on serving its clients. 'lattice admin export-abandoned N' there prints the records that "
+                + "only it has.";
         string archive =
             promotion.Target.Length == 0
                 ? "The new cluster has no archive, and so no standby. Set [archive] target on its nodes."

@@ -13,19 +13,21 @@ public sealed class TimeMarginTests
     [Fact]
     public void A_standby_promises_an_earlier_moment_until_the_clock_of_a_group_has_caught_up()
     {
-        var margin = new TimeMargin(promotedMs: 950_000);
+        var margin = new TimeMargin();
 
         double[] seconds =
         [
-            margin.After(SegmentAt(960_000, aheadMs: 0)).TotalSeconds,
             margin.After(SegmentAt(1_000_000, aheadMs: 100)).TotalSeconds,
             margin.After(SegmentAt(1_005_000, aheadMs: 3_000)).TotalSeconds,
             margin.After(SegmentAt(1_060_000, aheadMs: 0)).TotalSeconds,
             margin.After(SegmentAt(1_200_000, aheadMs: 0)).TotalSeconds,
         ];
 
-        Assert.Equal([2, 0, 8, 8, 0], seconds);
+        Assert.Equal([0, 8, 8, 0], seconds);
     }
+
+    [Fact]
+    public void A_promotion_allows_for_a_lead_that_no_segment_shows() => Assert.Equal(958_000UL, TimeMargin.PromiseFor(960_000));
 
     private static Segment SegmentAt(ulong timeMs, ulong aheadMs) =>
         new()

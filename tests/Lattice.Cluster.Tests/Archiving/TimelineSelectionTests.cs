@@ -37,6 +37,16 @@ public sealed class TimelineSelectionTests : IDisposable
     }
 
     [Fact]
+    public async Task A_standby_that_could_not_read_the_last_segments_does_not_shorten_the_timeline_that_it_closes()
+    {
+        Timeline timeline = await _archive.WriteAsync(1, [1, 2], TimelineCause.First);
+        long last = (await timeline.FindLastAsync())!.Value;
+        await timeline.AppendAsync(await timeline.ReadAsync(last - 2) with { Number = last + 1, Marks = SegmentMarks.Closed });
+
+        Assert.Equal((2 * Day) + (Day / 2), TimelineSelection.Latest(await _archive.RangesAsync()).AtMs);
+    }
+
+    [Fact]
     public async Task No_clock_decides_between_two_forced_elections()
     {
         var first = new History(2, [], []);

@@ -217,47 +217,6 @@ public sealed class StandbyTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_restore_makes_no_second_primary_unnoticed()
-    {
-        using var sites = new StandbySites(primaryNodes: 1, standbyNodes: 1);
-        sites.Follow(sites.West, "east");
-        sites.West.Start(1);
-        sites.East.StartAll();
-        WaitForStandby(sites.East, sites.West, DateTimeOffset.UtcNow);
-        DateTimeOffset before = DateTimeOffset.UtcNow;
-        WaitForStandby(sites.East, sites.West, before);
-        Promote(sites.East);
-        Assert.Contains("is the primary already", Promote(sites.East), StringComparison.Ordinal);
-        WaitForStandby(sites.West, sites.East, DateTimeOffset.UtcNow);
-        Kill(sites.West);
-
-        Assert.Contains("two sites would serve", sites.West.Run("restore", "1", "--at", Text(before)).Errors, StringComparison.Ordinal);
-
-        sites.West.Set(1, $"source = \"{sites.TargetOf("east")}", "source = \"/away");
-        sites.West.Succeed("restore", "1", "--at", Text(before));
-        sites.West.Set(1, "source = \"/away", $"source = \"{sites.TargetOf("east")}");
-        sites.West.Start(1);
-
-        await AssertBothReportAsync(sites);
-    }
-
-    [Fact]
-    public async Task A_primary_that_was_restored_before_the_promotion_does_not_serve_unnoticed()
-    {
-        using var sites = new StandbySites(primaryNodes: 1, standbyNodes: 1);
-        sites.Follow(sites.West, "east");
-        sites.East.StartAll();
-        WaitForStandby(sites.East, sites.West, DateTimeOffset.UtcNow);
-        Kill(sites.West);
-        sites.West.Succeed("restore", "1", "--at", "latest");
-        Promote(sites.East, "--yes", "--timeout", "1");
-
-        sites.West.Start(1);
-
-        await AssertBothReportAsync(sites);
-    }
-
-    [Fact]
     public void A_former_primary_does_not_follow_the_archive_of_a_stray_cluster()
     {
         using var sites = new StandbySites(primaryNodes: 1, standbyNodes: 1);
@@ -326,6 +285,20 @@ public sealed class StandbyTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task A_promotion_that_finds_the_archive_closed_asks_whether_the_primary_has_gone_on()
+    {
+        using var sites = new StandbySites(primaryNodes: 1, standbyNodes: 1);
+        sites.East.StartAll();
+        WaitForStandby(sites.East, sites.West, DateTimeOffset.UtcNow);
+        Kill(sites.West);
+        await AppendAsync(sites, last => last with { Entries = [], Marks = SegmentMarks.Paused | SegmentMarks.Closed });
+
+        ProcessResult declined = sites.East.RunWithInput("no\n"u8.ToArray(), "admin", "promote");
+
+        Assert.Matches("(?s)stopped for an earlier promotion.*Not confirmed", declined.Errors);
+    }
+
+    [Fact]
     public void The_demonstration_loses_a_site_and_takes_over()
     {
         ProcessResult demo = ProcessResult.OfTool(LatticeBinary.Path, "dev", "--demo-standby");
@@ -333,18 +306,6 @@ public sealed class StandbyTests(ITestOutputHelper output)
         output.WriteLine(demo.ToString());
         demo.AssertSucceeded();
         Assert.Matches("(?s)digests matched until.*killed all nodes.*writes again.*with all 1,000 records", demo.Output);
-    }
-
-    private static async Task AssertBothReportAsync(StandbySites sites)
-    {
-        TestCluster[] both = [sites.West, sites.East];
-        Eventually.Holds(
-            () => Array.ConvertAll(both, site => $"{site.Run("put", "tick", "")}{site.Run("status")}"),
-            texts => texts.All(text => text.Contains("Two sites serve this cluster", StringComparison.Ordinal)),
-            Deadline,
-            () => sites.West.Logs() + sites.East.Logs()
-        );
-        Assert.Matches(@"(?m)^lattice_nodes_with_other_history\S* 1\b", await sites.East.MetricsOfAsync(1));
     }
 
     /// <summary>Adds a segment to the primary's archive, which is made from the last one.</summary>

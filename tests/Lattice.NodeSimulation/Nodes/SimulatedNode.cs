@@ -144,7 +144,7 @@ internal sealed class SimulatedNode : IHostApplicationLifetime, IFailureDetector
     private async Task RunAsync(Task serving)
     {
         Host.Layer = Get<SimulatedEtcdHost>();
-        _ = Get<HistoryWatch>().LookBeforeFirstWriteAsync();
+        _ = Get<HistoryWatch>().LookBeforeFirstWriteAsync(CancellationToken.None);
         foreach (IHostedService service in Get<IEnumerable<IHostedService>>().Append(Get<Archiver>()))
         {
             await service.StartAsync(CancellationToken.None);

@@ -1,0 +1,100 @@
+using Lattice.Archive.Format;
+using Lattice.Archive.Targets;
+using Lattice.Archive.Timelines;
+using Lattice.Core.Disk;
+using Lattice.Core.Histories;
+using Lattice.Node.Hosting;
+using Lattice.Node.LifeCycle;
+
+namespace Lattice.Node.Standby;
+
+/// <summary>What a restore has to know of the other site. An archive that cannot be read only causes a warning.</summary>
+public sealed class OtherSite(NodeSettings settings, Func<string, IArchiveTarget> open, Action<string> warn, CancellationToken cancellation)
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
+
+    private readonly NodeInfo _node = new(settings, TimeProvider.System.GetUtcNow());
+
+    /// <summary>Returns the options with the promotions that the restore replaces. Any other one stops the restored cluster.</summary>
+    /// <param name="restoredFrom">The address of the archive that is restored; null for a backup.</param>
+    /// <exception cref="RestoreException">The other site serves.</exception>
+    public async Task<RestoreOptions> CheckAsync(RestoreOptions options, string? restoredFrom = null)
+    {
+        if (options.IsCopy)
+        {
+            return options;
+        }
+
+        var surveys = new Dictionary<string, SourceSurvey?>(StringComparer.Ordinal);
+        foreach (string address in new[] { settings.Archive.Target, settings.Standby.Source, restoredFrom ?? "" }.Distinct().Except([""]))
+        {
+            surveys[address] = await TryReadAsync(address, SourceSurvey.TakeAsync, cause => warn(DescribeUnread(address, cause)));
+        }
+
+        if (FindOtherArchive(surveys.GetValueOrDefault(settings.Archive.Target)) is { Length: > 0 } other)
+        {
+            await RequireStoppedAsync(other);
+        }
+
+        IEnumerable<History> histories = surveys
+            .Values.SelectMany(survey => survey?.Timelines ?? [])
+            .Select(timeline => timeline.Header.History)
+            .OfType<History>()
+            .Where(history => Array.Exists(history.Branches, branch => branch.IsPromotion));
+        return options with { KnownPromotions = [.. histories.SelectMany(history => history.Ended.Append(history.Id)).Distinct()] };
+    }
+
+    private static string DescribeUnread(string address, string cause) =>
+        $"{address} was not checked for the promotion of a standby: {cause} If there was one after the restored moment, the node stops "
+        + "when it learns of it. Then repeat the restore with access to that archive.";
+
+    /// <summary>Returns null if the archive is empty, or sealed.</summary>
+    private static async Task<Segment?> FindLastWriteAsync(ArchiveRoot root) =>
+        await SourceSurvey.TakeAsync(root) is { Current: { } current, Seal: null } && await current.FindLastAsync() is { } last
+            ? await current.ReadAsync(last)
+            : null;
+
+    /// <summary>Returns the archive that the other site writes if it serves; empty if there is none.</summary>
+    private string FindOtherArchive(SourceSurvey? own) =>
+        settings.Standby.Source switch
+        {
+            "" => own?.Seal?.Promotion!.Target ?? "",
+            var source when source == settings.Archive.Target && !StandbyNode.IsDue(_node, new PhysicalDisk()) => "",
+            var source => source,
+        };
+
+    private async Task RequireStoppedAsync(string address)
+    {
+        Segment? last = await TryReadAsync(address, FindLastWriteAsync, cause =>
+            warn($"Make sure that the cluster of {address} is stopped. That was not checked: {cause}")
+        );
+        if (last?.CompleteMs > Moment.Before(Moment.Of(_node.StartedAt), StandbyPolicy.UsualSilence))
+        {
+            throw new RestoreException(
+                $"Nothing was restored, because two sites would serve different data. The primary has written to {address} at "
+                    + $"{Moment.Text(last.CompleteMs)}. Restore on that site, with --from if the moment is in another archive. If it is "
+                    + $"lost, promote its standby, or repeat this command after {StandbyPolicy.UsualSilence.TotalSeconds:0} s."
+            );
+        }
+    }
+
+    private async Task<T?> TryReadAsync<T>(string address, Func<ArchiveRoot, Task<T>> read, Action<string> failed)
+        where T : class?
+    {
+        string keyFile = address == settings.Standby.Source ? settings.Standby.KeyFile : settings.Archive.KeyFile;
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        deadline.CancelAfter(Patience);
+        try
+        {
+            using IArchiveTarget target = open(address);
+            return await read(
+                new ArchiveRoot(new ObjectStore(target, TimeProvider.System, deadline.Token), () => ArchiveKeys.Load(keyFile))
+            );
+        }
+        catch (Exception e) when (e is IOException or OperationCanceledException && !cancellation.IsCancellationRequested)
+        {
+            failed(e is IOException ? e.Message : "It did not answer in time.");
+            return null;
+        }
+    }
+}

@@ -1,0 +1,33 @@
+using Lattice.Core.Histories;
+
+namespace Lattice.Cluster.Tests.Archiving;
+
+public sealed class TakeoverTests
+{
+    private static readonly History First = new(2, [], []);
+    private static readonly History Promoted = First.Promote([], [], [], nowMs: 0, new Random(1));
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_promotion_ends_a_recovery_that_did_not_know_of_it(bool isRestore)
+    {
+        History recovered = Recover(First, 3, isRestore);
+
+        Assert.True(Promoted.HasTakenOverFrom(recovered));
+        Assert.False(recovered.HasTakenOverFrom(Promoted));
+    }
+
+    [Fact]
+    public void A_promotion_does_not_end_a_restore_that_knew_of_it_even_after_a_forced_election()
+    {
+        History restored = Recover(First, 3, isRestore: true) with { Replaced = [Promoted.Id] };
+
+        Assert.False(Promoted.HasTakenOverFrom(restored));
+        Assert.False(Recover(Promoted, 5, isRestore: false).HasTakenOverFrom(restored));
+        Assert.True(Promoted.Promote([], [], [], nowMs: 0, new Random(2)).HasTakenOverFrom(restored));
+    }
+
+    private static History Recover(History parent, ulong id, bool isRestore) =>
+        new(id, [.. parent.Branches, new Branch(id, parent.Id, 0, isRestore, [], [], [], [])], []);
+}
