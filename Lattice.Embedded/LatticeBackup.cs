@@ -4,7 +4,6 @@ using Lattice.Client;
 using Lattice.Core.Disk;
 using Lattice.Node.Backup;
 using Lattice.Node.LifeCycle;
-using Lattice.Node.Standby;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Embedding;
 using Lattice.Silo.Hosting;

@@ -8,7 +8,6 @@ using Lattice.Cli.Backup;
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Output;
 using Lattice.Node.LifeCycle;
-using Lattice.Node.Standby;
 using Lattice.Silo.Configuration;
 
 namespace Lattice.Cli.Commands;

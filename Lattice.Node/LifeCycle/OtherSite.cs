@@ -4,9 +4,9 @@ using Lattice.Archive.Timelines;
 using Lattice.Core.Disk;
 using Lattice.Core.Histories;
 using Lattice.Node.Hosting;
-using Lattice.Node.LifeCycle;
+using Lattice.Node.Standby;
 
-namespace Lattice.Node.Standby;
+namespace Lattice.Node.LifeCycle;
 
 /// <summary>What a restore has to know of the other site. An archive that cannot be read only causes a warning.</summary>
 public sealed class OtherSite(NodeSettings settings, Func<string, IArchiveTarget> open, Action<string> warn, CancellationToken cancellation)
