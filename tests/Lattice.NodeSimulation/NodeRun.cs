@@ -1,3 +1,4 @@
+using Lattice.Archive.Backups;
 using Lattice.Core.Upgrade;
 using Lattice.Node.Status;
 using Lattice.NodeSimulation.Applications;
@@ -36,7 +37,7 @@ internal sealed class NodeRun
     private NodeRun(RunOptions options, bool triesArchive)
     {
         // Its cluster runs without the thread pool, so not during a run.
-        _ = ForeignBackup.File;
+        BackupFile foreign = ForeignBackup.With(options.Break);
         _random = new SeededRandom(options.Seed);
         PooledClock clock = PooledClock.Create();
         var trace = new Trace(clock, options.Trace);
@@ -65,7 +66,7 @@ internal sealed class NodeRun
         _corruptions = corrupts ? new CorruptionCheck(_cluster) : null;
         _faults = new Disturbances(
             _cluster,
-            corrupts ? CorruptionFaults.All : new NodeRestores(_shelf, _restore).Faults,
+            corrupts ? CorruptionFaults.All : new NodeRestores(_shelf, foreign, _restore).Faults,
             _random.Fork(),
             triesArchive
         )

@@ -1,5 +1,5 @@
+using System.Collections.Concurrent;
 using Lattice.Archive.Backups;
-using Lattice.Simulation.Breaks;
 using Lattice.Simulation.Network;
 
 namespace Lattice.NodeSimulation.Operators;
@@ -7,13 +7,16 @@ namespace Lattice.NodeSimulation.Operators;
 /// <summary>The backup of another cluster with the same name. Its terms are high, so it would win elections.</summary>
 internal static class ForeignBackup
 {
-    public static BackupFile File { get; } = Take();
+    private static readonly ConcurrentDictionary<string, BackupFile> Files = new(StringComparer.Ordinal);
 
-    private static BackupFile Take()
+    /// <summary>Its cluster has the same former fault. Otherwise it could have a feature level that the restored node refuses.</summary>
+    public static BackupFile With(string? fault) => Files.GetOrAdd(fault ?? "", _ => Take(new FormerFault(fault)));
+
+    private static BackupFile Take(FormerFault fault)
     {
         (var clock, var random) = (new VirtualClock(), new SeededRandom(0));
         ClusterProfile profile = ClusterProfile.Draw(random, nodes: 3) with { Network = LinkQuality.Good, Shards = 2 };
-        var cluster = new SimulatedCluster(profile, new DeliberateBreak(), clock, random, new Trace(clock, sink: null), new Coverage());
+        var cluster = new SimulatedCluster(profile, fault, clock, random, new Trace(clock, sink: null), new Coverage());
         cluster.StartAll();
         for (int round = 0; round < 20; round++)
         {

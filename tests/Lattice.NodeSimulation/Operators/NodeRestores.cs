@@ -8,7 +8,7 @@ namespace Lattice.NodeSimulation.Operators;
 /// Restores of one node while the others run: from any backup of the cluster's past, of a history that it has left, or of another
 /// cluster. After an interrupted restore, the node starts with whatever it has, or else the operator repeats the command.
 /// </summary>
-internal sealed class NodeRestores(BackupShelf shelf, RestoreCommand command)
+internal sealed class NodeRestores(BackupShelf shelf, BackupFile foreign, RestoreCommand command)
 {
     public IEnumerable<Fault> Faults =>
         [new("a node is restored", Restore), new("a node gets the backup of another cluster", RestoreForeign)];
@@ -16,7 +16,7 @@ internal sealed class NodeRestores(BackupShelf shelf, RestoreCommand command)
     private static bool HasFaultyDisk(Machine machine) => machine.Disk is not { Capacity: long.MaxValue, ReadFailure: 0 };
 
     private Healing? RestoreForeign(SimulatedCluster cluster, SeededRandom random) =>
-        Restore(cluster, random.Pick(cluster.Machines), isBad: true, "the backup of another cluster", ForeignBackup.File);
+        Restore(cluster, random.Pick(cluster.Machines), isBad: true, "the backup of another cluster", foreign);
 
     private Healing? Restore(SimulatedCluster cluster, SeededRandom random)
     {
