@@ -393,7 +393,9 @@ public static class LatticeServer
         builder.Host.UseOrleans(silo =>
         {
             silo.Services.AddSingleton(ClientMessageLimit.OfServer);
-            silo.AddOutgoingGrainCallFilter<FarewellCallFilter>();
+            silo.Services.AddSingleton<IOutgoingGrainCallFilter>(provided =>
+                ActivatorUtilities.CreateInstance<FarewellCallFilter>(provided, cancellation)
+            );
             silo.AddPreparedLattice(settings, new HostingFeatures(), pageAddress: HttpEndpoint.AddressForOthers(settings));
             OrleansDashboard.AddTo(silo, settings);
             if (NodeTelemetry.IsOn(builder, settings))

@@ -8,7 +8,9 @@ namespace Lattice.Silo.Hosting;
 /// Limits how long a stopping silo waits for answers of the others. A silo that hangs, or stops at the same moment, never answers, and
 /// Orleans would wait longer than a stop may take. That also holds for calls that began before the stop.
 /// </summary>
-internal sealed class FarewellCallFilter(IHostApplicationLifetime lifetime, TimeProvider time) : IOutgoingGrainCallFilter
+/// <remarks>A host that still starts goes on for a moment after <c>stopRequested</c>, and only then stops.</remarks>
+internal sealed class FarewellCallFilter(IHostApplicationLifetime lifetime, TimeProvider time, CancellationToken stopRequested)
+    : IOutgoingGrainCallFilter
 {
     private static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(300);
 
@@ -36,7 +38,7 @@ internal sealed class FarewellCallFilter(IHostApplicationLifetime lifetime, Time
     {
         Task answered = call.Invoke();
         await WaitForAnswerOrStopAsync(answered).ConfigureAwait(false);
-        if (lifetime.ApplicationStopping.IsCancellationRequested)
+        if (lifetime.ApplicationStopping.IsCancellationRequested || stopRequested.IsCancellationRequested)
         {
             await answered.WaitAsync(LongestWait, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             call.Response = Response.Completed;
@@ -50,6 +52,7 @@ internal sealed class FarewellCallFilter(IHostApplicationLifetime lifetime, Time
     private async Task WaitForAnswerOrStopAsync(Task answered)
     {
         TaskWaits.Observe(answered);
-        await answered.WaitAsync(lifetime.ApplicationStopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        using var stopping = CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping, stopRequested);
+        await answered.WaitAsync(stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

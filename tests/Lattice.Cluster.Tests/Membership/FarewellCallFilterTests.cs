@@ -19,7 +19,7 @@ public sealed class FarewellCallFilterTests
     [InlineData("MembershipChangeNotification", true)]
     public async Task A_stop_ends_an_earlier_call_to_a_silo_that_hangs(string method, bool succeeds)
     {
-        Task call = new FarewellCallFilter(_lifetime, TimeProvider.System).Invoke(new Call(method, new TaskCompletionSource().Task));
+        Task call = CreateFilter().Invoke(new Call(method, new TaskCompletionSource().Task));
         Assert.False(call.IsCompleted);
 
         _lifetime.StopApplication();
@@ -29,6 +29,18 @@ public sealed class FarewellCallFilterTests
         Assert.Equal(succeeds ? TaskStatus.RanToCompletion : TaskStatus.Faulted, call.Status);
     }
 
+    [Fact]
+    public async Task A_silo_that_is_asked_to_stop_during_its_start_does_not_wait_for_one_that_hangs()
+    {
+        using var requested = new CancellationTokenSource();
+        Task call = CreateFilter(requested.Token).Invoke(new Call("MembershipChangeNotification", new TaskCompletionSource().Task));
+        Assert.False(call.IsCompleted);
+
+        await requested.CancelAsync();
+
+        await call.WaitAsync(Patience);
+    }
+
     [Theory]
     [InlineData("Ping")]
     [InlineData("UnregisterAsync")]
@@ -36,8 +48,11 @@ public sealed class FarewellCallFilterTests
     {
         var call = new Call(method, Task.FromException(new SiloUnavailableException()));
 
-        await Assert.ThrowsAsync<SiloUnavailableException>(() => new FarewellCallFilter(_lifetime, TimeProvider.System).Invoke(call));
+        await Assert.ThrowsAsync<SiloUnavailableException>(() => CreateFilter().Invoke(call));
     }
+
+    private FarewellCallFilter CreateFilter(CancellationToken stopRequested = default) =>
+        new(_lifetime, TimeProvider.System, stopRequested);
 
     private sealed class Call(string method, Task answered) : IOutgoingGrainCallContext
     {
