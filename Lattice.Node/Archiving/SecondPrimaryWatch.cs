@@ -17,7 +17,7 @@ internal sealed partial class SecondPrimaryWatch(
     ILogger<SecondPrimaryWatch> logger
 ) : BackgroundService
 {
-    // Intervals of the archive between two looks. Each look lists the source.
+    // Intervals of the archive between two looks.
     private const int Intervals = 3;
 
     private (ulong Timeline, long? Segment)? _end;
@@ -30,25 +30,37 @@ internal sealed partial class SecondPrimaryWatch(
         {
             try
             {
-                await LookAsync(policy.Source, stoppingToken);
+                using IArchiveTarget target = policy.Source.OpenTarget();
+                var root = new ArchiveRoot(new ObjectStore(target, cluster.Time, stoppingToken), policy.Source.LoadKeys);
+                for (SourceSurvey? survey = null; !stoppingToken.IsCancellationRequested; await ReportAndPauseAsync(policy, stoppingToken))
+                {
+                    survey = survey is not null && await StillHoldsAsync(survey, root) ? survey : await SourceSurvey.TakeAsync(root);
+                    await LookAsync(survey);
+                }
             }
             catch (Exception e)
             {
                 // Whatever the target's SDK throws, the node goes on. The source may be lost with its region.
                 LogUnread(e);
+                await ReportAndPauseAsync(policy, stoppingToken);
             }
-
-            Report(policy);
-            await Task.Delay(Intervals * policy.Source.Interval, cluster.Time, stoppingToken)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    private async Task LookAsync(ArchivePolicy source, CancellationToken stopping)
+    /// <summary>A survey downloads the last segment of each timeline. One that has just begun may have got its first segment.</summary>
+    private static async Task<bool> StillHoldsAsync(SourceSurvey survey, ArchiveRoot root) =>
+        (survey.Timelines is not [.., var last] || last == survey.Current || last.Header.Promotion is not null)
+        && !await root.HasAsync(survey.NextNumber);
+
+    private async Task ReportAndPauseAsync(StandbyPolicy policy, CancellationToken stopping)
     {
-        using IArchiveTarget target = source.OpenTarget();
-        var root = new ArchiveRoot(new ObjectStore(target, cluster.Time, stopping), source.LoadKeys);
-        if ((await SourceSurvey.TakeAsync(root)).Current is not { } current || !IsOfOtherSite(current))
+        Report(policy);
+        await Task.Delay(Intervals * policy.Source.Interval, cluster.Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task LookAsync(SourceSurvey survey)
+    {
+        if (survey.Current is not { } current || !IsOfOtherSite(current))
         {
             (_end, _grownAt) = (null, null);
             return;
