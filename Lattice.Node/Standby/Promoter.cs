@@ -209,11 +209,12 @@ public sealed class Promoter(ArchiveRoot root, IPromotionSite site, PromotionOpt
         StandbyStatus[] current = Array.FindAll(nodes, node =>
             node.Cut is not null || (node.Timeline == Current.Header.Id && !MustReplay(node, last))
         );
-        if (options.AtMs is null && current.Length == 0 && last.Marks == SegmentMarks.Paused)
+        if (current.Length == 0 && last.Marks == SegmentMarks.Paused && NeedsCurrentTimeline(nodes))
         {
             string cause = nodes.Select(node => node.Problem).FirstOrDefault(problem => problem is not null) ?? "It loads a snapshot.";
+            string wanted = options.AtMs is null ? "its last writes" : "that moment";
             throw PromotionChecks.Refused(
-                $"The primary runs, and the standby cannot reach its last writes yet. {cause} Repeat the command when it has caught up."
+                $"The primary runs, and the standby cannot reach {wanted} yet. {cause} Repeat the command when it has caught up."
             );
         }
 
@@ -229,6 +230,10 @@ public sealed class Promoter(ArchiveRoot root, IPromotionSite site, PromotionOpt
             await AcceptLossAsync(Math.Min(untilMs, options.AtMs ?? ulong.MaxValue), IsPaused(last), cancellation);
         }
     }
+
+    /// <summary>An earlier moment may be in the state that the nodes have, or in the timeline that they still follow.</summary>
+    private bool NeedsCurrentTimeline(StandbyStatus[] nodes) =>
+        options.AtMs is not { } atMs || (atMs >= Current.Header.BeganMs && atMs > nodes.Max(node => node.UntilMs));
 
     private async Task AcceptLossAsync(ulong untilMs, bool hasPrimaryStopped, CancellationToken cancellation)
     {

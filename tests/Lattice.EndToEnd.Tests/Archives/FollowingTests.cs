@@ -36,6 +36,29 @@ public sealed class FollowingTests
     }
 
     [Fact]
+    public void A_delayed_standby_refuses_a_moment_of_a_timeline_that_it_has_not_loaded()
+    {
+        using var sites = new StandbySites(primaryNodes: 1, standbyNodes: 1);
+        sites.East.Set(1, "delay_minutes = 0", "delay_minutes = 60");
+        sites.West.WaitForArchive(DateTimeOffset.UtcNow);
+        sites.East.StartAll();
+        Eventually.Holds(() => sites.East.Run("status").ExitCode, code => code == 0, Deadline, sites.East.Logs);
+        Kill(sites.West);
+        sites.West.Succeed("restore", "1", "--at", "latest");
+        sites.West.Start(1);
+        sites.West.WaitUntilHealthy(Deadline);
+        WaitForProblem(sites, "as old as its delay");
+        DateTimeOffset moment = DateTimeOffset.UtcNow;
+        sites.West.WaitForArchive(moment);
+
+        ProcessResult refused = sites.East.Run("admin", "promote", "--yes", "--at", Text(moment));
+
+        Assert.Matches("cannot reach that moment.*Nothing was promoted", refused.Errors);
+        Assert.Contains("because of its delay", sites.East.Run("admin", "promote", "--yes").Errors, StringComparison.Ordinal);
+        sites.West.Succeed("put", "still", "served");
+    }
+
+    [Fact]
     public void A_standby_stops_at_a_feature_level_that_it_lacks_and_goes_on_after_its_update()
     {
         using var sites = new StandbySites(primaryNodes: 1, standbyNodes: 1);
