@@ -68,7 +68,7 @@ internal static class StatusQuery
         e is not LatticeAccessException
         && e is CommandFailedException or LatticeException or TimeoutException or OperationCanceledException;
 
-    /// <summary>The cluster reports such nodes among its members. It does not know the other addresses of <c>--endpoints</c>.</summary>
+    /// <summary>Reports addresses of <c>--endpoints</c> that answer with an ended history. The cluster knows only its members.</summary>
     private static ClusterView WithFormerPrimary(ClusterView view, ClusterLocation location, LatticeClient client)
     {
         string[] ended = [.. client.Gateways.Where(gateway => gateway.HasEndedHistory).Select(gateway => gateway.Address)];

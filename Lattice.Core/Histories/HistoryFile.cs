@@ -39,7 +39,7 @@ public sealed record HistoryFile(ulong Incarnation, History? Own, History? Succe
     }
 
     /// <summary>Tells restored data which histories it replaces. If it begins a history, that one ends them.</summary>
-    /// <param name="others">Those beside the ones in the former directory.</param>
+    /// <param name="others">Further histories, which the former directory need not know.</param>
     public static void CarryOver(IDisk disk, string former, string restored, ulong[] others)
     {
         ulong[] replaced = [.. others.Union(TryRead(disk, former)?.AllIds ?? [])];

@@ -31,7 +31,16 @@ public sealed class OtherSite(NodeSettings settings, Func<string, IArchiveTarget
             surveys[address] = await TryReadAsync(address, SourceSurvey.TakeAsync, cause => warn(DescribeUnread(address, cause)));
         }
 
-        if (FindOtherArchive(surveys.GetValueOrDefault(settings.Archive.Target)) is { Length: > 0 } other)
+        SourceSurvey? own = surveys.GetValueOrDefault(settings.Archive.Target);
+        if (own?.Seal is { Promotion.Target: "" } seal)
+        {
+            warn(
+                $"Make sure that the cluster which was promoted at {Moment.Text(seal.BeganMs)} is stopped. It had no archive, so that "
+                    + "was not checked. The restored cluster takes its place, and its clients."
+            );
+        }
+
+        if (FindOtherArchive(own) is { Length: > 0 } other)
         {
             await RequireStoppedAsync(other);
         }

@@ -25,7 +25,7 @@ internal sealed class TimeMargin
     /// <summary>Returns the moment that a promotion promises, if the nodes report a time.</summary>
     public static ulong PromiseFor(ulong untilMs) => Moment.Before(untilMs, HiddenLead);
 
-    /// <summary>Returns by how much the times are known to be too late at most, up to the end of the next segment.</summary>
+    /// <summary>Returns the margin for the times up to the end of the next segment, if a segment has shown a lead.</summary>
     public TimeSpan After(Segment next)
     {
         _aheadAtMs = next.Entries.Any(entry => entry.AheadMs > UsualAheadMs) ? next.CompleteMs : _aheadAtMs;

@@ -66,6 +66,19 @@ public sealed class SecondPrimaryTests : IDisposable
     }
 
     [Fact]
+    public void A_restore_warns_that_it_cannot_check_a_promoted_site_without_an_archive()
+    {
+        DateTimeOffset before = DateTimeOffset.UtcNow;
+        East.Set(1, $"target = \"{_sites.TargetOf("east")}\"\nkey_file = \"{_sites.KeyFile}\"\ninterval_seconds = 1", "");
+        East.Start(1);
+        WaitForStandby(East, West, before);
+        East.Succeed("admin", "promote");
+        Assert.True(West[1].WaitForExit(Deadline), West.Logs());
+
+        Assert.Contains("It had no archive", West.Run("restore", "1", "--at", Text(before)).Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_restore_makes_no_second_primary_unnoticed()
     {
         string before = PromoteEast();
