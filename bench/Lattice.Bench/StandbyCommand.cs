@@ -58,8 +58,15 @@ internal static class StandbyCommand
 
                 await StartStandbyAsync(second, client, cancellation);
                 var time = new RoundTime(TimeSpan.FromSeconds(parsed.GetValue(seconds)), TimeSpan.Zero);
-                Task<double> writing = WriteAsync(store, work with { Clients = 1, Rate = (int)(highest / 2) }, time, cancellation);
+                Work half = work with { Clients = 1, Rate = (int)(highest / 2) };
+                Task<Round> writing = MeasureAsync(first, () => WriteAsync(store, half, time, cancellation));
                 double lag = await FindLargestLagAsync(second, writing, cancellation);
+                Round followed = await writing;
+
+                await Task.WhenAll(Enumerable.Range(1, setup.Nodes).Select(second.KillAsync));
+                Round alone = await MeasureAsync(first, () => WriteAsync(store, half, time, cancellation));
+
+                await StartStandbyAsync(second, client, cancellation);
                 TimeSpan pause = await FindLongestPauseAsync(client, second.RunAsync(["admin", "promote"], cancellation), cancellation);
 
                 await StartStandbyAsync(third, client, cancellation);
@@ -75,6 +82,7 @@ internal static class StandbyCommand
                     "MiB",
                     "highest writes/s",
                     "writes/s followed",
+                    "primary's processor time",
                     "largest lag, s",
                     "planned pause, s",
                     "after a disaster, s"
@@ -82,7 +90,8 @@ internal static class StandbyCommand
                 table.Add(
                     $"{parsed.GetValue(megabytes):N0}",
                     $"{highest:N0}",
-                    $"{await writing:N0}",
+                    $"{followed.WritesPerSecond:N0}",
+                    Table.Percent(followed.CostOfWrite / alone.CostOfWrite),
                     $"{lag:0.0}",
                     $"{pause.TotalSeconds:0.0}",
                     $"{takeover.TotalSeconds:0.0}"
@@ -102,6 +111,13 @@ internal static class StandbyCommand
 
     private static async Task<double> WriteAsync(IStoreClient store, Work work, RoundTime time, CancellationToken cancellation) =>
         Latencies.Join(work.Name, "", [await LoadRound.RunAsync(store, work, time, cancellation)], time.Measured).OperationsPerSecond;
+
+    private static async Task<Round> MeasureAsync(LatticePeer primary, Func<Task<double>> write)
+    {
+        TimeSpan before = primary.Processes.ProcessorTime;
+        double rate = await write();
+        return new Round(rate, primary.Processes.ProcessorTime - before);
+    }
 
     private static Task FillAsync(LatticeClient client, int megabytes, CancellationToken cancellation) =>
         Parallel.ForAsync(
@@ -183,5 +199,11 @@ internal static class StandbyCommand
         }
 
         return longest;
+    }
+
+    private sealed record Round(double WritesPerSecond, TimeSpan ProcessorTime)
+    {
+        /// <summary>Comparable between rounds of the same length.</summary>
+        public double CostOfWrite => ProcessorTime.TotalSeconds / WritesPerSecond;
     }
 }
