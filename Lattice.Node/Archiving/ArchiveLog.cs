@@ -10,7 +10,10 @@ internal sealed partial class ArchiveLog(NodeInfo node, ArchiveState state, ILog
 {
     private readonly ILogger _logger = loggers.CreateLogger("Lattice.Node.Archiving.Archiver");
 
-    public string DescribeFailedWrite(Exception cause) => $"Node {node.Node} cannot write to {node.Archive!.Address}: {cause.Message}";
+    /// <summary>The archive is the only sure way in which a primary learns of a promotion. It may not know that it has a standby.</summary>
+    public string DescribeFailedWrite(Exception cause) =>
+        $"Node {node.Node} cannot write to {node.Archive!.Address}: {cause.Message.TrimEnd('.')}. If a standby follows that archive, "
+        + "check that it was not promoted: this cluster may not learn of that, and its writes would be abandoned.";
 
     /// <summary>Logs when a failure of the archiver begins and ends.</summary>
     public void ReportArchiver(string? failure)
