@@ -58,7 +58,10 @@ public static class LatticeBackup
         configure(node);
         NodeSettings settings = OptionSettings.Read(node);
         options ??= new LatticeRestoreOptions();
-        var restore = new RestoreOptions(Who, options.Force, options.NewMembers || options.Copy, options.Copy);
+        var restore = new RestoreOptions(Who, options.Force, options.NewMembers || options.Copy, options.Copy)
+        {
+            ReplacesPromoted = options.ReplacePromoted,
+        };
         return Task.Run(RunAsync, cancellation);
 
         async Task<LatticeRestoreResult> RunAsync()
@@ -102,6 +105,9 @@ public sealed class LatticeRestoreOptions
 
     /// <summary><c>--copy</c>: Make a separate cluster, with the name and the peers in the options.</summary>
     public bool Copy { get; set; }
+
+    /// <summary><c>--replace-promoted</c>: Restore a former primary although its standby has taken over. Only if that is lost.</summary>
+    public bool ReplacePromoted { get; set; }
 }
 
 /// <summary>What a restore has done.</summary>

@@ -32,6 +32,10 @@ internal static class RestoreCommand
         {
             Description = "Make a separate cluster, with the name and the peers in the configuration file. It never writes to the source",
         };
+        var replacePromoted = new Option<bool>("--replace-promoted")
+        {
+            Description = "Restore a former primary although its standby has taken over. Only if that site is lost, and stopped",
+        };
         var config = new Option<string?>("--config") { Description = "Configuration file of the node", HelpName = "FILE" };
         Option<bool> json = CommonOptions.Json();
         var command = new Command(
@@ -44,6 +48,7 @@ internal static class RestoreCommand
             force,
             newMembers,
             copy,
+            replacePromoted,
             config,
             json,
             archive.At,
@@ -61,7 +66,10 @@ internal static class RestoreCommand
                     parsed.GetValue(force),
                     parsed.GetValue(newMembers) || parsed.GetValue(copy),
                     parsed.GetValue(copy)
-                );
+                )
+                {
+                    ReplacesPromoted = parsed.GetValue(replacePromoted),
+                };
                 var otherSite = new OtherSite(
                     settings,
                     address => CommandTarget.Open(shell, address),

@@ -21,6 +21,9 @@ namespace Lattice.Node.LifeCycle;
 /// <param name="IsCopy">Whether the result is a cluster of its own, with the name in the node's settings. Needs new members.</param>
 public sealed record RestoreOptions(string Who, bool Force = false, bool NewMembers = false, bool IsCopy = false)
 {
+    /// <summary>Whether the operator gives up a standby that has taken over from this site.</summary>
+    public bool ReplacesPromoted { get; init; }
+
     /// <summary>The histories of the promoted standbys that were in the archives. The restore takes their place.</summary>
     public ulong[] KnownPromotions { get; init; } = [];
 }

@@ -17,7 +17,7 @@ public sealed class OtherSite(NodeSettings settings, Func<string, IArchiveTarget
 
     /// <summary>Returns the options with the promotions that the restore replaces. Any other one stops the restored cluster.</summary>
     /// <param name="restoredFrom">The address of the archive that is restored; null for a backup.</param>
-    /// <exception cref="RestoreException">The other site serves.</exception>
+    /// <exception cref="RestoreException">The other site serves, or has taken over and is not to be replaced.</exception>
     public async Task<RestoreOptions> CheckAsync(RestoreOptions options, string? restoredFrom = null)
     {
         if (options.IsCopy)
@@ -32,17 +32,19 @@ public sealed class OtherSite(NodeSettings settings, Func<string, IArchiveTarget
         }
 
         SourceSurvey? own = surveys.GetValueOrDefault(settings.Archive.Target);
-        if (own?.Seal is { Promotion.Target: "" } seal)
+        if (FindOtherArchive(own) is { Length: > 0 } other && !IsUnread(other))
         {
-            warn(
-                $"Make sure that the cluster which was promoted at {Moment.Text(seal.BeganMs)} is stopped. It had no archive, so that "
-                    + "was not checked. The restored cluster takes its place, and its clients."
-            );
+            await RequireNoRecentWriteAsync(other);
         }
 
-        if (FindOtherArchive(own) is { Length: > 0 } other)
+        // A silent archive proves nothing: the promoted cluster may serve without one, or may not reach it.
+        if (own?.Seal is { } seal && !options.ReplacesPromoted)
         {
-            await RequireStoppedAsync(other);
+            throw new RestoreException(
+                $"Nothing was restored, because a standby has taken over from this site at {Moment.Text(seal.BeganMs)}. If it still "
+                    + "serves, restore there, with --from if the moment is in this site's archive. If it is lost for good, make sure "
+                    + "that its nodes are stopped, and add --replace-promoted: the restored cluster then takes its place and its clients."
+            );
         }
 
         IEnumerable<History> histories = surveys
@@ -51,11 +53,13 @@ public sealed class OtherSite(NodeSettings settings, Func<string, IArchiveTarget
             .OfType<History>()
             .Where(history => Array.Exists(history.Branches, branch => branch.IsPromotion));
         return options with { KnownPromotions = [.. histories.SelectMany(history => history.Ended.Append(history.Id)).Distinct()] };
+
+        bool IsUnread(string address) => surveys.TryGetValue(address, out SourceSurvey? survey) && survey is null;
     }
 
     private static string DescribeUnread(string address, string cause) =>
         $"{address} was not checked for the promotion of a standby: {cause} If there was one after the restored moment, the node stops "
-        + "when it learns of it. Then repeat the restore with access to that archive.";
+        + "when it learns of it. Then repeat the restore with access to that archive. Make sure that no other site serves this cluster.";
 
     /// <summary>Returns null if the archive is empty, or sealed.</summary>
     private static async Task<Segment?> FindLastWriteAsync(ArchiveRoot root) =>
@@ -72,7 +76,7 @@ public sealed class OtherSite(NodeSettings settings, Func<string, IArchiveTarget
             var source => source,
         };
 
-    private async Task RequireStoppedAsync(string address)
+    private async Task RequireNoRecentWriteAsync(string address)
     {
         Segment? last = await TryReadAsync(address, FindLastWriteAsync, cause =>
             warn($"Make sure that the cluster of {address} is stopped. That was not checked: {cause}")

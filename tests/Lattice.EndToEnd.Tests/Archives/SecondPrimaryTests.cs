@@ -66,16 +66,20 @@ public sealed class SecondPrimaryTests : IDisposable
     }
 
     [Fact]
-    public void A_restore_warns_that_it_cannot_check_a_promoted_site_without_an_archive()
+    public void A_restore_does_not_replace_a_promoted_site_without_an_archive_unasked()
     {
         DateTimeOffset before = DateTimeOffset.UtcNow;
+        string backup = $"{_sites.KeyFile}.tar.gz";
+        West.Succeed("backup", "1", backup);
         East.Set(1, $"target = \"{_sites.TargetOf("east")}\"\nkey_file = \"{_sites.KeyFile}\"\ninterval_seconds = 1", "");
         East.Start(1);
         WaitForStandby(East, West, before);
         East.Succeed("admin", "promote");
         Assert.True(West[1].WaitForExit(Deadline), West.Logs());
 
-        Assert.Contains("It had no archive", West.Run("restore", "1", "--at", Text(before)).Errors, StringComparison.Ordinal);
+        AssertRestoreNeedsFlag("--at", Text(before), "--force");
+        AssertRestoreNeedsFlag(backup, "--force");
+        Assert.Empty(Directory.GetDirectories(West.Root, "*.before-restore-*", SearchOption.AllDirectories));
     }
 
     [Fact]
@@ -87,7 +91,11 @@ public sealed class SecondPrimaryTests : IDisposable
         // The seal names the other site's archive, and so does [standby].
         Assert.Contains("two sites would serve", West.Run("restore", "1", "--at", before).Errors, StringComparison.Ordinal);
         _sites.Follow(West, "east");
-        Assert.Contains("two sites would serve", West.Run("restore", "1", "--at", before).Errors, StringComparison.Ordinal);
+        Assert.Contains(
+            "two sites would serve",
+            West.Run("restore", "1", "--at", before, "--replace-promoted").Errors,
+            StringComparison.Ordinal
+        );
 
         Kill(East);
         RestoreWestWithoutEast(before);
@@ -114,6 +122,13 @@ public sealed class SecondPrimaryTests : IDisposable
         West.WaitUntilHealthy(Deadline);
         East.Succeed("admin", "promote", "--yes", "--timeout", "1");
         West.Succeed("put", "ignorant", "");
+        Eventually.Holds(
+            () => (string[])[West.Run("status").Output, West.Logs()],
+            texts => texts.All(text => text.Contains("check that it was not promoted", StringComparison.Ordinal)),
+            Deadline,
+            West.Logs
+        );
+        Assert.Matches(@"(?m)^lattice_archive_failing\S* 1\b", await West.MetricsOfAsync(1));
 
         await using (LatticeClient client = await LatticeClient.ConnectAsync(_sites.OptionsOfBoth()))
         {
@@ -141,9 +156,17 @@ public sealed class SecondPrimaryTests : IDisposable
     {
         string archive = _sites.TargetOf("east");
         Directory.Move(archive, $"{archive}-away");
-        ProcessResult restored = West.Run("restore", "1", "--at", moment);
+        AssertRestoreNeedsFlag("--at", moment);
+        ProcessResult restored = West.Run("restore", "1", "--at", moment, "--replace-promoted");
         restored.AssertSucceeded();
-        Assert.Contains("is stopped. That was not checked", restored.Errors, StringComparison.Ordinal);
+        Assert.Single(restored.Errors.Split('\n'), line => line.Contains("was not checked", StringComparison.Ordinal));
         Directory.Move($"{archive}-away", archive);
+    }
+
+    private void AssertRestoreNeedsFlag(params string[] arguments)
+    {
+        ProcessResult refused = West.Run(["restore", "1", .. arguments]);
+        Assert.NotEqual(0, refused.ExitCode);
+        Assert.Contains("add --replace-promoted", refused.Errors, StringComparison.Ordinal);
     }
 }
