@@ -19,6 +19,9 @@ public sealed class FollowingTests
         west[3].Kill();
         west.Succeed("admin", "transfer-leadership", "1", "--yes", "--timeout", "60");
         west.Succeed("put", "user/ada", "after the election");
+
+        // The new timeline can restore only the moments after its first snapshot.
+        west.WaitForArchive(DateTimeOffset.UtcNow);
         DateTimeOffset elected = DateTimeOffset.UtcNow;
         WaitForStandby(sites.East, west, elected);
         west.Succeed("put", "user/bob", "given up");

@@ -13,6 +13,8 @@ public sealed class SecondPrimaryTests : IDisposable
 
     public SecondPrimaryTests()
     {
+        // A standby can load the first snapshot a segment before a restore can use it.
+        West.WaitForArchive(DateTimeOffset.UtcNow);
         East.StartAll();
         WaitForStandby(East, West, DateTimeOffset.UtcNow);
     }
