@@ -147,9 +147,6 @@ public sealed class GrowthTests(ITestOutputHelper output)
         using var cluster = new TestCluster(nodes: 4);
         cluster.Nodes.ToList().ForEach(node => Start(cluster, node, "split_mb = 64\nreplace_after_minutes = 1"));
         cluster.WaitUntilHealthy();
-
-        // The group begins on all four nodes, and only a running balancer removes the fourth replica.
-        WaitFor(cluster, _ => true);
         PauseBalancing(cluster);
         await using var store = await TestStore.ConnectAsync(cluster);
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = 16 };
@@ -227,9 +224,14 @@ public sealed class GrowthTests(ITestOutputHelper output)
         cluster.Start(node);
     }
 
-    /// <summary>A new cluster accepts the command once all nodes have applied its feature level.</summary>
-    private static void PauseBalancing(TestCluster cluster) =>
+    private static void PauseBalancing(TestCluster cluster)
+    {
+        // The group begins on all four nodes, and only a running balancer removes the fourth replica.
+        WaitFor(cluster, _ => true);
+
+        // A new cluster accepts the command once all nodes have applied its feature level.
         Eventually.Holds(() => cluster.Run("admin", "pause-balancing"), result => result.ExitCode == 0, Timeout);
+    }
 
     private static char ZoneOf(int node) => "abc"[node % 3];
 
