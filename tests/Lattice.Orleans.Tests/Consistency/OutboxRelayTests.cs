@@ -119,7 +119,15 @@ public sealed class OutboxRelayTests : IAsyncLifetime
         Assert.Equal([1, 2], (await _club.StoredAsync(member)).Changes);
         _club.Lattice.MoveFaults.Clear();
         await _club.AllRelayedAsync();
-        await member.ChangeAsync(4);
+
+        // The other silo's sweep may have moved the events. The grain's silo then learns that only with its next attempt.
+        await member.ChangeAsync(4, writes: false);
+        await Eventually.HoldsAsync(
+            () => Record.ExceptionAsync(() => member.ChangeAsync(5, events: 0)),
+            failure => failure is null,
+            OrderApplication.Timeout,
+            "a write is accepted again"
+        );
         await _club.AllRelayedAsync();
         Assert.Equal([.. Enumerable.Repeat(1, 96), .. Enumerable.Repeat(2, 96), 3, 4], _club.EventsOf(member));
     }
