@@ -129,11 +129,10 @@ internal sealed class StandbyReplica(NodeInfo node, StandbyDirectory directory, 
 
     private async Task<bool> TryReplayAsync(Timeline timeline, SourceWatch source)
     {
-        ulong requestedMs = source.Request?.AtMs ?? ulong.MaxValue;
-        ulong boundMs = source.IsClosed ? requestedMs : Math.Min(requestedMs, DelayedMs);
         try
         {
-            for (long began = devices.Time.GetTimestamp(); await Follower!.TryReplayNextAsync(timeline, boundMs, source.IsClosed); )
+            long began = devices.Time.GetTimestamp();
+            while (await Follower!.TryReplayNextAsync(timeline, FindBound(source), source.IsClosed))
             {
                 (_break, _lacksKey, _advancedAt) = (null, false, devices.Time.GetTimestamp());
                 if (devices.Time.GetElapsedTime(began) >= Policy.Source.Pause)
@@ -161,6 +160,13 @@ internal sealed class StandbyReplica(NodeInfo node, StandbyDirectory directory, 
         }
 
         return false;
+    }
+
+    /// <summary>Returns the latest time to replay. A moment before the first history cannot be promoted, so the delay keeps none.</summary>
+    private ulong FindBound(SourceWatch source)
+    {
+        ulong requestedMs = source.Request?.AtMs ?? ulong.MaxValue;
+        return source.IsClosed || Follower!.History is null ? requestedMs : Math.Min(requestedMs, DelayedMs);
     }
 
     /// <summary>Returns why the node must not load a snapshot of the source; null if it may.</summary>

@@ -62,6 +62,30 @@ public sealed class FollowingTests
     }
 
     [Fact]
+    public void A_delayed_standby_can_be_promoted_as_soon_as_its_primary_has_a_history()
+    {
+        using var sites = new StandbySites(primaryNodes: 1, standbyNodes: 1, primaryBinary: LatticeBinary.Build("0.5.0"));
+        TestCluster west = sites.West;
+        sites.East.Set(1, "delay_minutes = 0", "delay_minutes = 60");
+        sites.East.StartAll();
+        WaitForProblem(sites, "would not notice a promotion");
+        Assert.Contains("would not notice", sites.East.Run("admin", "promote", "--yes").Errors, StringComparison.Ordinal);
+
+        Kill(west);
+        west.StartAll();
+        west.WaitUntilHealthy(Deadline);
+        west.Succeed("admin", "finalize-upgrade", "--yes");
+        Eventually.Holds(() => sites.East.Run("status").ExitCode, code => code == 0, Deadline, sites.East.Logs);
+        west.Succeed("put", "user/ada", "before");
+        string before = Text(DateTimeOffset.UtcNow);
+        west.Succeed("delete", "user/ada");
+        west.WaitForArchive(DateTimeOffset.UtcNow);
+
+        sites.East.Succeed("admin", "promote", "--yes", "--at", before);
+        Assert.Equal("user/ada\tbefore\n", sites.East.Succeed("scan", "user/"));
+    }
+
+    [Fact]
     public void A_standby_stops_at_a_feature_level_that_it_lacks_and_goes_on_after_its_update()
     {
         using var sites = new StandbySites(primaryNodes: 1, standbyNodes: 1);

@@ -12,7 +12,14 @@ internal sealed class StandbySites : IDisposable
     private readonly string _targets;
 
     /// <summary>Without <paramref name="targets"/>, the archives are in a directory. <paramref name="prepare"/> gets each site.</summary>
-    public StandbySites(int primaryNodes, int standbyNodes, string extra = "", string? targets = null, Action<TestCluster>? prepare = null)
+    public StandbySites(
+        int primaryNodes,
+        int standbyNodes,
+        string extra = "",
+        string? targets = null,
+        Action<TestCluster>? prepare = null,
+        string? primaryBinary = null
+    )
     {
         _targets = targets ?? _folder.Path;
         Array.ForEach(["west", "east"], site => Directory.CreateDirectory(_folder.File(site)));
@@ -22,7 +29,7 @@ internal sealed class StandbySites : IDisposable
         prepare?.Invoke(West);
         prepare?.Invoke(East);
         Follow(East, "west");
-        West.StartAll();
+        West.StartAll(primaryBinary);
         West.WaitUntilHealthy(Deadline);
     }
 
