@@ -66,6 +66,7 @@ internal sealed class ApplicationProcesses : IAsyncDisposable
                 string.Create(CultureInfo.InvariantCulture, $"--SiloPort={port}"),
                 string.Create(CultureInfo.InvariantCulture, $"--GatewayPort={gateway}"),
                 $"--Local={IsLocal}",
+                "--Logging:LogLevel:Microsoft.Hosting.Lifetime=Information",
                 $"--Lattice:ClusterName={_lattice.ClusterName}",
                 .. _lattice.Gateways.Select(
                     (address, i) => string.Create(CultureInfo.InvariantCulture, $"--Lattice:Gateways:{i}={address}")
@@ -94,6 +95,8 @@ internal sealed class ApplicationProcesses : IAsyncDisposable
     /// <summary>Orleans may use its whole timeout of 30 s, if calls are under way.</summary>
     public void Terminate(int silo) => End(silo, process =>
         {
+            // A silo is listed as active before its start has ended. A signal would then cancel the start, and stop nothing.
+            Eventually.Holds(() => process.Output, text => text.Contains("Application started", StringComparison.Ordinal), Timeout);
             process.RequestShutdown();
             Assert.True(process.WaitForExit(Timeout), process.Output);
         });
