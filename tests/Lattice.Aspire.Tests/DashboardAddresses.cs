@@ -14,6 +14,9 @@ internal sealed class DashboardAddresses
             ["ASPIRE_RESOURCE_SERVICE_ENDPOINT_URL"] = _resources,
             ["ASPIRE_ALLOW_UNSECURED_TRANSPORT"] = "true",
             ["ASPIRE_DASHBOARD_UNSECURED_ALLOW_ANONYMOUS"] = "true",
+
+            // Aspire's own choice would include the ports that other tests have reserved.
+            ["ASPIRE_PROXYLESS_ENDPOINT_PORT_RANGE"] = "31000-32767",
         };
 
     private readonly string _telemetry = Free();

@@ -10,8 +10,9 @@ namespace Lattice.TestSupport;
 public static class Ports
 {
     // Below the range of ephemeral ports, so that no outgoing connection takes one of them, and apart from the default ports.
+    // From 20,000 on, the Aspire integration and Orleans' TestCluster choose ports, and know nothing of the blocks.
     private const int First = 12_000;
-    private const int Blocks = 170;
+    private const int Blocks = 80;
     private const int BlockSize = 100;
 
     private static readonly Lock Gate = new();
