@@ -45,7 +45,10 @@ internal sealed class StandbySites : IDisposable
             ? [.. nodes.EnumerateArray()]
             : [];
 
-    /// <summary>Waits until each node of a standby has every write until a moment. An idle primary would take a minute.</summary>
+    /// <summary>
+    /// Waits until each node of a standby has every write until a moment, and can be promoted: the first snapshot of a new cluster may be
+    /// older than its history. An idle primary would take a minute.
+    /// </summary>
     public static void WaitForStandby(TestCluster standby, TestCluster primary, DateTimeOffset moment) =>
         Eventually.Holds(
             () =>
@@ -53,9 +56,7 @@ internal sealed class StandbySites : IDisposable
                 primary.Run("put", "tick", "");
                 return NodesOf(standby);
             },
-            nodes =>
-                nodes.Count(node => node.TryGetProperty("until", out JsonElement until) && until.GetDateTimeOffset() >= moment)
-                == standby.Nodes.Count,
+            nodes => nodes.Count(node => HasReached(node, moment) && node.GetProperty("promotable").GetBoolean()) == standby.Nodes.Count,
             Deadline,
             standby.Logs
         );
@@ -90,6 +91,9 @@ internal sealed class StandbySites : IDisposable
         East.Dispose();
         _folder.Dispose();
     }
+
+    private static bool HasReached(JsonElement node, DateTimeOffset moment) =>
+        node.TryGetProperty("until", out JsonElement until) && until.GetDateTimeOffset() >= moment;
 
     private string ArchiveOf(string site) => $"{Settings(TargetOf(site), KeyFile)}\ninterval_seconds = 1";
 }
