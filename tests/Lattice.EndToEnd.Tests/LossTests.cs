@@ -109,7 +109,7 @@ public sealed class LossTests(ITestOutputHelper output)
         int[] absent = [2, 3];
         using var cluster = new TestCluster();
         cluster.StartAll();
-        cluster.WaitUntilHealthy();
+        WaitUntilAllHaveHistory(cluster);
         cluster.Run("put", "other", "held by all").AssertSucceeded();
         cluster.Run("put", "key", "held by all").AssertSucceeded();
         WaitUntilEqual(cluster);
@@ -161,7 +161,7 @@ public sealed class LossTests(ITestOutputHelper output)
     {
         using var cluster = new TestCluster();
         cluster.StartAll();
-        cluster.WaitUntilHealthy();
+        WaitUntilAllHaveHistory(cluster);
         cluster[1].Kill();
 
         // Their system group gets far ahead, and with it the version of Orleans' membership.
@@ -203,6 +203,21 @@ public sealed class LossTests(ITestOutputHelper output)
     {
         Directory.Delete(folder, recursive: true);
         Directory.CreateDirectory(folder);
+    }
+
+    /// <summary>
+    /// A new cluster is healthy a moment before it has a feature level and a history, and gets neither while a node is down. Without
+    /// a history, nodes that return after a forced election stop with a divergence.
+    /// </summary>
+    private static void WaitUntilAllHaveHistory(TestCluster cluster)
+    {
+        cluster.WaitUntilHealthy();
+        Eventually.Holds(
+            () => cluster.Nodes.Count(node => cluster[node].Output.Contains("belongs to the history", StringComparison.Ordinal)),
+            count => count == cluster.Nodes.Count,
+            Deadline,
+            cluster.Logs
+        );
     }
 
     private static void WaitUntilEqual(TestCluster cluster) =>
