@@ -52,13 +52,14 @@ public sealed class Wine : IDisposable
         return start;
     }
 
+    /// <summary>With random addresses, about one start of Wine in 10,000 finds an address taken that it needs, and ends.</summary>
     private ProcessStartInfo InPrefix(string program, string[] arguments) =>
-        new(program, arguments)
+        new("setarch", ["--addr-no-randomize", program, .. arguments])
         {
             Environment =
             {
                 ["WINEPREFIX"] = _prefix.Path,
-                ["WINEDEBUG"] = "-all",
+                ["WINEDEBUG"] = "-all,err+virtual",
                 ["LC_ALL"] = "C.UTF-8",
             },
         };
