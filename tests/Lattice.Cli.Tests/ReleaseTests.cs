@@ -13,6 +13,7 @@ public sealed class ReleaseTests
     [InlineData("0.3.0")]
     [InlineData("0.4.0")]
     [InlineData("0.5.0")]
+    [InlineData("0.6.0")]
     public void All_commands_and_options_of_a_release_still_exist(string version)
     {
         var shell = new Shell
@@ -34,6 +35,7 @@ public sealed class ReleaseTests
     [InlineData("0.3.0")]
     [InlineData("0.4.0")]
     [InlineData("0.5.0")]
+    [InlineData("0.6.0")]
     public void All_settings_of_a_release_are_still_read(string version)
     {
         SettingsResult read = SettingsFile.Parse(File.ReadAllText(PathOf($"{version}.toml")), "node1.toml", node: 1, new LatticePaths("/"));
@@ -48,6 +50,7 @@ public sealed class ReleaseTests
     [InlineData("0.3.0")]
     [InlineData("0.4.0")]
     [InlineData("0.5.0")]
+    [InlineData("0.6.0")]
     public void All_metrics_of_a_release_still_exist(string version)
     {
         string document = File.ReadAllText(PathOf("metrics.md"));
@@ -58,6 +61,7 @@ public sealed class ReleaseTests
     /// <summary><c>OpenApiTests</c> compare the present description with the routes.</summary>
     [Theory]
     [InlineData("0.5.0")]
+    [InlineData("0.6.0")]
     public void All_routes_parameters_and_fields_of_a_release_still_exist(string version)
     {
         string[] released = FactsIn(PathOf($"{version}-openapi.json"));

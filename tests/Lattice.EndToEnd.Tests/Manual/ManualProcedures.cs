@@ -343,7 +343,7 @@ internal static partial class ManualProcedures
             cluster
                 .Shell("lattice status --verbose")
                 .Split('\n')
-                .Count(l => l.Contains(" 0.7.0", StringComparison.Ordinal) && l.Contains(levels, StringComparison.Ordinal))
+                .Count(l => l.Contains(" 0.8.0", StringComparison.Ordinal) && l.Contains(levels, StringComparison.Ordinal))
         );
     }
 
