@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Lattice.Archive.Backups;
 using Lattice.Archive.Format;
 using Lattice.Cli.Archives;
 using Lattice.Cli.Cluster;
@@ -19,7 +20,8 @@ internal sealed class RestoreDemo(DevCluster cluster, Shell shell) : Demo(cluste
     public static Dictionary<string, object> CreateArchive(string root)
     {
         Directory.CreateDirectory(TargetIn(root));
-        File.WriteAllText(KeyFileIn(root), Convert.ToBase64String(RandomNumberGenerator.GetBytes(ArchiveKeys.KeyBytes)) + "\n");
+        using var key = new StreamWriter(PrivateFile.Open(KeyFileIn(root)));
+        key.WriteLine(Convert.ToBase64String(RandomNumberGenerator.GetBytes(ArchiveKeys.KeyBytes)));
         return new(StringComparer.Ordinal) { ["archive.target"] = TargetIn(root), ["archive.key_file"] = KeyFileIn(root) };
     }
 
