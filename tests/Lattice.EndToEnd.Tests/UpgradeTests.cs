@@ -18,13 +18,14 @@ public sealed class UpgradeTests(ITestOutputHelper output)
     [Fact]
     [Promise]
     public Task The_last_release_is_upgraded_while_its_clients_and_applications_work() =>
-        UpgradeAsync(new FormerRelease("0.5.0"), level: 5);
+        UpgradeAsync(new FormerRelease("0.6.0"), level: 6);
 
     [Theory]
     [InlineData("0.1.0", 1)]
     [InlineData("0.2.0", 2)]
     [InlineData("0.3.0", 3)]
     [InlineData("0.4.0", 4)]
+    [InlineData("0.5.0", 5)]
     public Task An_earlier_release_is_upgraded_while_its_clients_work(string version, int level) =>
         UpgradeAsync(new FormerRelease(version), level);
 

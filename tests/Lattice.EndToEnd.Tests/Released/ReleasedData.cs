@@ -47,11 +47,12 @@ internal sealed class ReleasedData(string version)
     public ReleasedFacts? Facts =>
         File.Exists(PathOf("-facts.json")) ? JsonSerializer.Deserialize<ReleasedFacts>(File.ReadAllText(PathOf("-facts.json"))) : null;
 
-    /// <summary>The lines of <c>scan --json</c>, without the journal of the etcd layer and the record that ends with its lease.</summary>
+    /// <summary>The lines of <c>scan --json</c>, without the journal of the etcd layer and the records that end by themselves.</summary>
     public static string Lasting(string scan) =>
         string.Concat(
             scan.Split('\n', StringSplitOptions.RemoveEmptyEntries)
                 .Where(line => !line.StartsWith("{\"key\":\"leased\"", StringComparison.Ordinal))
+                .Where(line => !line.StartsWith("{\"key\":\"shop/silos/", StringComparison.Ordinal))
                 .Where(line => !line.StartsWith("{\"key\":\"{etcd}", StringComparison.Ordinal))
                 .Select(line => line + '\n')
         );

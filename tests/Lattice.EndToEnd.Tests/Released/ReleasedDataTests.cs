@@ -14,11 +14,12 @@ public sealed class ReleasedDataTests
     [InlineData("0.1.0")]
     [InlineData("0.3.0")]
     [InlineData("0.4.0")]
+    [InlineData("0.5.0")]
     public Task Data_and_backups_of_an_earlier_release_can_be_opened_and_restored(string version) => OpenAndRestoreAsync(version);
 
     [Fact]
     [Promise]
-    public Task Data_and_backups_of_the_last_release_can_be_opened_and_restored() => OpenAndRestoreAsync("0.5.0");
+    public Task Data_and_backups_of_the_last_release_can_be_opened_and_restored() => OpenAndRestoreAsync("0.6.0");
 
     private static async Task OpenAndRestoreAsync(string version)
     {

@@ -43,6 +43,7 @@ internal sealed class ReleasedSecuredData(string version)
         CreateApplications(node);
         CreateEtcdUser(node);
         WriteStages(node);
+        new ReleasedReceipts(node.Folder, node.ApiAddress, File.ReadAllText(node.TokenFileOf("shop"))).Create();
 
         node.Cluster.WaitForArchive(DateTimeOffset.UtcNow);
         WriteJsonOutputs(node);

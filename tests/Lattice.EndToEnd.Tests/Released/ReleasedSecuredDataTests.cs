@@ -17,7 +17,7 @@ public sealed class ReleasedSecuredDataTests : IDisposable
 
     private readonly SecuredNode _node = new(LatticeBinary.Path);
 
-    public static TheoryData<string> Versions => ["0.4.0", "0.5.0"];
+    public static TheoryData<string> Versions => ["0.4.0", "0.5.0", "0.6.0"];
 
     public void Dispose() => _node.Dispose();
 
@@ -96,6 +96,20 @@ public sealed class ReleasedSecuredDataTests : IDisposable
             // The usage is incomplete until the node has counted the records.
             Eventually.Holds(() => DifferencesOf(command: line[0], released: line[1]), differences => differences.Length == 0, Timeout);
         }
+    }
+
+    [Theory]
+    [InlineData("0.6.0")]
+    public void A_request_that_a_release_has_answered_for_a_token_gets_that_answer_again(string version)
+    {
+        Unpack(version);
+        var receipts = new ReleasedReceipts(_node.Folder, _node.ApiAddress, File.ReadAllText(_node.TokenFileOf("shop")));
+        receipts.SetClockOf(_node.Cluster);
+
+        _node.Start();
+        _node.Cluster.WaitUntilListening(1);
+
+        receipts.AssertRepetitionsAreNotExecuted();
     }
 
     private string DifferencesOf(string command, string released)

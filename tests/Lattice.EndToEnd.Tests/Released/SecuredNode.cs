@@ -3,7 +3,7 @@ using Lattice.EndToEnd.Tests.Harness;
 
 namespace Lattice.EndToEnd.Tests.Released;
 
-/// <summary>A cluster of one node with tokens, the etcd endpoint and an encrypted archive. All its files are in one folder.</summary>
+/// <summary>One node with tokens, the HTTP API, the etcd endpoint and an encrypted archive. All its files are in one folder.</summary>
 internal sealed class SecuredNode : IDisposable
 {
     private readonly string _etcdAddress = $"127.0.0.1:{Ports.Free()}";
@@ -21,6 +21,9 @@ internal sealed class SecuredNode : IDisposable
             operator_token_file = "{TokenFileOf("operator")}"
             cluster_secret_file = "{PathOf("cluster.secret")}"
 
+            [http]
+            address = "{ApiAddress}"
+
             [etcd]
             address = "{_etcdAddress}"
 
@@ -30,6 +33,8 @@ internal sealed class SecuredNode : IDisposable
     }
 
     public TestCluster Cluster { get; } = new(nodes: 1, ReleasedData.Settings, name: ReleasedData.ClusterName);
+
+    public string ApiAddress { get; } = $"127.0.0.1:{Ports.Free()}";
 
     public string Folder => Path.GetDirectoryName(Cluster.DataOf(1))!;
 

@@ -83,7 +83,7 @@ public sealed class AbsentSubscriberTests
     }
 
     /// <summary>Each stream gets one event while the mail silo runs, and two after its stop.</summary>
-    private static async Task KeepEventsForMailAsync(NewsApplication news)
+    internal static async Task KeepEventsForMailAsync(NewsApplication news)
     {
         SiloHandle mail = await news.AddSiloAsync(OnlyMail);
         await news.AwaitLayoutAsync(layout => Array.Exists(layout.Subscribers, known => known.Class == "mail"), "the class is known");

@@ -1,21 +1,14 @@
 using System.Reflection;
-using System.Text;
-using System.Text.Json;
 using Lattice.Client;
 using Lattice.Orleans.Tests.Consistency;
 
 namespace Lattice.Orleans.Tests.Released;
 
-/// <summary>
-/// The file <c>VERSION.jsonl</c>, with the records that the providers of a release have written. It omits their expiry, so that stream
-/// events last.
-/// </summary>
+/// <summary>The file <c>VERSION.jsonl</c>, with the states, indexes, events, reminders and journals of a release.</summary>
 internal sealed class ReleasedRecords(string version)
 {
     // Long enough to be compressed.
     private static readonly string LongText = new('x', 5000);
-
-    private readonly string _file = Path.Combine(Repository.Root, "tests", "Lattice.Orleans.Tests", "Released", $"{version}.jsonl");
 
     public static Order Plain { get; } =
         new()
@@ -35,23 +28,10 @@ internal sealed class ReleasedRecords(string version)
             Note = LongText,
         };
 
-    public bool Exists => File.Exists(_file);
+    public RecordsFile File { get; } = new(version, suffix: "");
 
-    public async Task LoadIntoAsync(ILatticeClient lattice)
-    {
-        foreach (string text in await File.ReadAllLinesAsync(_file))
-        {
-            Line line = JsonSerializer.Deserialize<Line>(text)!;
-            await lattice.PutAsync(Encoding.Latin1.GetBytes(line.Key), line.Value);
-        }
-    }
-
-    /// <summary>Creates the file. The checkout has to be that of the release.</summary>
     public async Task CreateAsync()
     {
-        string present = typeof(LatticeGrainStates).Assembly.GetName().Version!.ToString(3);
-        Assert.True(present == version, $"{_file} is missing, and version {present} cannot create it. CONTRIBUTING.md has the steps.");
-
         ILatticeClient lattice = DispatchProxy.Create<ILatticeClient, UnreliableClient>();
         await using (ReleasedApplication application = await ReleasedApplication.StartAsync(lattice))
         {
@@ -61,11 +41,7 @@ internal sealed class ReleasedRecords(string version)
             await WriteJournalAsync(application.Ledger);
         }
 
-        List<string> lines = await lattice
-            .ScanPrefixAsync($"{ReleasedApplication.Service}/")
-            .Select(found => JsonSerializer.Serialize(new Line(Encoding.Latin1.GetString(found.Key.Span), found.Record.Value)))
-            .ToListAsync();
-        await File.WriteAllLinesAsync(_file, lines);
+        await File.WriteAsync(lattice, ReleasedApplication.Service);
     }
 
     private static async Task WaitForIndexesAsync(ReleasedApplication application)
@@ -113,7 +89,4 @@ internal sealed class ReleasedRecords(string version)
 
         await ledger.AddAsync(new Cart { Reminders = 6 }, new Cart { Reminders = 7, Item = LongText });
     }
-
-    /// <summary>Each character of the key is one byte, because the keys of a descending index are not UTF-8.</summary>
-    private sealed record Line(string Key, ReadOnlyMemory<byte> Value);
 }

@@ -9,19 +9,25 @@ namespace Lattice.Orleans.Tests.Released;
 public sealed class ReleasedRecordsTests
 {
     [Theory]
+    [Full(Part.Upgrade)]
     [InlineData("0.4.0")]
     [InlineData("0.5.0")]
-    public async Task An_application_continues_with_the_states_indexes_events_and_journals_of_a_release(string version)
+    public Task An_application_continues_with_the_records_of_an_earlier_release(string version) => ContinueAsync(version);
+
+    [Fact]
+    public Task An_application_continues_with_the_states_indexes_events_and_journals_of_the_last_release() => ContinueAsync("0.6.0");
+
+    private static async Task ContinueAsync(string version)
     {
         var released = new ReleasedRecords(version);
-        if (!released.Exists)
+        if (!released.File.Exists)
         {
             await released.CreateAsync();
             Assert.Fail($"The records of version {version} were missing, and have been created. Commit them.");
         }
 
         var lattice = new InMemoryLatticeClient();
-        await released.LoadIntoAsync(lattice);
+        await released.File.LoadIntoAsync(lattice);
         await using ReleasedApplication application = await ReleasedApplication.StartAsync(lattice);
 
         await AssertStatesAreReadAsync(application);
