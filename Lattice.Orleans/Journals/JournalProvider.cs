@@ -75,17 +75,10 @@ internal sealed class JournalProvider(
         return new(silo.GetKeyedService<IGrainStorage>(name), grainClass.FullName!, grain, silo.GetRequiredService<SiloWarnings>());
     }
 
-    private static IEnumerable<Type> WithBaseClasses(Type type) =>
-        type.BaseType is { } above ? WithBaseClasses(above).Prepend(type) : [type];
-
-    /// <summary>Identifies the transitions of a grain class. Any change of an assembly gives its module another id.</summary>
+    /// <summary>The program counts too, because it may inject services or add events that the grain's assembly does not know.</summary>
     private string CodeOf<TView, TEvent>(Type grain)
     {
-        Type[] types = [grain, typeof(TView), typeof(TEvent)];
-        IEnumerable<Guid> modules = types
-            .SelectMany(WithBaseClasses)
-            .Where(type => type.Assembly != typeof(object).Assembly)
-            .Select(type => type.Module.ModuleVersionId);
-        return StateFingerprint.Of(options.SnapshotVersion ?? string.Join(' ', modules));
+        Assembly[] roots = [grain.Assembly, typeof(TView).Assembly, typeof(TEvent).Assembly, Assembly.GetEntryAssembly() ?? grain.Assembly];
+        return StateFingerprint.Of(options.SnapshotVersion ?? TransitionCode.Of(roots));
     }
 }

@@ -9,8 +9,8 @@ public sealed class LatticeLogConsistencyOptions : LatticeProviderOptions, IStor
     public int SnapshotInterval { get; set; } = 1000;
 
     /// <summary>
-    /// Names the version of the code that applies events. Snapshots of another version are ignored. Null: every change of the assemblies
-    /// with the grain, its state or its events is another version.
+    /// Names the version of the code that applies events. Snapshots of another version are ignored. Null: every change of an assembly of
+    /// the application is another version.
     /// </summary>
     public string? SnapshotVersion { get; set; }
 
