@@ -3,42 +3,62 @@ using Lattice.Orleans.States;
 
 namespace Lattice.Orleans.Indexes;
 
-/// <summary>Warns of states that one would expect in an index, but which it leaves out.</summary>
+/// <summary>
+/// Refuses states that one would expect in an index, but which it cannot cover. Lookups would miss them, and their unique values would
+/// count as free.
+/// </summary>
 internal sealed class UncoveredStates(StateIndex[] indexes, SiloWarnings warnings)
 {
     /// <summary>Looks at the states that the grain classes declare in a storage.</summary>
+    /// <exception cref="OrleansConfigurationException">An index cannot cover one of them.</exception>
     public void CheckDeclared(string storage, IEnumerable<Type> grains)
     {
-        foreach (
-            (StateIndex index, Type grain, Type state) in from index in indexes
+        IEnumerable<string> uncovered =
+            from index in indexes
             from grain in grains
             from declared in StateKind.StatesOf(grain)
             where StateKind.StorageNamed(declared.Storage) == storage && declared.Type.IsAssignableTo(index.Definition.State)
             where declared.Type != index.Definition.State || grain.ContainsGenericParameters
-            select (index, grain, declared.Type)
-        )
+            select Describe(index, $"{grain}", declared.Type);
+        if (uncovered.FirstOrDefault() is { } reason)
         {
-            Warn(index, $"{grain}", state);
+            throw new OrleansConfigurationException(reason);
         }
     }
 
-    /// <summary>Looks at a state that a grain reads. Only this shows those of <see cref="IPersistentStateFactory"/>.</summary>
+    /// <summary>No class declares a state of <see cref="IPersistentStateFactory"/>. Its grain can still read and clear it.</summary>
     public void CheckRead(StateId id, Type state)
+    {
+        if (FindIndexWithout(id, state) is { } index)
+        {
+            warnings.Add($"{index.DeclaredName}{state}", Describe(index, $"the grain type {id.Grain.Type}", state));
+        }
+    }
+
+    /// <exception cref="InvalidOperationException">An index cannot cover the state.</exception>
+    public void CheckWrite(StateId id, Type state)
+    {
+        if (FindIndexWithout(id, state) is { } index)
+        {
+            throw new InvalidOperationException($"{Describe(index, $"the grain type {id.Grain.Type}", state)} Nothing was written.");
+        }
+    }
+
+    private static string Describe(StateIndex index, string grain, Type state) =>
+        $"The index {index} cannot cover the states of {grain}, which have the class {state.Name}. It covers only states that a grain "
+        + $"class without type parameters declares as exactly {index.Definition.State.Name}, with [PersistentState] or Grain<T>. Declare "
+        + "them in that way, or name another Lattice storage for them, without this index. On the same cluster, they keep their records.";
+
+    private StateIndex? FindIndexWithout(StateId id, Type state)
     {
         foreach (StateIndex index in indexes)
         {
             if (state.IsAssignableTo(index.Definition.State) && !index.LocalKinds.Contains(new StateSet(id.Name, id.Grain.Type)))
             {
-                Warn(index, $"the grain type {id.Grain.Type}", state);
+                return index;
             }
         }
-    }
 
-    private void Warn(StateIndex index, string grain, Type state) =>
-        warnings.Add(
-            $"{index.DeclaredName}{state}",
-            $"The index {index} leaves out the states of {grain}, which have the class {state.Name}. Lookups miss them, and their values "
-                + "count as free. It covers only states that a grain class without type parameters declares as exactly "
-                + index.Definition.State.Name
-        );
+        return null;
+    }
 }

@@ -177,6 +177,7 @@ internal partial class LatticeGrainStorage : IGrainStorage
 
     private async Task StoreAsync<T>(StateId id, IGrainState<T> grainState, OutboxItem[] items, CancellationToken cancellation)
     {
+        Indexes.Uncovered.CheckWrite(id, typeof(T));
         BinaryData state = States.Serializer.SerializeChecked(grainState.State, id.Grain);
         StateIndex[] indexes = Indexes.Of(typeof(T));
         object? indexed = indexes.Length == 0 ? null : ReadBackForIndexes(id, grainState.State, state, indexes);

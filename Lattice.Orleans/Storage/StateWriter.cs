@@ -70,15 +70,6 @@ internal sealed partial class StateWriter(
 
     private async Task<ulong> PrepareAndWriteAsync(StateWrite write, StateIndex[] own, object? stored, CancellationToken cancellation)
     {
-        StateId id = write.Id;
-        if (stored is not null && StateSet.Decode(own[0].LocalKinds, id.Encode()) is null)
-        {
-            throw new InvalidOperationException(
-                $"The state '{id.Name}' of the grain {id.Grain} has an indexed type, but its class is generic, or does not declare it with "
-                    + "[PersistentState] or Grain<T>. The index could not be built for it. Nothing was written."
-            );
-        }
-
         // Without a new state, other indexes only keep a stale entry. So a full disk, which refuses announcements, can be freed.
         if (write.First.Kind != OperationKind.Delete)
         {
@@ -89,7 +80,7 @@ internal sealed partial class StateWriter(
             await indexes.Layout.RequireFollowedAsync(cancellation).ConfigureAwait(false);
         }
 
-        write.Entries = [.. own.Select(index => (index, index.EntryOf(id, stored)))];
+        write.Entries = [.. own.Select(index => (index, index.EntryOf(write.Id, stored)))];
         return await (write.Items is [] ? Write() : EventRoutes.WriteAsync(write.Items, Write, cancellation)).ConfigureAwait(false);
 
         Task<ulong> Write() => WriteAsync(write, cancellation);

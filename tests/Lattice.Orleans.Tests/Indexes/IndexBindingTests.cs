@@ -43,13 +43,16 @@ public sealed class IndexBindingTests
     }
 
     [Fact]
-    public void States_of_a_derived_class_are_reported()
+    public void A_state_of_a_derived_class_that_no_class_declares_is_not_written()
     {
         var index = new StateIndex(IndexDefinition.Of<object>("any", _ => 1, unique: true), "orders", StatesOf([]), () => []);
+        var uncovered = new UncoveredStates([index], _warnings);
 
-        new UncoveredStates([index], _warnings).CheckDeclared("orders", [typeof(OrderGrain)]);
+        Exception refused = Assert.Throws<InvalidOperationException>(() =>
+            uncovered.CheckWrite(new StateId("order", GrainId.Create("a", "1")), typeof(Order))
+        );
 
-        Assert.Contains("OrderGrain, which have the class Order", Assert.Single(_warnings.Texts!), StringComparison.Ordinal);
+        Assert.Contains("the grain type a, which have the class Order", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -61,7 +64,7 @@ public sealed class IndexBindingTests
         uncovered.CheckRead(new StateId("order", GrainId.Create("b", "1")), typeof(Cart));
         uncovered.CheckRead(new StateId("order", GrainId.Create("c", "1")), typeof(Order));
 
-        Assert.Contains("leaves out the states of the grain type c,", Assert.Single(_warnings.Texts!), StringComparison.Ordinal);
+        Assert.Contains("cannot cover the states of the grain type c,", Assert.Single(_warnings.Texts!), StringComparison.Ordinal);
     }
 
     private static StateKind KindOf(string storage, string grain) =>

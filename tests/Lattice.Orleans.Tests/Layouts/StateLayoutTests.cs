@@ -4,6 +4,7 @@ using Lattice.Protocol.Applications;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Configuration;
+using Orleans.Storage;
 using Orleans.TestingHost;
 
 namespace Lattice.Orleans.Tests.Layouts;
@@ -65,17 +66,34 @@ public sealed class StateLayoutTests : IDisposable
     }
 
     [Fact]
+    public async Task A_silo_does_not_start_if_an_index_would_leave_out_the_states_of_a_derived_class()
+    {
+        Exception refused = await Assert.ThrowsAsync<OrleansConfigurationException>(() =>
+            LoneSilo.RunAsync(_lattice, "wiki", silo => silo.AddLatticeGrainStorage("drafts", o => o.Index<object>("any", _ => 1)))
+        );
+
+        Assert.Contains("DocumentGrain, which have the class Cart", refused.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_warnings_of_a_silo_are_in_its_announcement()
     {
         await using TestCluster silos = await TestSilos.StartAsync(_lattice, "wiki", silo =>
-            silo.AddLatticeGrainStorageAsDefault(o => o.Index<object>("any", _ => 1))
+            silo.AddLatticeGrainStorage("orders", o => o.Index<Order>("code", order => order.Code))
+        );
+        IGrainStorage storage = silos.GetSiloServiceProvider().GetRequiredKeyedService<IGrainStorage>("orders");
+        var undeclared = GrainId.Create("undeclared", "1");
+
+        await storage.ReadStateAsync("order", undeclared, new GrainState<Order>());
+        await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            storage.WriteStateAsync("order", undeclared, new GrainState<Order>(new()))
         );
 
         await Eventually.HoldsAsync(
             () => new LayoutRecords(_lattice, "wiki").ReadSilosAsync(default).AsTask(),
             read =>
                 read.SelectMany(silo => silo.Announcement.Warnings ?? [])
-                    .Any(text => text.Contains("leaves out", StringComparison.Ordinal)),
+                    .Any(text => text.Contains("cannot cover", StringComparison.Ordinal)),
             OrderApplication.Timeout,
             "the warning is announced"
         );
