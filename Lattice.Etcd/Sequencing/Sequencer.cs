@@ -195,9 +195,12 @@ internal sealed class Sequencer(IEtcdGroup group, Journal journal, KeySpace spac
         return status;
     }
 
-    /// <summary>A head without incarnations has no entry yet. Without histories, only a restore shows, by its new incarnations.</summary>
+    /// <summary>
+    /// A head without entries has the id 0, which stands for the first history: a recovery may have lost all entries. Without histories,
+    /// only a restore shows, by its new incarnations.
+    /// </summary>
     private bool MayHaveLostEntries(Head head) =>
-        head.Incarnations.Count > 0 && (group.WasRecoveredSince(head.History) || !head.Incarnations.Intersect(_incarnations).Any());
+        group.WasRecoveredSince(head.History) || (head.Incarnations.Count > 0 && !head.Incarnations.Intersect(_incarnations).Any());
 
     private void NoteOrigin(Head head)
     {

@@ -314,6 +314,19 @@ public sealed class LayerTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Revisions_do_not_repeat_after_the_restore_of_a_backup_from_before_the_first_key()
+    {
+        await Eventually.HoldsAsync(() => _cluster.Nodes[1].Host.HistoryId != 0, Deadline, "the cluster has a history");
+        byte[] backup = await _cluster.Nodes.BackUpAsync();
+        long abandoned = await _client.Etcd.PutAsync("k", "abandoned"u8.ToArray());
+
+        await _cluster.Nodes.RestoreAsync(backup);
+        await using EtcdLayer layer = Start();
+
+        Assert.InRange(await PutAsync(layer, "k", "new"), abandoned + 1, 1L << 53);
+    }
+
+    [Fact]
     public async Task Revisions_do_not_repeat_after_a_restore_of_a_group_that_had_a_learner()
     {
         await using (EtcdLayer before = StartWithLearner(voter: 11))
