@@ -1,13 +1,17 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json;
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Operations;
 using Lattice.Cli.Output;
 using Lattice.Client;
 using Lattice.Etcd.Snapshots;
+using Lattice.Grains;
+using Lattice.Node.Hosting;
 using Lattice.Protocol.Calls;
+using Lattice.Silo.Records;
 
 namespace Lattice.Cli.Commands;
 
@@ -24,11 +28,13 @@ internal static class EtcdCommand
     public static Command Create(Shell shell)
     {
         var file = new Argument<string>("SNAPSHOT") { Description = "File of 'etcdctl snapshot save', of etcd 3.4 to 3.6" };
+        var yes = new Option<bool>("--yes") { Description = "Confirm that users can log in whose authentication was off in etcd" };
         var options = new OperationOptions();
         Command import = options.On(
             new Command("import", "Imports a snapshot of etcd with revisions, history, leases, users and roles: all of it or nothing.")
             {
                 file,
+                yes,
             }
         );
         import.SetAction(
@@ -37,7 +43,21 @@ internal static class EtcdCommand
                 ClusterLocation location = ClusterLocator.Of(shell).Locate(parsed.GetValue(options.Config));
                 var timeout = TimeSpan.FromSeconds(parsed.GetValue(options.Timeout));
                 await using ClusterConnection connection = await ClusterConnection.OpenAsync(location, timeout, cancellation, timeout / 2);
-                EtcdImportOutput done = await ImportAsync(shell, connection.Administration, parsed.GetRequiredValue(file), cancellation);
+                string path = parsed.GetRequiredValue(file);
+                SnapshotImport snapshot = Read(path);
+                if (!snapshot.HasChecksum)
+                {
+                    await shell.Error.WriteLineAsync(
+                        $"lattice: {path} has no checksum. A copy of etcd's database may lack the writes in its log."
+                    );
+                }
+
+                if (await ActivatesUsersAsync(connection.Administration, snapshot.Summary, cancellation))
+                {
+                    ConfirmUsers(shell, snapshot, parsed.GetValue(yes));
+                }
+
+                EtcdImportOutput done = await ImportAsync(shell, connection.Administration, snapshot, cancellation);
                 await shell.Out.WriteLineAsync(
                     parsed.GetValue(options.Json) ? JsonSerializer.Serialize(done, CliJson.Indented.EtcdImportOutput) : Describe(done)
                 );
@@ -54,19 +74,38 @@ internal static class EtcdCommand
                 + $"leases: {done.Leases:N0}, users: {done.Users:N0}, roles: {done.Roles:N0}."
         );
 
-    private static async Task<EtcdImportOutput> ImportAsync(
-        Shell shell,
+    /// <summary>While etcd's authentication is off, any client can add a user with the role <c>root</c>.</summary>
+    private static async Task<bool> ActivatesUsersAsync(
         LatticeAdminClient cluster,
-        string path,
+        SnapshotSummary snapshot,
         CancellationToken cancellation
     )
     {
-        SnapshotImport snapshot = Read(path);
-        if (!snapshot.HasChecksum)
+        if (snapshot.Users == 0 || snapshot.RequiresUsers)
         {
-            await shell.Error.WriteLineAsync($"lattice: {path} has no checksum. A copy of etcd's database may lack the writes in its log.");
+            return false;
         }
 
+        ClusterStatus status = await cluster.StatusAsync(cancellation: cancellation);
+        return status.Nodes.Any(node => node.Protections?.Contains(Protection.Tokens) == true);
+    }
+
+    private static void ConfirmUsers(Shell shell, SnapshotImport snapshot, bool isAgreed)
+    {
+        IEnumerable<string> names = snapshot.UserNames.Select(name => ByteText.Escape(Encoding.UTF8.GetBytes(name)));
+        string warning =
+            "Authentication is off in the snapshot, so any client of etcd may have added users. In a cluster with tokens, these users "
+            + $"can log in with their passwords and roles: {string.Join(", ", names)}.";
+        OperationConfirmation.Require(shell, new OperationPlan { Warning = warning, Confirmation = "yes" }, isAgreed);
+    }
+
+    private static async Task<EtcdImportOutput> ImportAsync(
+        Shell shell,
+        LatticeAdminClient cluster,
+        SnapshotImport snapshot,
+        CancellationToken cancellation
+    )
+    {
         ulong id = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) | 1;
         for (int attempt = 1; !await SendAsync(shell, cluster, snapshot.Messages(id, PieceBytes), cancellation); attempt++)
         {

@@ -36,6 +36,8 @@ public sealed class SnapshotImport
     /// <summary>False for a copy of <c>member/snap/db</c>.</summary>
     public bool HasChecksum { get; }
 
+    public IEnumerable<string> UserNames => Image.State.Users.State.Users.Select(user => user.Name);
+
     internal StoreImage Image { get; }
 
     internal long Keys { get; }

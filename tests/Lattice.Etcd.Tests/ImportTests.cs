@@ -2,7 +2,9 @@ using Etcdserverpb;
 using Google.Protobuf;
 using Lattice.Etcd.Snapshots;
 using Lattice.Grains;
+using Lattice.Grains.Access;
 using Lattice.Protocol.Calls;
+using Lattice.Silo.Security;
 
 namespace Lattice.Etcd.Tests;
 
@@ -126,6 +128,37 @@ public sealed class ImportTests(ImportTests.UsedEtcd etcd) : IClassFixture<Impor
     }
 
     [Fact]
+    public async Task Users_of_an_etcd_without_authentication_get_into_a_cluster_with_tokens_only_after_a_confirmation()
+    {
+        using var folder = new TestFolder();
+        using var open = new RealEtcd();
+        await open.StartAsync();
+        string[] commands =
+        [
+            "user add mallory:secret",
+            "role add root",
+            "user grant-role mallory root",
+            $"snapshot save {folder.File("db")}",
+        ];
+        await Assert.AllAsync(commands, command => Tool.EtcdctlAsync(open.Connection.Url, command));
+        var tokens = new TokenFile(folder.File("tokens.json"));
+        await File.WriteAllTextAsync(folder.File("token"), tokens.Create("operator", LatticeRole.Admin, null, DateTimeOffset.UtcNow));
+        await using EtcdCluster cluster = await EtcdCluster.StartAsync(1, s =>
+            s with
+            {
+                Security = s.Security with { TokensFile = tokens.Path },
+            }
+        );
+        string[] asOperator = ["--token-file", folder.File("token")];
+
+        Assert.Matches("(?s)mallory.*Not confirmed", await ImportAsync(cluster, folder.File("db"), succeeds: false, asOperator));
+        await Tool.EtcdctlAsync(cluster[1].Url, "--user mallory:secret get k", succeeds: false);
+
+        await ImportAsync(cluster, folder.File("db"), succeeds: true, [.. asOperator, "--yes"]);
+        await Tool.EtcdctlAsync(cluster[1].Url, "--user mallory:secret get k");
+    }
+
+    [Fact]
     public void Damage_in_a_file_without_a_checksum_gives_no_other_exception()
     {
         byte[] database = File.ReadAllBytes(etcd.Snapshot)[..^32];
@@ -147,9 +180,9 @@ public sealed class ImportTests(ImportTests.UsedEtcd etcd) : IClassFixture<Impor
     private static Task<EtcdResult> SendAsync(Client.LatticeClient client, Protos.ImportPiece piece) =>
         client.Administration.ImportEtcdAsync(new EtcdImport(piece.ToByteArray(), null), default);
 
-    private static async Task<string> ImportAsync(EtcdCluster cluster, string file, bool succeeds = true)
+    private static async Task<string> ImportAsync(EtcdCluster cluster, string file, bool succeeds = true, params string[] options)
     {
-        string[] arguments = ["etcd", "import", file, "--timeout", "60", "--endpoints", cluster.Nodes.Settings(1).Self.Gateway];
+        string[] arguments = ["etcd", "import", file, "--timeout", "60", "--endpoints", cluster.Nodes.Settings(1).Self.Gateway, .. options];
         string built = AppContext.BaseDirectory.Replace("tests/Lattice.Etcd.Tests", "Lattice.Cli", StringComparison.Ordinal);
         using var lattice = new Tool(Environment.GetEnvironmentVariable("LATTICE_BINARY") ?? Path.Combine(built, "lattice"), arguments);
         return await lattice.CompleteAsync(succeeds);
