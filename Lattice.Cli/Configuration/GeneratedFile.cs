@@ -3,10 +3,13 @@ using Lattice.Core.Disk;
 
 namespace Lattice.Cli.Configuration;
 
-/// <summary>Writes the file of <c>lattice config generate</c> in place, so that it keeps its owner, mode and links.</summary>
+/// <summary>Writes the file of <c>lattice config generate</c> in place, so that it keeps its owner, group and links.</summary>
 internal static class GeneratedFile
 {
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+
+    // A connection string that is set, and not commented out. It may have a password.
+    private const string ConnectionLine = "\nconnection = ";
 
     /// <summary>Replaces an existing file only with <paramref name="force"/>.</summary>
     /// <exception cref="CommandFailedException">The file exists, or cannot be written.</exception>
@@ -14,7 +17,16 @@ internal static class GeneratedFile
     {
         string folder = Path.GetDirectoryName(Path.GetFullPath(path))!;
         DiskSync.CreateDirectory(folder);
-        using FileStream file = Open(path, folder, force);
+        bool hasSecret = text.Contains(ConnectionLine, StringComparison.Ordinal);
+        using FileStream file = Open(path, folder, force, hasSecret);
+        if (hasSecret && file.CanSeek && file.Name != "/dev/null" && !OtherUsers.TryExclude(path))
+        {
+            throw new CommandFailedException(
+                ExitCodes.Negative,
+                $"Every user could read the connection string in '{path}'. Nothing was written. Run 'chmod o= {path}' as its owner."
+            );
+        }
+
         string? copy = file is { CanSeek: true, Length: > 0 } ? KeepCopy(path, folder) : null;
         Store(file, text, copy);
         if (copy is not null)
@@ -64,12 +76,12 @@ internal static class GeneratedFile
         }
     }
 
-    private static FileStream Open(string path, string folder, bool force)
+    private static FileStream Open(string path, string folder, bool force, bool hasSecret)
     {
-        // The file may contain a password. If other users may not list its folder, they may not read the file either, even if the
-        // folder's mode changes later.
+        // A password may also be added later. If other users may not list the folder, they may not read the file either, even if the
+        // folder's mode changes.
         bool isPrivate = !OperatingSystem.IsWindows() && !File.GetUnixFileMode(folder).HasFlag(UnixFileMode.OtherRead);
-        UnixFileMode? mode = isPrivate ? OwnerOnly | UnixFileMode.GroupRead : null;
+        UnixFileMode? mode = hasSecret || isPrivate ? OwnerOnly | UnixFileMode.GroupRead : null;
         try
         {
             return new FileStream(path, OptionsFor(force ? FileMode.OpenOrCreate : FileMode.CreateNew, mode));

@@ -20,7 +20,7 @@ public static class FileOwner
 
     /// <summary>
     /// Gives a directory and all its contents the owner and the group of another directory, and the directory itself its
-    /// permissions.
+    /// permissions, without those of other users.
     /// </summary>
     internal static void Copy(string from, string to)
     {
@@ -32,7 +32,7 @@ public static class FileOwner
 
         if (!OperatingSystem.IsWindows())
         {
-            File.SetUnixFileMode(to, File.GetUnixFileMode(from));
+            File.SetUnixFileMode(to, File.GetUnixFileMode(from) & ~OtherUsers.All);
         }
     }
 }

@@ -23,7 +23,10 @@ public interface IDirectories
     /// <summary>Deletes a directory with its content, if it exists. A crash may leave any part of it.</summary>
     void Delete(string path);
 
-    /// <summary>Reserves an existing directory for this process. It creates the file <see cref="DataDirectoryLock.FileName"/>.</summary>
+    /// <summary>
+    /// Reserves an existing data directory for this process, and closes its records to other users. It creates the file
+    /// <see cref="DataDirectoryLock.FileName"/>.
+    /// </summary>
     /// <exception cref="DataDirectoryInUseException">It is reserved already.</exception>
     IDirectoryLock Lock(string path);
 

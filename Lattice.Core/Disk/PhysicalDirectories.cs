@@ -23,7 +23,20 @@ internal sealed class PhysicalDirectories : IDirectories
         }
     }
 
-    public IDirectoryLock Lock(string path) => DataDirectoryLock.Acquire(path);
+    public IDirectoryLock Lock(string path)
+    {
+        var held = DataDirectoryLock.Acquire(path);
+        try
+        {
+            RecordHolders.Close(path);
+            return held;
+        }
+        catch
+        {
+            held.Dispose();
+            throw;
+        }
+    }
 
     public string Resolve(string path)
     {

@@ -2,18 +2,14 @@ using System.IO.Enumeration;
 
 namespace Lattice.Core.Disk;
 
-/// <summary>The file system of this machine. Stateless and thread-safe.</summary>
+/// <summary>The file system of this machine. Other users cannot read what it creates. Stateless and thread-safe.</summary>
 public sealed class PhysicalDisk : IDisk
 {
-    // The files contain every record, so other users must not read them.
-    private const UnixFileMode OwnerAndGroup =
-        UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute | UnixFileMode.GroupRead | UnixFileMode.GroupExecute;
-
     /// <inheritdoc/>
     public IDirectories Directories { get; } = new PhysicalDirectories();
 
     /// <inheritdoc/>
-    public void CreateDirectory(string path) => PhysicalFile.Guard(path, () => DiskSync.CreateDirectory(path, OwnerAndGroup));
+    public void CreateDirectory(string path) => PhysicalFile.Guard(path, () => DiskSync.CreateDirectory(path, OtherUsers.ClosedDirectory));
 
     /// <inheritdoc/>
     public IReadOnlyList<string> List(string directory)

@@ -14,30 +14,38 @@ internal sealed class PhysicalFile : IDiskFile
     private const int ZeroSyncBytes = 8 << 20;
 
     private readonly string _path;
+
+    // Owns the handle. Only a stream can create a file with a mode.
+    private readonly FileStream _stream;
     private readonly SafeFileHandle _handle;
     private DirectAppender? _appender;
     private bool _hasAppended;
 
-    private PhysicalFile(string path, SafeFileHandle handle)
+    private PhysicalFile(string path, FileStream stream)
     {
         _path = path;
-        _handle = handle;
+        _stream = stream;
+        _handle = stream.SafeFileHandle;
     }
 
     public long Length => RandomAccess.GetLength(_handle);
 
-    public static PhysicalFile Open(string path, DiskFileMode mode) =>
-        Guard(path, () =>
-            new PhysicalFile(
-                path,
-                File.OpenHandle(
-                    path,
-                    mode == DiskFileMode.Create ? FileMode.CreateNew : FileMode.Open,
-                    mode == DiskFileMode.Read ? FileAccess.Read : FileAccess.ReadWrite,
-                    FileShare.ReadWrite | FileShare.Delete
-                )
-            )
-        );
+    public static PhysicalFile Open(string path, DiskFileMode mode)
+    {
+        var options = new FileStreamOptions
+        {
+            Mode = mode == DiskFileMode.Create ? FileMode.CreateNew : FileMode.Open,
+            Access = mode == DiskFileMode.Read ? FileAccess.Read : FileAccess.ReadWrite,
+            Share = FileShare.ReadWrite | FileShare.Delete,
+            BufferSize = 0,
+        };
+        if (mode == DiskFileMode.Create && !OperatingSystem.IsWindows())
+        {
+            options.UnixCreateMode = OtherUsers.ClosedFile;
+        }
+
+        return Guard(path, () => new PhysicalFile(path, new FileStream(path, options)));
+    }
 
     public int Read(long offset, Span<byte> buffer)
     {
@@ -164,7 +172,7 @@ internal sealed class PhysicalFile : IDiskFile
     public void Dispose()
     {
         _appender?.Dispose();
-        _handle.Dispose();
+        _stream.Dispose();
     }
 
     internal static void Guard(string path, Action operation) => Guard(path, () =>

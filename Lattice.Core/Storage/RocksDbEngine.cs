@@ -65,7 +65,7 @@ public sealed unsafe class RocksDbEngine : IStateEngine, IEngineStatistics
         RocksDbBlockCache? cache = new(options);
         try
         {
-            Directory.CreateDirectory(path);
+            OtherUsers.ExcludeFromDirectory(path);
             cache.AddTo(defaults);
             RocksDbLibrary.ReadOptions(defaults, options.Text, native, out byte* error);
             RocksDbLibrary.Check(error);

@@ -81,8 +81,14 @@ internal sealed record ClearedDivergence(
     /// <summary>Converts an enum member's name to kebab case, as in reports.</summary>
     public static string ToKebabCase(string name) => JsonNamingPolicy.KebabCaseLower.ConvertName(name);
 
-    public void Write(IDisk disk, string directory) =>
-        disk.ReplaceText(Path.Combine(directory, FileName), JsonSerializer.Serialize(this, ClearanceJson.Default.ClearedDivergence));
+    public void Write(IDisk disk, string directory)
+    {
+        string path = Path.Combine(directory, FileName);
+        disk.ReplaceText(path, JsonSerializer.Serialize(this, ClearanceJson.Default.ClearedDivergence));
+
+        // The command may run as root, and the node's user has to read the file.
+        disk.Directories.TakeOwnerOfParent(path);
+    }
 
     public Incident ToIncident(int node) =>
         new()

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using System.Globalization;
 using System.Reflection;
+using Lattice.Core.Disk;
 using Lattice.Node.Hosting;
 using Lattice.Silo.Configuration;
 using Microsoft.Data.Sqlite;
@@ -160,6 +161,12 @@ internal static class MembershipDatabase
         await using (connection.ConfigureAwait(false))
         {
             await connection.OpenAsync(cancellation).ConfigureAwait(false);
+
+            // The file also has the incidents and operations. SQLite gives its other files the same mode.
+            if (File.Exists(connection.DataSource))
+            {
+                OtherUsers.TryExclude(connection.DataSource);
+            }
 
             // With a write-ahead log, readers and writers do not block each other. The file stores the mode.
             await RunAsync(connection, "PRAGMA journal_mode = WAL;", cancellation).ConfigureAwait(false);
