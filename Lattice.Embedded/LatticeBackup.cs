@@ -1,4 +1,5 @@
 using Lattice.Archive.Backups;
+using Lattice.Archive.Format;
 using Lattice.Archive.Targets;
 using Lattice.Client;
 using Lattice.Core.Disk;
@@ -12,7 +13,7 @@ namespace Lattice.Silo;
 
 /// <summary>
 /// Backs up a cluster and restores its nodes from an application, as <c>lattice backup --cluster</c> and <c>lattice restore</c> do. The
-/// files are the same as those of the commands, without encryption.
+/// files are the same as those of the commands.
 /// </summary>
 public static class LatticeBackup
 {
@@ -26,15 +27,40 @@ public static class LatticeBackup
     /// <param name="cancellation">Cancels the backup. No file is left.</param>
     /// <returns>The time of the backup. It has every write that was acknowledged before the call.</returns>
     /// <exception cref="LatticeException">The cluster cannot deliver a consistent backup, for example without a majority.</exception>
-    /// <exception cref="IOException">The file cannot be written.</exception>
-    public static Task<DateTimeOffset> WriteAsync(LatticeClient client, string path, CancellationToken cancellation = default)
+    /// <exception cref="IOException">The file cannot be written, or the cluster has a key that the options lack.</exception>
+    public static Task<DateTimeOffset> WriteAsync(LatticeClient client, string path, CancellationToken cancellation = default) =>
+        WriteAsync(client, path, new LatticeBackupOptions(), cancellation);
+
+    /// <inheritdoc cref="WriteAsync(LatticeClient, string, CancellationToken)"/>
+    /// <exception cref="ArgumentException">The options have a key file, and are also <c>Unencrypted</c>.</exception>
+    public static Task<DateTimeOffset> WriteAsync(
+        LatticeClient client,
+        string path,
+        LatticeBackupOptions options,
+        CancellationToken cancellation = default
+    )
     {
         ArgumentNullException.ThrowIfNull(client);
-        string file = Path.GetFullPath(path);
-        var run = new BackupRun(file, () => new PartialFile(file), cancellation);
+        ArgumentNullException.ThrowIfNull(options);
+        (string file, string keyFile) = (Path.GetFullPath(path), options.KeyFile ?? "");
+        if (options.Unencrypted && keyFile.Length > 0)
+        {
+            throw new ArgumentException("Set KeyFile or Unencrypted, not both.", nameof(options));
+        }
 
         // The file is written and checked with blocking calls, which must not run on the scheduler of a grain.
-        return Task.Run(async () => (await run.RunAsync(client, Who, Timeout).ConfigureAwait(false)).Manifest.TakenAt, cancellation);
+        return Task.Run(RunAsync, cancellation);
+
+        async Task<DateTimeOffset> RunAsync()
+        {
+            ArchiveKeys keys = ArchiveKeys.Load(keyFile);
+            using var store = new SealedFile(file);
+            var run = new BackupRun(file, () => store.CreateOutput(keys), cancellation)
+            {
+                AssumedKeys = options.Unencrypted || keyFile.Length > 0 ? null : keys,
+            };
+            return (await run.RunAsync(client, Who, Timeout).ConfigureAwait(false)).Manifest.TakenAt;
+        }
     }
 
     /// <summary>
@@ -42,7 +68,7 @@ public static class LatticeBackup
     /// that is restored alone receives all later writes from the others. To set the cluster back, restore all nodes before you start one.
     /// </summary>
     /// <param name="configure">Sets the node's options, as for <c>AddLattice</c>.</param>
-    /// <param name="path">A backup of the cluster or of this node.</param>
+    /// <param name="path">A backup of the cluster or of this node. An encrypted one needs <c>Archive.KeyFile</c>.</param>
     /// <param name="options">Null: the defaults.</param>
     /// <param name="cancellation">Cancels the restore. Nothing is changed then.</param>
     /// <exception cref="IOException">The restore was refused or has failed. The message has the cause and the remedy.</exception>
@@ -67,31 +93,31 @@ public static class LatticeBackup
         async Task<LatticeRestoreResult> RunAsync()
         {
             string file = Path.GetFullPath(path);
-            RequireUnencrypted(file);
+            using var store = new SealedFile(file);
+            BackupFile backup = store.Find() is { } found
+                ? found.AsFile(file, store.Read(found), ArchiveKeys.Load(settings.Archive.KeyFile))
+                : BackupFile.At(file);
             var atStart = new RestoreAtStart(settings, new PhysicalDisk());
             atStart.RefuseRepetition();
             List<string> warnings = [];
             restore = await new OtherSite(settings, TargetAddress.Open, warnings.Add, cancellation)
                 .CheckAsync(restore)
                 .ConfigureAwait(false);
-            RestoredNode restored = NodeLifeCycle
-                .OfStoppedNode(settings)
-                .Restore(BackupFile.At(file), restore, progress: null, cancellation);
+            RestoredNode restored = NodeLifeCycle.OfStoppedNode(settings).Restore(backup, restore, progress: null, cancellation);
             atStart.NoteRestore();
             return new LatticeRestoreResult(restored.Backup.TakenAt, restored.FormerData, [.. warnings, .. restored.Warnings]);
         }
     }
+}
 
-    private static void RequireUnencrypted(string path)
-    {
-        using var file = new SealedFile(path);
-        if (file.Find() is not null)
-        {
-            throw new RestoreException(
-                $"The backup {path} is encrypted, and only the command 'lattice restore' can read it. Nothing was changed."
-            );
-        }
-    }
+/// <summary>The flags of <c>lattice backup</c>. A cluster whose archive has a key needs one of them.</summary>
+public sealed class LatticeBackupOptions
+{
+    /// <summary><c>--key-file</c>: Encrypt the backup with the first key in this file, such as <c>Archive.KeyFile</c>.</summary>
+    public string? KeyFile { get; set; }
+
+    /// <summary><c>--unencrypted</c>: Write the backup without encryption, also if the cluster has a key.</summary>
+    public bool Unencrypted { get; set; }
 }
 
 /// <summary>The flags of <c>lattice restore</c>.</summary>

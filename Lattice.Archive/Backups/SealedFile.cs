@@ -34,6 +34,10 @@ public sealed class SealedFile(string path) : ISealedStore
         file.Write(part);
     }
 
+    /// <summary>Begins a new backup in this file: an encrypted one, or without keys a plain <c>.tar.gz</c>.</summary>
+    public IBackupOutput CreateOutput(ArchiveKeys keys) =>
+        keys.Current is null ? new PartialFile(path) : new SealedOutput(path, this, keys);
+
     public SealedBackup? Find()
     {
         if (!File.Exists(path))

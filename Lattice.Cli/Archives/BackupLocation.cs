@@ -45,13 +45,22 @@ internal sealed class BackupLocation : IDisposable
     /// <summary>The node whose key is the default; null: that of the configuration on this machine.</summary>
     public NodeSettings? Settings { get; init; }
 
+    /// <summary>The keys of a new backup if the operator has made no choice; null otherwise.</summary>
+    public ArchiveKeys? DefaultKeys { get; private set; }
+
+    /// <summary>Whether the backup is encrypted, after <see cref="Prepare"/> or <see cref="Fetch"/>.</summary>
+    public bool IsEncrypted => _keys.Current is not null;
+
     private bool IsInBucket => TargetAddress.IsBucket(Address);
 
     /// <summary>Whether a new backup consists of sealed parts.</summary>
-    private bool IsSealed => IsInBucket || _givenKeyFile is not null;
+    private bool IsSealed => IsInBucket || IsEncrypted;
 
     public static Option<string?> KeyFile(string description = "Keys of an encrypted backup. Default: [archive] key_file") =>
         new("--key-file") { Description = description, HelpName = "FILE" };
+
+    public static Option<bool> Unencrypted() =>
+        new("--unencrypted") { Description = "Write the backup without encryption, also if there is a key, or if it goes to a bucket" };
 
     /// <summary>Makes an existing backup readable.</summary>
     public BackupFile Fetch()
@@ -86,22 +95,28 @@ internal sealed class BackupLocation : IDisposable
     }
 
     /// <summary>Checks key and address of a new backup, before the cluster does any work.</summary>
-    public void Prepare()
+    /// <param name="isUnencrypted">Whether the operator has chosen a backup without encryption.</param>
+    public void Prepare(bool isUnencrypted)
     {
-        if (!IsSealed)
+        if (isUnencrypted && _givenKeyFile is not null)
         {
-            return;
+            throw new CommandFailedException(ExitCodes.Usage, "Give --key-file or --unencrypted, not both.");
         }
 
-        _keys = LoadKeys();
+        _keys = isUnencrypted ? ArchiveKeys.None : LoadKeys();
+        DefaultKeys = isUnencrypted || _givenKeyFile is [_, ..] ? null : _keys;
+        if (IsInBucket && !IsEncrypted && !isUnencrypted)
+        {
+            throw new CommandFailedException(
+                ExitCodes.Negative,
+                "No backup was made: there is no key, so everyone who can read the bucket could read all records. "
+                    + "Give --key-file, set [archive] key_file, or choose --unencrypted."
+            );
+        }
+
         if (IsInBucket && _store.Find() is not null)
         {
             throw new CommandFailedException(ExitCodes.Negative, $"No backup was made in {Address}. {SealedObjects.Taken}");
-        }
-
-        if (_keys.Current is null)
-        {
-            _shell.Error.WriteLine("lattice: The backup is not encrypted. Give --key-file, or set [archive] key_file.");
         }
     }
 
@@ -114,8 +129,11 @@ internal sealed class BackupLocation : IDisposable
         _store.Dispose();
     }
 
+    // An empty --key-file, as from an unset variable of a script, does not switch the encryption off.
     private ArchiveKeys LoadKeys() =>
-        ArchiveKeys.Load(_givenKeyFile ?? Settings?.Archive.KeyFile ?? ArchiveArguments.ConfiguredKeyFile(_shell, _parsed));
+        ArchiveKeys.Load(
+            _givenKeyFile is [_, ..] ? _givenKeyFile : Settings?.Archive.KeyFile ?? ArchiveArguments.ConfiguredKeyFile(_shell, _parsed)
+        );
 
     /// <summary>
     /// Commands read a backup several times. The parts stay sealed, in a file that has no name and ends with the process.

@@ -21,6 +21,7 @@ internal sealed class OpenArchive : IDisposable
 
     private readonly Shell _shell;
     private readonly IArchiveTarget _target;
+    private readonly Lazy<ArchiveKeys> _keys;
     private readonly TransferProgress _progress;
     private readonly CancellationToken _cancellation;
     private List<TimelineRange>? _all;
@@ -30,10 +31,10 @@ internal sealed class OpenArchive : IDisposable
 
     public OpenArchive(Shell shell, string address, string keyFile, CancellationToken cancellation)
     {
-        var keys = new Lazy<ArchiveKeys>(() => ArchiveKeys.Load(keyFile));
+        _keys = new Lazy<ArchiveKeys>(() => ArchiveKeys.Load(keyFile));
         (_shell, Address, _target) = (shell, address, CommandTarget.Open(shell, address));
         (_progress, _cancellation) = (new TransferProgress(shell, "Replaying"), cancellation);
-        Root = new ArchiveRoot(new ObjectStore(_target, TimeProvider.System, cancellation), () => keys.Value);
+        Root = new ArchiveRoot(new ObjectStore(_target, TimeProvider.System, cancellation), () => _keys.Value);
     }
 
     public string Address { get; }
@@ -129,10 +130,12 @@ internal sealed class OpenArchive : IDisposable
         };
 
     /// <summary>Writes the state at a moment as a backup of the cluster: to a file, or else to <see cref="Exported"/>.</summary>
-    public async Task<ReplayReport> ExportAsync(ArchivedMoment moment, string? file = null)
+    /// <remarks>With <paramref name="encrypts"/>, the backup is encrypted with the key of the archive, if there is one.</remarks>
+    public async Task<ReplayReport> ExportAsync(ArchivedMoment moment, string? file = null, bool encrypts = false)
     {
+        ArchiveKeys keys = encrypts ? _keys.Value : ArchiveKeys.None;
         using RestoredState state = await RestoreAsync(moment);
-        StateExport.Write(_shell, state, BackupManifest.Of(state), file ?? Exported, _cancellation);
+        StateExport.Write(_shell, state, BackupManifest.Of(state), file ?? Exported, _cancellation, keys);
         return ReplayReport.Of(state);
     }
 

@@ -1,4 +1,5 @@
 using Lattice.Archive.Backups;
+using Lattice.Archive.Format;
 using Lattice.Cli.Output;
 using Lattice.Core.Replay;
 
@@ -7,9 +8,18 @@ namespace Lattice.Cli.Backup;
 /// <summary>Writes a replayed state as a backup file, and checks that file.</summary>
 internal static class StateExport
 {
-    public static void Write(Shell shell, RestoredState state, BackupManifest manifest, string file, CancellationToken cancellation)
+    /// <summary>The file is encrypted if there are <paramref name="keys"/>.</summary>
+    public static void Write(
+        Shell shell,
+        RestoredState state,
+        BackupManifest manifest,
+        string file,
+        CancellationToken cancellation,
+        ArchiveKeys? keys = null
+    )
     {
-        using var output = new PartialFile(file);
+        using var store = new SealedFile(file);
+        using IBackupOutput output = store.CreateOutput(keys ?? ArchiveKeys.None);
         using var backup = new BackupWriter(output, manifest);
         var progress = new TransferProgress(shell, "Writing the state");
         long bytes = 0;

@@ -152,11 +152,12 @@ internal static class ArchiveCommand
 
     private static Command CreateExport(Shell shell)
     {
-        var file = new Argument<string>("FILE") { Description = "Backup to write (.tar.gz). It is not encrypted" };
+        var file = new Argument<string>("FILE") { Description = "Backup to write (.tar.gz). It is encrypted with the archive's key" };
+        Option<bool> unencrypted = BackupLocation.Unencrypted();
         var archive = new ArchiveArguments { At = { Required = true } };
         return Complete(
             shell,
-            new Command("export", "Writes a moment of the archive as a backup of the cluster.") { file, archive.At },
+            new Command("export", "Writes a moment of the archive as a backup of the cluster.") { file, archive.At, unencrypted },
             archive,
             async (parsed, source, json) =>
             {
@@ -167,7 +168,7 @@ internal static class ArchiveCommand
                 }
 
                 ArchivedMoment moment = await source.FindAsync(parsed.GetValue(archive.At)!.Value);
-                await PrintAsync(shell, await source.ExportAsync(moment, path), json);
+                await PrintAsync(shell, await source.ExportAsync(moment, path, encrypts: !parsed.GetValue(unencrypted)), json);
                 return ExitCodes.Success;
             }
         );

@@ -28,7 +28,8 @@ internal static class BackupCommand
         {
             Description = "Write the backup even if it may be outdated or have transactions in part, for example without a majority",
         };
-        Option<string?> key = BackupLocation.KeyFile("Encrypt the backup with this key. Default in a bucket: [archive] key_file");
+        Option<string?> key = BackupLocation.KeyFile("Encrypt the backup with this key. Default: [archive] key_file");
+        Option<bool> unencrypted = BackupLocation.Unencrypted();
         var clusterFile = new Argument<string>("FILE") { Description = file.Description };
 
         // A subcommand, because it takes the place of the argument N.
@@ -37,6 +38,7 @@ internal static class BackupCommand
             clusterFile,
             force,
             key,
+            unencrypted,
             config,
             json,
             timeout,
@@ -47,6 +49,7 @@ internal static class BackupCommand
             file,
             force,
             key,
+            unencrypted,
             config,
             json,
             timeout,
@@ -61,7 +64,7 @@ internal static class BackupCommand
         async Task<int> Run(ParseResult parsed, int? source, string path, CancellationToken cancellation)
         {
             using var target = new BackupLocation(shell, parsed, path, cancellation);
-            target.Prepare();
+            target.Prepare(parsed.GetValue(unencrypted));
             return await RunAsync(
                 shell,
                 ClusterLocator.Of(shell).Locate(parsed.GetValue(config)),
@@ -108,10 +111,12 @@ internal static class BackupCommand
         WrittenBackup written;
         using (var progress = new PassDisplay(shell))
         {
+            // A cluster that is given by its addresses need not be the one in this machine's configuration.
             var run = new BackupRun(what.Target.Address, what.Target.CreateOutput, cancellation)
             {
                 Node = what.Node,
                 IsForced = what.IsForced,
+                AssumedKeys = location.Members.Any(member => member.Id == 0) ? what.Target.DefaultKeys : null,
                 Progress = progress,
             };
             written = await run.RunAsync(connection.Client, Shell.Operator, timeout);
@@ -119,7 +124,7 @@ internal static class BackupCommand
 
         double seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
         var report = new BackupReport(what.Target.Address, written.Bytes, written.SnapshotBytes, written.Manifest, seconds);
-        await PrintAsync(shell, report, json, "written and checked");
+        await PrintAsync(shell, report, json, what.Target.IsEncrypted ? "encrypted, written and checked" : "written and checked");
         return ExitCodes.Success;
     }
 

@@ -14,6 +14,9 @@ public sealed class ArchiveOptions : OptionsSection
     /// <summary><c>key_file</c>: File with the keys of the archive. Null: no encryption.</summary>
     public string? KeyFile { get; set; }
 
+    /// <summary><c>allow_unencrypted</c>: Allow a bucket as the target without <see cref="KeyFile"/>.</summary>
+    public bool? AllowUnencrypted { get; set; }
+
     /// <summary><c>keep_days</c>: Days for which any moment can be restored.</summary>
     public int? KeepDays { get; set; }
 

@@ -1,4 +1,6 @@
+using System.Globalization;
 using Lattice.Archive.Backups;
+using Lattice.Archive.Format;
 using Lattice.Client;
 using Lattice.Client.Groups;
 using Lattice.Core.State;
@@ -26,6 +28,12 @@ public sealed class BackupRun(string address, Func<IBackupOutput> createOutput, 
     /// <summary>Whether snapshots are written that may be outdated, or have transactions in part.</summary>
     public bool IsForced { get; init; }
 
+    /// <summary>
+    /// The keys of the output, if the caller has neither chosen them nor taken them from the cluster's configuration. If the cluster has a
+    /// key, the backup is refused unless it is encrypted with that.
+    /// </summary>
+    public ArchiveKeys? AssumedKeys { get; init; }
+
     public IPassProgress? Progress { get; init; }
 
     internal BackgroundWork Background { get; init; } = new();
@@ -39,6 +47,7 @@ public sealed class BackupRun(string address, Func<IBackupOutput> createOutput, 
         await using var sources = new BackupSources(client, who);
         try
         {
+            await RequireKeyOfClusterAsync(client);
             await sources.TakeAsync(Node, timeout, cancellation);
         }
         catch (LatticeAccessException e) when (e.Refusal is AccessRefusal.RoleTooLow or AccessRefusal.OutsideGrant)
@@ -82,6 +91,25 @@ public sealed class BackupRun(string address, Func<IBackupOutput> createOutput, 
                 $"The data was damaged on its way from {(Node is null ? "the cluster" : $"node {Node}")}: {e.Message} "
                     + "Repeat the command; if it happens again, check the memory and the disk of this machine.",
                 e
+            );
+        }
+    }
+
+    private async Task RequireKeyOfClusterAsync(LatticeClient client)
+    {
+        if (AssumedKeys is null)
+        {
+            return;
+        }
+
+        ClusterStatus status = await client.Administration.StatusAsync(BackupSources.StatusTimeoutMs, cancellation);
+        string[] ofCluster = [.. status.Nodes.SelectMany(node => node.ArchiveKeyIds)];
+        string? used = AssumedKeys.Ids is [var id, ..] ? id.ToString("x16", CultureInfo.InvariantCulture) : null;
+        if (ofCluster.Length > 0 && !ofCluster.Contains(used, StringComparer.Ordinal))
+        {
+            throw new IOException(
+                "No backup was made: the cluster has an encryption key, and the backup would not use it. "
+                    + "Give a copy of its [archive] key_file with --key-file, or choose --unencrypted."
             );
         }
     }

@@ -14,7 +14,7 @@ namespace Lattice.Node.Backup;
 /// <summary>The snapshots that make up one backup: that of a node, or one of each group of the cluster.</summary>
 internal sealed class BackupSources(LatticeClient client, string who) : IAsyncDisposable
 {
-    private const int StatusTimeoutMs = 2000;
+    public const int StatusTimeoutMs = 2000;
 
     private readonly List<BackupSource> _sources = [];
 

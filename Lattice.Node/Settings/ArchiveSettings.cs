@@ -13,6 +13,9 @@ public sealed record ArchiveSettings(string Target, string KeyFile, int KeepDays
 {
     public static ArchiveSettings Off { get; } = new("", "", 14, TimeSpan.FromSeconds(5), 2L << 30);
 
+    /// <summary>Whether a bucket may be the target without a key.</summary>
+    public bool AllowUnencrypted { get; init; }
+
     internal static IEnumerable<SettingDefinition> Schema =>
         [
             Optional(
@@ -24,8 +27,14 @@ public sealed record ArchiveSettings(string Target, string KeyFile, int KeepDays
             Optional(
                 "archive",
                 "key_file",
-                "File with the encryption keys of the archive, one key a line. The first key encrypts, and all keys decrypt. "
-                    + "Empty: no encryption."
+                "File with the encryption keys of the archive and of backups, one key a line. The first key encrypts, and all keys "
+                    + "decrypt. Empty: no encryption."
+            ),
+            Flag(
+                "archive",
+                "allow_unencrypted",
+                false,
+                "Allow a bucket as the target without key_file. Everyone who can read the bucket can then read all records."
             ),
             Integer("archive", "keep_days", Off.KeepDays, 1, 36_500, "Number of past days of which the archive can restore any moment."),
             Integer(
@@ -51,6 +60,8 @@ public sealed record ArchiveSettings(string Target, string KeyFile, int KeepDays
 
     public string[] Files => IsOn && KeyFile.Length > 0 ? [KeyFile] : [];
 
+    internal bool LacksKeyForBucket => TargetAddress.IsBucket(Target) && KeyFile.Length == 0 && !AllowUnencrypted;
+
     public IEnumerable<string> MissingFiles() => KeyFiles.Missing("archive", Files);
 
     public string[] KeyErrors() => KeyFiles.Errors("archive", Files);
@@ -60,6 +71,14 @@ public sealed record ArchiveSettings(string Target, string KeyFile, int KeepDays
         if (IsOn && TargetAddress.MistakeIn(Target) is { } mistake)
         {
             error("archive.target", $"not valid; {mistake}");
+        }
+        else if (LacksKeyForBucket)
+        {
+            error(
+                "archive.key_file",
+                "missing; everyone who can read the bucket could read all records. Write the output of 'openssl rand -base64 32' to a "
+                    + "file, and name it here on all nodes. Or set archive.allow_unencrypted to true."
+            );
         }
     }
 }

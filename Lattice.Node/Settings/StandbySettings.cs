@@ -45,7 +45,7 @@ public sealed record StandbySettings(string Source, string KeyFile, TimeSpan Del
             error("standby.source", $"not valid; {mistake}");
         }
 
-        if (Files.Length > 0 && archive is { Target.Length: > 0, KeyFile: "" })
+        if (Files.Length > 0 && archive is { Target.Length: > 0, KeyFile: "", LacksKeyForBucket: false })
         {
             error("archive.key_file", "missing; [standby] source is encrypted, and a promotion would archive its data in plain text");
         }

@@ -5,7 +5,7 @@ set -uo pipefail
 usage() {
     cat <<'END'
 Usage: weekly-maintenance.sh [--keep-entries COUNT] [--backups DIR] [--keep-days DAYS] [--bucket S3-URL] [--key-file FILE]
-                             [--dry-run] [NODE ...]
+                             [--allow-unencrypted] [--dry-run] [NODE ...]
 
 For each given node, or all members: writes a snapshot, compacts the log, makes and checks a backup, links it as
 DIR/latest/nodeN.tar.gz and DIR/nodeN-latest.tar.gz, and copies it to the bucket. Then deletes its backups in DIR/weekly that
@@ -16,7 +16,8 @@ all data: there is one backup of the cluster instead, linked as DIR/latest/clust
   --backups DIR          folder of the backups (default /var/backups)
   --keep-days DAYS       age at which backups are deleted (default 30)
   --bucket S3-URL        for example s3://lattice-backups/weekly (default: $LATTICE_BACKUP_BUCKET; without one, nothing is copied)
-  --key-file FILE        encrypts the backups, here and in the bucket (default: $LATTICE_BACKUP_KEY_FILE; without one, they are not encrypted)
+  --key-file FILE        encrypts the backups, here and in the bucket (default: $LATTICE_BACKUP_KEY_FILE, or else [archive] key_file)
+  --allow-unencrypted    copies backups to the bucket even if there is no key (also with LATTICE_BACKUP_ALLOW_UNENCRYPTED=true)
   --dry-run              shows what would be done
 
 Exit code 0: done; 1: a step failed, the others were done; 64: invalid command line.
@@ -28,6 +29,7 @@ backups=/var/backups
 keep_days=30
 bucket=${LATTICE_BACKUP_BUCKET:-}
 key_file=${LATTICE_BACKUP_KEY_FILE:-}
+allow_unencrypted=${LATTICE_BACKUP_ALLOW_UNENCRYPTED:-false}
 dry_run=false
 nodes=()
 
@@ -38,6 +40,7 @@ while (($#)); do
         --keep-days) keep_days=${2:?--keep-days needs a number}; shift ;;
         --bucket) bucket=${2:?--bucket needs an address}; shift ;;
         --key-file) key_file=${2:?--key-file needs a file}; shift ;;
+        --allow-unencrypted) allow_unencrypted=true ;;
         --dry-run) dry_run=true ;;
         --help | -h) usage; exit 0 ;;
         *)
@@ -75,6 +78,17 @@ for node in "${nodes[@]}"; do
     run lattice admin compact-log "$node" "$keep_entries"
 done
 
+# upload FILE. An encrypted backup begins with LTBK.
+upload() {
+    if $dry_run || [[ $allow_unencrypted == true ]] || printf LTBK | cmp -s -n 4 - "$1"; then
+        run aws s3 cp "$1" "$bucket/"
+    else
+        echo "weekly-maintenance: $1 is not encrypted, so it was not copied to $bucket." \
+            "Set [archive] key_file or LATTICE_BACKUP_KEY_FILE, or else LATTICE_BACKUP_ALLOW_UNENCRYPTED=true" >&2
+        failed=1
+    fi
+}
+
 # back_up NAME SOURCE
 back_up() {
     local file=$backups/weekly/$1-$day.tar.gz
@@ -82,7 +96,7 @@ back_up() {
     run lattice backup "$2" "$file" "${key[@]}" && run lattice backup verify "$file" "${key[@]}" && {
         run ln -sfn "../weekly/${file##*/}" "$backups/latest/$1.tar.gz"
         run ln -sfn "weekly/${file##*/}" "$backups/$1-latest.tar.gz"
-        [[ -z $bucket ]] || run aws s3 cp "$file" "$bucket/"
+        [[ -z $bucket ]] || upload "$file"
     }
 }
 

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Security.Cryptography;
 using Lattice.Client;
 using Lattice.Grains.Requests;
 using Lattice.Silo;
@@ -12,6 +13,7 @@ public sealed class LatticeBackupTests : IDisposable
     private readonly TestFolder _folder = new();
     private readonly int _port = Ports.Free();
     private readonly int _gateway = Ports.Free();
+    private string? _keyFile;
 
     private string BackupFile => _folder.File("shop.tar.gz");
 
@@ -82,6 +84,24 @@ public sealed class LatticeBackupTests : IDisposable
         Assert.Equal([BackupFile], Directory.GetFileSystemEntries(_folder.Path));
     }
 
+    [Fact]
+    public async Task The_backup_of_a_cluster_with_a_key_needs_that_key_and_is_restored_with_it()
+    {
+        _keyFile = _folder.File("archive.key");
+        await File.WriteAllTextAsync(_keyFile, Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)));
+        DateTimeOffset takenAt;
+        await using (Application application = await StartAsync())
+        {
+            LatticeClient client = application.Services.GetRequiredService<LatticeClient>();
+            IOException refusal = await Assert.ThrowsAsync<IOException>(() => LatticeBackup.WriteAsync(client, BackupFile));
+            Assert.Contains("the cluster has an encryption key", refusal.Message, StringComparison.Ordinal);
+            takenAt = await LatticeBackup.WriteAsync(client, BackupFile, new LatticeBackupOptions { KeyFile = _keyFile });
+        }
+
+        Assert.StartsWith("LTBK", await File.ReadAllTextAsync(BackupFile), StringComparison.Ordinal);
+        Assert.Equal(takenAt, (await LatticeBackup.RestoreAsync(Configure, BackupFile)).TakenAt);
+    }
+
     private async Task RestoreInEarlierProcessAsync()
     {
         await using (Application application = await StartAsync())
@@ -97,7 +117,15 @@ public sealed class LatticeBackupTests : IDisposable
 
     private async Task StartAndStopAsync() => await (await StartAsync()).DisposeAsync();
 
-    private void Configure(LatticeOptions options) => options.DataDirectory = _folder.File("data");
+    private void Configure(LatticeOptions options)
+    {
+        options.DataDirectory = _folder.File("data");
+        if (_keyFile is not null)
+        {
+            options.Archive.Target = Directory.CreateDirectory(_folder.File("archive")).FullName;
+            options.Archive.KeyFile = _keyFile;
+        }
+    }
 
     private void ConfigureOtherNode(LatticeOptions options)
     {

@@ -57,4 +57,30 @@ public sealed class EncryptedBackupTests
             Assert.True(result.ExitCode == 1 && result.Errors.Contains(reason, StringComparison.Ordinal), result.ToString());
         }
     }
+
+    [Fact]
+    public void Without_a_key_a_bucket_gets_a_backup_only_by_an_explicit_choice()
+    {
+        using var tools = new TestFolder();
+        using var cluster = new TestCluster(nodes: 1);
+        cluster.StartAll();
+        cluster.WaitUntilHealthy();
+        File.CreateSymbolicLink(tools.File("lattice"), LatticeBinary.Path);
+        File.WriteAllText(tools.File("aws"), $"#!/bin/sh\ncp \"$3\" {tools.File("uploaded")}\n");
+        ProcessResult.OfTool("chmod", "+x", tools.File("aws")).AssertSucceeded();
+        cluster.Variables["PATH"] = $"{tools.Path}:{Environment.GetEnvironmentVariable("PATH")}";
+        cluster.Variables["AWS_ENDPOINT_URL"] = $"http://127.0.0.1:{Ports.Free()}";
+        cluster.Variables["AWS_EC2_METADATA_DISABLED"] = "true";
+        cluster.Variables["AWS_REGION"] = cluster.Variables["AWS_ACCESS_KEY_ID"] = cluster.Variables["AWS_SECRET_ACCESS_KEY"] = "none";
+        string script = Path.Combine(Repository.Root, "deploy", "scripts", "weekly-maintenance.sh");
+        string[] weekly = [script, "--backups", tools.File("backups"), "--bucket", "s3://backups"];
+
+        Assert.Contains("choose --unencrypted", cluster.Run("backup", "1", "s3://backups/1").Errors, StringComparison.Ordinal);
+        ProcessResult refused = cluster.RunBinary("bash", [], weekly);
+        Assert.True(refused.ExitCode == 1 && !File.Exists(tools.File("uploaded")), refused.ToString());
+        cluster.Succeed("backup", "verify", tools.File("backups", "latest", "node1.tar.gz"));
+
+        cluster.RunBinary("bash", [], [.. weekly, "--allow-unencrypted"]).AssertSucceeded();
+        Assert.True(File.Exists(tools.File("uploaded")));
+    }
 }

@@ -34,7 +34,7 @@ public sealed class ScriptTests(ITestOutputHelper output)
         cluster.Shell($"age=90; for f in {OfOthers}; do touch -d \"$((age--)) days ago\" $f; done");
         Assert.Contains("Would run: lattice backup 3", Script(cluster, 0, "weekly-maintenance.sh", "--dry-run"), StringComparison.Ordinal);
         Assert.Equal("", cluster.Shell("ls /var/lib/lattice/node-*/snapshots | grep '^snapshot' || true"));
-        Script(cluster, 0, "weekly-maintenance.sh", "--bucket", "s3://lattice-backups/weekly");
+        Script(cluster, 0, "weekly-maintenance.sh", "--bucket", "s3://lattice-backups/weekly", "--allow-unencrypted");
         string kept = cluster.Shell("ls /var/backups/weekly /var/s3/lattice-backups/weekly");
         Assert.Equal(7, kept.Split('\n').Count(l => l.EndsWith(".tar.gz", StringComparison.Ordinal)));
         Assert.DoesNotContain("node1-20200101", kept, StringComparison.Ordinal);

@@ -103,6 +103,8 @@ archive.target = {{ toJson .Values.archive.target }}
 archive.keep_days = {{ toJson .Values.archive.keepDays }}
 {{- if .Values.archive.encrypted }}
 archive.key_file = "/run/secrets/lattice/archive.key"
+{{- else }}
+archive.allow_unencrypted = true
 {{- end }}
 {{- end }}
 {{- with .Values.standby }}
