@@ -59,11 +59,7 @@ internal static class SystemRecord
         }
         catch (JsonException e)
         {
-            throw new CatalogFormatException(
-                $"The record '{key}' of the system group is damaged ({e.Message}): "
-                    + $"{Encoding.UTF8.GetString(value[..Math.Min(200, value.Length)])}.",
-                e
-            );
+            throw new CatalogFormatException($"The record '{key}' of the system group is damaged ({e.Message}).", e);
         }
 
         return read is not null && version(read) == 1

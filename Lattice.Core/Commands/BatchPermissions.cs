@@ -17,6 +17,12 @@ public sealed record Violation(string Action, List<int>? Requests = null)
 
     /// <summary>Whether a grant to read would permit it, although it may be part of a write.</summary>
     public bool OnlyReads => Action.StartsWith("read ", StringComparison.Ordinal);
+
+    /// <summary>The action for logs, which have no keys. An action shows a key in quotes, or in hexadecimal.</summary>
+    public string ActionWithoutKeys =>
+        Action.Contains('\'', StringComparison.Ordinal) || Action.Contains(" 0x", StringComparison.Ordinal)
+            ? $"{Action.Split(' ')[0]} keys outside its grants"
+            : Action;
 }
 
 /// <summary>Checks every key of a client's batch against the permissions of its token. What cannot be parsed is rejected.</summary>

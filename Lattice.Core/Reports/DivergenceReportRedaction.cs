@@ -1,11 +1,34 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
 using Lattice.Core.Divergences;
 
 namespace Lattice.Core.Reports;
 
-/// <summary>Removes the values from a report. Lengths, hashes and differences remain.</summary>
+/// <summary>Removes the data of applications from a report.</summary>
 public static class DivergenceReportRedaction
 {
+    /// <summary>
+    /// Replaces each key by "key 1", "key 2" and so on, in the order of <see cref="DivergenceReport.Keys"/>. A key has the same number in
+    /// all parts of the report. The texts of a report name no keys.
+    /// </summary>
+    public static DivergenceReport WithoutKeys(this DivergenceReport report)
+    {
+        var names = new Dictionary<string, string>(StringComparer.Ordinal);
+        return report with
+        {
+            Keys = [.. report.Keys.Select(k => k with { Key = NameOf(k.Key) })],
+            Effects = [.. report.Effects.Select(e => e with { Key = NameOf(e.Key) })],
+            Command = report.Command is { } command ? command with { Keys = [.. command.Keys.Select(NameOf)] } : null,
+        };
+
+        string NameOf(string key)
+        {
+            names.TryAdd(key, string.Create(CultureInfo.InvariantCulture, $"key {names.Count + 1}"));
+            return names[key];
+        }
+    }
+
+    /// <summary>Removes the values. Their lengths, hashes and differences remain.</summary>
     public static DivergenceReport WithoutValues(this DivergenceReport report) =>
         report with
         {

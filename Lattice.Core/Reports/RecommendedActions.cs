@@ -3,7 +3,10 @@ using Lattice.Core.Divergences;
 
 namespace Lattice.Core.Reports;
 
-/// <summary>Texts about causes and their remedies. The steps follow the operations manual.</summary>
+/// <summary>
+/// Texts about causes and their remedies. The steps follow the operations manual. No text names a key, because the texts also reach
+/// the log, the incidents and the status page.
+/// </summary>
 internal static class RecommendedActions
 {
     /// <summary>Component to assume if only the kind of check is known.</summary>
@@ -29,7 +32,7 @@ internal static class RecommendedActions
                 $"The cached copy of {What(report, component)} on node {report.Node} differs from the stored data.",
             DivergenceClass.NondeterministicCommand =>
                 $"Entry {report.Index} of group {report.Group} had a different effect on node {report.Node} than on the other replicas, "
-                    + $"though all executed the same command{Keys(report, " on ")}.",
+                    + "though all executed the same command.",
             DivergenceClass.ProtocolViolation when HasLostEntries(report) =>
                 $"Node {report.Node} and the leader of group {report.Group} have different histories. Either the cluster was restored "
                     + "or an election was forced without this node. Or another node has lost committed entries: it was rolled back "
@@ -40,7 +43,7 @@ internal static class RecommendedActions
             DivergenceClass.Configuration =>
                 $"The nodes run different versions or settings ({Differences(report)}), so the same log leads to different states.",
             DivergenceClass.SoftwareDefect => $"Lattice has a reproducible defect in {Where(component)}"
-                + $"{(report.Index > 0 ? $", at entry {report.Index} of group {report.Group}" : "")}{Keys(report, ", on ")}.",
+                + $"{(report.Index > 0 ? $", at entry {report.Index} of group {report.Group}" : "")}.",
             _ => $"The evidence does not show why node {report.Node} differs in group {report.Group}: {report.Detection.Message}",
         };
 
@@ -86,7 +89,7 @@ internal static class RecommendedActions
             :
             [
                 $"Do not restart node {report.Node} yet. The other nodes continue without it.",
-                $"Read divergence-report.json in its data directory. 'lattice admin analyze FILE' repeats this analysis, "
+                $"Read divergence-report.json in its data directory. 'lattice admin analyze FILE' repeats this analysis with the keys, "
                     + "and 'lattice admin incidents' lists the incident.",
                 "Apply the suggested fix.",
                 $"Restore the node from a backup that predates the fault: 'lattice restore {report.Node} FILE'. "
@@ -134,7 +137,7 @@ internal static class RecommendedActions
             DivergenceComponent.StateMachine when report.Keys.Count == 0 => $"the effect of entry {report.Index} of group {report.Group}",
             _ when report.Group is null => "a file of the state",
             _ when report.Keys.Count == 0 => $"the state of group {report.Group}",
-            _ => $"the record{Keys(report, " ")}",
+            _ => $"{Records(report)} of group {report.Group}",
         };
 
     private static string Is(DivergenceReport report, DivergenceComponent component) =>
@@ -159,11 +162,5 @@ internal static class RecommendedActions
             _ => "its configuration",
         };
 
-    private static string Keys(DivergenceReport report, string before) =>
-        report.Keys.Count switch
-        {
-            0 => "",
-            1 => $"{before}'{report.Keys[0].Key}'",
-            _ => $"{before}'{report.Keys[0].Key}' and {report.Keys.Count - 1} more",
-        };
+    private static string Records(DivergenceReport report) => report.Keys.Count == 1 ? "a record" : $"{report.Keys.Count} records";
 }

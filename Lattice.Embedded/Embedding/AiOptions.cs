@@ -22,6 +22,6 @@ public sealed class AiOptions : OptionsSection
     /// <summary><c>timeout_seconds</c>: Timeout of a request to the model, in seconds.</summary>
     public int? TimeoutSeconds { get; set; }
 
-    /// <summary><c>send_values</c>: Send stored values to a model on this machine.</summary>
+    /// <summary><c>send_values</c>: Send keys and stored values to a model on this machine.</summary>
     public bool? SendValues { get; set; }
 }

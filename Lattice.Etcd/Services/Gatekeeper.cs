@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Grpc.Core;
+using Lattice.Core.Commands;
 using Lattice.Etcd.Mvcc;
 
 namespace Lattice.Etcd.Services;
@@ -49,7 +50,7 @@ internal sealed class Gatekeeper(EtcdLayer layer, IEtcdAdministration administra
 
     public RpcException Reject(Call call, Principal caller, string action)
     {
-        administration.Deny(call.Client, call.Method, caller.Name, $"the {caller.Name} may not {action}");
+        administration.Deny(call.Client, call.Method, caller.Name, $"the {caller.Name} may not {new Violation(action).ActionWithoutKeys}");
         return Errors.PermissionDenied;
     }
 

@@ -97,10 +97,13 @@ internal sealed class TokenAuthorizer(TokenStore tokens, AccessLog log, NodeInfo
             ),
         };
         string who = bearer is null ? "an unknown client" : $"token '{bearer.Name}'";
-        log.Call(reason, demand.Call, who, client.Address, happened);
+
+        // Only the client learns the key.
+        string logged = reason == AccessReason.OutsideGrant ? $"the {who} may not {violation!.ActionWithoutKeys}" : happened;
+        log.Call(reason, demand.Call, who, client.Address, logged);
         if (demand.Role == LatticeRole.Admin)
         {
-            audit?.Note(who, demand.Call, happened);
+            audit?.Note(who, demand.Call, logged);
         }
 
         return new AccessRefusedException(

@@ -60,8 +60,8 @@ internal sealed class CallDispatcher
         }
         catch (Exception e)
         {
-            // The caller gets the exception, as with an Orleans call.
-            activity?.SetStatus(ActivityStatusCode.Error, e.Message);
+            // The caller gets the exception, as with an Orleans call. The trace gets only its type, because its message may name a key.
+            activity?.SetStatus(ActivityStatusCode.Error, e.GetType().Name);
             return CallFailure.ReplyOf(e);
         }
     }

@@ -46,7 +46,8 @@ internal sealed partial class FaultInjectionService(
             return new DrillReply(false, nothing);
         }
 
-        _ = audit.NoteAsync(asked with { At = time.GetUtcNow(), Event = "done", Detail = done });
+        // Only the caller learns the key of the record.
+        _ = audit.NoteAsync(asked with { At = time.GetUtcNow(), Event = "done" });
         return new DrillReply(true, $"Node {node.Node}, group {group}: {done}.");
     }
 

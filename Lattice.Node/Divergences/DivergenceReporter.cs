@@ -101,7 +101,7 @@ internal sealed partial class DivergenceReporter(NodeInfo node, IDisk disk, Time
     private void LogLines(DivergenceReport report, string path)
     {
         LogReport(path);
-        foreach (string line in DivergenceReportText.Format(report).TrimEnd('\n').Split('\n'))
+        foreach (string line in DivergenceReportText.Format(report.WithoutKeys()).TrimEnd('\n').Split('\n'))
         {
             LogAnalysis(line);
         }

@@ -10,7 +10,7 @@ namespace Lattice.Silo.Configuration;
 /// <param name="Timeout">Timeout of a request to the model.</param>
 public sealed record AiSettings(AiProvider Provider, Uri? Endpoint, string Model, string ApiKeyVariable, TimeSpan Timeout)
 {
-    /// <summary>Whether a model on this machine receives stored values.</summary>
+    /// <summary>Whether a model on this machine receives keys and stored values.</summary>
     public bool SendValues { get; init; }
 
     internal static IEnumerable<SettingDefinition> Schema =>
@@ -52,8 +52,8 @@ public sealed record AiSettings(AiProvider Provider, Uri? Endpoint, string Model
                 "ai",
                 "send_values",
                 false,
-                "Include the values of records in requests to the model. Applies only if the model runs on this machine and "
-                    + "[verification] redact_values is false. A model on another machine never receives values."
+                "Include the keys and values of records in requests to a model on this machine. Values also need [verification] "
+                    + "redact_values = false. A model on another machine receives neither keys nor values."
             ),
         ];
 }

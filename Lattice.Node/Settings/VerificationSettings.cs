@@ -79,8 +79,8 @@ public sealed record VerificationSettings(
             Flag(
                 "verification",
                 "redact_values",
-                false,
-                "Omit values from divergence reports. Keys, and the lengths and hashes of values, are always included."
+                true,
+                "Omit values from divergence reports. The report's file always has the keys, and the lengths and hashes of the values."
             ),
             Integer(
                 "verification",

@@ -30,7 +30,7 @@ internal static class AnalysisPrompt
         records. It compares the effects before it commits them to RocksDB. Each stored record carries a 128-bit hash of its
         key, revision, expiry and value. The digest of a state is the sum of these hashes, kept for each of 1,024 buckets and
         in total, and is compared between replicas at the same index. Log segments and snapshot files have checksums. A
-        background scrub reads all data again. Null means: none, or unknown.
+        background scrub reads all data again. Null means: none, or unknown. Keys may be replaced by numbers, as "key 1".
 
         Classes of causes:
         memory-corruption: bits changed in main memory.

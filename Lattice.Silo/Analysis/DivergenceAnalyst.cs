@@ -10,7 +10,7 @@ namespace Lattice.Silo.Analysis;
 /// </summary>
 /// <param name="settings">Settings of <c>[ai]</c>.</param>
 /// <param name="redactValues">Whether values are omitted even for a model on this machine. A model elsewhere never receives
-/// values.</param>
+/// keys or values.</param>
 /// <param name="time">Clock for the timeout.</param>
 /// <param name="variable">Reads an environment variable. It is the only source of the API key.</param>
 public sealed class DivergenceAnalyst(AiSettings settings, bool redactValues, TimeProvider time, Func<string, string?> variable)
@@ -52,7 +52,8 @@ public sealed class DivergenceAnalyst(AiSettings settings, bool redactValues, Ti
         var model = new LanguageModel(settings);
         try
         {
-            string evidence = AnalysisPrompt.Evidence(report, redactValues || !settings.SendValues || !model.IsOnThisMachine);
+            bool sendsData = settings.SendValues && model.IsOnThisMachine;
+            string evidence = AnalysisPrompt.Evidence(sendsData ? report : report.WithoutKeys(), redactValues || !sendsData);
             string answer = await model.AskAsync(key?.Trim(), evidence, linked.Token).ConfigureAwait(false);
             return ModelResultWriter.Read(answer, nextSteps);
         }

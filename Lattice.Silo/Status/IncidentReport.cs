@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using System.Text.RegularExpressions;
 using Lattice.Grains;
 
 namespace Lattice.Silo.Status;
@@ -11,7 +12,7 @@ public sealed record IncidentsReport(IReadOnlyList<IncidentReport> Incidents, IR
         new([.. history.Incidents.Select(IncidentReport.Of)], history.SilentGroups, history.StorageFailure);
 }
 
-public sealed record IncidentReport
+public sealed partial record IncidentReport
 {
     public required string Id { get; init; }
 
@@ -56,12 +57,16 @@ public sealed record IncidentReport
             Message = incident.Message,
             Check = incident.Check,
             Class = incident.Class,
-            RootCause = incident.RootCause,
+            RootCause = KeyInRootCause().Replace(incident.RootCause, "…"),
             Confidence = Math.Round(incident.Confidence, 3),
             Report = incident.Report,
             Outcome = incident.Outcome,
             ResolvedAt = incident.ResolvedAt,
         };
+
+    /// <summary>Incidents that releases up to 0.6.0 have stored name a key. The status page must not show it.</summary>
+    [GeneratedRegex("(?<= (record|on) ').*(?=')", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    private static partial Regex KeyInRootCause();
 
     /// <summary>Formats the incident as text: description, cause, report and outcome.</summary>
     public static string Text(Incident incident)

@@ -395,13 +395,15 @@ public sealed class DivergenceAnalystTests
     }
 
     [Fact]
-    public async Task Values_are_only_sent_if_the_settings_ask_for_it()
+    public async Task Keys_and_values_are_only_sent_if_the_settings_ask_for_it()
     {
         await using ModelServer server = await ModelServer.SayingAsync(AiProvider.Ollama, GoodAnswer);
 
         await AnalyzeAsync(new AiSettings(AiProvider.Ollama, server.Address, "some-model", "", TimeSpan.FromMinutes(1)), redact: false);
 
-        Assert.DoesNotContain(Convert.ToBase64String(Value), Assert.Single(server.Requests).ToJsonString(), StringComparison.Ordinal);
+        string body = Assert.Single(server.Requests).ToJsonString();
+        Assert.DoesNotContain(Convert.ToBase64String(Value), body, StringComparison.Ordinal);
+        Assert.DoesNotContain("account/7", body, StringComparison.Ordinal);
     }
 
     private static async Task UntilAborted(HttpContext context)

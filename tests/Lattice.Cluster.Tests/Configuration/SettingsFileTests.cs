@@ -332,12 +332,12 @@ public sealed class SettingsFileTests
     }
 
     [Fact]
-    public void By_default_no_language_model_is_used_and_nothing_is_redacted()
+    public void By_default_no_language_model_is_used_and_values_are_redacted()
     {
         NodeSettings settings = Read(Peers);
 
         Assert.Equal(new AiSettings(AiProvider.None, null, "", "", TimeSpan.FromSeconds(20)), settings.Ai);
-        Assert.False(settings.Verification.RedactValues);
+        Assert.True(settings.Verification.RedactValues);
     }
 
     [Theory]
@@ -372,6 +372,15 @@ public sealed class SettingsFileTests
     [InlineData("timeout_seconds = 0", "ai.timeout_seconds")]
     public void Invalid_model_settings_are_reported_at_startup(string keys, string mistake) =>
         Assert.Contains(mistake, Assert.Single(Errors($"{Peers}[ai]\n{keys}\n")), StringComparison.Ordinal);
+
+    [Fact]
+    public void A_bucket_without_a_key_needs_an_explicit_choice()
+    {
+        string text = $"{Peers}[archive]\ntarget = \"s3://east/lattice\"\n";
+
+        Assert.Contains("allow_unencrypted", Assert.Single(Errors(text)), StringComparison.Ordinal);
+        Assert.True(Read($"{text}allow_unencrypted = true\n").Archive.IsOn);
+    }
 
     [Fact]
     public void A_standby_of_an_encrypted_archive_must_encrypt_its_own()

@@ -21,6 +21,15 @@ public sealed class DivergenceReportRedactionTests
     }
 
     [Fact]
+    public void A_key_is_replaced_by_the_same_number_in_all_parts()
+    {
+        DivergenceReport redacted = Reports.Complete().WithoutKeys();
+
+        Assert.DoesNotContain("account/7", DivergenceReportJson.Write(redacted), StringComparison.Ordinal);
+        Assert.Equal(("key 1", "key 1", "key 1"), (redacted.Keys[0].Key, redacted.Effects[0].Key, redacted.Command!.Keys[0]));
+    }
+
+    [Fact]
     public void Later_redaction_gives_the_same_report_as_redaction_at_the_time_of_writing()
     {
         byte[] row = Reports.Row("100 coins");

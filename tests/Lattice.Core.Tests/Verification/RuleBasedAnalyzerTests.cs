@@ -110,12 +110,11 @@ public sealed class RuleBasedAnalyzerTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void The_root_cause_names_node_record_and_entry()
+    public void The_root_cause_names_node_group_and_entry_but_no_key()
     {
-        Assert.Equal("Main memory of node 2 corrupted the record 'account/7'.", Analyze("a bit flipped in what was executed").RootCause);
+        Assert.Equal("Main memory of node 2 corrupted a record of group 3.", Analyze("a bit flipped in what was executed").RootCause);
         Assert.Equal(
-            "Entry 1042 of group 3 had a different effect on node 2 than on the other replicas, "
-                + "though all executed the same command on 'account/7'.",
+            "Entry 1042 of group 3 had a different effect on node 2 than on the other replicas, " + "though all executed the same command.",
             Analyze("a command depends on the local time").RootCause
         );
         Assert.Equal(

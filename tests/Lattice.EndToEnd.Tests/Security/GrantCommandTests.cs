@@ -43,7 +43,7 @@ public sealed class GrantCommandTests(GrantCommandTests.SharedNode node) : IClas
         );
         Eventually.Holds(
             () => Cluster[1].Output,
-            log => log.Contains("the token 'shop' may not write the key", StringComparison.Ordinal),
+            log => log.Contains("the token 'shop' may not write keys outside its grants", StringComparison.Ordinal),
             Timeout
         );
 
