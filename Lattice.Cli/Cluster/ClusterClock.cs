@@ -9,6 +9,9 @@ internal sealed class ClusterClock(TimeProvider local) : TimeProvider
 {
     private const int TimeoutMs = 1000;
 
+    // Longer than a request can take.
+    private static readonly TimeSpan LeaseTime = TimeSpan.FromHours(2);
+
     private TimeSpan _correction;
 
     /// <summary>Asks the nodes for their time. Until then, this is the local clock.</summary>
@@ -17,14 +20,13 @@ internal sealed class ClusterClock(TimeProvider local) : TimeProvider
         try
         {
             DateTimeOffset asked = local.GetUtcNow();
-            ClusterStatus status = await client.Administration.StatusAsync(TimeoutMs, cancellation);
-            Set(asked, status.Nodes.Select(node => node.ClockMs));
+            Set(asked, await ReadClocksAsync(client, cancellation));
         }
         catch (LatticeAccessException)
         {
             await notices.WriteLineAsync(
-                "lattice: A token without a role cannot read the nodes' time. So this machine's clock decides which records have expired: "
-                    + string.Create(CultureInfo.InvariantCulture, $"{local.GetUtcNow():yyyy-MM-dd HH:mm:ss} UTC.")
+                "lattice: A token that can only read some keys cannot learn the nodes' time. So this machine's clock decides which records "
+                    + string.Create(CultureInfo.InvariantCulture, $"have expired: {local.GetUtcNow():yyyy-MM-dd HH:mm:ss} UTC.")
             );
         }
     }
@@ -44,4 +46,26 @@ internal sealed class ClusterClock(TimeProvider local) : TimeProvider
     }
 
     public override DateTimeOffset GetUtcNow() => local.GetUtcNow() + _correction;
+
+    private static async Task<IEnumerable<long>> ReadClocksAsync(LatticeClient client, CancellationToken cancellation)
+    {
+        try
+        {
+            ClusterStatus status = await client.Administration.StatusAsync(TimeoutMs, cancellation);
+            return status.Nodes.Select(node => node.ClockMs);
+        }
+        catch (LatticeAccessException)
+        {
+            return [await ReadClockOfLeaseAsync(client, cancellation)];
+        }
+    }
+
+    /// <summary>A token without a role gets no status. But if it may write, it can see when a lease of its own was granted.</summary>
+    private static async Task<long> ReadClockOfLeaseAsync(LatticeClient client, CancellationToken cancellation)
+    {
+        ulong id = await client.GrantLeaseAsync(LeaseTime, cancellation);
+        LeaseInfo lease = (await client.GetLeaseAsync(id, cancellation))!;
+        await client.RevokeLeaseAsync(id, cancellation);
+        return (lease.ExpiresAt - lease.TimeToLive).ToUnixTimeMilliseconds();
+    }
 }
