@@ -50,7 +50,7 @@ public sealed class GrantCommandTests(GrantCommandTests.SharedNode node) : IClas
         Cluster.Run("token", "update", "shop", "--allow", "write:bank/").AssertSucceeded();
         ProcessResult imported = Cluster.Run([.. shop, "import", node.Files.PathOf("rows.csv")]);
         imported.AssertSucceeded();
-        Assert.Contains("this machine's clock decides which records have expired", imported.Errors, StringComparison.Ordinal);
+        Assert.DoesNotContain("this machine's clock", imported.Errors, StringComparison.Ordinal);
         Eventually.Holds(
             () => Cluster.Run("admin", "audit").Output,
             audit => audit.Contains("token update shop", StringComparison.Ordinal),
