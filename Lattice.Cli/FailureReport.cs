@@ -16,6 +16,7 @@ internal static class FailureReport
             CommandFailedException e => (e.ExitCode, e.Message),
             LatticeAccessException e => (ExitCodes.NotPermitted, e.Message),
             TokenFileException e => (ExitCodes.Negative, e.Message),
+            LatticeAdminException e => (ExitCodes.Negative, e.Message),
             LatticeRequestException e => (ExitCodes.Negative, e.Message),
             LatticeLeaseExpiredException e => (ExitCodes.Negative, e.Message),
             LatticeWatchExpiredException => (

@@ -81,3 +81,12 @@ public sealed class LatticeRequestException(RefusalReason reason, string message
     [Id(0)]
     public RefusalReason Reason { get; internal set; } = reason;
 }
+
+/// <summary>The cluster has not confirmed an administrative change. The message has the reason.</summary>
+[GenerateSerializer(IncludePrimaryConstructorParameters = false), Alias("lattice.admin-exception")]
+public sealed class LatticeAdminException(string message) : LatticeException(message)
+{
+    /// <summary>For a change of a token, why it has failed; null for other changes.</summary>
+    [Id(0)]
+    public TokenOutcome? Outcome { get; internal set; }
+}

@@ -121,21 +121,25 @@ internal sealed class TokenTarget
 
         await using (connection)
         {
-            return Checked(await ask(connection.Administration));
+            try
+            {
+                TokenReply reply = await ask(connection.Administration);
+                return reply.Outcome == TokenOutcome.NotSupported ? UseFile(reply.Message) : reply;
+            }
+            catch (LatticeAdminException e) when (e.Outcome == TokenOutcome.NotSupported)
+            {
+                return UseFile(e.Message);
+            }
+            catch (LatticeAdminException e) when (e.Outcome == TokenOutcome.Unavailable)
+            {
+                throw new CommandFailedException(
+                    ExitCodes.Unavailable,
+                    $"{e.Message} To change the tokens file of one host in the meantime, use --tokens-file {_file?.Path ?? "FILE"}.",
+                    e
+                );
+            }
         }
     }
-
-    private TokenReply? Checked(TokenReply reply) =>
-        reply.Outcome switch
-        {
-            TokenOutcome.NotSupported => UseFile(reply.Message),
-            TokenOutcome.NotFound or TokenOutcome.Refused => throw new CommandFailedException(ExitCodes.Negative, reply.Message),
-            TokenOutcome.Unavailable => throw new CommandFailedException(
-                ExitCodes.Unavailable,
-                $"{reply.Message} To change the tokens file of one host in the meantime, use --tokens-file {_file?.Path ?? "FILE"}."
-            ),
-            _ => reply,
-        };
 
     private TokenReply? UseFile(string why)
     {

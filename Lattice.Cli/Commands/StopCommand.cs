@@ -137,7 +137,7 @@ internal static class StopCommand
     private static async Task<bool> AskAsync(ClusterLocation location, int node, TimeSpan timeout, CancellationToken cancellation)
     {
         await using ClusterConnection connection = await ClusterConnection.OpenAsync(location, timeout, cancellation);
-        return await connection.Administration.StopNodeAsync(node, cancellation);
+        return await connection.Administration.TryStopNodeAsync(node, cancellation);
     }
 
     /// <summary>Checks whether the node's process listens, as far as this machine can see.</summary>

@@ -53,11 +53,6 @@ internal sealed class OperationRunner
             () => connection.Administration.StartOperationAsync(request, cancellation),
             "It may have started: check 'lattice admin operations'."
         );
-        if (report.Refusal is { } late)
-        {
-            throw new CommandFailedException(ExitCodes.Negative, late);
-        }
-
         if (report.Facts.TryGetValue("corrected", out string? corrected))
         {
             await _shell.Error.WriteLineAsync(
@@ -103,22 +98,11 @@ internal sealed class OperationRunner
             "Nothing was cancelled."
         );
         OperationReport found = Find(history, id);
-        OperationReport report = found.HasEnded
-            ? found
-            : await RetryAsync(
-                () => connection.Administration.CancelOperationAsync(found.Request.Id, Shell.Operator, cancellation),
-                "It may be cancelled: repeat the command to find out."
-            ) ?? found;
-        if (report is { HasEnded: true, CancelledBy: null })
-        {
-            string how = report.State == OperationState.Done ? "succeeded" : "failed";
-            throw new CommandFailedException(
-                ExitCodes.Negative,
-                $"'{report.Request.Title}' is not running: it {how} at {report.EndedAt:HH:mm:ss} UTC. Nothing was cancelled."
-            );
-        }
-
-        report = await WatchAsync(connection.Administration, report, cancellation);
+        OperationReport? report = await RetryAsync(
+            () => connection.Administration.CancelOperationAsync(found.Request.Id, Shell.Operator, cancellation),
+            "It may be cancelled: repeat the command to find out."
+        );
+        report = await WatchAsync(connection.Administration, report!, cancellation);
         await _shell.Out.WriteLineAsync(
             _json
                 ? JsonSerializer.Serialize(OperationOutput.Of(report), CliJson.Lines.OperationOutput)

@@ -82,9 +82,9 @@ public sealed class GatewayCallsTests
         var client = new LatticeAdminClient(new GatewayCalls(new Pool(_first, _second), _options));
         _second.GrainAnswer.SetResult(new TokenReply { Outcome = TokenOutcome.NotFound });
 
-        TokenReply reply = await client.RevokeTokenAsync("nobody", "test");
+        LatticeAdminException refused = await Assert.ThrowsAsync<LatticeAdminException>(() => client.RevokeTokenAsync("nobody", "test"));
 
-        Assert.Equal((TokenOutcome.NotFound, 1), (reply.Outcome, _first.GrainCallCount));
+        Assert.Equal((TokenOutcome.NotFound, 1), (refused.Outcome, _first.GrainCallCount));
     }
 
     private sealed class Pool(FakeGateway first, FakeGateway second) : IGatewayPool

@@ -24,6 +24,7 @@ public sealed class ExceptionTests
             new LatticeLeaseExpiredException(7),
             new LatticeWatchExpiredException(),
             new LatticeRequestException(RefusalReason.Busy, "g"),
+            new LatticeAdminException("i") { Outcome = TokenOutcome.NotFound },
         ];
         using ServiceProvider services = new ServiceCollection().AddSerializer().BuildServiceProvider();
         Serializer serializer = services.GetRequiredService<Serializer>();
@@ -39,6 +40,6 @@ public sealed class ExceptionTests
         static string Describe(Exception e) =>
             $"{e.GetType()} {e.Message} {e.InnerException?.Message} {(e as LatticeAccessException)?.Refusal} "
             + $"{(e as LatticeLeaseExpiredException)?.Lease} {(e as LatticeRequestException)?.Reason} "
-            + $"{(e as LatticeQuotaException)?.Quota}";
+            + $"{(e as LatticeQuotaException)?.Quota} {(e as LatticeAdminException)?.Outcome}";
     }
 }

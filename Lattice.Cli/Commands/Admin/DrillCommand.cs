@@ -41,9 +41,7 @@ internal static class DrillCommand
                     Shell.Operator,
                     cancellation
                 );
-                await shell.Out.WriteLineAsync(
-                    reply.IsDone ? reply.Message : throw new CommandFailedException(ExitCodes.Negative, reply.Message)
-                );
+                await shell.Out.WriteLineAsync(reply.Message);
                 return ExitCodes.Success;
             }
         );

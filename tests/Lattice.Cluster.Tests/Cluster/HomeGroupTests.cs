@@ -71,7 +71,10 @@ public sealed class HomeGroupTests
 
         await WriteAsync(cluster, 1, Create(WriteBatch.NewSession(1), 1, [.. Enumerable.Range(0, 20).Select(BitConverter.GetBytes)]));
 
-        Assert.Contains("executed twice", (await client.Administration.StartOperationAsync(merge)).Refusal, StringComparison.Ordinal);
+        LatticeAdminException refused = await Assert.ThrowsAsync<LatticeAdminException>(() =>
+            client.Administration.StartOperationAsync(merge)
+        );
+        Assert.Contains("executed twice", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]

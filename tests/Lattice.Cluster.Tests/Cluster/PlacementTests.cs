@@ -152,7 +152,11 @@ public sealed class PlacementTests
         };
 
     private static async Task AssertRefusedAsync(LatticeClient client, OperationRequest request, string why) =>
-        Assert.Contains(why, (await client.Administration.StartOperationAsync(request)).Refusal, StringComparison.Ordinal);
+        Assert.Contains(
+            why,
+            (await Assert.ThrowsAsync<LatticeAdminException>(() => client.Administration.StartOperationAsync(request))).Message,
+            StringComparison.Ordinal
+        );
 
     private static async Task RunAsync(LatticeClient client, OperationRequest request)
     {

@@ -139,9 +139,10 @@ public sealed class VerifierTests
         await cluster.WaitUntilLedAsync();
         await using LatticeClient client = await cluster.ConnectAsync();
 
-        DrillReply reply = await client.Administration.DrillAsync(1, "memory", 1, "tester@here");
+        LatticeAdminException thrown = await Assert.ThrowsAsync<LatticeAdminException>(() =>
+            client.Administration.DrillAsync(1, "memory", 1, "tester@here")
+        );
 
-        Assert.False(reply.IsDone);
         OperationHistory history = await Eventually.HoldsAsync(
             () => client.Administration.OperationsAsync(),
             h => h.Events.Count > 0,
@@ -150,7 +151,7 @@ public sealed class VerifierTests
         );
         AuditEvent refused = Assert.Single(history.Events);
         Assert.Equal(("tester@here", "drill 1 memory --group 1", "refused"), (refused.Who, refused.What, refused.Event));
-        Assert.Equal(reply.Message, refused.Detail);
+        Assert.Equal(thrown.Message, refused.Detail);
     }
 
     private static List<VerifierReport> Reports(ClusterStatus status) => [.. status.Nodes.SelectMany(n => n.Verifiers)];

@@ -27,7 +27,10 @@ public sealed class CallTests(SharedNode shared) : IClassFixture<SharedNode>
         Assert.NotEmpty(status.Nodes[0].Groups);
         Assert.NotEmpty((await admin.TraceAsync(last: 10)).Events);
         Assert.Empty((await admin.IncidentsAsync()).Incidents);
-        Assert.False((await admin.DrillAsync(1, "memory", 1, "a test")).IsDone);
+        await Assert.ThrowsAsync<LatticeAdminException>(() => admin.DrillAsync(1, "memory", 1, "a test"));
+        await Assert.ThrowsAsync<LatticeAdminException>(() => admin.StopNodeAsync(9));
+        await Assert.ThrowsAsync<LatticeAdminException>(() => admin.CancelOperationAsync(Guid.NewGuid(), "a test"));
+        await Assert.ThrowsAsync<LatticeAdminException>(() => admin.RevokeTokenAsync("shop", "a test"));
         Assert.Null((await admin.VerifyAsync(1, begin: true)).Failure);
         Assert.Equal(TokenOutcome.NotSupported, (await admin.TokensAsync()).Outcome);
         Assert.Null(await admin.FindOperationAsync(Guid.NewGuid()));

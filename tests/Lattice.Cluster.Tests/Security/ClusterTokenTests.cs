@@ -39,10 +39,10 @@ public sealed class ClusterTokenTests : IAsyncDisposable
         var created = new TokenRecord("shop", LatticeRole.Write, AccessToken.HashOf(shop), now, ExpiresAt: null, RevokedAt: null);
         Assert.Equal(TokenOutcome.Done, (await client.Administration.CreateTokenAsync(created, "me")).Outcome);
         Assert.All(_nodes.Keys, node => Assert.Null(RefusalBy(node, shop)));
-        Assert.Equal(
-            TokenOutcome.Refused,
-            (await client.Administration.CreateTokenAsync(created with { Hash = AccessToken.HashOf("another") }, "me")).Outcome
+        LatticeAdminException taken = await Assert.ThrowsAsync<LatticeAdminException>(() =>
+            client.Administration.CreateTokenAsync(created with { Hash = AccessToken.HashOf("another") }, "me")
         );
+        Assert.Equal(TokenOutcome.Refused, taken.Outcome);
 
         await using (LatticeClient writer = await ConnectAsync(shop))
         {
@@ -57,7 +57,10 @@ public sealed class ClusterTokenTests : IAsyncDisposable
         Assert.Equal(TokenOutcome.Done, (await client.Administration.RevokeTokenAsync("shop", "me")).Outcome);
         Assert.Equal(TokenOutcome.Done, (await client.Administration.RevokeTokenAsync("former", "me")).Outcome);
         Assert.Equal(TokenOutcome.WasRevoked, (await client.Administration.RevokeTokenAsync("former", "me")).Outcome);
-        Assert.Equal(TokenOutcome.NotFound, (await client.Administration.RevokeTokenAsync("nobody", "me")).Outcome);
+        LatticeAdminException unknown = await Assert.ThrowsAsync<LatticeAdminException>(() =>
+            client.Administration.RevokeTokenAsync("nobody", "me")
+        );
+        Assert.Equal(TokenOutcome.NotFound, unknown.Outcome);
         Assert.All(_nodes.Keys, node =>
             Assert.Equal((AccessRefusal.TokenRevoked, AccessRefusal.TokenRevoked), (RefusalBy(node, shop), RefusalBy(node, former)))
         );

@@ -92,7 +92,9 @@ public sealed class RotationTests
 
         await cluster.Nodes.StopAsync(3);
         Assert.Equal([3], (await admin.RevokeTokenAsync("shop", "test")).UnconfirmedNodes);
-        TokenReply revived = await admin.RotateTokenAsync(new TokenRotation("shop", AccessToken.HashOf("fourth"), Hour, null), "test");
+        LatticeAdminException revived = await Assert.ThrowsAsync<LatticeAdminException>(() =>
+            admin.RotateTokenAsync(new TokenRotation("shop", AccessToken.HashOf("fourth"), Hour, null), "test")
+        );
         Assert.Equal(TokenOutcome.NotFound, revived.Outcome);
     }
 

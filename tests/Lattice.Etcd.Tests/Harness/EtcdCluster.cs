@@ -50,14 +50,21 @@ internal sealed class EtcdCluster : IAsyncDisposable
                     Who = "test",
                 }
             );
-            return await client.Administration.StartOperationAsync(request) is { Refusal: not null } rejected
-                ? rejected
-                : await Eventually.HoldsAsync(
-                    () => client.Administration.FindOperationAsync(request.Id),
-                    r => r?.HasEnded != false,
-                    Deadline,
-                    "it ends"
-                );
+            try
+            {
+                await client.Administration.StartOperationAsync(request);
+            }
+            catch (Client.LatticeAdminException refused)
+            {
+                return new OperationReport { Request = request, Refusal = refused.Message };
+            }
+
+            return await Eventually.HoldsAsync(
+                () => client.Administration.FindOperationAsync(request.Id),
+                r => r?.HasEnded != false,
+                Deadline,
+                "it ends"
+            );
         }
     }
 

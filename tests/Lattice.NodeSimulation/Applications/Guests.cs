@@ -99,7 +99,7 @@ internal sealed class Guests(Silos silos, LatticeAdminClient admin, SeededRandom
 
     private async Task ChangeAsync(Func<Task<TokenReply>> change)
     {
-        while ((await _cluster.RetryAsync(change)).Outcome is not (TokenOutcome.Done or TokenOutcome.WasRevoked))
+        while (await ClusterTasks.IsRefusedAsync(_cluster.RetryAsync(change)))
         {
             await _cluster.DelayAsync(500);
         }

@@ -84,7 +84,7 @@ internal sealed class Disaster(Silos silos, Writers writers, SeededRandom random
         _cluster.Trace.Line(machine.Id, $"OPERATOR forces an election");
         try
         {
-            await writers.ClientOf(machine.Id).Administration.StartOperationAsync(request);
+            await ClusterTasks.IsRefusedAsync(writers.ClientOf(machine.Id).Administration.StartOperationAsync(request));
         }
         catch (LatticeException e) when (ClusterTasks.IsExpected(e))
         {

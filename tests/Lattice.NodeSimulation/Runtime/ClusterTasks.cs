@@ -63,6 +63,20 @@ internal static class ClusterTasks
     public static bool IsExpected(Exception e) =>
         e is LatticeTimeoutException or LatticeUnavailableException or LatticeOverloadedException or LatticeDiskFullException;
 
+    /// <summary>Returns whether the cluster has not made an administrative change.</summary>
+    public static async Task<bool> IsRefusedAsync(Task change)
+    {
+        try
+        {
+            await change;
+            return false;
+        }
+        catch (LatticeAdminException)
+        {
+            return true;
+        }
+    }
+
     public static async Task<T> RetryAsync<T>(this SimulatedCluster cluster, Func<Task<T>> call)
     {
         while (true)
