@@ -22,6 +22,10 @@ internal static class StatusCommand
         {
             Description = "Also show groups, links, disks, versions and durability of all nodes",
         };
+        var ignoreArchive = new Option<bool>("--ignore-archive")
+        {
+            Description = "Count the cluster as healthy although its archive takes no writes, for example during a rolling restart",
+        };
         Option<bool> json = CommonOptions.Json();
         Option<string?> config = CommonOptions.Config();
         Option<double> timeout = CommonOptions.Timeout(DefaultTimeout);
@@ -33,6 +37,7 @@ internal static class StatusCommand
         {
             node,
             verbose,
+            ignoreArchive,
             json,
             timeout,
             config,
@@ -48,7 +53,12 @@ internal static class StatusCommand
                     return StandbyStatusText.Write(shell, location, standby, only, parsed.GetValue(json));
                 }
 
-                ClusterView view = await StatusQuery.AskAsync(location, TimeSpan.FromSeconds(parsed.GetValue(timeout)), cancellation);
+                ClusterView view = await StatusQuery.AskAsync(
+                    location,
+                    TimeSpan.FromSeconds(parsed.GetValue(timeout)),
+                    cancellation,
+                    parsed.GetValue(ignoreArchive)
+                );
                 if (view.Health == ClusterHealth.Unknown && await SiteQuery.FindStandbyAsync(location, cancellation) is { } found)
                 {
                     return StandbyStatusText.Write(shell, location, found, only, parsed.GetValue(json));

@@ -25,7 +25,12 @@ internal static class StatusQuery
     /// checked again. An incomplete status is requested again until the deadline.
     /// </summary>
     /// <exception cref="LatticeAccessException">The cluster rejects the token or the certificate.</exception>
-    public static async Task<ClusterView> AskAsync(ClusterLocation location, TimeSpan timeout, CancellationToken cancellation)
+    public static async Task<ClusterView> AskAsync(
+        ClusterLocation location,
+        TimeSpan timeout,
+        CancellationToken cancellation,
+        bool ignoresArchive = false
+    )
     {
         if (!await GatewayProbe.AllRefuseAsync(location, cancellation))
         {
@@ -34,7 +39,11 @@ internal static class StatusQuery
             try
             {
                 await using ClusterConnection connection = await ClusterConnection.OpenAsync(location, timeout, deadline.Token, Attempt);
-                return WithFormerPrimary(await PollAsync(connection.Administration, deadline.Token), location, connection.Client);
+                return WithFormerPrimary(
+                    await PollAsync(connection.Administration, ignoresArchive, deadline.Token),
+                    location,
+                    connection.Client
+                );
             }
             catch (Exception e) when (!cancellation.IsCancellationRequested && IsNoAnswer(e))
             {
@@ -49,8 +58,9 @@ internal static class StatusQuery
     public static async Task<ClusterView> AskAsync(
         LatticeAdminClient client,
         CancellationToken cancellation,
-        int nodeTimeoutMs = NodeTimeoutMs
-    ) => ClusterView.Of(await client.StatusAsync(nodeTimeoutMs, cancellation));
+        int nodeTimeoutMs = NodeTimeoutMs,
+        bool ignoresArchive = false
+    ) => ClusterView.Of(await client.StatusAsync(nodeTimeoutMs, cancellation), ignoresArchive);
 
     /// <summary>Returns the status if no node answers: checks which nodes refuse connections.</summary>
     public static async Task<ClusterView> UnansweredAsync(ClusterLocation location, CancellationToken cancellation) =>
@@ -87,16 +97,16 @@ internal static class StatusQuery
         };
     }
 
-    private static async Task<ClusterView> PollAsync(LatticeAdminClient client, CancellationToken deadline)
+    private static async Task<ClusterView> PollAsync(LatticeAdminClient client, bool ignoresArchive, CancellationToken deadline)
     {
-        ClusterView seen = await AskAsync(client, deadline);
+        ClusterView seen = await AskAsync(client, deadline, NodeTimeoutMs, ignoresArchive);
         try
         {
             int again = 0;
             while (IsIncomplete(seen) || (MayBeTransient(seen) && again++ < MaxRepeats))
             {
                 await Task.Delay(PollInterval, deadline);
-                seen = await AskAsync(client, deadline, LongestNodeTimeoutMs);
+                seen = await AskAsync(client, deadline, LongestNodeTimeoutMs, ignoresArchive);
             }
         }
         catch (Exception e) when (IsNoAnswer(e))

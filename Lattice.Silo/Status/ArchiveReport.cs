@@ -3,12 +3,33 @@ using Lattice.Grains;
 
 namespace Lattice.Silo.Status;
 
-/// <summary>The archive in the status of a cluster. It has no part in the health: a target that is away must not stop a restart.</summary>
+/// <summary>The archive in the status of a cluster.</summary>
 /// <param name="Until">The newest moment that can be restored; null if no node knows one.</param>
 /// <param name="AgeSeconds">Time since then.</param>
 /// <param name="Failures">What needs an operator, each with its remedy.</param>
 public sealed record ArchiveReport(DateTimeOffset? Until, double? AgeSeconds, IReadOnlyList<string> Failures)
 {
+    // An idle cluster extends its archive once a minute. A failure that ends within that time alarms no operator.
+    private const double LongestFailureSeconds = 75;
+
+    // As the alert LatticeArchiveBehind. A target that hangs reports no failure.
+    private const double LongestSilenceSeconds = 300;
+
+    /// <summary>Says that writes do not reach the archive, and why; null if they do.</summary>
+    internal string? DescribeOutage()
+    {
+        bool isFailing = Failures.Count > 0 && AgeSeconds is null or > LongestFailureSeconds;
+        if (!isFailing && AgeSeconds is null or <= LongestSilenceSeconds)
+        {
+            return null;
+        }
+
+        string lack = Until is { } until
+            ? string.Create(CultureInfo.InvariantCulture, $"The archive cannot restore the writes since {until:yyyy-MM-dd HH:mm:ss} UTC.")
+            : "The archive has no restorable moment that a node knows.";
+        return $"{lack} {(Failures is [var cause, ..] ? cause : "Check that its target answers, and the log of the leader.")}";
+    }
+
     /// <summary>Returns null if no node has an archive.</summary>
     internal static ArchiveReport? Of(IReadOnlyList<NodeStatus> reachable, long clockMs)
     {

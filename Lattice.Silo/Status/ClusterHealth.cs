@@ -8,7 +8,7 @@ public enum ClusterHealth
 
     /// <summary>
     /// The cluster serves requests. However, a member is missing, behind, out of disk space, or unable to restart because the
-    /// membership database is unavailable.
+    /// membership database is unavailable. Or writes do not reach the archive.
     /// </summary>
     Degraded = 1,
 

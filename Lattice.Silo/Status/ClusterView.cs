@@ -125,7 +125,8 @@ public sealed record ClusterView
         };
 
     /// <summary>Evaluates the status of a cluster.</summary>
-    public static ClusterView Of(ClusterStatus status)
+    /// <param name="ignoresArchive">Whether an archive that takes no writes leaves the health as it is.</param>
+    public static ClusterView Of(ClusterStatus status, bool ignoresArchive = false)
     {
         List<NodeStatus> reachable = [.. status.Nodes.Where(n => n.Reachable)];
         List<NodeStatus> informed = reachable.FindAll(ReplicaStates.IsInformed);
@@ -189,7 +190,9 @@ public sealed record ClusterView
         ];
 
         IEnumerable<string> ofCluster = isBootstrapped ? RestoreProblems.Find(status, verifiers) : RestoreProblems.FindAwaitedPeers(status);
-        string[] problems = [.. informed.SelectMany(n => n.Problems).Union(ofCluster)];
+        var archive = ArchiveReport.Of(informed, clockMs);
+        string[] ofArchive = serves && !ignoresArchive && archive?.DescribeOutage() is { } outage ? [outage] : [];
+        string[] problems = [.. informed.SelectMany(n => n.Problems).Union(ofCluster), .. ofArchive];
         bool complete =
             problems.Length == 0
             && verifiers.TrueForAll(v => v.OpenIncidents.Count == 0)
@@ -222,7 +225,7 @@ public sealed record ClusterView
             GroupsPartlySeen = [.. groups.Where(g => g.IsPartlySeen).Select(g => g.Group)],
             Nodes = nodes,
             Problems = problems,
-            Archive = ArchiveReport.Of(informed, clockMs),
+            Archive = archive,
             SecurityWarnings = SecurityReport.Of(reachable),
             DataGroups = data.Count,
             Placement = status.Placement is { } placement ? PlacementReport.Of(placement, groups) : null,

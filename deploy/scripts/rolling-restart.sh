@@ -8,6 +8,7 @@ Usage: rolling-restart.sh [--limit SECONDS] [--host NODE=HOST ...] [--dry-run] [
 
 Restarts lattice@NODE for the given nodes, or for all members of the cluster. The leader is restarted last, so that
 leadership moves once. The script starts only if the cluster is healthy, and waits after each node until it is healthy again.
+An archive that takes no writes does not stop it.
 
   --limit SECONDS    longest wait for one node (default 300)
   --host NODE=HOST   host of the node; 'systemctl' runs there through ssh (default: this machine)
@@ -42,7 +43,8 @@ while (($#)); do
 done
 [[ $limit =~ ^[0-9]+$ ]] || { echo "rolling-restart: --limit $limit is not a number of seconds" >&2; exit 64; }
 
-is_healthy() { lattice status > /dev/null 2>&1; }
+# A restart may be what repairs the archive. Versions up to 0.6.0 lack the option, and ignore the archive without it.
+is_healthy() { lattice status > /dev/null 2>&1 || lattice status --ignore-archive > /dev/null 2>&1; }
 
 on_host_of() {
     local node=$1

@@ -5,6 +5,22 @@ namespace Lattice.Cluster.Tests.Archiving;
 
 public sealed class ArchiveReportTests
 {
+    [Theory]
+    [InlineData(64, null, false)]
+    [InlineData(64, "The target is away.", false)]
+    [InlineData(80, "The target is away.", true)]
+    [InlineData(null, "The target is away.", true)]
+    [InlineData(null, null, false)]
+    [InlineData(301, null, true)]
+    public void An_outage_is_reported_with_its_cause_when_writes_stay_away_from_the_archive(int? ageSeconds, string? failure, bool isOutage)
+    {
+        var report = new ArchiveReport(ageSeconds is null ? null : DateTimeOffset.UnixEpoch, ageSeconds, failure is null ? [] : [failure]);
+
+        string? outage = report.DescribeOutage();
+
+        Assert.Equal(isOutage, outage?.EndsWith(failure ?? "", StringComparison.Ordinal) == true);
+    }
+
     [Fact]
     public void The_status_names_nodes_whose_settings_differ_but_not_those_of_an_earlier_version()
     {

@@ -30,7 +30,7 @@ public sealed class BucketTests
         (string records, string at) = (cluster.Succeed("scan", "kept/"), Text(DateTimeOffset.UtcNow));
         cluster.Succeed("delete", "--prefix", "kept/", "--yes");
         string status = Eventually.Holds(
-            () => cluster.Succeed("status"),
+            () => cluster.Succeed("status", "--ignore-archive"),
             text => text.Contains("cannot write to", StringComparison.Ordinal),
             Deadline
         );

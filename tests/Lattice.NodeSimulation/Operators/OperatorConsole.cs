@@ -18,7 +18,7 @@ internal sealed class OperatorConsole(Silos silos, SeededRandom random)
     private LatticeAdminClient Admin => Client.Administration;
 
     public async Task<ClusterView> StatusAsync() =>
-        ClusterView.Of(((FormerFault)_cluster.Break).Rewrite(await _cluster.RetryAsync(() => Admin.StatusAsync())));
+        ClusterView.Of(((FormerFault)_cluster.Break).Rewrite(await _cluster.RetryAsync(() => Admin.StatusAsync())), ignoresArchive: true);
 
     /// <summary>Starts random operations, and cancels some.</summary>
     public async Task RunAsync(CancellationToken stop)
@@ -34,6 +34,10 @@ internal sealed class OperatorConsole(Silos silos, SeededRandom random)
                     await Admin.CancelOperationAsync(request.Id, Who, CancellationToken.None);
                 }
             }
+            catch (LatticeAdminException)
+            {
+                _cluster.Coverage.Count("operations: refused");
+            }
             catch (LatticeException e) when (ClusterTasks.IsExpected(e))
             {
                 _cluster.Coverage.Count("operations: unanswered");
@@ -47,7 +51,7 @@ internal sealed class OperatorConsole(Silos silos, SeededRandom random)
     public Task StartAsync(OperationKind kind, int node)
     {
         OperationRequest request = Request(kind, node) with { IsConfirmed = kind == OperationKind.TransferLeadership };
-        return _cluster.RetryAsync(() => Admin.StartOperationAsync(request));
+        return ClusterTasks.IsRefusedAsync(_cluster.RetryAsync(() => Admin.StartOperationAsync(request)));
     }
 
     /// <summary>Moves a replica, and waits until the operation is done.</summary>
@@ -64,7 +68,7 @@ internal sealed class OperatorConsole(Silos silos, SeededRandom random)
 
         if (report.State != OperationState.Done)
         {
-            throw new SimulationFailure($"Group {group} has not moved: {report.Refusal ?? report.Failure}");
+            throw new SimulationFailure($"Group {group} has not moved: {report.Failure}");
         }
     }
 
@@ -84,7 +88,11 @@ internal sealed class OperatorConsole(Silos silos, SeededRandom random)
         try
         {
             OperationHistory history = await Admin.OperationsAsync();
-            await Task.WhenAll(history.Operations.Where(o => !o.HasEnded).Select(o => Admin.CancelOperationAsync(o.Request.Id, Who)));
+            await Task.WhenAll(
+                history
+                    .Operations.Where(o => !o.HasEnded)
+                    .Select(o => ClusterTasks.IsRefusedAsync(Admin.CancelOperationAsync(o.Request.Id, Who)))
+            );
             await _cluster.DelayAsync(1_000);
         }
         catch (LatticeException e) when (ClusterTasks.IsExpected(e))
