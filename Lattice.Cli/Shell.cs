@@ -29,6 +29,9 @@ internal sealed class Shell
     /// <summary>Whether <see cref="Error"/> is a terminal.</summary>
     public bool IsErrorTerminal { get; init; }
 
+    /// <summary>Whether the input is a terminal, at which an operator can answer a question.</summary>
+    public bool IsInputTerminal { get; init; }
+
     /// <summary>Value of <c>--token-file</c>; null if it is absent.</summary>
     public string? TokenFile { get; set; }
 
@@ -48,6 +51,7 @@ internal sealed class Shell
             OpenOutput = Console.OpenStandardOutput,
             IsTerminal = !Console.IsOutputRedirected,
             IsErrorTerminal = !Console.IsErrorRedirected,
+            IsInputTerminal = !Console.IsInputRedirected,
             Paths = LatticePaths.FromEnvironment(),
         };
 }

@@ -15,6 +15,7 @@ using Lattice.Node.Telemetry;
 using Lattice.Node.Tokens;
 using Lattice.Node.Usage;
 using Lattice.Node.Verifiers;
+using Lattice.Node.Withdrawals;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Node;
@@ -29,6 +30,7 @@ public static class NodeServices
         services
             .AddSingleton(static _ => BackgroundTimeProvider.Shared)
             .AddPeers()
+            .AddWithdrawals()
             .AddTelemetry()
             .AddRouting()
             .AddHomeGroups()

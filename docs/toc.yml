@@ -63,6 +63,7 @@
     - { name: Formats and versions, href: internals/versions.md }
     - { name: Archive, href: internals/archive.md }
     - { name: Standby, href: internals/standby.md }
+    - { name: Withdrawals, href: internals/withdrawals.md }
     - { name: Wire formats, href: internals/wire-format.md }
     - { name: State format, href: internals/state-format.md }
     - { name: Layout of an application, href: internals/layout.md }

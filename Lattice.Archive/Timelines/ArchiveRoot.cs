@@ -47,6 +47,8 @@ public sealed class ArchiveRoot(ObjectStore store, Func<ArchiveKeys> keys)
     public async Task<Timeline?> BeginAsync(int number, TimelineHeader header) =>
         await _headers.CreateAsync(number, header) ? new Timeline(store, keys, number, header) : null;
 
+    public WithdrawalObjects WithdrawalsOf(ulong cluster) => new(store, keys, cluster);
+
     public Task RecordVerificationAsync(ulong nowMs) => store.CreateAsync(NameOfVerification(nowMs), Array.Empty<byte>());
 
     /// <summary>Returns the time of the last verification, or 0. One that a wrong clock has put into the future does not count.</summary>

@@ -6,9 +6,13 @@ using Lattice.Archive.Format;
 using Lattice.Cli.Archives;
 using Lattice.Cli.Backup;
 using Lattice.Cli.Cluster;
+using Lattice.Cli.Operations;
 using Lattice.Cli.Output;
+using Lattice.Grains;
 using Lattice.Node.LifeCycle;
+using Lattice.Node.Withdrawals;
 using Lattice.Silo.Configuration;
+using Lattice.Silo.Security;
 
 namespace Lattice.Cli.Commands;
 
@@ -36,6 +40,7 @@ internal static class RestoreCommand
         {
             Description = "Restore a former primary although its standby has taken over. Only if that site is lost, and stopped",
         };
+        var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask if tokens may have been revoked since the backup" };
         var config = new Option<string?>("--config") { Description = "Configuration file of the node", HelpName = "FILE" };
         Option<bool> json = CommonOptions.Json();
         var command = new Command(
@@ -49,6 +54,7 @@ internal static class RestoreCommand
             newMembers,
             copy,
             replacePromoted,
+            yes,
             config,
             json,
             archive.At,
@@ -69,6 +75,7 @@ internal static class RestoreCommand
                 )
                 {
                     ReplacesPromoted = parsed.GetValue(replacePromoted),
+                    FileTokens = settings.Security.TokensFile is { Length: > 0 } tokens ? new TokenFile(tokens).Read() : [],
                 };
                 var otherSite = new OtherSite(
                     settings,
@@ -93,12 +100,17 @@ internal static class RestoreCommand
                 lifeCycle.RequireFit((header.ClusterName, header.ClusterId), source.Address, options);
                 options = await otherSite.CheckAsync(options, source.Address);
                 ReplayReport replay = await source.ExportAsync(moment);
+                options = options.With(await ArchivedWithdrawals.ReadAsync(source.Root, header.ClusterId));
                 RestoreReport restored = Restore(BackupFile.At(source.Exported));
                 return Print(shell, settings, restored with { File = source.Address }, warnings, (options, parsed.GetValue(json)), replay);
 
                 RestoreReport Restore(BackupFile backup)
                 {
                     using var progress = new PassDisplay(shell);
+
+                    // Scripts restore all nodes in a loop after a disaster. They get the text as a warning, and are not stopped.
+                    bool asks = shell is { IsInputTerminal: true, IsErrorTerminal: true } && !parsed.GetValue(yes);
+                    options = options with { Confirm = asks ? text => Confirm(shell, progress, text, cancellation) : null };
                     RestoredNode done = lifeCycle.Restore(backup, options, progress, cancellation);
                     warnings.AddRange(done.Warnings);
                     return new RestoreReport(settings.Node, backup.Name, done.Backup, done.DataDirectory, done.FormerData)
@@ -110,6 +122,20 @@ internal static class RestoreCommand
             }
         );
         return command;
+    }
+
+    private static void Confirm(Shell shell, PassDisplay progress, string warning, CancellationToken cancellation)
+    {
+        progress.End();
+
+        // The read of the answer cannot be cancelled, and an interrupted restore has to remove what it has prepared.
+        var plan = new OperationPlan { Warning = warning, Confirmation = "yes" };
+        Task answered = Task.Run(() => OperationConfirmation.Require(shell, plan, isAgreed: false), cancellation);
+        Task.WaitAny([answered], cancellation);
+        if (answered.Exception?.InnerException is { } declined)
+        {
+            throw new RestoreException(declined.Message, declined);
+        }
     }
 
     private static int Print(
@@ -125,14 +151,6 @@ internal static class RestoreCommand
         if (replay is not null)
         {
             (options.Json ? shell.Error : shell.Out).WriteLine(replay.Describe());
-        }
-
-        if (settings.Security.TokensFile.Length > 0)
-        {
-            shell.Error.WriteLine(
-                "lattice: If the whole cluster is restored, secrets of tokens that were revoked or rotated after that moment are valid "
-                    + "again. Revoke or rotate them once more."
-            );
         }
 
         foreach (string warning in warnings)

@@ -15,5 +15,12 @@ internal sealed class PassDisplay(Shell shell) : IPassProgress, IDisposable
 
     public void Report(long bytes) => _pass?.Report(bytes);
 
-    public void Dispose() => _pass?.Done();
+    /// <summary>Ends the line of the present pass.</summary>
+    public void End()
+    {
+        _pass?.Done();
+        _pass = null;
+    }
+
+    public void Dispose() => End();
 }

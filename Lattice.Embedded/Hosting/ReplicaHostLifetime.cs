@@ -67,6 +67,7 @@ internal sealed class ReplicaHostLifetime(
 
     private async Task StartBeforeOrleansAsync(CancellationToken cancellation)
     {
+        await start.ExchangeWithdrawalsAsync().ConfigureAwait(false);
         if (_table is not null)
         {
             await _table.LocateAsync(cancellation).ConfigureAwait(false);

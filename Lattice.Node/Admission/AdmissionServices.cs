@@ -1,5 +1,7 @@
 using Lattice.Core.Hosting;
 using Lattice.Node.Hosting;
+using Lattice.Node.Tokens;
+using Lattice.Node.Withdrawals;
 using Lattice.Protocol.Streams;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -24,6 +26,8 @@ public static class AdmissionServices
     public static IServiceCollection AddTokenChecks(this IServiceCollection services) =>
         services
             .AddSingleton(CreateTokenStore)
+            .AddSingleton<IWithdrawalSource, TokenWithdrawalSource>()
+            .AddHostedService(static provided => provided.GetRequiredService<WithdrawalRecorder>())
             .AddHostedService<TokenFileWatch>()
             .AddSingleton<RefusalAudit>()
             .AddHostedService(static provided => provided.GetRequiredService<RefusalAudit>())
@@ -45,8 +49,12 @@ public static class AdmissionServices
     {
         // The replicas are opened after the file is validated.
         var host = new Lazy<ReplicaHost>(services.GetRequiredService<ReplicaHost>);
-        return new TokenStore(services.GetRequiredService<ITokenFile>(), services.GetRequiredService<ILogger<TokenStore>>(), () =>
-            host.Value.Tokens
+        var withdrawals = new Lazy<NodeWithdrawals>(services.GetRequiredService<NodeWithdrawals>);
+        return new TokenStore(
+            services.GetRequiredService<ITokenFile>(),
+            services.GetRequiredService<ILogger<TokenStore>>(),
+            () => host.Value.Tokens,
+            () => withdrawals.Value.Current
         );
     }
 }

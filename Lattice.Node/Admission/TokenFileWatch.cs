@@ -19,6 +19,7 @@ internal sealed partial class TokenFileWatch(
     TokenStore tokens,
     SystemRecordStore records,
     ReplicaHost host,
+    WithdrawalRecorder recorder,
     BackgroundTimeProvider time,
     ILogger<TokenFileWatch> logger
 ) : BackgroundService
@@ -64,6 +65,7 @@ internal sealed partial class TokenFileWatch(
     /// tokens.</returns>
     private async Task<bool> TryRevokeAsync(IReadOnlyList<TokenRecord> revoked)
     {
+        await recorder.RecordAsync().ConfigureAwait(false);
         bool isFull = false;
         string? failure = await records
             .ChangeAsync(

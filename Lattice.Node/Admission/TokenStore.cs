@@ -4,19 +4,21 @@ using System.Text;
 using Lattice.Core.Catalog;
 using Lattice.Grains.Access;
 using Lattice.Node.Tokens;
+using Lattice.Node.Withdrawals;
 using Microsoft.Extensions.Logging;
 
 namespace Lattice.Node.Admission;
 
 /// <summary>
-/// Tokens from the system group and from the node's tokens file. If both contain a token, the restrictions of both apply. Changes
-/// of the file take effect within a second, changes in the cluster as soon as this node applies them. If the file becomes
-/// unreadable, its previous tokens stay valid.
+/// Tokens from the system group and from the node's tokens file. If both contain a token, the restrictions of both apply, and so do the
+/// node's withdrawals. Changes of the file take effect within a second, changes in the cluster as soon as this node applies them. If the
+/// file becomes unreadable, its previous tokens stay valid.
 /// </summary>
 public sealed partial class TokenStore
 {
     private readonly ITokenFile _file;
     private readonly Func<SystemValue> _replicated;
+    private readonly Func<WithdrawalList> _withdrawn;
     private readonly ILogger<TokenStore> _logger;
     private readonly Lock _renewal = new();
     private Dictionary<string, TokenRecord> _ofFile;
@@ -24,12 +26,14 @@ public sealed partial class TokenStore
     private volatile Reading _known;
     private volatile string? _fileProblem;
 
-    /// <summary>Snapshot of both sources.</summary>
+    /// <summary>Snapshot of all sources.</summary>
     /// <param name="Cluster">Token record of the system group.</param>
+    /// <param name="Withdrawn">Withdrawals that the node knows.</param>
     /// <param name="ByHash">All tokens by hash.</param>
     /// <param name="Seen">Cache of valid lookups by the token's plain text. Bounded by the number of tokens.</param>
     private sealed record Reading(
         SystemValue Cluster,
+        WithdrawalList Withdrawn,
         Dictionary<string, TokenRecord> ByHash,
         ConcurrentDictionary<string, TokenRecord> Seen
     )
@@ -50,15 +54,22 @@ public sealed partial class TokenStore
     /// <param name="logger">Log.</param>
     /// <param name="replicated">Returns the system group's token record as applied on this node, as the same object until it
     /// changes; null: there is none. Not called before the first use of a token.</param>
+    /// <param name="withdrawn">Returns the node's withdrawals, in the same way.</param>
     /// <exception cref="TokenFileException">The file is unreadable or invalid.</exception>
-    internal TokenStore(ITokenFile file, ILogger<TokenStore> logger, Func<SystemValue>? replicated = null)
+    internal TokenStore(
+        ITokenFile file,
+        ILogger<TokenStore> logger,
+        Func<SystemValue>? replicated = null,
+        Func<WithdrawalList>? withdrawn = null
+    )
     {
         (_file, _logger, _replicated) = (file, logger, replicated ?? (static () => SystemValue.None));
+        _withdrawn = withdrawn ?? (static () => WithdrawalList.None);
 
         // The first call only notes the present content.
         file.HasChanged();
         _ofFile = ReadFile();
-        _known = Join(SystemValue.None);
+        _known = Join(SystemValue.None, WithdrawalList.None);
     }
 
     /// <summary>All tokens, as the same object until they change. Any thread.</summary>
@@ -74,14 +85,7 @@ public sealed partial class TokenStore
             Latest();
             lock (_renewal)
             {
-                HashSet<string> revoked = [.. _ofCluster.All.Where(t => t.RevokedAt is not null).Select(t => t.Hash)];
-                TokenRecord[] ofFile = [.. _ofFile.Values.Where(t => t.RevokedAt is not null && !revoked.Contains(t.Hash))];
-                HashSet<string> rotated =
-                [
-                    .. ofFile.IntersectBy(_ofCluster.RevokedOfFiles.Select(t => t.Hash), t => t.Hash).Select(t => t.Name),
-                ];
-                IEnumerable<TokenRecord> successors = _ofCluster.Created.Where(t => t.RevokedAt is null && rotated.Contains(t.Name));
-                return [.. ofFile.UnionBy(successors, t => t.Hash)];
+                return _ofCluster.FindRevokedOnlyIn(_ofFile.Values);
             }
         }
     }
@@ -155,7 +159,9 @@ public sealed partial class TokenStore
     private Reading Latest()
     {
         bool isFileChanged = _file.HasChanged();
-        return isFileChanged || !ReferenceEquals(_replicated(), _known.Cluster) ? Renew(isFileChanged) : _known;
+        Reading known = _known;
+        bool isCurrent = !isFileChanged && ReferenceEquals(_replicated(), known.Cluster) && _withdrawn() == known.Withdrawn;
+        return isCurrent ? known : Renew(isFileChanged);
     }
 
     private Reading Renew(bool isFileChanged)
@@ -167,14 +173,14 @@ public sealed partial class TokenStore
                 ReadFileAgain();
             }
 
-            // Read inside the lock, so that the last thread to merge has the latest version of both sources.
+            // Read inside the lock, so that the last thread to merge has the latest version of all sources.
             SystemValue cluster = _replicated();
             if (!ReferenceEquals(cluster, _known.Cluster))
             {
                 ReadCluster(cluster);
             }
 
-            return _known = Join(cluster);
+            return _known = Join(cluster, _withdrawn());
         }
     }
 
@@ -212,7 +218,7 @@ public sealed partial class TokenStore
         }
     }
 
-    private Reading Join(SystemValue cluster)
+    private Reading Join(SystemValue cluster, WithdrawalList withdrawn)
     {
         var byHash = new Dictionary<string, TokenRecord>(_ofFile, StringComparer.Ordinal);
         foreach (TokenRecord token in _ofCluster.All)
@@ -220,7 +226,8 @@ public sealed partial class TokenStore
             byHash[token.Hash] = byHash.TryGetValue(token.Hash, out TokenRecord? other) ? other.RestrictedBy(token) : token;
         }
 
-        return new Reading(cluster, byHash, new ConcurrentDictionary<string, TokenRecord>(StringComparer.Ordinal));
+        byHash = byHash.Values.ToDictionary(t => t.Hash, t => withdrawn.Restrict(t, cluster.Revision), StringComparer.Ordinal);
+        return new Reading(cluster, withdrawn, byHash, new ConcurrentDictionary<string, TokenRecord>(StringComparer.Ordinal));
     }
 
     private Dictionary<string, TokenRecord> ReadFile()

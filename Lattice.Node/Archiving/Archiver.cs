@@ -4,6 +4,7 @@ using Lattice.Archive.Timelines;
 using Lattice.Core.Histories;
 using Lattice.Node.Hosting;
 using Lattice.Node.Status;
+using Lattice.Node.Withdrawals;
 using Microsoft.Extensions.Hosting;
 
 namespace Lattice.Node.Archiving;
@@ -21,7 +22,8 @@ internal sealed class Archiver(
     ArchiveLog log,
     HistoryWatch histories,
     FlushRequests flushes,
-    SnapshotRequests snapshots
+    SnapshotRequests snapshots,
+    NodeWithdrawals withdrawals
 ) : BackgroundService
 {
     private TimelineEnd? _ended;
@@ -102,7 +104,8 @@ internal sealed class Archiver(
                 upkeep.Start(first);
             }
 
-            var writer = new TimelineWriter(cluster, Policy, own, upkeep, state, log, flushes, handover);
+            var publisher = new WithdrawalPublisher(withdrawals, root, own.Timeline.Header.ClusterId, Policy, cluster.Time);
+            var writer = new TimelineWriter(cluster, Policy, own, upkeep, state, log, flushes, handover, publisher);
             _ended = await writer.RunAsync(ended.Token) is { } cause ? new TimelineEnd(own.Timeline.Header.Id, cause) : _ended;
         }
         finally

@@ -1,6 +1,7 @@
 using Lattice.Archive.Format;
 using Lattice.Node.Hosting;
 using Lattice.Node.Status;
+using Lattice.Node.Withdrawals;
 using Lattice.Protocol.Threading;
 
 namespace Lattice.Node.Archiving;
@@ -16,7 +17,8 @@ internal sealed class TimelineWriter(
     ArchiveState state,
     ArchiveLog log,
     FlushRequests flushes,
-    Handover handover
+    Handover handover,
+    WithdrawalPublisher withdrawals
 )
 {
     private const int SegmentBytes = 4 << 20;
@@ -103,7 +105,7 @@ internal sealed class TimelineWriter(
         // An earlier failure of this node has ended only when the target has taken a segment.
         if (_hasWritten || _uploadFailure is not null)
         {
-            log.ReportArchiver(_uploadFailure ?? upkeep.Problem);
+            log.ReportArchiver(_uploadFailure ?? upkeep.Problem ?? withdrawals.Failure);
         }
     }
 
@@ -162,7 +164,7 @@ internal sealed class TimelineWriter(
     {
         ulong wantedMs = flushes.WantedMs;
         bool completesFlush = _archived.CompleteMs < wantedMs && wantedMs <= _collector.CompleteMs;
-        bool hasNews = _collector.HasNews || upkeep.WaitsForSegment(_archived);
+        bool hasNews = _collector.HasNews || upkeep.WaitsForSegment(_archived) || withdrawals.HasNews;
         bool isDue = cluster.Time.GetElapsedTime(_takenAt) >= (hasNews ? policy.Interval : IdleInterval);
 
         // In this order: a segment that ends a pause must not have its mark.
@@ -174,8 +176,15 @@ internal sealed class TimelineWriter(
             (_resumption, _marked) = (resumption, pause);
             Segment next = _collector.Take(pause is null ? SegmentMarks.None : SegmentMarks.Paused);
             _takenAt = cluster.Time.GetTimestamp();
-            _writing = Task.Run(() => own.Timeline.AppendAsync(next, failure => _uploadFailure = log.DescribeFailedWrite(failure)), ended);
+            _writing = Task.Run(() => WriteAsync(next), ended);
             TaskWaits.Observe(_writing);
         }
+    }
+
+    private async Task<bool> WriteAsync(Segment segment)
+    {
+        // First, so that a restore of an earlier moment finds the withdrawals of this segment without reading it.
+        await withdrawals.TryPublishAsync();
+        return await own.Timeline.AppendAsync(segment, failure => _uploadFailure = log.DescribeFailedWrite(failure));
     }
 }

@@ -9,6 +9,7 @@ using Lattice.Node.Peers;
 using Lattice.Node.Routing;
 using Lattice.Node.Status;
 using Lattice.Node.Tokens;
+using Lattice.Node.Withdrawals;
 using Lattice.Protocol.Calls;
 using Lattice.Protocol.Streams;
 using Microsoft.Extensions.Logging;
@@ -28,6 +29,7 @@ internal sealed partial class PeerListener(
     StatusCollector cluster,
     JointStop stop,
     StartNotices starts,
+    WithdrawalExchange withdrawals,
     ILogger<PeerListener> logger
 ) : IPeerListener
 {
@@ -109,6 +111,7 @@ internal sealed partial class PeerListener(
             ),
             PeerRequest.NeedsMajority or PeerRequest.WritesStates => stop.Answer(kind),
             PeerRequest.Protections => new Outcome(OutcomeKind.Done, host.Protections.Value, 0),
+            PeerRequest.Withdrawals => withdrawals.Answer(body.Span),
             PeerRequest.Starting => starts.Note(body.Span),
             PeerRequest.History when host.Catalog.IsBootstrapped && !host.History.HasEnded => new Outcome(
                 OutcomeKind.Done,

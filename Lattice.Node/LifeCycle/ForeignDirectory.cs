@@ -2,6 +2,7 @@ using Lattice.Core.Disk;
 using Lattice.Core.Reports;
 using Lattice.Core.Startup;
 using Lattice.Node.Standby;
+using Lattice.Node.Withdrawals;
 
 namespace Lattice.Node.LifeCycle;
 
@@ -13,7 +14,13 @@ internal static class ForeignDirectory
 {
     private const int MostNamesShown = 3;
 
-    private static readonly string[] FilesOfNode = [NodeIdentity.FileName, NodeIdentity.FileName + SmallFiles.Unfinished, StandbyFile.Name];
+    private static readonly string[] FilesOfNode =
+    [
+        NodeIdentity.FileName,
+        NodeIdentity.FileName + SmallFiles.Unfinished,
+        StandbyFile.Name,
+        WithdrawalFile.Name,
+    ];
 
     // A data directory that has lost its identity file still has one of these folders.
     private static readonly string[] FoldersOfNode = ["wal", "state", "snapshots", DivergedData.FolderName];

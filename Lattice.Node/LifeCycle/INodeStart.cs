@@ -18,6 +18,9 @@ public interface INodeStart
     /// <exception cref="NodeStartException">It lacks one.</exception>
     Task RequireProtectionsOfPeersAsync(IPeerConnector peers);
 
+    /// <summary>Exchanges withdrawals with the peers. The host calls it when it listens for them, and before it serves.</summary>
+    Task ExchangeWithdrawalsAsync();
+
     /// <summary>Connects the replicas to their peers. A later call replaces the routes.</summary>
     /// <param name="membership">Null: the addresses of the configuration and of the system group.</param>
     void Connect(IMembershipRoutes? membership);

@@ -8,8 +8,10 @@ using Lattice.Core.Histories;
 using Lattice.Core.Maintenance;
 using Lattice.Core.Reports;
 using Lattice.Core.Snapshots;
+using Lattice.Grains.Access;
 using Lattice.Node.Divergences;
 using Lattice.Node.Hosting;
+using Lattice.Node.Withdrawals;
 using Lattice.Protocol.Applications;
 
 namespace Lattice.Node.LifeCycle;
@@ -26,6 +28,22 @@ public sealed record RestoreOptions(string Who, bool Force = false, bool NewMemb
 
     /// <summary>The histories of the promoted standbys that were in the archives. The restore takes their place.</summary>
     public ulong[] KnownPromotions { get; init; } = [];
+
+    /// <summary>The withdrawals in the archives; null if none has a list of them.</summary>
+    public WithdrawalList? Archived { get; init; }
+
+    /// <summary>The content of the node's tokens file.</summary>
+    public IReadOnlyList<TokenRecord> FileTokens { get; init; } = [];
+
+    /// <summary>
+    /// Asks the operator before the data is replaced, and throws a <see cref="RestoreException"/> if they decline. Null: there is no
+    /// operator to ask, and the text becomes one of the <see cref="RestoredNode.Warnings"/>.
+    /// </summary>
+    public Action<string>? Confirm { get; init; }
+
+    /// <summary>Adds the withdrawals of an archive.</summary>
+    public RestoreOptions With(ArchivedWithdrawals? found) =>
+        found?.List is { } list ? this with { Archived = Archived?.Union(list) ?? list } : this;
 }
 
 /// <summary>A node after a restore.</summary>
@@ -37,14 +55,19 @@ public sealed record RestoredNode(BackupManifest Backup, string DataDirectory, s
     /// <summary>The protections that the restored cluster requires, and that the node's settings lack.</summary>
     public IReadOnlyList<string> MissingProtections { get; init; } = [];
 
+    internal IReadOnlyList<string> TokenNotices { get; init; } = [];
+
     /// <summary>What the backup lacks, and why the node will not start as it is configured.</summary>
-    public IEnumerable<string> Warnings =>
+    public IEnumerable<string> Warnings => Backup.Notices.Concat(TokenNotices).Concat(ProtectionNotices);
+
+    private string[] ProtectionNotices =>
         MissingProtections.Count == 0
-            ? Backup.Notices
-            : Backup.Notices.Append(
+            ? []
+            :
+            [
                 $"The restored cluster requires {string.Join(" and ", MissingProtections)} in [security], so the node does not start "
-                    + "with its present settings. Add what the cluster had. For a test without it, set allow_downgrade = true there."
-            );
+                    + "with its present settings. Add what the cluster had. For a test without it, set allow_downgrade = true there.",
+            ];
 }
 
 /// <summary>A restore was refused or has failed. The message has the cause, the state of the node's data and the remedy.</summary>
@@ -212,10 +235,11 @@ internal sealed class NodeRestore(NodeSettings settings, IDisk disk, RestoreOpti
         disk.SyncDirectory(Snapshots);
         NoteClearedDivergence(now);
         HistoryFile.CarryOver(disk, Data, _staging.Prepared, options.KnownPromotions);
+        List<string> notices = CarryWithdrawals(manifest, snapshot, now);
 
         // The restore may run as another user than the service.
         disk.Directories.CopyOwner(Data, _staging.Prepared);
-        return Describe(manifest, snapshot);
+        return Describe(manifest, snapshot) with { TokenNotices = notices };
     }
 
     private BackupManifest Extract(BackupFile backup, string path, bool isOfCluster)
@@ -257,21 +281,53 @@ internal sealed class NodeRestore(NodeSettings settings, IDisk disk, RestoreOpti
         {
             MissingProtections = settings.Security.AllowsDowngrade
                 ? []
-                : [.. ProtectionsIn(reader).Except(Protection.Of(settings.Security))],
+                : [.. Protection.Decode(ReadSystemRecord(reader, SystemValue.ProtectionsKey)).Except(Protection.Of(settings.Security))],
         };
     }
 
-    private static string[] ProtectionsIn(SnapshotFileReader snapshot)
+    /// <summary>Gives the restored data all reachable withdrawals. Returns what the operator has to know about its tokens.</summary>
+    private List<string> CarryWithdrawals(BackupManifest manifest, string snapshot, DateTimeOffset now)
     {
-        byte[] key = Encoding.UTF8.GetBytes(SystemValue.ProtectionsKey);
-        return
+        WithdrawalList? ofNode = WithdrawalFile.Read(disk, Data);
+        IEnumerable<WithdrawalList?> lists =
         [
-            .. snapshot
-                .Sections.Where(section => section.Group == SystemCatalog.Group)
-                .SelectMany(section => snapshot.ReadRecords(section, key))
-                .Where(found => found.Key.Length == key.Length)
-                .SelectMany(found => Protection.Decode(new SystemValue(found.Record.Revision, found.Record.Value))),
+            ofNode,
+            options.Archived,
+            .. _staging.ListFormerData().Select(kept => WithdrawalFile.Read(disk, kept)),
         ];
+        WithdrawalList carried = lists.OfType<WithdrawalList>().Aggregate(WithdrawalList.None, (one, other) => one.Union(other));
+        using SnapshotFileReader reader = SnapshotFile.Open(disk, snapshot);
+        var tokens = new RestoredTokens(ReadSystemRecord(reader, SystemValue.TokensKey), options.FileTokens, carried, now);
+        if (tokens.Withdrawals.Count > 0)
+        {
+            WithdrawalFile.Write(disk, _staging.Prepared, tokens.Withdrawals);
+        }
+
+        if (settings.Security.TokensFile.Length == 0)
+        {
+            return [];
+        }
+
+        List<string> notices = [.. tokens.DescribeMissingSecrets()];
+        bool areAllKnown = ofNode is not null && _checks.HasDataOf(manifest) && !(carried.ForgottenUntil >= manifest.TakenAt);
+        if (!areAllKnown && tokens.DescribeValid(manifest.TakenAt, options.Archived is not null) is { } valid)
+        {
+            Action<string> tell = options.Confirm ?? notices.Add;
+            tell(valid);
+        }
+
+        return notices;
+    }
+
+    private static SystemValue ReadSystemRecord(SnapshotFileReader snapshot, string name)
+    {
+        byte[] key = Encoding.UTF8.GetBytes(name);
+        return snapshot
+            .Sections.Where(section => section.Group == SystemCatalog.Group)
+            .SelectMany(section => snapshot.ReadRecords(section, key))
+            .Where(found => found.Key.Length == key.Length)
+            .Select(found => new SystemValue(found.Record.Revision, found.Record.Value.ToArray()))
+            .FirstOrDefault(SystemValue.None);
     }
 
     private void SyncRestored()

@@ -5,6 +5,7 @@ using Lattice.Node.Divergences;
 using Lattice.Node.Hosting;
 using Lattice.Node.Peers;
 using Lattice.Node.Tokens;
+using Lattice.Node.Withdrawals;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Node.LifeCycle;
@@ -18,6 +19,8 @@ internal sealed class NodeStart(NodeLifeCycle lifeCycle, IServiceProvider servic
 
     public Task RequireProtectionsOfPeersAsync(IPeerConnector peers) =>
         Get<ProtectionGuard>().ThrowIfPeersRequireMoreAsync(peers, TimeProvider.System);
+
+    public Task ExchangeWithdrawalsAsync() => Get<WithdrawalExchange>().BeforeStartAsync();
 
     public void Connect(IMembershipRoutes? membership) =>
         Get<PeerTransport>().Connect(membership is null ? Get<PeerRoutes>().Route : membership.Route, Get<ReplicaHost>().PeerUnreachable);

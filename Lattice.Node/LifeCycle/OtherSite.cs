@@ -5,6 +5,7 @@ using Lattice.Core.Disk;
 using Lattice.Core.Histories;
 using Lattice.Node.Hosting;
 using Lattice.Node.Standby;
+using Lattice.Node.Withdrawals;
 
 namespace Lattice.Node.LifeCycle;
 
@@ -15,7 +16,10 @@ public sealed class OtherSite(NodeSettings settings, Func<string, IArchiveTarget
 
     private readonly NodeInfo _node = new(settings, TimeProvider.System.GetUtcNow());
 
-    /// <summary>Returns the options with the promotions that the restore replaces. Any other one stops the restored cluster.</summary>
+    /// <summary>
+    /// Returns the options with the withdrawals of the configured archives, and with the promotions that the restore replaces. Any other
+    /// promotion stops the restored cluster.
+    /// </summary>
     /// <param name="restoredFrom">The address of the archive that is restored; null for a backup.</param>
     /// <exception cref="RestoreException">The other site serves, or has taken over and is not to be replaced.</exception>
     public async Task<RestoreOptions> CheckAsync(RestoreOptions options, string? restoredFrom = null)
@@ -29,6 +33,11 @@ public sealed class OtherSite(NodeSettings settings, Func<string, IArchiveTarget
         foreach (string address in new[] { settings.Archive.Target, settings.Standby.Source, restoredFrom ?? "" }.Distinct().Except([""]))
         {
             surveys[address] = await TryReadAsync(address, SourceSurvey.TakeAsync, cause => warn(DescribeUnread(address, cause)));
+        }
+
+        foreach ((string address, SourceSurvey? survey) in surveys)
+        {
+            options = await AddWithdrawalsAsync(options, address, survey?.Timelines ?? []);
         }
 
         SourceSurvey? own = surveys.GetValueOrDefault(settings.Archive.Target);
@@ -75,6 +84,22 @@ public sealed class OtherSite(NodeSettings settings, Func<string, IArchiveTarget
             var source when source == settings.Archive.Target && !StandbyNode.IsDue(_node, new PhysicalDisk()) => "",
             var source => source,
         };
+
+    private async Task<RestoreOptions> AddWithdrawalsAsync(RestoreOptions options, string address, IEnumerable<Timeline> timelines)
+    {
+        IEnumerable<TimelineHeader> own = timelines.Select(t => t.Header).Where(header => header.ClusterName == settings.Cluster.Name);
+        foreach (ulong cluster in own.Select(header => header.ClusterId).Distinct())
+        {
+            ArchivedWithdrawals? found = await TryReadAsync(
+                address,
+                root => ArchivedWithdrawals.ReadAsync(root, cluster),
+                cause => warn($"The revoked tokens and rotated secrets in {address} were not read: {cause}")
+            );
+            options = options.With(found);
+        }
+
+        return options;
+    }
 
     private async Task RequireNoRecentWriteAsync(string address)
     {

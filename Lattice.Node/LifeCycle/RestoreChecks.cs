@@ -49,6 +49,9 @@ internal sealed class RestoreChecks(NodeSettings settings, IDisk disk, RestoreOp
         RequireId(id.ToString("x16", CultureInfo.InvariantCulture), source);
     }
 
+    /// <summary>Whether the data that the node has now is of the backup's cluster.</summary>
+    public bool HasDataOf(BackupManifest manifest) => OwnCluster() == manifest.ClusterId;
+
     private void RequireOwnDirectory()
     {
         if (ReadIdentity() is { Node: var owner } && owner != settings.Node)

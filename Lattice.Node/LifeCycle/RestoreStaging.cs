@@ -27,6 +27,16 @@ internal sealed class RestoreStaging(NodeSettings settings, IDisk disk)
 
     private string Parent => Path.GetDirectoryName(Data) ?? Data;
 
+    /// <summary>Returns the directories with data that earlier restores have kept, including interrupted ones.</summary>
+    public IEnumerable<string> ListFormerData()
+    {
+        string folder = Volume is null ? Parent : Data;
+        return disk
+            .Directories.List(folder)
+            .Select(name => Path.Combine(folder, name))
+            .Where(path => path.StartsWith(FormerPrefix, StringComparison.Ordinal));
+    }
+
     /// <summary>Checks before a start that no restore was cut short, and makes the last one durable.</summary>
     /// <exception cref="NodeStartException">The node would start without the data that an operator meant it to have.</exception>
     public void PrepareStart()

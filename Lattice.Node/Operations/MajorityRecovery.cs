@@ -6,6 +6,7 @@ using Lattice.Core.Replication;
 using Lattice.Core.Upgrade;
 using Lattice.Node.Hosting;
 using Lattice.Node.Peers;
+using Lattice.Node.Withdrawals;
 using Lattice.Protocol.Peers;
 using Lattice.Protocol.Threading;
 
@@ -24,6 +25,7 @@ internal sealed class MajorityRecovery(
     PeerDirectory peers,
     ClusterObserver observer,
     INodeCredentials credentials,
+    WithdrawalExchange withdrawals,
     TimeProvider time
 )
 {
@@ -56,6 +58,11 @@ internal sealed class MajorityRecovery(
     /// <summary>Forces the elections of a confirmed request, if that is necessary. The operation reports whether they succeeded.</summary>
     public async Task PrepareAsync(OperationRequest request)
     {
+        if (request is { Kind: OperationKind.TransferLeadership, IsConfirmed: true })
+        {
+            await withdrawals.BeforeForcedElectionAsync().ConfigureAwait(false);
+        }
+
         // A repeated request may arrive after the election. It has to wait for the membership, too.
         long began = time.GetTimestamp();
         while (request.IsConfirmed && Handles(request) && time.GetElapsedTime(began) < TransferLeadershipOperation.CatchUpTimeout)
@@ -107,10 +114,10 @@ internal sealed class MajorityRecovery(
 
     private IEnumerable<string> FindWarnings()
     {
-        if (credentials.Tokens is not null)
+        if (TokenNames.OfValid(credentials.Tokens ?? [], time.GetUtcNow()) is { Length: > 0 } names)
         {
-            yield return "A token that was revoked or rotated without these nodes becomes valid again. "
-                + "Check 'lattice token list' afterwards, and repeat such changes.";
+            yield return $"These tokens are valid here: {names}. If only the missing nodes know that one was revoked or rotated, it is "
+                + "valid again until one of them returns. Repeat such a change after the election.";
         }
 
         if (self.Archive is not null)

@@ -40,4 +40,7 @@ internal enum PeerRequest : byte
 
     /// <summary>Asks for the id of the receiver's history. Only a node that may go on with its cluster has an answer.</summary>
     History,
+
+    /// <summary>Gives the receiver the sender's withdrawals, and asks for its own.</summary>
+    Withdrawals,
 }

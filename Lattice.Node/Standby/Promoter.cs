@@ -1,6 +1,7 @@
 using Lattice.Archive.Format;
 using Lattice.Archive.Timelines;
 using Lattice.Core.Consensus;
+using Lattice.Node.Withdrawals;
 
 namespace Lattice.Node.Standby;
 
@@ -29,6 +30,7 @@ public sealed class Promoter(ArchiveRoot root, IPromotionSite site, PromotionOpt
     private SourceSurvey _survey = null!;
     private PromotionRequest _request = null!;
     private TimelineTail _tail = null!;
+    private string _validTokens = "";
 
     // The operator has accepted that the writes after this time are lost; null: no loss is accepted.
     private ulong? _acceptedMs;
@@ -37,6 +39,9 @@ public sealed class Promoter(ArchiveRoot root, IPromotionSite site, PromotionOpt
 
     /// <summary>The archive that this site writes as a primary; null if it has none.</summary>
     public OwnArchive? OwnArchive { get; init; }
+
+    /// <summary>Whether the nodes of this site require tokens.</summary>
+    public bool HasTokens { get; init; }
 
     /// <summary>Whether the site was promoted before this run.</summary>
     public bool WasPromoted { get; private set; }
@@ -85,6 +90,7 @@ public sealed class Promoter(ArchiveRoot root, IPromotionSite site, PromotionOpt
     private async Task<TimelineHeader> PromoteAsync(SiteAnswer[] answers, CancellationToken cancellation)
     {
         StandbyStatus[] nodes = PromotionChecks.Require(answers, _survey, options.Source, options.AtMs);
+        _validTokens = nodes.MaxBy(node => node.UntilMs)!.ValidTokens ?? "";
         _request = new PromotionRequest(_survey.NextNumber, [.. nodes.Select(node => node.Self)], options.AtMs, random.NextInt64());
         _tail = new TimelineTail(Current, replayed: nodes.Max(node => node.NextSegment) - 1, mayLackKey: options.AtMs is not null);
         Segment last = await _tail.ReadAsync();
@@ -248,10 +254,26 @@ public sealed class Promoter(ArchiveRoot root, IPromotionSite site, PromotionOpt
                 + "that are lost too: stop it or its clients if you can.";
         await site.ConfirmAsync(
             $"The standby has every write that the primary has acknowledged until {Moment.Text(TimeMargin.PromiseFor(untilMs))}. "
-                + $"Later writes may be lost.{primary}",
+                + $"Later writes may be lost.{primary}{await DescribeTokensAsync(hasPrimaryStopped)}",
             cancellation
         );
         _acceptedMs = untilMs;
+    }
+
+    /// <summary>Returns nothing if the archive has all withdrawals. The promoted nodes take them from there.</summary>
+    private async Task<string> DescribeTokensAsync(bool hasPrimaryStopped)
+    {
+        if (!HasTokens)
+        {
+            return "";
+        }
+
+        bool hasList = (await ArchivedWithdrawals.ReadAsync(root, Current.Header.ClusterId)).List is not null;
+        string tokens = _validTokens.Length == 0 ? "the tokens of the tokens files" : $"{_validTokens}, and those of the tokens files";
+        return hasList && hasPrimaryStopped
+            ? ""
+            : $"\nA token that was revoked or rotated after {(hasList ? "the end of the archive" : "that time")} is valid again. "
+                + $"That may be: {tokens}. Repeat such a change after the promotion.";
     }
 
     private async Task<TimelineHeader> SealAsync(int[] allNodes, CancellationToken cancellation)

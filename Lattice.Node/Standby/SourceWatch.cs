@@ -2,6 +2,7 @@ using Lattice.Archive.Format;
 using Lattice.Archive.Timelines;
 using Lattice.Core.Consensus;
 using Lattice.Node.Hosting;
+using Lattice.Node.Withdrawals;
 
 namespace Lattice.Node.Standby;
 
@@ -23,6 +24,8 @@ internal sealed class SourceWatch(ArchiveRoot root, StandbyPolicy policy, TimePr
 
     /// <summary>Whether a standby has closed the current timeline. It is only known while there is a <see cref="Request"/>.</summary>
     public bool IsClosed { get; private set; }
+
+    public Task<ArchivedWithdrawals> ReadWithdrawalsAsync(ulong cluster) => ArchivedWithdrawals.ReadAsync(root, cluster);
 
     /// <param name="isUnsettled">Whether the node lacks something that only a listing shows.</param>
     public async Task RenewAsync(Member self, bool isUnsettled)

@@ -5,6 +5,7 @@ using Lattice.Core.Histories;
 using Lattice.Core.Replay;
 using Lattice.Core.Snapshots;
 using Lattice.Core.Startup;
+using Lattice.Node.Withdrawals;
 
 namespace Lattice.Node.Standby;
 
@@ -102,6 +103,10 @@ internal sealed class StandbyDirectory(StandbyDevices devices)
         }
     }
 
+    /// <summary>Keeps withdrawals for the node that this standby becomes.</summary>
+    public void Keep(WithdrawalList withdrawals) =>
+        WithdrawalFile.Write(Disk, Data, withdrawals.Union(WithdrawalFile.Read(Disk, Data) ?? WithdrawalList.None));
+
     /// <summary>Makes the state that of a node in the history of the <see cref="StandbyFile.Seal"/>. No engine is open.</summary>
     public void TakeOver()
     {
@@ -134,6 +139,7 @@ internal sealed class StandbyDirectory(StandbyDevices devices)
 
     private static bool Stays(string name) =>
         VolumeSwap.Stays(name)
+        || name == WithdrawalFile.Name
         || name.StartsWith(FormerPrefix, StringComparison.Ordinal)
         || name.StartsWith(FolderName, StringComparison.Ordinal);
 

@@ -10,6 +10,8 @@ using Lattice.Core.Replication;
 using Lattice.Core.Storage;
 using Lattice.Node.Hosting;
 using Lattice.Node.Peers;
+using Lattice.Node.Tokens;
+using Lattice.Node.Withdrawals;
 using Microsoft.Extensions.Logging;
 
 namespace Lattice.Node.Standby;
@@ -28,6 +30,7 @@ public sealed class StandbyNode : IAsyncDisposable
     private IDirectoryLock? _held;
     private volatile StandbyStatus _status = null!;
     private volatile SystemValue _tokens = SystemValue.None;
+    private string _tokenNames = "";
     private string? _haltCause;
     private long? _peersAskedAt;
 
@@ -194,7 +197,7 @@ public sealed class StandbyNode : IAsyncDisposable
     {
         if (_directory.File.Cut is { } cut)
         {
-            return isRenewed ? AwaitSeal(cut, source!.Survey) : Next.Pause;
+            return isRenewed ? await AwaitSealAsync(cut, source!) : Next.Pause;
         }
 
         if (await ArePeersRunningAsync(source?.Survey))
@@ -237,8 +240,9 @@ public sealed class StandbyNode : IAsyncDisposable
     }
 
     /// <summary>The state stays as it is while the command may still write a seal for it.</summary>
-    private Next AwaitSeal(StandbyCut cut, SourceSurvey survey)
+    private async Task<Next> AwaitSealAsync(StandbyCut cut, SourceWatch source)
     {
+        SourceSurvey survey = source.Survey;
         if (survey.NextNumber <= cut.Seal)
         {
             return Next.Pause;
@@ -247,6 +251,11 @@ public sealed class StandbyNode : IAsyncDisposable
         TimelineHeader? header = survey.Timelines.FirstOrDefault(timeline => timeline.Number == cut.Seal)?.Header;
         if (header is { Promotion: not null, History.Branches: [.., var branch] } && branch.Participants.Contains(_directory.File.Self))
         {
+            if ((await source.ReadWithdrawalsAsync(header.ClusterId)).List is { } withdrawals)
+            {
+                _directory.Keep(withdrawals);
+            }
+
             _directory.Save(_directory.File with { Seal = header });
             return Next.TakeOver;
         }
@@ -339,7 +348,11 @@ public sealed class StandbyNode : IAsyncDisposable
             StandbyPhase.Ready => failure,
             _ => failure ?? (source?.Survey is { } survey ? _replica.FindProblem(survey) : null),
         };
-        _tokens = follower?.State.Tokens ?? _tokens;
+        if (follower?.State.Tokens is { } tokens && tokens != _tokens)
+        {
+            (_tokens, _tokenNames) = (tokens, TokenNames.OfValid(ClusterTokens.Decode(tokens.Value).All, _devices.Time.GetUtcNow()));
+        }
+
         _status = new StandbyStatus(file.Self, Policy.Source.Address, Policy.Delay)
         {
             Phase = phase,
@@ -351,6 +364,7 @@ public sealed class StandbyNode : IAsyncDisposable
             LoadedBytes = _replica.LoadedBytes,
             Request = source?.Request,
             Cut = file.Cut,
+            ValidTokens = _tokenNames,
             Problem = problem ?? DescribeFormerData(),
             Obstacle = phase == StandbyPhase.Following ? FindObstacle(source?.Request) : null,
         };

@@ -60,6 +60,9 @@ public sealed record StandbyStatus(Member Self, string Source, TimeSpan Delay)
     /// <summary>Why its state cannot be promoted, with the remedy.</summary>
     public string? Obstacle { get; init; }
 
+    /// <summary>The names of the primary's tokens that are valid in its state; null from versions up to 0.6.0.</summary>
+    public string? ValidTokens { get; init; }
+
     [JsonIgnore]
     public bool IsPromotable => Phase is StandbyPhase.Following or StandbyPhase.Ready && Obstacle is null;
 

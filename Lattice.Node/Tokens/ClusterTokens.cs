@@ -80,26 +80,8 @@ internal sealed record ClusterTokens
 
     /// <summary>Adds the new secret of a token, and sets the end of its former ones, which may be in tokens files.</summary>
     /// <returns>The new tokens; null if the record is full.</returns>
-    public ClusterTokens? WithRotated(TokenRecord successor, IEnumerable<TokenRecord> retired, DateTimeOffset now)
-    {
-        if (With(successor, now) is not { } added)
-        {
-            return null;
-        }
-
-        List<TokenRecord> created = [.. added.Created];
-        List<TokenRecord> ofFiles = [.. added.RevokedOfFiles];
-        foreach (TokenRecord former in retired)
-        {
-            if (!TryRestrict(created, former) && !TryRestrict(ofFiles, former))
-            {
-                ofFiles.Add(former);
-            }
-        }
-
-        ClusterTokens rotated = this with { Created = created, RevokedOfFiles = ofFiles };
-        return created.Count + ofFiles.Count > MaxEntries ? null : rotated.UnlessTooLarge(this);
-    }
+    public ClusterTokens? WithRotated(TokenRecord successor, IEnumerable<TokenRecord> retired, DateTimeOffset now) =>
+        With(successor, now)?.WithRestricted([.. retired], now);
 
     /// <summary>
     /// Adds a token. Revoked and expired tokens of the same name are removed. If the record is full, so are the oldest ones of
@@ -150,6 +132,36 @@ internal sealed record ClusterTokens
         }
 
         return created.Count + revoked.Count > MaxEntries ? null : this with { Created = created, RevokedOfFiles = revoked };
+    }
+
+    /// <summary>Takes over the revocations, ends and lower rights of tokens, which may be in tokens files.</summary>
+    /// <returns>The new tokens; null if the record is full.</returns>
+    public ClusterTokens? WithRestricted(IReadOnlyList<TokenRecord> tokens, DateTimeOffset now)
+    {
+        List<TokenRecord> created = [.. Created];
+        List<TokenRecord> ofFiles = [.. RevokedOfFiles];
+        foreach (TokenRecord token in tokens.Where(t => t.RevokedAt is null))
+        {
+            if (!TryRestrict(created, token) && !TryRestrict(ofFiles, token))
+            {
+                ofFiles.Add(token);
+            }
+        }
+
+        ClusterTokens restricted = this with { Created = created, RevokedOfFiles = ofFiles };
+        return created.Count + ofFiles.Count > MaxEntries
+            ? null
+            : restricted.UnlessTooLarge(this)?.WithRevoked(tokens.Where(t => t.RevokedAt is not null), now);
+    }
+
+    /// <summary>Returns the tokens that a file revokes and the cluster does not, and the secrets that it has rotated them to.</summary>
+    public IReadOnlyList<TokenRecord> FindRevokedOnlyIn(IEnumerable<TokenRecord> file)
+    {
+        HashSet<string> revoked = [.. All.Where(t => t.RevokedAt is not null).Select(t => t.Hash)];
+        TokenRecord[] ofFile = [.. file.Where(t => t.RevokedAt is not null && !revoked.Contains(t.Hash))];
+        HashSet<string> rotated = [.. ofFile.IntersectBy(RevokedOfFiles.Select(t => t.Hash), t => t.Hash).Select(t => t.Name)];
+        IEnumerable<TokenRecord> successors = Created.Where(t => t.RevokedAt is null && rotated.Contains(t.Name));
+        return [.. ofFile.UnionBy(successors, t => t.Hash)];
     }
 
     /// <summary>Without grants and quotas, a revocation fits into the record, and can be written at every feature level.</summary>

@@ -7,6 +7,8 @@ using Lattice.Node.Hosting;
 using Lattice.Node.Operations;
 using Lattice.Node.Peers;
 using Lattice.Node.Routing;
+using Lattice.Node.Withdrawals;
+using Lattice.Protocol.Threading;
 
 namespace Lattice.Node.Tokens;
 
@@ -20,6 +22,8 @@ internal sealed class TokenService(
     PeerDirectory peers,
     MemberDirectory members,
     AuditTrail audit,
+    NodeWithdrawals withdrawals,
+    WithdrawalRecorder recorder,
     TimeProvider time
 )
 {
@@ -28,6 +32,7 @@ internal sealed class TokenService(
 
     private static readonly TimeSpan ChangeTimeout = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan AppliedTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan SaveTimeout = TimeSpan.FromSeconds(1);
 
     public async Task<TokenReply> ListAsync() => GetUnsupportedReply() ?? new TokenReply { Tokens = await collector.AskAsync() };
 
@@ -186,6 +191,7 @@ internal sealed class TokenService(
     /// <param name="change">Computes the new tokens. Returns the same object if nothing changes, and null if the record is full.</param>
     private async Task<TokenReply> ChangeAsync(string what, string who, Func<ClusterTokens, ClusterTokens?> change)
     {
+        await recorder.RecordAsync();
         bool isFull = false;
         bool isChanged = false;
         string? failure = await records.ChangeAsync(
@@ -220,7 +226,11 @@ internal sealed class TokenService(
             _ = audit.NoteAsync(new AuditEvent(time.GetUtcNow(), who, what, "done", "", Guid.Empty));
         }
 
-        return new TokenReply { UnconfirmedNodes = await WaitUntilAppliedAsync() };
+        int[] unconfirmed = await WaitUntilAppliedAsync();
+
+        // The operator may stop and restore the cluster at once. The other nodes save the withdrawal within a second.
+        await Task.Run(withdrawals.Save).WaitAtMostAsync(SaveTimeout, time, CancellationToken.None);
+        return new TokenReply { UnconfirmedNodes = unconfirmed };
     }
 
     /// <summary>

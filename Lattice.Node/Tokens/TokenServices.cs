@@ -8,6 +8,7 @@ internal static class TokenServices
         services
             .AddSingleton<TokenCollector>()
             .AddSingleton<TokenService>()
+            .AddSingleton<WithdrawalRecorder>()
             .AddSingleton<ProtectionGuard>()
             .AddHostedService<ProtectionRecorder>();
 }

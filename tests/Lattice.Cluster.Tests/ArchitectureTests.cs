@@ -40,8 +40,8 @@ public sealed class ArchitectureTests
             + "Reports Catalog Replication Startup Histories Sharding Groups Maintenance Monitoring Hosting Investigation Replay",
         ["Lattice.Archive"] = "Targets Format Timelines Replay Backups",
         ["Lattice.Node"] =
-            "Balancing Settings Hosting Peers Telemetry Routing Compatibility Verifiers Status Operations Backup Archiving Tokens Usage "
-            + "Calls Admission Applications Divergences Standby LifeCycle",
+            "Balancing Settings Hosting Peers Withdrawals Telemetry Routing Compatibility Verifiers Status Operations Backup Archiving "
+            + "Tokens Usage Calls Admission Applications Divergences Standby LifeCycle",
         ["Lattice.Grains.Abstractions"] = "Access Connections Compatibility",
         ["Lattice.Grains"] = "Placement",
         ["Lattice.Etcd"] = "Mvcc Snapshots Storage Keys Sequencing Services Transport Hosting",

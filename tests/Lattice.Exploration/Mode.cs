@@ -20,6 +20,8 @@ internal sealed record Mode(string Name, string Project, string[] Arguments, int
 
     public static Mode Standby { get; } = new("standby", NodeProject, ["--standby"], 10);
 
+    public static Mode Withdrawals { get; } = new("withdrawals", NodeProject, ["--withdrawals"], 30);
+
     public static Mode Scale { get; } = new("scale", NodeProject, ["--scale", "18"], 1);
 
     public static IReadOnlyList<Mode> All { get; } =
@@ -32,6 +34,7 @@ internal sealed record Mode(string Name, string Project, string[] Arguments, int
         ArchiveLife,
         Disasters,
         Standby,
+        Withdrawals,
         Scale,
     ];
 

@@ -4,6 +4,7 @@ using Lattice.NodeSimulation.Archives.Life;
 using Lattice.NodeSimulation.Disasters;
 using Lattice.NodeSimulation.Scale;
 using Lattice.NodeSimulation.Standbys;
+using Lattice.NodeSimulation.Withdrawals;
 using Lattice.Simulation;
 using Lattice.Simulation.CommandLine;
 
@@ -22,6 +23,7 @@ Option<bool> life = new("--archive-life") { Description = "Runs 60 days of an ar
 Option<bool> disasters = new("--disasters") { Description = "Runs forced elections instead, after which the lost nodes return." };
 
 Option<bool> standby = new("--standby") { Description = "Runs a primary and its standbys instead, which take over from each other." };
+Option<bool> withdrawals = new("--withdrawals") { Description = "Runs recoveries instead, before which tokens were withdrawn." };
 Option<int> scale = new("--scale") { Description = "Runs a cluster of this many nodes instead, in three zones, with ten groups each." };
 scale.Validators.Add(result =>
 {
@@ -43,6 +45,7 @@ RootCommand root = new("Runs one cluster of whole nodes per seed, with an operat
     life,
     disasters,
     standby,
+    withdrawals,
     scale,
 };
 root.SetAction(result =>
@@ -52,13 +55,16 @@ root.SetAction(result =>
             Project = "Lattice.NodeSimulation",
             Arguments =
                 string.Concat(
-                    ((Option<bool>[])[archive, life, disasters, standby]).Where(result.GetValue).Select(option => $" {option.Name}")
+                    ((Option<bool>[])[archive, life, disasters, standby, withdrawals])
+                        .Where(result.GetValue)
+                        .Select(option => $" {option.Name}")
                 ) + (result.GetValue(scale) > 0 ? $" --scale {result.GetValue(scale)}" : ""),
             Execute = options =>
                 result.GetValue(scale) > 0 ? new ScaleRun(result.GetValue(scale), options).Execute()
                 : result.GetValue(life) ? ArchiveLife.Execute(options)
                 : result.GetValue(disasters) ? DisasterRun.Execute(options)
                 : result.GetValue(standby) ? StandbyRun.Execute(options)
+                : result.GetValue(withdrawals) ? WithdrawalRun.Execute(options)
                 : NodeRun.Execute(options, result.GetValue(archive)),
             Seeds = seeds.SeedsOf(result),
             ReportsEachSeed = seeds.ReportsEachSeed(result),

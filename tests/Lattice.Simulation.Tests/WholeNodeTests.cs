@@ -109,6 +109,16 @@ public sealed class WholeNodeTests
         Assert.All(cases, name => Assert.Contains($"histories: {name}", output, StringComparison.Ordinal));
     }
 
+    [Fact]
+    [Full(Part.Simulator)]
+    public async Task No_recovery_brings_a_withdrawn_token_back()
+    {
+        string output = await PassAsync(SeedBatch.OfRange(Mode.Withdrawals, first: 1, count: 20));
+
+        string[] cases = ["RestoreWithFormerData", "RestoreWithArchive", "ElectionWithArchive", "ElectionWithReturningNode", "Promotion"];
+        Assert.All(cases, name => Assert.Contains($"withdrawals: {name}", output, StringComparison.Ordinal));
+    }
+
     [Theory]
     [InlineData("no node has kept a copy")]
     [InlineData("knew of the new history")]

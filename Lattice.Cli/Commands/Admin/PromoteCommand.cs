@@ -54,11 +54,6 @@ internal static class PromoteCommand
                     cancellation
                 );
                 await shell.Out.WriteLineAsync(Describe(seal, options));
-                if (!seal.Promotion!.IsComplete && settings.Security.TokensFile.Length > 0)
-                {
-                    await shell.Error.WriteLineAsync("lattice: If you have revoked or rotated a token after that time, do that again.");
-                }
-
                 return await AwaitLeadersAsync(shell, location, cancellation);
             }
         );
@@ -92,6 +87,7 @@ internal static class PromoteCommand
             var promoter = new Promoter(RootOf(source, settings.Standby.KeyFile), site, options, TimeProvider.System, Random.Shared)
             {
                 OwnArchive = own is null ? null : new OwnArchive(RootOf(own, settings.Archive.KeyFile), TimeProvider.System),
+                HasTokens = settings.Security.TokensFile.Length > 0,
             };
             TimelineHeader seal = await promoter.RunAsync(cancellation);
             if (promoter.WasPromoted)

@@ -16,6 +16,7 @@ using Lattice.Node.LifeCycle;
 using Lattice.Node.Operations;
 using Lattice.Node.Peers;
 using Lattice.Node.Verifiers;
+using Lattice.Node.Withdrawals;
 using Lattice.Protocol.Calls;
 using Lattice.Protocol.Peers;
 using Microsoft.Extensions.DependencyInjection;
@@ -144,6 +145,7 @@ internal sealed class SimulatedNode : IHostApplicationLifetime, IFailureDetector
     private async Task RunAsync(Task serving)
     {
         Host.Layer = Get<SimulatedEtcdHost>();
+        _ = _silos.Cluster.Spawn(Get<WithdrawalExchange>().BeforeStartAsync);
         _ = Get<HistoryWatch>().LookBeforeFirstWriteAsync(CancellationToken.None);
         foreach (IHostedService service in Get<IEnumerable<IHostedService>>().Append(Get<Archiver>()))
         {

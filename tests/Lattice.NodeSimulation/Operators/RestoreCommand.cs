@@ -2,6 +2,7 @@ using Lattice.Archive.Backups;
 using Lattice.Core.Snapshots;
 using Lattice.Core.Startup;
 using Lattice.Node.LifeCycle;
+using Lattice.Node.Withdrawals;
 using Lattice.NodeSimulation.Nodes;
 using Lattice.Simulation.Disk;
 
@@ -12,6 +13,9 @@ internal sealed class RestoreCommand(Silos silos, SeededRandom random)
 {
     // More than the disk operations of a restore.
     private const int MostOperations = 90;
+
+    /// <summary>What the command has read in the archive; null: nothing.</summary>
+    public ArchivedWithdrawals? Archived { get; init; }
 
     /// <summary>Repeats the command until it reports success.</summary>
     public void Run(Machine machine, BackupFile backup, bool force = false)
@@ -91,7 +95,12 @@ internal sealed class RestoreCommand(Silos silos, SeededRandom random)
 
         try
         {
-            lifeCycle.Restore(backup, new RestoreOptions(OperatorConsole.Who, force), progress: null, CancellationToken.None);
+            lifeCycle.Restore(
+                backup,
+                new RestoreOptions(OperatorConsole.Who, force).With(Archived),
+                progress: null,
+                CancellationToken.None
+            );
         }
         finally
         {

@@ -28,12 +28,14 @@ internal sealed class Region
         SimulatedBucket target,
         ArchiveKeys keys,
         StandbyDefects defects,
-        SeededRandom random
+        SeededRandom random,
+        SimulatedTokens? tokens = null
     )
     {
         (Name, Cluster, Target, Keys, _defects, _random) = (name, cluster, target, keys, defects, random);
         Silos = new Silos(cluster, random.Fork())
         {
+            Tokens = tokens,
             Archive = process => PolicyOf(Target, BucketCaller.Of(process), defects.OfPrimary),
             Standby = process => StandbyPolicyOf(BucketCaller.Of(process), defects.OfPrimary),
         };

@@ -1,0 +1,116 @@
+using Lattice.Core.Hosting;
+using Lattice.Node.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Lattice.Node.Withdrawals;
+
+/// <summary>The withdrawals that this node knows: from its file, its own state, its peers and the archives. Thread-safe.</summary>
+internal sealed partial class NodeWithdrawals
+{
+    private readonly NodeInfo _node;
+    private readonly ReplicaHost _host;
+    private readonly IWithdrawalSource[] _sources;
+    private readonly ILogger<NodeWithdrawals> _logger;
+    private readonly Lock _change = new();
+
+    // A lock of its own, so that a slow disk delays no change.
+    private readonly Lock _saving = new();
+    private volatile WithdrawalList _current;
+    private volatile int _lessons;
+    private WithdrawalList? _saved;
+    private bool _hasSaveFailed;
+
+    public NodeWithdrawals(NodeInfo node, ReplicaHost host, IEnumerable<IWithdrawalSource> sources, ILogger<NodeWithdrawals> logger)
+    {
+        (_node, _host, _sources, _logger) = (node, host, [.. sources], logger);
+        _saved = IsUsed ? TryRead() : null;
+        _current = _saved ?? WithdrawalList.None;
+    }
+
+    /// <summary>False if nothing can be withdrawn on this node.</summary>
+    public bool IsUsed => _sources.Length > 0;
+
+    /// <summary>The same object until it changes. It may lack the latest withdrawals of the node's own state.</summary>
+    public WithdrawalList Current => _current;
+
+    /// <summary>Grows whenever a peer or an archive has added a withdrawal.</summary>
+    public int Lessons => _lessons;
+
+    /// <summary>Adds the withdrawals of the node's own state, and returns all.</summary>
+    public WithdrawalList Renew()
+    {
+        lock (_change)
+        {
+            return _current = _current.With(_sources.SelectMany(source => source.FindNew()));
+        }
+    }
+
+    /// <summary>Adds the list of a peer or an archive, and returns all.</summary>
+    public WithdrawalList Learn(WithdrawalList other)
+    {
+        lock (_change)
+        {
+            WithdrawalList known = Renew();
+            _current = known.Union(other);
+            _lessons += _current == known ? 0 : 1;
+            return _current;
+        }
+    }
+
+    /// <summary>Writes the file if it lacks something. After a failure, the next call tries again.</summary>
+    public void Save()
+    {
+        lock (_saving)
+        {
+            WithdrawalList list = Renew();
+
+            // A restore trusts the file to be complete, which an empty node cannot promise.
+            if (!IsUsed || list == _saved || !_host.Catalog.IsBootstrapped)
+            {
+                return;
+            }
+
+            try
+            {
+                WithdrawalFile.Write(_host.Disk, _node.DataDirectory, list);
+                (_saved, _hasSaveFailed) = (list, false);
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                LogNotSaved(_hasSaveFailed ? LogLevel.Debug : LogLevel.Warning, e.Message);
+                _hasSaveFailed = true;
+            }
+        }
+    }
+
+    private WithdrawalList? TryRead()
+    {
+        string path = Path.Combine(_node.DataDirectory, WithdrawalFile.Name);
+        try
+        {
+            WithdrawalList? list = WithdrawalFile.Read(_host.Disk, _node.DataDirectory);
+            if (list is null && _host.Disk.Exists(path))
+            {
+                LogNotRead(path, "It is damaged.");
+            }
+
+            return list;
+        }
+        catch (IOException e)
+        {
+            LogNotRead(path, e.Message);
+            return null;
+        }
+    }
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "{Path} cannot be read. The node collects the revoked tokens anew, from its data and its peers. {Reason}"
+    )]
+    private partial void LogNotRead(string path, string reason);
+
+    [LoggerMessage(
+        Message = "The list of revoked tokens and rotated secrets cannot be saved for a restore. The node tries again: {Reason}"
+    )]
+    private partial void LogNotSaved(LogLevel level, string reason);
+}

@@ -1,0 +1,30 @@
+using Lattice.Grains.Access;
+
+namespace Lattice.Node.Withdrawals;
+
+/// <summary>Something that an operator has taken back, and that no recovery may bring back. It is named by a hash.</summary>
+/// <param name="Kind">A text, so that a node passes on the kinds of later versions.</param>
+/// <param name="Hash">SHA-256 in lower-case hexadecimal digits.</param>
+/// <param name="At">When it takes effect.</param>
+internal sealed record Withdrawal(string Kind, string Hash, DateTimeOffset At)
+{
+    public const string RevokedToken = "revoked";
+    public const string RotatedSecret = "rotated";
+    public const string ChangedRights = "changed";
+
+    /// <summary>For <see cref="ChangedRights"/>: the token after the change.</summary>
+    public TokenRecord? Rights { get; init; }
+
+    /// <summary>For <see cref="ChangedRights"/>: the revision of the cluster's tokens that has these rights.</summary>
+    public ulong Revision { get; init; }
+
+    /// <summary>Decides between two entries of the same kind and hash, on every node alike.</summary>
+    public bool Replaces(Withdrawal other) => Revision == other.Revision ? At < other.At : Revision > other.Revision;
+}
+
+/// <summary>Finds withdrawals in the state that this node has applied.</summary>
+internal interface IWithdrawalSource
+{
+    /// <summary>Returns at least those since the last call. It is called often, by one thread at a time.</summary>
+    IEnumerable<Withdrawal> FindNew();
+}

@@ -1,0 +1,97 @@
+using Lattice.Archive.Format;
+using Lattice.Archive.Targets;
+using Lattice.Archive.Timelines;
+using Lattice.Core.Catalog;
+using Lattice.Grains.Access;
+using Lattice.Node.Admission;
+using Lattice.Node.LifeCycle;
+using Lattice.Node.Tokens;
+using Lattice.Node.Withdrawals;
+
+namespace Lattice.Cluster.Tests.Security;
+
+/// <summary>The list of withdrawals. The simulation of whole nodes runs the recoveries themselves.</summary>
+public sealed class WithdrawalTests
+{
+    private static readonly DateTimeOffset Now = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+    [Fact]
+    public void Lists_unite_to_the_earliest_end_in_any_order_and_keep_unknown_kinds()
+    {
+        WithdrawalList one = ListOf(Of(Withdrawal.RotatedSecret, "shop", Now), Of("of a later version", "grain", Now));
+        WithdrawalList other = ListOf(Of(Withdrawal.RotatedSecret, "shop", Now.AddDays(1)), Of(Withdrawal.RevokedToken, "bank", Now));
+
+        WithdrawalList united = WithdrawalList.Decode(one.Union(other).Encode());
+
+        Assert.Equal(other.Union(one).Encode(), united.Encode());
+        Assert.Equal((3, Now), (united.Count, united.Restrict(Token("shop"), revision: 1).ExpiresAt));
+        Assert.Same(united, united.Union(other));
+    }
+
+    [Fact]
+    public void A_full_list_forgets_its_oldest_entries_and_says_until_when()
+    {
+        Withdrawal[] all = [.. Enumerable.Range(0, 10_000).Select(i => Of(Withdrawal.RevokedToken, $"{i}", Now.AddSeconds(i)))];
+
+        WithdrawalList list = ListOf(all);
+
+        Assert.InRange(list.Count, 7_500, all.Length - 1);
+        Assert.Equal(all[^(list.Count + 1)].At, list.ForgottenUntil);
+        Assert.Same(list, list.With(all));
+    }
+
+    [Fact]
+    public void Narrowed_rights_apply_to_earlier_revisions_only()
+    {
+        TokenRecord wide = Token("shop") with { Certificate = "shop" };
+        TokenRecord narrow = Token("shop") with { Role = LatticeRole.None, Grants = [new Grant(LatticeRole.Read, "shop/")] };
+        Withdrawal change = Of(Withdrawal.ChangedRights, "shop", Now) with { Rights = narrow, Revision = 7 };
+        WithdrawalList list = WithdrawalList.Decode(ListOf(change).Encode());
+
+        Assert.Equal("--allow read:shop/", list.Restrict(wide, revision: 6).DescribeOptions());
+        Assert.Same(wide, list.Restrict(wide, revision: 8));
+    }
+
+    [Fact]
+    public void A_restore_names_the_tokens_that_stay_valid_and_those_that_need_a_new_secret()
+    {
+        var backup = new ClusterTokens { Created = [Token("kept"), Token("rotated"), Token("in-file"), Token("root", LatticeRole.Admin)] };
+        WithdrawalList carried = ListOf(Of(Withdrawal.RotatedSecret, "rotated", Now), Of(Withdrawal.RevokedToken, "root", Now));
+
+        var tokens = new RestoredTokens(new SystemValue(1, backup.Encode()), [Token("in-file") with { RevokedAt = Now }], carried, Now);
+
+        Assert.StartsWith("These tokens are valid after the restore: kept. ", tokens.DescribeValid(Now, false), StringComparison.Ordinal);
+        Assert.NotNull(tokens.Withdrawals.Find(Withdrawal.RevokedToken, AccessToken.HashOf("in-file")));
+        Assert.Collection(
+            tokens.DescribeMissingSecrets(),
+            text => Assert.Contains("restored moment: rotated. ", text, StringComparison.Ordinal),
+            text => Assert.Contains("lattice token create NAME --role admin", text, StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
+    public async Task An_archive_with_a_key_accepts_no_list_that_was_written_without_it()
+    {
+        using var folder = new TestFolder();
+        using IArchiveTarget target = TargetAddress.Open(folder.Path);
+        var store = new ObjectStore(target, TimeProvider.System, CancellationToken.None);
+        var keys = new ArchiveKeys([new byte[ArchiveKeys.KeyBytes]]);
+        var root = new ArchiveRoot(store, () => keys);
+        await root.WithdrawalsOf(cluster: 1).CreateAsync(1, ListOf(Of(Withdrawal.RevokedToken, "shop", Now)).Encode());
+        await new ArchiveRoot(store, () => ArchiveKeys.None)
+            .WithdrawalsOf(cluster: 1)
+            .CreateAsync(2, ListOf(Of(Withdrawal.RevokedToken, "operator", Now)).Encode());
+
+        WithdrawalList found = (await ArchivedWithdrawals.ReadAsync(root, cluster: 1)).List!;
+
+        Assert.NotNull(found.Restrict(Token("shop"), revision: 1).RevokedAt);
+        Assert.Null(found.Restrict(Token("operator"), revision: 1).RevokedAt);
+    }
+
+    private static TokenRecord Token(string name, LatticeRole role = LatticeRole.Write) =>
+        new(name, role, AccessToken.HashOf(name), Now.AddDays(-1), ExpiresAt: null, RevokedAt: null);
+
+    private static Withdrawal Of(string kind, string name, DateTimeOffset at) => new(kind, AccessToken.HashOf(name), at);
+
+    private static WithdrawalList ListOf(params Withdrawal[] entries) => WithdrawalList.None.With(entries);
+}
