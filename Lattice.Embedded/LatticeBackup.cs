@@ -8,6 +8,7 @@ using Lattice.Node.LifeCycle;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Embedding;
 using Lattice.Silo.Hosting;
+using Lattice.Silo.Security;
 
 namespace Lattice.Silo;
 
@@ -87,6 +88,7 @@ public static class LatticeBackup
         var restore = new RestoreOptions(Who, options.Force, options.NewMembers || options.Copy, options.Copy)
         {
             ReplacesPromoted = options.ReplacePromoted,
+            FileTokens = settings.Security.TokensFile is { Length: > 0 } tokens ? new TokenFile(tokens).Read() : [],
         };
         return Task.Run(RunAsync, cancellation);
 
@@ -148,6 +150,9 @@ public sealed class LatticeRestoreResult
     /// <summary>The directory that keeps the node's former data until you delete it; null if the node had none.</summary>
     public string? FormerData { get; }
 
-    /// <summary>What the backup lacks or may lack, and settings that the node lacks for it. Empty if all is well.</summary>
+    /// <summary>
+    /// What the backup lacks or may lack, settings that the node lacks for it, and tokens that may have been revoked since. Empty if all is
+    /// well.
+    /// </summary>
     public IReadOnlyList<string> Warnings { get; }
 }
