@@ -110,7 +110,7 @@ public static class SiloBuilderExtensions
     internal static ISiloBuilder AddNode(this ISiloBuilder silo, NodeSettings settings, IServerFeatures server)
     {
         PortGuards.Configure(silo);
-        SecurityWiring.Configure(silo, settings.Security);
+        SecurityWiring.Configure(silo, settings);
         silo.Services.AddLatticeNode().AddSingleton<NodeInProcess>();
         silo.AddLatticeGrains();
         PeerWiring.Configure(silo);

@@ -136,6 +136,11 @@ public static class LatticeServer
     {
         try
         {
+            if (Exposure.FindRefusal(settings) is { } refusal)
+            {
+                throw new NodeStartException($"{refusal} Its configuration is {settings.File}. Nothing was changed.");
+            }
+
             PortCheck.Run(settings, errors, cancellation);
             WebApplication app = await PrepareAfterStandbyAsync(settings, process, cancellation).ConfigureAwait(false);
             int exitCode = await RunAsync(settings, app, process, errors, cancellation).ConfigureAwait(false);

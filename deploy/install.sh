@@ -67,7 +67,7 @@ if [[ -z $root ]]; then
     getent passwd lattice > /dev/null || run useradd --system --gid lattice --home-dir /var/lib/lattice --no-create-home --shell /usr/sbin/nologin lattice
     # Files that root makes in it belong to the group, so that the service may read them.
     run install -d -m 2750 -o root -g lattice /etc/lattice
-    # Who installs it operates it: the commands read the addresses in /etc/lattice.
+    # Who installs it operates it: the commands read the addresses and the token in /etc/lattice.
     [[ -z ${SUDO_USER:-} || $SUDO_USER == root ]] || run usermod -aG lattice "$SUDO_USER"
 else
     run install -d -m 0750 "$root/etc/lattice"
@@ -87,11 +87,11 @@ put 0644 "$here/logrotate/lattice" /etc/logrotate.d/lattice
 
 $dry_run && exit 0
 cat <<'END'
-Installed. Members of the group 'lattice' may use the commands without sudo (usermod -aG lattice USER, then log in again).
-Next, for node N of this machine:
-  lattice config generate N /etc/lattice/nodeN.toml --peer 1=HOST:PORT --peer 2=HOST:PORT --peer 3=HOST:PORT
-Tokens, TLS and the cluster's secret: docs/operations/security.md. Then:
+Installed. Next, once for the whole cluster, create the credentials and the configuration of all hosts:
+  lattice cert init /root/lattice-setup --peer 1=HOST:5001 --peer 2=HOST:5001 --peer 3=HOST:5001
+Copy this host's files to /etc/lattice, as that command says (docs/operations/security.md). Then, for node N of this machine:
   systemctl enable --now lattice@N
+Members of the group 'lattice' may then use the commands without sudo (usermod -aG lattice USER, then log in again).
 On one machine:
   systemctl enable --now lattice-health-check.timer lattice-weekly-maintenance.timer
 END

@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using Lattice.Grains.Access;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Security;
+using static Lattice.Cli.Configuration.HostCredentials;
 
 namespace Lattice.Cli.Certificates;
 
@@ -13,17 +14,9 @@ namespace Lattice.Cli.Certificates;
 /// <param name="aliases">Further names of every node, such as that of a load balancer.</param>
 internal sealed class ClusterSetup(SetupFolder folder, LatticePaths paths, int days, IReadOnlyList<string> aliases)
 {
-    private const string SecretFile = "cluster.secret";
-    private const string TokensFile = "tokens.json";
-    private const string OperatorTokenFile = "operator.token";
-    private const int FirstMetricsPort = 9001;
-    private const int FirstHealthPort = 9101;
-
     private static readonly string[] SharedFiles = [SecretFile, TokensFile, OperatorTokenFile];
 
     private readonly DateTimeOffset _now = DateTimeOffset.UtcNow;
-
-    public static string HostOf(PeerSettings peer) => HostPort.Parse(peer.Address).Host;
 
     /// <summary>Creates the authority, and a folder for each host.</summary>
     public void CreateHosts(IReadOnlyList<PeerSettings> peers)
@@ -108,7 +101,7 @@ internal sealed class ClusterSetup(SetupFolder folder, LatticePaths paths, int d
         IEnumerable<PeerSettings> own = peers.Where(peer => HostOf(peer).Equals(host, StringComparison.OrdinalIgnoreCase));
         List<(string Name, string Content)> files =
         [
-            .. own.Select((peer, place) => ($"node{peer.Id}.toml", Configure(peer, place, peers))),
+            .. own.Select(peer => ($"node{peer.Id}.toml", Configure(peer, peers))),
             .. SharedFiles.Select(name => (name, File.ReadAllText(Path.Combine(sharedFrom, name)))),
         ];
 
@@ -116,23 +109,9 @@ internal sealed class ClusterSetup(SetupFolder folder, LatticePaths paths, int d
         files.ForEach(file => SetupFolder.Write(Path.Combine(target, file.Name), file.Content));
     }
 
-    /// <param name="node">The node.</param>
-    /// <param name="place">Its place among the nodes of its host, from 0.</param>
-    /// <param name="peers">All nodes.</param>
-    private string Configure(PeerSettings node, int place, IReadOnlyList<PeerSettings> peers)
+    private string Configure(PeerSettings node, IReadOnlyList<PeerSettings> peers)
     {
-        var values = new Dictionary<string, object>(StringComparer.Ordinal)
-        {
-            ["security.tokens_file"] = OnHost(TokensFile),
-            ["security.operator_token_file"] = OnHost(OperatorTokenFile),
-            ["security.cluster_secret_file"] = OnHost(SecretFile),
-            ["security.tls_certificate"] = OnHost(SetupFolder.CertificateFile),
-            ["security.tls_key"] = OnHost(SetupFolder.KeyFile),
-            ["security.tls_ca"] = OnHost(SetupFolder.AuthorityFile),
-            ["security.http"] = "tls",
-            ["metrics.address"] = HostPort.Format(HostOf(node), FirstMetricsPort + place),
-            ["metrics.health_address"] = HostPort.Format(HostOf(node), FirstHealthPort + place),
-        };
+        Dictionary<string, object> values = ValuesOf(AllIn(paths.ConfigurationDirectory), node.Id, peers);
         string text = SettingsTemplate.Generate(node.Id, peers, membership: null, paths, values);
         if (SettingsFile.Parse(text, $"node{node.Id}.toml", node.Id, paths).Errors is [_, ..] errors)
         {
@@ -141,6 +120,4 @@ internal sealed class ClusterSetup(SetupFolder folder, LatticePaths paths, int d
 
         return text;
     }
-
-    private string OnHost(string name) => Path.Combine(paths.ConfigurationDirectory, name);
 }

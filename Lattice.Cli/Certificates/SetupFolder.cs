@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Lattice.Core.Disk;
+using static Lattice.Cli.Configuration.HostCredentials;
 
 namespace Lattice.Cli.Certificates;
 
@@ -10,10 +11,6 @@ namespace Lattice.Cli.Certificates;
 /// </summary>
 internal sealed class SetupFolder(string root)
 {
-    public const string CertificateFile = "tls.crt";
-    public const string KeyFile = "tls.key";
-    public const string AuthorityFile = "ca.crt";
-
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     public string Root => root;

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Security.Cryptography.X509Certificates;
 using Lattice.Cli.Certificates;
 using Lattice.Cli.Cluster;
+using Lattice.Cli.Configuration;
 using Lattice.Grains.Access;
 using Lattice.Silo.Configuration;
 
@@ -64,7 +65,7 @@ internal static class CertCommand
             shell.Out.WriteLine(
                 $"Created the files of node {node.Id}. Copy them, start the node, and add it with 'lattice admin add-node':"
             );
-            CertInitCommand.PrintCopyCommands(shell, folder, [ClusterSetup.HostOf(node)]);
+            CertInitCommand.PrintCopyCommands(shell, folder, [HostCredentials.HostOf(node)]);
             return ExitCodes.Success;
         });
         return command;
@@ -95,7 +96,7 @@ internal static class CertCommand
             using var added = Authority.Create(DateTimeOffset.UtcNow);
             folder.WriteAuthorities(added, trusted);
             shell.Out.WriteLine(
-                $"Added '{added.Certificate.Subject}'. Copy {SetupFolder.AuthorityFile} to all hosts and clients. "
+                $"Added '{added.Certificate.Subject}'. Copy {HostCredentials.AuthorityFile} to all hosts and clients. "
                     + "Only then run 'lattice cert renew': a node or client without that file rejects the new certificates."
             );
             return ExitCodes.Success;
@@ -138,9 +139,9 @@ internal static class CertCommand
         IssuedCertificate issued = authority.Issue(CertificateHolder.OfClient(name), DateTimeOffset.UtcNow, days);
         SetupFolder.CreateWhole(holder, draft => folder.WriteCertificate(draft, issued));
         shell.Out.WriteLine($"Created {holder}. An application passes its files as LatticeClientOptions.Tls, and commands with:");
-        shell.Out.WriteLine($"  export {ClientCertificate.CertificateVariable}={Path.Combine(holder, SetupFolder.CertificateFile)}");
-        shell.Out.WriteLine($"  export {ClientCertificate.KeyVariable}={Path.Combine(holder, SetupFolder.KeyFile)}");
-        shell.Out.WriteLine($"  export {ClientCertificate.AuthorityVariable}={Path.Combine(holder, SetupFolder.AuthorityFile)}");
+        shell.Out.WriteLine($"  export {ClientCertificate.CertificateVariable}={Path.Combine(holder, HostCredentials.CertificateFile)}");
+        shell.Out.WriteLine($"  export {ClientCertificate.KeyVariable}={Path.Combine(holder, HostCredentials.KeyFile)}");
+        shell.Out.WriteLine($"  export {ClientCertificate.AuthorityVariable}={Path.Combine(holder, HostCredentials.AuthorityFile)}");
     }
 
     private static void Renew(Shell shell, SetupFolder folder, string[] names, int days)
@@ -163,7 +164,9 @@ internal static class CertCommand
             shell.Out.WriteLine(FormattableString.Invariant($"Renewed {path}, until {now.AddDays(days):yyyy-MM-dd}."));
         }
 
-        shell.Out.WriteLine($"Copy {SetupFolder.CertificateFile} and {SetupFolder.KeyFile} to their holders. Nodes need no restart.");
+        shell.Out.WriteLine(
+            $"Copy {HostCredentials.CertificateFile} and {HostCredentials.KeyFile} to their holders. Nodes need no restart."
+        );
     }
 
     private static void RemoveFormerAuthorities(Shell shell, SetupFolder folder)
@@ -182,7 +185,7 @@ internal static class CertCommand
         folder.WriteAuthorities(authority, others: []);
         shell.Out.WriteLine(
             $"Only '{authority.Certificate.Subject}' is left. "
-                + $"When all hosts and clients have their renewed certificates, copy {SetupFolder.AuthorityFile} to them."
+                + $"When all hosts and clients have their renewed certificates, copy {HostCredentials.AuthorityFile} to them."
         );
     }
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Lattice.Cli.Certificates;
+using Lattice.Cli.Configuration;
 using Lattice.Silo.Configuration;
 
 namespace Lattice.Cli.Commands;
@@ -61,7 +62,7 @@ internal static class CertInitCommand
                 PeerSettings[] nodes = [.. parsed.GetRequiredValue(peers).Select(CertOptions.ParsePeer)];
                 CreateWhole(target, draft => SetupIn(draft).CreateHosts(nodes));
                 shell.Out.WriteLine($"Created {target.Root}. Next, copy each host's files to it, and start the nodes:");
-                PrintCopyCommands(shell, target, nodes.Select(ClusterSetup.HostOf).Distinct(StringComparer.OrdinalIgnoreCase));
+                PrintCopyCommands(shell, target, nodes.Select(HostCredentials.HostOf).Distinct(StringComparer.OrdinalIgnoreCase));
             }
 
             return ExitCodes.Success;

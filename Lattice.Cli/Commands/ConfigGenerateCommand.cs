@@ -1,13 +1,17 @@
 using System.CommandLine;
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Configuration;
+using Lattice.Node.Hosting;
 using Lattice.Silo.Configuration;
+using Lattice.Silo.Security;
 
 namespace Lattice.Cli.Commands;
 
 /// <summary><c>lattice config generate N PATH</c>: writes a commented configuration file with all defaults.</summary>
 internal static class ConfigGenerateCommand
 {
+    private static readonly SecuritySettings Insecure = new("", "", "", Tls: null, HttpSecurity.Plain) { AllowsInsecure = true };
+
     public static Command Create(Shell shell)
     {
         Argument<int> node = CommonOptions.Node<int>("Id of the node");
@@ -26,6 +30,10 @@ internal static class ConfigGenerateCommand
                 + $"{MembershipArgument.Variable} takes the same value, for connections with a password",
             HelpName = "PROVIDER",
         };
+        var insecure = new Option<bool>("--insecure")
+        {
+            Description = "Use no credentials, and let every machine and user that reaches the node read, change and delete everything",
+        };
         var force = new Option<bool>("--force") { Description = "Replace an existing file" };
         peers.Validators.Add(result =>
         {
@@ -41,27 +49,33 @@ internal static class ConfigGenerateCommand
                 result.AddError($"'--membership {token.Value}' is unknown. Use lattice, sqlite or postgresql=CONNECTION.");
             }
         });
-        var command = new Command("generate", "Writes a commented configuration file with every key and its default.")
+        var command = new Command(
+            "generate",
+            "Writes a commented configuration file with every key, which uses the credentials in its folder."
+        )
         {
             node,
             path,
             peers,
             membership,
+            insecure,
             force,
         };
-        command.SetAction(
-            (parsed, _) =>
-                Task.FromResult(
-                    Run(
-                        shell,
-                        parsed.GetValue(node),
-                        parsed.GetRequiredValue(path),
-                        [.. (parsed.GetValue(peers) ?? []).Select(p => PeerArgument.Parse(p)!)],
-                        MembershipOf(parsed.GetValue(membership)),
-                        parsed.GetValue(force)
-                    )
-                )
-        );
+        command.SetAction(parsed =>
+        {
+            PeerSettings[] given = [.. (parsed.GetValue(peers) ?? []).Select(p => PeerArgument.Parse(p)!)];
+            var request = new Request(
+                parsed.GetValue(node),
+                parsed.GetRequiredValue(path),
+                given,
+                MembershipOf(parsed.GetValue(membership))
+            )
+            {
+                IsInsecure = parsed.GetValue(insecure),
+                MayReplace = parsed.GetValue(force),
+            };
+            return Run(shell, request);
+        });
         return command;
     }
 
@@ -81,15 +95,9 @@ internal static class ConfigGenerateCommand
             );
     }
 
-    private static int Run(
-        Shell shell,
-        int node,
-        string path,
-        IReadOnlyList<PeerSettings> given,
-        MembershipSettings? membership,
-        bool force
-    )
+    private static int Run(Shell shell, Request request)
     {
+        (int node, string path, IReadOnlyList<PeerSettings> given, _) = request;
         if (given.Count > 0 && given.All(p => p.Id != node))
         {
             throw new CommandFailedException(
@@ -100,7 +108,7 @@ internal static class ConfigGenerateCommand
         }
 
         string full = Path.GetFullPath(path);
-        if (Path.GetDirectoryName(full) is null)
+        if (Path.GetDirectoryName(full) is not { } folder)
         {
             throw new CommandFailedException(
                 ExitCodes.Usage,
@@ -108,20 +116,27 @@ internal static class ConfigGenerateCommand
             );
         }
 
-        IReadOnlyList<PeerSettings> peers = given.Count > 0 ? given : PeerDefaults.For(node, full, shell.Paths);
-        string text = SettingsTemplate.Generate(node, peers, membership, shell.Paths);
-        if (SettingsFile.Parse(text, path, node, shell.Paths) is { Errors: [_, ..] errors })
+        NodeSettings? model = FolderDefaults.FindModel(full, request.MayReplace, shell.Paths);
+        IReadOnlyList<PeerSettings> peers = given.Count > 0 ? given : FolderDefaults.PeersOf(node, model);
+        SecuritySettings? security = request.IsInsecure
+            ? Insecure
+            : HostCredentials.FindIn(folder) ?? FolderDefaults.SecurityOf(model, peers);
+        string text = Generate(shell, request, peers, security);
+
+        // 'lattice cert add-host' has written this file beside the host's credentials.
+        if (security is { IsInsecure: false } && File.Exists(full) && File.ReadAllText(full) == text)
         {
-            throw new CommandFailedException(
-                ExitCodes.Negative,
-                $"The configuration would be invalid. Nothing was written. Correct --peer or --membership:\n{string.Join('\n', errors)}"
-            );
+            shell.Out.WriteLine($"{path} has this configuration for node {node} already. {Describe(peers)}");
+            return ExitCodes.Success;
         }
 
-        GeneratedFile.Write(path, text, force);
-        shell.Out.WriteLine(
-            $"Wrote {path} for node {node}. Nodes of the cluster: {string.Join(", ", peers.Select(p => $"{p.Id} at {p.Address}"))}."
-        );
+        GeneratedFile.Write(path, text, request.MayReplace);
+        shell.Out.WriteLine($"Wrote {path} for node {node}. {Describe(peers)}");
+        if (security is not null)
+        {
+            shell.Out.WriteLine(security.IsInsecure ? Protection.InsecureNotice : $"Clients need a token ({security.TokensFile}).");
+        }
+
         if (given.Count == 0 && peers.All(p => p.Address.StartsWith("127.", StringComparison.Ordinal)))
         {
             shell.Error.WriteLine(
@@ -130,5 +145,49 @@ internal static class ConfigGenerateCommand
         }
 
         return ExitCodes.Success;
+    }
+
+    /// <summary>Returns the text of a file with which the node can start.</summary>
+    private static string Generate(Shell shell, Request request, IReadOnlyList<PeerSettings> peers, SecuritySettings? security)
+    {
+        Dictionary<string, object>? values = security is null ? null : HostCredentials.ValuesOf(security, request.Node, peers);
+        string text = SettingsTemplate.Generate(request.Node, peers, request.Membership, shell.Paths, values);
+        SettingsResult parsed = SettingsFile.Parse(text, request.Path, request.Node, shell.Paths);
+        if (parsed.Settings is not { } settings)
+        {
+            throw new CommandFailedException(
+                ExitCodes.Negative,
+                "The configuration would be invalid. Nothing was written. Correct --peer or --membership:\n"
+                    + string.Join('\n', parsed.Errors)
+            );
+        }
+
+        if (new StartCheck(settings).IsExposed)
+        {
+            string options = string.Join(' ', peers.Select(peer => $"--peer {peer.Id}={peer.Address}"));
+            throw new CommandFailedException(
+                ExitCodes.Negative,
+                $"""
+                Other machines can reach node {request.Node}, so it needs tokens. The folder of {request.Path} has no credentials.
+                Nothing was written.
+                For a new cluster, this command creates the credentials and the configuration of all hosts:
+                  lattice cert init lattice-setup {options}
+                For a further host of a secured cluster, use 'lattice cert add-host'.
+                To let every machine that reaches the node read, change and delete everything, add --insecure.
+                """
+            );
+        }
+
+        return text;
+    }
+
+    private static string Describe(IReadOnlyList<PeerSettings> peers) =>
+        $"Nodes of the cluster: {string.Join(", ", peers.Select(p => $"{p.Id} at {p.Address}"))}.";
+
+    private sealed record Request(int Node, string Path, IReadOnlyList<PeerSettings> Peers, MembershipSettings? Membership)
+    {
+        public bool IsInsecure { get; init; }
+
+        public bool MayReplace { get; init; }
     }
 }

@@ -3,6 +3,9 @@ namespace Lattice.Core.Disk;
 /// <summary>Changes owners and groups of files. Without the permission to do so, they stay the same.</summary>
 public static class FileOwner
 {
+    /// <summary>Returns the id of the user that owns a file or directory.</summary>
+    public static uint UserOf(string path) => Posix.OwnerOf(path).User;
+
     /// <summary>Gives a file the group of its directory, so that the members of that group can read it.</summary>
     public static void TakeGroupOfFolder(string file)
     {

@@ -39,6 +39,9 @@ internal static class LoopbackNameCheck
         }
     }
 
+    /// <summary>Whether a name is known, and has only loopback addresses.</summary>
+    public static bool IsLoopback(string name) => Find(name) is { Length: > 0 } known && Array.TrueForAll(known, IPAddress.IsLoopback);
+
     private static (string Name, IPAddress Address)? FindHidden(NodeSettings settings)
     {
         foreach (

@@ -1,5 +1,5 @@
-using System.Net;
 using Lattice.Archive.Targets;
+using Lattice.Node.Hosting;
 
 namespace Lattice.Silo.Configuration;
 
@@ -47,20 +47,14 @@ internal static class SecurityRules
     public static IEnumerable<string> Warnings(NodeSettings settings)
     {
         SecuritySettings security = settings.Security;
-        string gateway = settings.HasGatewayOnAllAddresses
-            ? HostPort.Format("0.0.0.0", HostPort.Parse(settings.Self.Gateway).Port)
-            : settings.Self.Gateway;
-        foreach (
-            (string key, string address) in (IEnumerable<(string, string)>)
-                [("cluster.peers.address", settings.Self.Address), ("cluster.peers.gateway", gateway)]
-        )
+        string gateway = Exposure.GatewayOf(settings);
+        if (security.IsInsecure)
         {
-            if (IsReachable(address) && security.Tls is null && security.TokensFile.Length == 0)
-            {
-                yield return $"{key}: other machines can reach {address} without authentication, and can read, change and "
-                    + "administrate everything. [security] sets neither tokens nor TLS. Set tokens_file or the tls_ files, or "
-                    + "use a loopback address.";
-            }
+            yield return $"security.insecure: {Protection.InsecureNotice}";
+        }
+        else if (security.AllowsInsecure)
+        {
+            yield return "security.insecure: has no effect beside tokens_file. Remove it.";
         }
 
         if (security.AllowsDowngrade)
@@ -69,7 +63,7 @@ internal static class SecurityRules
                 + "Remove this setting when all nodes run with their new settings.";
         }
 
-        if (IsReachable(gateway) && security is { Tls: null, TokensFile.Length: > 0 })
+        if (security is { Tls: null, TokensFile.Length: > 0 } && Exposure.IsReachable(gateway))
         {
             yield return $"cluster.peers.gateway: tokens and records cross the network to {gateway} unencrypted. "
                 + "Set tls_certificate, tls_key and tls_ca in [security].";
@@ -82,26 +76,10 @@ internal static class SecurityRules
         }
 
         (string Key, string Address)[] endpoints = [("etcd.address", settings.Etcd.Address), ("http.address", settings.Http.Address)];
-        foreach (
-            (string key, string address) in endpoints.Where(e => security.Tls is null && e.Address.Length > 0 && IsReachable(e.Address))
-        )
+        foreach ((string key, string address) in endpoints.Where(e => security.Tls is null && Exposure.IsReachable(e.Address)))
         {
-            yield return $"{key}: other machines can reach {address} without "
-                + $"{(security.TokensFile.Length == 0 ? "authentication or " : "")}encryption. Set tls_certificate, tls_key and tls_ca in "
+            yield return $"{key}: other machines can reach {address} without encryption. Set tls_certificate, tls_key and tls_ca in "
                 + "[security], or use a loopback address.";
         }
-
-        if (IsReachable(settings.MetricsAddress) && security is { Tls: not null, Http: HttpSecurity.Plain })
-        {
-            yield return $"metrics.address: {settings.MetricsAddress} is served unencrypted to other machines. Set http = "
-                + "\"tls\" or \"mutual-tls\" in [security], or use a loopback address.";
-        }
-    }
-
-    private static bool IsReachable(string address)
-    {
-        string host = HostPort.Parse(address).Host;
-        return !string.Equals(host, "localhost", StringComparison.OrdinalIgnoreCase)
-            && !(IPAddress.TryParse(host, out IPAddress? ip) && IPAddress.IsLoopback(ip));
     }
 }

@@ -53,6 +53,12 @@ internal static class HostAddress
         }
     }
 
+    /// <summary>Returns the IPv4 address for one that a socket for both versions has mapped to IPv6.</summary>
+    public static IPAddress Unmapped(IPAddress address) => address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
+
+    /// <summary>Whether an end of a connection is at a loopback address.</summary>
+    public static bool IsLoopback(IPAddress address) => IPAddress.IsLoopback(Unmapped(address));
+
     /// <summary>
     /// Chooses one of a name's addresses: preferably a non-loopback address of this host, then loopback, then an address of
     /// another host. Among equal ones, IPv4 takes precedence, because hosts without IPv6 may still have a name with an IPv6

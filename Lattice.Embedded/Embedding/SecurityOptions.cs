@@ -25,6 +25,9 @@ public sealed class SecurityOptions : OptionsSection
     /// <summary><c>client_certificates</c>: Whether clients need a certificate with TLS: "required" or "optional".</summary>
     public string? ClientCertificates { get; set; }
 
+    /// <summary><c>insecure</c>: Whether a node without tokens may serve other machines and users. They can then do everything.</summary>
+    public bool? Insecure { get; set; }
+
     /// <summary><c>allow_downgrade</c>: Whether the node may run without the tokens or the TLS that its cluster requires.</summary>
     public bool? AllowDowngrade { get; set; }
 }

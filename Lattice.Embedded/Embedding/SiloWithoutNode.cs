@@ -24,7 +24,8 @@ internal static class SiloWithoutNode
         IServiceCollection services = silo.Services;
         services.SetDefault<ClusterMembershipOptions>(OrleansWiring.DetectFailures);
         services.AddSingleton<IConfigurationValidator, OtherSiloNameValidator>();
-        if (settings.Security is { Tls: not null } or { ClusterSecretFile.Length: > 0 })
+        bool hasCredentials = settings.Security is { Tls: not null } or { ClusterSecretFile.Length: > 0 };
+        if (hasCredentials)
         {
             services.SetDefault<EndpointOptions>(o => o.GatewayPort = 0);
             services.AddSingleton<IConfigurationValidator, NoGatewayValidator>();
@@ -33,6 +34,11 @@ internal static class SiloWithoutNode
         silo.AddLatticeStopService();
         services.AddHostedService<DeactivationTime>();
         ConnectionGuards.AddTo(services, settings.Security);
+        if (!hasCredentials && !settings.Security.AllowsInsecure)
+        {
+            AdmitOnlyOwnUser(services);
+        }
+
         services.AddSingleton<ILifecycleParticipant<ISiloLifecycle>, SecurityFilesStartCheck>();
         services.AddSingleton<FrameConnector>();
         services.AddSingleton<ISystemRecords>(provided => new RemoteSystemGroup(
@@ -55,5 +61,15 @@ internal static class SiloWithoutNode
 
         // The application's clustering takes precedence, as on nodes.
         services.TryAddSingleton<IMembershipTable>(provided => provided.GetRequiredService<ReplicatedMembershipTable>());
+    }
+
+    /// <summary>The silo passes calls on to the grains of the nodes, so it has to be as closed as they are.</summary>
+    private static void AdmitOnlyOwnUser(IServiceCollection services)
+    {
+        services.AddSingleton<IConfigurationValidator, LoopbackOnlyValidator>();
+        ConnectionGuards.AdmitOnlyOwnUser(services, dataDirectory: null);
+        services.Configure<SiloConnectionOptions>(o =>
+            o.ConfigureGatewayInboundConnection(connections => OwnUserGuard.Close(connections, "a connection to the gateway"))
+        );
     }
 }

@@ -1,5 +1,7 @@
 using Lattice.Node.Hosting;
+using Lattice.Silo.Configuration;
 using Lattice.Silo.Membership;
+using Lattice.Silo.Security;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
@@ -69,6 +71,23 @@ internal sealed class NoGatewayValidator(IOptions<EndpointOptions> endpoints) : 
             throw new OrleansConfigurationException(
                 $"The application opens a gateway at port {endpoints.Value.GatewayPort}, but only Lattice nodes check the tokens of "
                     + "clients, and JoinLattice adds none. Set EndpointOptions.GatewayPort to 0. Clients connect to the nodes."
+            );
+        }
+    }
+}
+
+/// <summary>Reports a silo without a node and without credentials that other machines can reach.</summary>
+internal sealed class LoopbackOnlyValidator(IOptions<EndpointOptions> endpoints) : IConfigurationValidator
+{
+    /// <inheritdoc/>
+    public void ValidateConfiguration()
+    {
+        if (ExposureValidator.AddressesOf(endpoints.Value).FirstOrDefault(Exposure.IsReachable) is { } reachable)
+        {
+            throw new OrleansConfigurationException(
+                $"The silo does not start without credentials, because other machines can reach it at {reachable}. Either give Security of "
+                    + "JoinLattice the files of the nodes, which 'lattice cert init' creates. Or set Security.Insecure = true, which lets "
+                    + "these machines read, change and delete everything."
             );
         }
     }

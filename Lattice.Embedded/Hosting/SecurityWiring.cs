@@ -13,8 +13,10 @@ namespace Lattice.Silo.Hosting;
 /// <summary>Configures authentication and TLS of a silo from <c>[security]</c>.</summary>
 internal static class SecurityWiring
 {
-    public static void Configure(ISiloBuilder silo, SecuritySettings security)
+    public static void Configure(ISiloBuilder silo, NodeSettings settings)
     {
+        SecuritySettings security = settings.Security;
+        silo.Services.AddSingleton<IConfigurationValidator, ExposureValidator>();
         silo.Services.AddSingleton<GatewayCallers>();
         silo.Services.AddSingleton<ClusterAddresses>();
         silo.Services.AddSingleton<GatewayGuard>();
@@ -27,6 +29,11 @@ internal static class SecurityWiring
 
         silo.Services.AddHostedService<SecurityWarnings>();
         ConnectionGuards.AddTo(silo.Services, security);
+        if (security.ServesOnlyOwnUser)
+        {
+            ConnectionGuards.AdmitOnlyOwnUser(silo.Services, settings.Storage.DataDirectory);
+        }
+
         if (security.TokensFile.Length > 0)
         {
             silo.Services.AddSingleton(new TokenFile(security.TokensFile)).AddSingleton<ITokenFile, WatchedTokenFile>().AddTokenChecks();
@@ -35,6 +42,7 @@ internal static class SecurityWiring
 
         silo.Configure<SiloConnectionOptions>(o =>
         {
+            o.ConfigureGatewayInboundConnection(connection => OwnUserGuard.Mark(connection, connection.ApplicationServices));
             o.ConfigureGatewayInboundConnection(connection => connection.UseMiddleware<RequestReceiver>());
 
             // Required even without authentication, because some invalid messages would end the process.
@@ -48,6 +56,7 @@ internal static class SecurityWiring
         services.GetService<TlsFiles>()?.RequireAccepted();
         services.GetService<ClusterSecret>();
         services.GetService<TokenStore>();
+        services.GetService<OwnUserGuard>();
     }
 
     /// <summary>Opens the node's data, and checks that the node has the protections which its cluster requires.</summary>

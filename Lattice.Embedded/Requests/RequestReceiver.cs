@@ -18,6 +18,8 @@ namespace Lattice.Silo.Requests;
 /// </summary>
 internal sealed partial class RequestReceiver : IConnectionMiddleware
 {
+    private const string What = "a connection to the gateway";
+
     private readonly IClientListener _listener;
     private readonly AccessLog _log;
     private readonly ConnectionLog _connections;
@@ -50,7 +52,12 @@ internal sealed partial class RequestReceiver : IConnectionMiddleware
     {
         if (!await ProtocolMark.TakeAsync(context.Transport.Input, RequestStream.Mark).ConfigureAwait(false))
         {
-            await next(context).ConfigureAwait(false);
+            // Orleans' protocol has no way to explain a rejection.
+            if (context.Features.Get<Stranger>()?.Reject(What) is null)
+            {
+                await next(context).ConfigureAwait(false);
+            }
+
             return;
         }
 
@@ -61,12 +68,7 @@ internal sealed partial class RequestReceiver : IConnectionMiddleware
         }
         catch (InvalidDataException e)
         {
-            _log.Connection(
-                AccessReason.Protocol,
-                "a connection to the gateway",
-                context.RemoteEndPoint,
-                $"it sent an invalid request: {e.Message}"
-            );
+            _log.Connection(AccessReason.Protocol, What, context.RemoteEndPoint, $"it sent an invalid request: {e.Message}");
         }
         catch (Exception e)
             when (e
@@ -98,7 +100,11 @@ internal sealed partial class RequestReceiver : IConnectionMiddleware
 
         public CancellationToken Closed => context.ConnectionClosed;
 
-        public ClientIdentity Identify(string? token) => CertificateName.Identify(token, context.Features, context.RemoteEndPoint);
+        public ClientIdentity Identify(string? token) =>
+            CertificateName.Identify(token, context.Features, context.RemoteEndPoint) with
+            {
+                Refusal = context.Features.Get<Stranger>()?.Reject(What),
+            };
 
         public bool TryClaim(string owner) => context.Features.Get<ConnectionShare>()?.TryClaim(owner) != false;
 

@@ -34,9 +34,21 @@ internal static partial class ConnectionGuards
         services.Configure<SiloConnectionOptions>(o => o.ConfigureSiloOutboundConnection(ProtectOutgoing));
     }
 
-    /// <summary>Adds TLS and the proof of the secret, if they are configured, to a connection to another node.</summary>
+    /// <summary>Adds the <see cref="OwnUserGuard"/>, and applies it to the port of nodes. Call it after <see cref="AddTo"/>.</summary>
+    /// <param name="services">Those of the silo.</param>
+    /// <param name="dataDirectory">That of the node; null for a silo without a node.</param>
+    public static void AdmitOnlyOwnUser(IServiceCollection services, string? dataDirectory)
+    {
+        services.AddSingleton(provided => new OwnUserGuard(provided.GetRequiredService<AccessLog>(), dataDirectory));
+        services.Configure<SiloConnectionOptions>(o =>
+            o.ConfigureSiloInboundConnection(connections => OwnUserGuard.Close(connections, "a connection to the port of nodes"))
+        );
+    }
+
+    /// <summary>Adds the check of the user, TLS and the proof of the secret to a connection to another node, if they apply.</summary>
     public static void ProtectOutgoing(IConnectionBuilder connection)
     {
+        OwnUserGuard.CheckOutgoing(connection);
         connection.ApplicationServices.GetService<TlsEndpoints>()?.Encrypt(connection);
         if (connection.ApplicationServices.GetService<OutgoingSiloConnectionGuard>() is not null)
         {

@@ -4,6 +4,7 @@ using Lattice.Grains.Access;
 using Lattice.Node.Admission;
 using Lattice.Node.Hosting;
 using Lattice.Protocol.Tls;
+using Lattice.Silo.Configuration;
 
 namespace Lattice.Silo.Security;
 
@@ -44,7 +45,8 @@ internal sealed class NodeCredentials : INodeCredentials, IDisposable
     public IReadOnlyList<string> Problems => _files.Problems;
 
     /// <inheritdoc/>
-    public IReadOnlyList<string> Warnings => _files.Warnings;
+    public IReadOnlyList<string> Warnings =>
+        _node.Settings.Security.IsInsecure ? [Protection.InsecureNotice, .. _files.Warnings] : _files.Warnings;
 
     /// <inheritdoc/>
     public string TokensFingerprint => _tokens?.FingerprintIn(_node.ClusterName) ?? "";

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace Lattice.Etcd.Hosting;
@@ -11,6 +12,9 @@ public interface IEtcdPort
 
     /// <summary>Adds limits and TLS to connections.</summary>
     void Guard(IConnectionBuilder connections);
+
+    /// <summary>Answers a request that the host refuses, and passes the others on.</summary>
+    Task AdmitAsync(HttpContext request, RequestDelegate route);
 
     /// <inheritdoc cref="IEtcdAdministration.CertificateOf"/>
     string? CertificateOf(IFeatureCollection connection);

@@ -59,7 +59,7 @@ public sealed class NodeLayer : IEtcdCalls, IAsyncDisposable
     public Task ListenAsync(IPEndPoint address, IEtcdPort port, CancellationToken cancellation)
     {
         EtcdAdministration administration = ActivatorUtilities.CreateInstance<EtcdAdministration>(_node, port);
-        _server = new EtcdServer(_layer, administration, address, port.Guard, port.CreateTransport);
+        _server = new EtcdServer(_layer, administration, address, port.Guard, port.CreateTransport, port.AdmitAsync);
         return _server.StartAsync(cancellation);
     }
 

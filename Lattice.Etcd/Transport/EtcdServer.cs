@@ -26,12 +26,14 @@ internal sealed class EtcdServer : IAsyncDisposable
 
     /// <param name="guard">Adds limits and TLS to connections.</param>
     /// <param name="transport">Creates the transport that accepts them.</param>
+    /// <param name="admit">Runs before the route of each request.</param>
     public EtcdServer(
         EtcdLayer layer,
         IEtcdAdministration administration,
         IPEndPoint address,
         Action<IConnectionBuilder> guard,
-        Func<IServiceProvider, IConnectionListenerFactory> transport
+        Func<IServiceProvider, IConnectionListenerFactory> transport,
+        Func<HttpContext, RequestDelegate, Task> admit
     )
     {
         int maxMessageBytes = layer.Options.MaxRequestBytes + MessageOverhead;
@@ -44,6 +46,7 @@ internal sealed class EtcdServer : IAsyncDisposable
         builder.Services.AddSingleton(grpc).AddSingleton<IServiceMethodProvider<GrpcMethods>>(grpc);
         builder.Services.AddRoutingCore().AddGrpc(options => options.MaxReceiveMessageSize = maxMessageBytes);
         _app = builder.Build();
+        _app.Use(admit);
         _app.MapGrpcService<GrpcMethods>();
         AddMethods(new JsonGateway(_app, runner), layer, gate);
         HealthRoutes.Map(_app, layer);

@@ -17,6 +17,7 @@ public enum AccessReason
     OutsideGrant,
     Certificate,
     Secret,
+    User,
     Protocol,
 }
 
@@ -114,6 +115,7 @@ public sealed partial class AccessLog : IDisposable
             AccessReason.OutsideGrant => "outside-grant",
             AccessReason.Certificate => "certificate",
             AccessReason.Secret => "secret",
+            AccessReason.User => "user",
             _ => "protocol",
         };
 

@@ -38,10 +38,18 @@ internal sealed class RequestPipeline(
 
     /// <summary>Answers the first request of a connection, with the topology or a rejection.</summary>
     /// <param name="bearer">The client's token; null if it is unknown, or if clients need none.</param>
-    public ReplyFrame Greet(Requester client, RequestFrame greeting, out TokenRecord? bearer) =>
-        Authorize(client, new Demand("Greeting", LatticeRole.None), out bearer) is { } rejection
+    public ReplyFrame Greet(Requester client, RequestFrame greeting, out TokenRecord? bearer)
+    {
+        if (client.Identity.Refusal is { } refusal)
+        {
+            bearer = null;
+            return Rejected(greeting, new AccessRefusedException(AccessRefusal.TokenMissing, refusal));
+        }
+
+        return Authorize(client, new Demand("Greeting", LatticeRole.None), out bearer) is { } rejection
             ? Rejected(greeting, rejection)
             : Topology(client, greeting, bearer);
+    }
 
     public ValueTask<ReplyFrame> ServeAsync(Requester client, RequestFrame request) =>
         request.Kind switch

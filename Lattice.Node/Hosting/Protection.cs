@@ -13,6 +13,11 @@ public static class Protection
     internal const string Https = "http = \"tls\"";
     internal const string HttpsClientCertificates = "http = \"mutual-tls\"";
 
+    /// <summary>What each status says of an insecure cluster.</summary>
+    public const string InsecureNotice =
+        "The cluster is insecure: every client that can connect may read, change and delete everything, without a token. "
+        + "'lattice cert init' creates credentials.";
+
     /// <summary>The protections that a cluster remembers. Without one of them, a node may serve its records to anyone.</summary>
     internal static IReadOnlyList<string> Remembered { get; } = [Tokens, Tls];
 

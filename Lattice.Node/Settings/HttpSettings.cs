@@ -27,8 +27,9 @@ public sealed record HttpSettings(string Address, string Hosts)
             Optional(
                 "http",
                 "hosts",
-                "Host names under which callers without a token and without TLS reach the HTTP API, separated by commas. IP addresses, "
-                    + "localhost and the node's own names are always accepted. Other names could be those of a foreign web page."
+                "Host names under which callers without a token and without TLS reach any HTTP port of the node, also that of the metrics, "
+                    + "separated by commas. IP addresses, localhost and the node's own names are always accepted. Other names could be "
+                    + "those of a foreign web page."
             ),
         ];
 

@@ -2,8 +2,8 @@ using static Lattice.Silo.Configuration.SettingDefinition;
 
 namespace Lattice.Silo.Configuration;
 
-/// <summary><c>[security]</c>: authentication and encryption. Off by default.</summary>
-/// <param name="TokensFile">File with the hashes of client tokens; empty: clients need no token.</param>
+/// <summary><c>[security]</c>: authentication and encryption.</summary>
+/// <param name="TokensFile">File with the hashes of client tokens; empty: the node has no tokens.</param>
 /// <param name="OperatorTokenFile">File with the token for commands that read this configuration; empty: none.</param>
 /// <param name="ClusterSecretFile">File with the secret that nodes share; empty: none.</param>
 /// <param name="Tls">TLS settings for connections of nodes and clients; null: no TLS.</param>
@@ -22,6 +22,9 @@ public sealed record SecuritySettings(
     /// <summary>Whether the node may run without the tokens or the TLS that its cluster requires.</summary>
     public bool AllowsDowngrade { get; init; }
 
+    /// <summary>Whether a node without tokens may serve other machines and users.</summary>
+    public bool AllowsInsecure { get; init; }
+
     internal static IEnumerable<SettingDefinition> Schema =>
         [
             Optional(
@@ -29,8 +32,8 @@ public sealed record SecuritySettings(
                 "tokens_file",
                 "File with access tokens, for example \"/etc/lattice/tokens.json\". Setting it switches authentication on, even "
                     + "if the file does not exist. Clients must then send a token that is stored in this file or in the cluster; "
-                    + "'lattice token create' creates both kinds. Empty: clients need no token. If the cluster has required tokens "
-                    + "before, the node then starts only with allow_downgrade."
+                    + "'lattice token create' creates both kinds. Empty: the node serves only root and its own user on 127.0.0.1, "
+                    + "unless insecure is set. If the cluster has required tokens before, it then starts only with allow_downgrade."
             ),
             Optional(
                 "security",
@@ -72,9 +75,18 @@ public sealed record SecuritySettings(
                 "security",
                 "http",
                 [("plain", HttpSecurity.Plain), ("tls", HttpSecurity.Tls), ("mutual-tls", HttpSecurity.MutualTls)],
-                "Transport security of the [metrics] endpoint. \"plain\": HTTP. \"tls\": HTTPS. \"mutual-tls\": HTTPS that "
-                    + "requires a client certificate signed by tls_ca."
+                "What other machines need at the [metrics] address. \"plain\": HTTP is enough for metrics and health; the status page "
+                    + "needs HTTPS if the node has TLS. \"tls\": HTTPS. \"mutual-tls\": HTTPS and a client certificate signed by tls_ca. "
+                    + "With TLS, 127.0.0.1 serves metrics and health over HTTP in any case."
             ),
+            Flag(
+                    "security",
+                    "insecure",
+                    false,
+                    "Let a node without tokens_file serve other machines and users. They can then read, change and delete everything, "
+                        + "and each status says so."
+                )
+                .In("Security.AllowsInsecure"),
             Flag(
                     "security",
                     "allow_downgrade",

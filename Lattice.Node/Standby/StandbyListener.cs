@@ -27,13 +27,14 @@ internal sealed class StandbyListener(StandbyNode standby, TimeProvider time, IT
 
         RequestFrame greeting = RequestFrame.Read(frame);
         ClientIdentity client = connection.Identify(greeting.Payload.IsEmpty ? null : Encoding.UTF8.GetString(greeting.Payload.Span));
-        bool maySeeStatus = authorizer?.Permits(client, new Demand("the status of a standby", LatticeRole.Read)) != false;
+        var demand = new Demand("the status of a standby", LatticeRole.Read);
+        bool maySeeStatus = client.Refusal is null && authorizer?.Permits(client, demand) != false;
         var reply = new ReplyFrame(
             greeting.Id,
             new ShardReply
             {
                 Status = ShardStatus.Unavailable,
-                Message = standby.Notice,
+                Message = client.Refusal ?? standby.Notice,
                 Payload = maySeeStatus ? standby.Status.Encode() : default,
             }
         );

@@ -355,6 +355,7 @@ public sealed class StandbyNode : IAsyncDisposable
 
         _status = new StandbyStatus(file.Self, Policy.Source.Address, Policy.Delay)
         {
+            IsInsecure = _node.Settings.Security.IsInsecure,
             Phase = phase,
             UntilMs = file.Cut?.UntilMs ?? follower?.UntilMs ?? file.Checkpoint.UntilMs,
             MatchedMs = follower?.MatchedMs ?? file.Checkpoint.MatchedMs,

@@ -63,6 +63,9 @@ public sealed record StandbyStatus(Member Self, string Source, TimeSpan Delay)
     /// <summary>The names of the primary's tokens that are valid in its state; null from versions up to 0.6.0.</summary>
     public string? ValidTokens { get; init; }
 
+    /// <summary>Whether it serves all machines and users without tokens.</summary>
+    public bool IsInsecure { get; init; }
+
     [JsonIgnore]
     public bool IsPromotable => Phase is StandbyPhase.Following or StandbyPhase.Ready && Obstacle is null;
 

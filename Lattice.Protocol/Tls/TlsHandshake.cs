@@ -18,6 +18,15 @@ internal sealed class TlsHandshake(TlsFiles files)
     // A TLS record has up to 16 KiB.
     private static readonly StreamPipeReaderOptions ReaderOptions = new(bufferSize: 32 << 10, minimumReadSize: 4 << 10, leaveOpen: true);
 
+    /// <summary>Returns whether a client begins with a TLS handshake. Consumes nothing.</summary>
+    public static async ValueTask<bool> BeginsAsync(PipeReader input)
+    {
+        ReadResult read = await input.ReadAsync().ConfigureAwait(false);
+        bool begins = read.Buffer.FirstSpan is [FirstOfTls, ..];
+        input.AdvanceTo(read.Buffer.Start);
+        return begins;
+    }
+
     /// <summary>Runs the server side of a connection.</summary>
     /// <param name="transport">The connection.</param>
     /// <param name="next">Handles the encrypted connection after a successful handshake.</param>

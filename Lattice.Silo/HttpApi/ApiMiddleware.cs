@@ -93,6 +93,7 @@ internal sealed partial class ApiMiddleware(
 
         if (route.RoutePattern.RawText is ApiRoutes.Document or HealthListener.ReadyPath)
         {
+            _browsers.CheckHost(http.Request);
             await next(http).ConfigureAwait(false);
             return;
         }
@@ -192,6 +193,11 @@ internal sealed partial class ApiMiddleware(
     private ClientIdentity Identify(HttpContext http, RouteEndpoint route, out TokenRecord? bearer)
     {
         bearer = null;
+        if (http.Features.Get<Stranger>() is { } stranger)
+        {
+            throw new ProblemException(StatusCodes.Status403Forbidden, "other-user", stranger.Reject("a request to the HTTP API"));
+        }
+
         string header = http.Request.Headers.Authorization.ToString();
         string? token = header.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase) ? header[Bearer.Length..].Trim() : null;
         if (authorizer is null || token is null)

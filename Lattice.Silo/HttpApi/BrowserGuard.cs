@@ -1,6 +1,5 @@
-using System.Net;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Records;
+using Lattice.Silo.Security;
 using Microsoft.AspNetCore.Http;
 
 namespace Lattice.Silo.HttpApi;
@@ -8,16 +7,7 @@ namespace Lattice.Silo.HttpApi;
 /// <summary>Keeps web pages away from the records, and the records out of web pages.</summary>
 internal sealed class BrowserGuard(NodeSettings settings)
 {
-    private readonly HashSet<string> _hosts = new(
-        [
-            "localhost",
-            .. settings.Http.HostNames,
-            .. new[] { settings.Http.Address, settings.Self.Address, settings.Self.Gateway }.Select(address =>
-                HostPort.Parse(address).Host
-            ),
-        ],
-        StringComparer.OrdinalIgnoreCase
-    );
+    private readonly HostNames _hosts = new(settings);
 
     /// <summary>Forbids browsers to show a response, to run it, to embed it in another site, and to keep it.</summary>
     public static void Protect(IHeaderDictionary response)
@@ -42,15 +32,16 @@ internal sealed class BrowserGuard(NodeSettings settings)
             );
         }
 
-        // A foreign site can make its own name resolve to this node. With TLS, the browser would reject the node's certificate.
-        string host = request.Host.Host;
-        if (settings.Security.Tls is null && host.Length > 0 && !_hosts.Contains(host) && !IPAddress.TryParse(host, out _))
+        CheckHost(request);
+    }
+
+    /// <summary>Checks only the host name, for the routes that have no records.</summary>
+    /// <exception cref="ProblemException">It may be that of a foreign page.</exception>
+    public void CheckHost(HttpRequest request)
+    {
+        if (_hosts.FindRefusal(request.HttpContext) is { } refusal)
         {
-            throw new ProblemException(
-                StatusCodes.Status403Forbidden,
-                "unknown-host",
-                $"The node does not know the host name '{ByteText.Excerpt(host)}'. Add it to [http] hosts, or use an IP address."
-            );
+            throw new ProblemException(StatusCodes.Status403Forbidden, "unknown-host", refusal);
         }
     }
 }

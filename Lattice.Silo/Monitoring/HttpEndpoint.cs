@@ -4,6 +4,7 @@ using Lattice.Silo.Configuration;
 using Lattice.Silo.Connections;
 using Lattice.Silo.Security;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
@@ -30,36 +31,52 @@ internal static class HttpEndpoint
 
     public static void Configure(WebApplicationBuilder builder, NodeSettings settings)
     {
-        // Kestrel ignores URLs if any listener is configured.
-        bool isPlainAlone = settings is { Security.Http: HttpSecurity.Plain, HealthAddress: "" };
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             kestrel.Limits.MaxRequestBodySize = MaxRequestBytes;
             kestrel.AddServerHeader = false;
-            kestrel.ConfigureEndpointDefaults(listen => PortGuards.Use(listen, NodePort.Http));
-            if (isPlainAlone)
+            kestrel.ConfigureEndpointDefaults(listen =>
             {
-                return;
-            }
-
-            (string host, int port) = HostPort.Parse(settings.MetricsAddress);
-            kestrel.Listen(new IPEndPoint(HostAddress.Resolve(host), port), listen =>
-            {
-                listen.Protocols = HttpProtocols.Http1;
-                if (settings.Security.Http != HttpSecurity.Plain)
-                {
-                    TlsPeer peer = settings.Security.Http == HttpSecurity.MutualTls ? TlsPeer.Client : TlsPeer.Any;
-                    listen.ApplicationServices.GetRequiredService<TlsEndpoints>().Guard(listen, peer, "a connection to the HTTP endpoint");
-                }
+                PortGuards.Use(listen, NodePort.Http);
+                OwnUserGuard.Mark(listen, listen.ApplicationServices);
             });
-            if (settings.HealthAddress.Length > 0)
-            {
-                HealthListener.Configure(kestrel, settings);
-            }
         });
-        if (isPlainAlone)
+
+        // Kestrel ignores URLs if any listener is configured.
+        if (settings is { Security.Tls: null, HealthAddress: "" })
         {
             builder.WebHost.UseUrls($"http://{settings.MetricsAddress}");
+            return;
+        }
+
+        (string host, int port) = HostPort.Parse(settings.MetricsAddress);
+        var address = new IPEndPoint(HostAddress.Resolve(host), port);
+        builder.WebHost.ConfigureKestrel(kestrel => Listen(kestrel, address, settings.Security));
+        if (settings.HealthAddress.Length > 0)
+        {
+            builder.WebHost.ConfigureKestrel(kestrel => HealthListener.Configure(kestrel, settings));
+        }
+
+        // So that 'curl http://localhost:9001/metrics' works on a secured node, as on any other.
+        var local = new IPEndPoint(IPAddress.Loopback, port);
+        if (settings.Security.Tls is not null && !address.Equals(local) && !SettingsRules.IsUnspecified(address.Address))
+        {
+            builder.Services.AddSingleton<IConnectionListenerFactory>(services => OptionalListener.Create(services, local));
+            builder.WebHost.ConfigureKestrel(kestrel => Listen(kestrel, local, settings.Security));
         }
     }
+
+    private static void Listen(KestrelServerOptions kestrel, IPEndPoint address, SecuritySettings security) =>
+        kestrel.Listen(address, listen =>
+        {
+            listen.Protocols = HttpProtocols.Http1;
+            TlsPeer peer = security.Http == HttpSecurity.MutualTls ? TlsPeer.Client : TlsPeer.Any;
+            listen
+                .ApplicationServices.GetService<TlsEndpoints>()
+                ?.GuardUnlessPlain(listen, peer, "a connection to the HTTP endpoint", connection => MayBePlain(connection, security));
+        });
+
+    /// <summary><see cref="HttpGuard"/> decides which routes such a connection may use.</summary>
+    private static bool MayBePlain(ConnectionContext connection, SecuritySettings security) =>
+        security.Http == HttpSecurity.Plain || (connection.RemoteEndPoint is IPEndPoint remote && IPAddress.IsLoopback(remote.Address));
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using Lattice.Silo.Configuration;
+using Lattice.Silo.Security;
 using Microsoft.AspNetCore.Http;
 
 namespace Lattice.Silo.Page;
@@ -16,9 +17,9 @@ internal static class DataAccess
             return "This node shows no records. Set [metrics] show_data = true, and restart it.";
         }
 
-        if (settings.Security is { Tls: not null, AcceptsClientsWithoutCertificate: true, Http: HttpSecurity.Plain })
+        if (settings.Security is { Tls: not null, AcceptsClientsWithoutCertificate: true } && !IsEncrypted(context))
         {
-            return "Clients need TLS to read records, so this page does too. Set [security] http = \"tls\".";
+            return "Clients need TLS to read records, so this page does too. Open it with https://.";
         }
 
         if (settings.Security is { Tls: not null, AcceptsClientsWithoutCertificate: false })
@@ -32,6 +33,8 @@ internal static class DataAccess
             ? null
             : "Without tokens, records are shown only at 127.0.0.1 or localhost on the node's machine. Use tokens, or an SSH tunnel.";
     }
+
+    private static bool IsEncrypted(HttpContext context) => context.Features.Get<EncryptedConnection>() is not null;
 
     // The host is checked because a foreign site can make its own name resolve to 127.0.0.1 in the operator's browser.
     private static bool IsLocal(HttpContext context) =>

@@ -4,6 +4,7 @@ using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
 using Lattice.Node.Admission;
 using Lattice.Silo.Configuration;
+using Lattice.Silo.Security;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
@@ -65,7 +66,8 @@ internal static class OperatorPage
         string? asked = context.Request.Query["after"];
         if (!long.TryParse(asked ?? "0", NumberStyles.None, CultureInfo.InvariantCulture, out long after))
         {
-            await TellAsync(context, StatusCodes.Status400BadRequest, "'after' must be a time in milliseconds since 1970.")
+            await PlainAnswer
+                .SendAsync(context, StatusCodes.Status400BadRequest, "'after' must be a time in milliseconds since 1970.")
                 .ConfigureAwait(false);
         }
         else if (await poller.GetReportAsync(after).ConfigureAwait(false) is { } report)
@@ -76,7 +78,8 @@ internal static class OperatorPage
         }
         else
         {
-            await TellAsync(
+            await PlainAnswer
+                .SendAsync(
                     context,
                     StatusCodes.Status503ServiceUnavailable,
                     "This node is starting or stopping. Retry in a moment, or use another node."
@@ -92,7 +95,11 @@ internal static class OperatorPage
         await (
             await ApplicationsRoute.ReadAsync(context, settings).ConfigureAwait(false) is { } report
                 ? context.Response.WriteAsJsonAsync(report, PageJson.Default.ApplicationsReport, cancellationToken: context.RequestAborted)
-                : TellAsync(context, StatusCodes.Status503ServiceUnavailable, "The applications cannot be read at present. See the status.")
+                : PlainAnswer.SendAsync(
+                    context,
+                    StatusCodes.Status503ServiceUnavailable,
+                    "The applications cannot be read at present. See the status."
+                )
         ).ConfigureAwait(false);
     }
 
@@ -103,7 +110,7 @@ internal static class OperatorPage
         ClientIdentity? client = context.Features.Get<ClientIdentity>();
         if (DataAccess.Refusal(context, settings, hasToken: client is not null) is { } refusal)
         {
-            await TellAsync(context, StatusCodes.Status403Forbidden, refusal).ConfigureAwait(false);
+            await PlainAnswer.SendAsync(context, StatusCodes.Status403Forbidden, refusal).ConfigureAwait(false);
             return;
         }
 
@@ -118,7 +125,7 @@ internal static class OperatorPage
                     is { } rejection
             )
             {
-                await TellAsync(context, StatusCodes.Status403Forbidden, rejection.Message).ConfigureAwait(false);
+                await PlainAnswer.SendAsync(context, StatusCodes.Status403Forbidden, rejection.Message).ConfigureAwait(false);
                 return;
             }
 
@@ -135,11 +142,11 @@ internal static class OperatorPage
         }
         catch (Exception e) when (e is FormatException or QueryRefusedException { Reason: RefusalReason.KeyTooLarge })
         {
-            await TellAsync(context, StatusCodes.Status400BadRequest, e.Message).ConfigureAwait(false);
+            await PlainAnswer.SendAsync(context, StatusCodes.Status400BadRequest, e.Message).ConfigureAwait(false);
         }
         catch (Exception e) when (e is LatticeUnavailableException or QueryRefusedException)
         {
-            await TellAsync(context, StatusCodes.Status503ServiceUnavailable, e.Message).ConfigureAwait(false);
+            await PlainAnswer.SendAsync(context, StatusCodes.Status503ServiceUnavailable, e.Message).ConfigureAwait(false);
         }
 
         byte[] Bytes(string name) => Convert.FromHexString(context.Request.Query[name].ToString());
@@ -152,13 +159,6 @@ internal static class OperatorPage
         return SystemKeys.IsOfEtcd(key) && !isEtcd
             ? new Demand(Call, LatticeRole.Admin)
             : CallDemands.OfRange(Call, LatticeRole.Read, from, to);
-    }
-
-    private static async Task TellAsync(HttpContext context, int status, string message)
-    {
-        context.Response.StatusCode = status;
-        context.Response.ContentType = "text/plain; charset=utf-8";
-        await context.Response.WriteAsync(message, context.RequestAborted).ConfigureAwait(false);
     }
 
     public static void Protect(IHeaderDictionary headers)

@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Silo.Security;
 
-/// <summary>Gives a further listener for clients the limits and the TLS of the gateway.</summary>
+/// <summary>Gives a further listener for clients the limits, the TLS and the check of the user of the gateway.</summary>
 internal static class ClientPort
 {
     /// <param name="connections">Connection pipeline of the listener.</param>
@@ -26,5 +26,6 @@ internal static class ClientPort
         PortGuard guard = node.GetRequiredService<PortGuards>().Create(port, closesStrangers: security.TokensFile.Length > 0);
         connections.Use(next => context => guard.OnConnectionAsync(context, next));
         node.GetService<TlsEndpoints>()?.Guard(connections, ConnectionGuards.ClientsOf(security), what, protocols);
+        OwnUserGuard.Mark(connections, node);
     }
 }

@@ -1,6 +1,8 @@
+using System.Net;
 using System.Text;
 using Lattice.Grains.Access;
 using Lattice.Node.Admission;
+using Lattice.Silo.Configuration;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
@@ -9,10 +11,12 @@ using Microsoft.Net.Http.Headers;
 namespace Lattice.Silo.Security;
 
 /// <summary>
-/// Requires a token for HTTP requests: as <c>Authorization: Bearer TOKEN</c>, or as the password of a browser's login dialog.
-/// Health checks and metrics need no token, because they contain no stored data.
+/// Guards the address of the metrics and the status page. Health checks and metrics need no token, because they contain no stored data.
+/// The page needs one: as <c>Authorization: Bearer TOKEN</c>, or as the password of a browser's login dialog.
 /// </summary>
-internal sealed class HttpGuard(ITokenAuthorizer authorizer)
+/// <param name="settings">Settings of the node.</param>
+/// <param name="authorizer">Null: the node has no tokens.</param>
+internal sealed class HttpGuard(NodeSettings settings, ITokenAuthorizer? authorizer)
 {
     private const string Bearer = "Bearer ";
     private const string Basic = "Basic ";
@@ -21,23 +25,53 @@ internal sealed class HttpGuard(ITokenAuthorizer authorizer)
 
     private static readonly string[] Open = ["/health", "/metrics"];
 
-    /// <summary>Adds the check before all endpoints if clients need tokens.</summary>
+    private readonly HostNames _hosts = new(settings);
+
+    /// <summary>Adds the checks before all endpoints.</summary>
     public static void Use(WebApplication app)
     {
-        if (app.Services.GetService<TokenStore>() is not null)
-        {
-            app.Use(new HttpGuard(app.Services.GetRequiredService<ITokenAuthorizer>()).AskAsync);
-        }
+        ITokenAuthorizer? authorizer = app.Services.GetService<TokenStore>() is null
+            ? null
+            : app.Services.GetRequiredService<ITokenAuthorizer>();
+        app.Use(new HttpGuard(app.Services.GetRequiredService<NodeSettings>(), authorizer).AdmitAsync);
     }
 
-    private async Task AskAsync(HttpContext context, RequestDelegate next)
+    private Task AdmitAsync(HttpContext context, RequestDelegate next)
     {
-        if (Array.Exists(Open, path => context.Request.Path.StartsWithSegments(path, StringComparison.Ordinal)))
+        bool isOpen = Array.Exists(Open, path => context.Request.Path.StartsWithSegments(path, StringComparison.Ordinal));
+        bool needsToken = authorizer is not null && !isOpen;
+        bool isJudgedByToken = needsToken && TokenOf(context.Request) is not null;
+        string? refusal = isOpen ? null : FindRefusalOfPage(context);
+        refusal ??= isJudgedByToken ? null : _hosts.FindRefusal(context);
+        if (refusal is not null)
         {
-            await next(context).ConfigureAwait(false);
-            return;
+            return PlainAnswer.SendAsync(context, StatusCodes.Status403Forbidden, $"{refusal}\n");
         }
 
+        return needsToken ? AskAsync(authorizer!, context, next) : next(context);
+    }
+
+    private string? FindRefusalOfPage(HttpContext context)
+    {
+        if (context.Features.Get<Stranger>() is { } stranger)
+        {
+            return stranger.Reject("a request for the status page");
+        }
+
+        if (settings.Security.Tls is null || context.Features.Get<EncryptedConnection>() is not null)
+        {
+            return null;
+        }
+
+        // Refused before the browser asks for a token, which it would send in plain text.
+        bool isLocal = context.Connection.RemoteIpAddress is { } remote && IPAddress.IsLoopback(remote);
+        return isLocal && settings.Security.Http != HttpSecurity.MutualTls
+            ? null
+            : "The status page needs TLS. Open this address with https:// instead of http://.";
+    }
+
+    private static async Task AskAsync(ITokenAuthorizer authorizer, HttpContext context, RequestDelegate next)
+    {
         ConnectionInfo from = context.Connection;
         var client = CertificateName.Identify(TokenOf(context.Request), context.Features, $"{from.RemoteIpAddress}:{from.RemotePort}");
         string path = context.Request.Path.Value ?? "";
@@ -59,24 +93,19 @@ internal sealed class HttpGuard(ITokenAuthorizer authorizer)
 
             if (rejection.Refusal == AccessRefusal.RoleTooLow)
             {
-                context.Response.StatusCode = StatusCodes.Status403Forbidden;
-                context.Response.ContentType = "text/plain; charset=utf-8";
-                await context.Response.WriteAsync(rejection.Message).ConfigureAwait(false);
+                await PlainAnswer.SendAsync(context, StatusCodes.Status403Forbidden, rejection.Message).ConfigureAwait(false);
                 return;
             }
         }
 
-        context.Response.StatusCode = StatusCodes.Status401Unauthorized;
         context.Response.Headers.Append(
             HeaderNames.WWWAuthenticate,
             "Basic realm=\"Lattice: use a token as the password; the name is ignored\", charset=\"UTF-8\""
         );
-        await context
-            .Response.WriteAsync(
-                "This page requires a token, as the password or as 'Authorization: Bearer TOKEN'. Create one with 'lattice "
-                    + "token create NAME --role read' on a node.\n"
-            )
-            .ConfigureAwait(false);
+        const string Help =
+            "This page requires a token, as the password or as 'Authorization: Bearer TOKEN'. Create one with 'lattice "
+            + "token create NAME --role read' on a node.\n";
+        await PlainAnswer.SendAsync(context, StatusCodes.Status401Unauthorized, Help).ConfigureAwait(false);
     }
 
     // The files of the page contain no data, and the records are checked by their keys.

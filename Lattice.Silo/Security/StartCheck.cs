@@ -13,9 +13,13 @@ public sealed class StartCheck(NodeSettings settings)
     public IEnumerable<string> Files =>
         [.. SecurityFileCheck.Files(settings.Security).Select(file => file.Path), .. settings.Archive.Files, .. settings.Standby.Files];
 
+    /// <summary>Whether the node would refuse to start, because other machines can reach it and it has no tokens.</summary>
+    public bool IsExposed => Exposure.FindRefusal(settings) is not null;
+
     /// <summary>Returns what would prevent a start.</summary>
     public IEnumerable<string> FindErrors() =>
         [
+            .. Exposure.FindRefusal(settings) is { } refusal ? [refusal] : (string[])[],
             .. BootstrapSettings.Conflicts(settings, _layout),
             .. SecurityFileCheck.Errors(settings.Security),
             .. settings.Archive.KeyErrors(),

@@ -74,6 +74,11 @@ internal sealed class StandbyHost(NodeSettings settings, SystemdWatchdog watchdo
         services.AddSingleton(settings).AddSingleton(node).AddSingleton(TimeProvider.System).AddSingleton<LatticeMeter>();
         services.AddSingleton<ConnectionLog>().AddSingleton<PortGuards>().AddSingleton<RequestReceiver>();
         ConnectionGuards.AddTo(services, settings.Security);
+        if (settings.Security.ServesOnlyOwnUser)
+        {
+            ConnectionGuards.AdmitOnlyOwnUser(services, settings.Storage.DataDirectory);
+        }
+
         bool checksTokens = settings.Security.TokensFile.Length > 0;
         if (checksTokens)
         {

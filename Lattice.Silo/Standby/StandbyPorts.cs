@@ -28,7 +28,14 @@ internal static class StandbyPorts
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => Listen(kestrel, settings, node));
         builder.Services.AddSingleton(PacedSockets.Create).AddSingleton<IHostLifetime, DetachedLifetime>();
         WebApplication app = builder.Build();
-        app.Run(context => ApiCall.SendAsync(context, Problems.Unavailable(standby.Notice)));
+        var hosts = new HostNames(settings);
+        app.Run(context =>
+        {
+            string? refusal = context.Features.Get<Stranger>()?.Reject("a request to the HTTP API") ?? hosts.FindRefusal(context);
+
+            // Callers and proxies change to the primary only after this status.
+            return ApiCall.SendAsync(context, Problems.Unavailable(refusal ?? standby.Notice));
+        });
         return app;
     }
 

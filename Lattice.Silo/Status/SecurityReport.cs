@@ -12,7 +12,7 @@ internal static class SecurityReport
     public static IReadOnlyList<string> Of(IReadOnlyList<NodeStatus> reachable)
     {
         string[] strictest = [.. reachable.SelectMany(ProtectionsOf).Distinct()];
-        return [.. reachable.SelectMany(node => FindMissing(node, strictest).Concat(node.SecurityWarnings))];
+        return [.. reachable.SelectMany(node => FindMissing(node, strictest).Concat(node.SecurityWarnings)).Distinct()];
     }
 
     private static IEnumerable<string> FindMissing(NodeStatus node, string[] strictest)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json.Serialization;
 using Lattice.Archive.Format;
+using Lattice.Node.Hosting;
 using Lattice.Node.Standby;
 
 namespace Lattice.Silo.Status;
@@ -27,6 +28,8 @@ public sealed record StandbyNodeReport(int Node, string Phase)
 
     public IReadOnlyList<string> Problems { get; init; } = [];
 
+    public IReadOnlyList<string> SecurityWarnings { get; init; } = [];
+
     /// <param name="node">Its id.</param>
     /// <param name="status">Null if the node does not answer.</param>
     public static StandbyNodeReport Of(int node, StandbyStatus? status) =>
@@ -41,6 +44,7 @@ public sealed record StandbyNodeReport(int Node, string Phase)
                 DelayMinutes = (int)status.Delay.TotalMinutes,
                 LoadedBytes = status.LoadedBytes,
                 Problems = [.. new[] { status.Problem, status.Obstacle, DescribeRequest(status) }.OfType<string>()],
+                SecurityWarnings = status.IsInsecure ? [Protection.InsecureNotice] : [],
             };
 
     /// <summary>Returns one line about the node, without its problems.</summary>
@@ -90,5 +94,6 @@ public sealed record StandbyReport(string Cluster, IReadOnlyList<StandbyNodeRepo
             $"Standby Status: {Health}",
             .. Standby.Select(node => node.Describe(now)),
             .. Standby.SelectMany(node => node.Problems).Distinct(),
+            .. Standby.SelectMany(node => node.SecurityWarnings).Distinct().Select(warning => $"Security: {warning}"),
         ];
 }

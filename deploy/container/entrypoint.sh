@@ -7,7 +7,8 @@
 #   LATTICE_ZONE         zone of the node (default: none)
 #   LATTICE_SETTINGS     any other settings, one on each line, as 'TABLE.KEY = VALUE' with the value as in TOML
 #   LATTICE_SECRETS      folder with these files, as far as they exist (default /run/secrets/lattice): tokens.json, operator.token, cluster.secret,
-#                        and for TLS tls.crt, tls.key and ca.crt. With either of the first two, clients need a token
+#                        and for TLS tls.crt, tls.key and ca.crt. Without either of the first two, the node starts only
+#                        if LATTICE_SETTINGS has 'security.insecure = true'
 # A file mounted as /etc/lattice/nodeN.toml is used unchanged instead; only LATTICE_NODE is needed then.
 set -euo pipefail
 
@@ -63,9 +64,11 @@ if [[ ! -e $config ]]; then
     umask 077
     draft=$config.partial
     rm -f "$draft"
-    lattice config generate "$node" "$draft" "${peers[@]}" >/dev/null
+    lattice config generate "$node" "$draft" "${peers[@]}" --insecure >/dev/null
     mapfile -t lines <"$draft"
 
+    # The option only keeps the command from asking for the credentials, which are in another folder. The node's start checks them.
+    set_toml security insecure false
     set_key metrics address 0.0.0.0:9001
     set_key metrics health_address 0.0.0.0:9101
     set_key cluster name "${LATTICE_NAME:-lattice}"
@@ -94,8 +97,6 @@ if [[ ! -e $config ]]; then
     # Only a complete file gets the name: a restarted container would use a part of one.
     printf '%s\n' "${lines[@]}" >"$draft"
     mv "$draft" "$config"
-elif grep -Eq '^ *http *= *"(mutual-)?tls"' "$config" && ! grep -Eq '^ *health_address *= *"[^"]' "$config"; then
-    echo "entrypoint: the container's health check will fail, since it does not speak TLS: set health_address = \"127.0.0.1:9101\" in [metrics] of $config" >&2
 fi
 
 [[ $# == 0 ]] || exec lattice "$@"

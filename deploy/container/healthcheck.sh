@@ -4,7 +4,6 @@ case ${1:-} in
     "") ;;
     --help | -h)
         echo "Usage: healthcheck.sh"
-        echo "Asks without TLS: with [security] http = \"tls\" the configuration needs health_address = \"127.0.0.1:9101\" in [metrics]."
         echo "Exit code 0: the node of this container serves; 1: it does not."
         exit 0
         ;;

@@ -85,6 +85,7 @@ public sealed class CommandLineTests : IDisposable
             "1=10.0.1.10:5001",
             "--peer",
             "2=10.0.1.11:5001",
+            "--insecure",
             "--membership",
             "postgresql=Host=db;Database=lattice"
         );
@@ -94,6 +95,7 @@ public sealed class CommandLineTests : IDisposable
 
         NodeSettings settings = SettingsFile.Load(file, 3, new LatticePaths(_root.Path)).Settings!;
         Assert.Equal(["10.0.1.10:5001", "10.0.1.11:5001", "10.0.1.11:5002"], settings.Cluster.Peers.Select(p => p.Address));
+        Assert.True(settings.Security.AllowsInsecure);
     }
 
     [Fact]

@@ -47,6 +47,39 @@ public sealed class CredentialCommandTests : IDisposable
         Assert.Single(secrets);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_generated_configuration_uses_the_credentials_of_its_host(bool hasFileOfSetup)
+    {
+        string[] peers = ["--peer", "1=10.0.0.1:5001", "--peer", "2=10.0.0.2:5001"];
+        await _shell.RunAsync(["cert", "init", Setup, .. peers]);
+        var paths = new LatticePaths(_shell.Root.Path);
+        Directory.CreateDirectory(Path.GetDirectoryName(paths.ConfigurationDirectory)!);
+        Directory.Move(Path.Combine(Setup, "hosts", "10.0.0.2"), paths.ConfigurationDirectory);
+        string file = paths.ConfigurationOf(2);
+        string ofSetup = await File.ReadAllTextAsync(file);
+        if (!hasFileOfSetup)
+        {
+            File.Delete(file);
+        }
+
+        await _shell.RunAsync(["config", "generate", "2", file, .. hasFileOfSetup ? [] : peers]);
+
+        Assert.Equal(ofSetup, await File.ReadAllTextAsync(file));
+    }
+
+    [Fact]
+    public async Task No_configuration_is_generated_for_a_reachable_node_without_credentials()
+    {
+        string file = _shell.Root.File("node1.toml");
+
+        string refusal = await _shell.FailAsync("config", "generate", "1", file, "--peer", "1=10.0.0.1:5001");
+
+        Assert.Contains("lattice cert init lattice-setup --peer 1=10.0.0.1:5001", refusal, StringComparison.Ordinal);
+        Assert.False(File.Exists(file));
+    }
+
     [Fact]
     public async Task A_later_host_takes_the_id_of_a_node_only_on_request()
     {

@@ -4,8 +4,6 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Lattice.EndToEnd.Tests.Harness;
 using Lattice.EndToEnd.Tests.Kubernetes;
-using YamlDotNet.Core;
-using YamlDotNet.Serialization;
 
 namespace Lattice.EndToEnd.Tests;
 
@@ -36,18 +34,22 @@ public sealed partial class ContainerTests(OneNode shared)
     public void The_compose_file_describes_a_cluster_of_all_its_nodes()
     {
         Defaults defaults = Defaults.Of(shared.Cluster);
-        JsonObject compose = ReadCompose();
+        JsonObject compose = ComposeFile.Read();
         JsonObject services = compose["services"]!.AsObject();
+        string setUp = Words(services["setup"]!["entrypoint"]).Last();
+        services.Remove("setup");
         string peers = string.Join(' ', services.Select((s, i) => $"{i + 1}={s.Key}:{defaults.Silo}"));
 
         Assert.Equal(3, services.Count);
-        Assert.Equal(services.Select(s => s.Key), compose["volumes"]!.AsObject().Select(v => v.Key));
+        Assert.Equal(services.Select(s => s.Key).Prepend("credentials"), compose["volumes"]!.AsObject().Select(v => v.Key));
         Assert.All(services.Select((s, i) => (Node: i + 1, Name: s.Key, Is: s.Value!)), service =>
         {
             Assert.Equal(service.Name, Manifest.Word(service.Is["hostname"]));
             Assert.Equal($"{service.Node}", Manifest.Word(service.Is["environment"]!["LATTICE_NODE"]));
             Assert.Equal(peers, Manifest.Word(service.Is["environment"]!["LATTICE_PEERS"]));
-            Assert.Equal([$"{service.Name}:{defaults.DataRoot}"], Words(service.Is["volumes"]));
+            Assert.Equal([$"{service.Name}:{defaults.DataRoot}", "credentials:/run/credentials:ro"], Words(service.Is["volumes"]));
+            Assert.Equal($"/run/credentials/setup/hosts/{service.Name}", Manifest.Word(service.Is["environment"]!["LATTICE_SECRETS"]));
+            Assert.Contains($"--peer {service.Node}={service.Name}:{defaults.Silo}", setUp, StringComparison.Ordinal);
             Assert.EndsWith($":{defaults.Metrics}", Assert.Single(Words(service.Is["ports"])), StringComparison.Ordinal);
             Assert.Contains(Words(service.Is["tmpfs"]), folder => folder.Split(':')[0] == defaults.Configuration);
             Assert.Equal(Values("HEALTHCHECK.* CMD"), Words(service.Is["healthcheck"]!["test"]).Skip(1));
@@ -86,14 +88,6 @@ public sealed partial class ContainerTests(OneNode shared)
 
     private static string Read(string file) => File.ReadAllText(Path.Combine(Repository.Root, "deploy", file));
 
-    private static JsonObject ReadCompose()
-    {
-        object yaml = new DeserializerBuilder()
-            .Build()
-            .Deserialize<object>(new MergingParser(new Parser(new StringReader(Read("container/compose.yaml")))))!;
-        return JsonNode.Parse(new SerializerBuilder().JsonCompatible().Build().Serialize(yaml))!.AsObject();
-    }
-
     /// <summary>The words after an instruction of the Containerfile, which may also be a JSON array.</summary>
     private static string[] Values(string instruction)
     {
@@ -118,7 +112,7 @@ public sealed partial class ContainerTests(OneNode shared)
         public static Defaults Of(TestCluster cluster)
         {
             string file = Path.Combine(cluster.Root, "default.toml");
-            cluster.Run("config", "generate", "1", file, "--peer", "1=host:5001").AssertSucceeded();
+            cluster.Run("config", "generate", "1", file, "--peer", "1=host:5001", "--insecure").AssertSucceeded();
             string shown = cluster.Run("config", "show", file).Output;
             File.Delete(file);
             string data = Value("data_dir");

@@ -47,6 +47,7 @@ public sealed class NameTests : IDisposable
     {
         File.AppendAllText(Hosts, "127.0.1.1 node1\n10.9.0.2 node2\n10.9.0.3 node3\n");
         Configure("node1", "node2", "node3");
+        MakeInsecure();
 
         ProcessResult refused = Run("config", "validate", Configuration);
         Assert.NotEqual(0, refused.ExitCode);
@@ -82,6 +83,7 @@ public sealed class NameTests : IDisposable
     public void A_node_waits_until_its_name_can_be_resolved()
     {
         Configure("pod-0");
+        MakeInsecure();
         using NodeProcess node = Start();
         Eventually.Holds(() => node.Output, said => said.Contains("The name pod-0", StringComparison.Ordinal), TimeSpan.FromSeconds(30));
 
@@ -96,6 +98,8 @@ public sealed class NameTests : IDisposable
             string.Concat(hosts.Select((host, i) => $"[[cluster.peers]]\nid = {i + 1}\naddress = \"{host}:5001\"\n"))
                 + (hosts.Length > 1 ? "[membership]\nprovider = \"postgresql\"\nconnection = \"Host=node2;Database=lattice\"\n" : "")
         );
+
+    private void MakeInsecure() => File.AppendAllText(Configuration, "[security]\ninsecure = true\n");
 
     private ProcessResult Run(params string[] arguments)
     {

@@ -117,9 +117,13 @@ public sealed partial class ManualExamples
                 options.Peers.Add(1, "10.0.1.11:5001");
                 options.Peers.Add(2, "10.0.1.12:5001");
                 options.Peers.Add(3, "10.0.1.13:5001");
+                options.Security.TokensFile = "/etc/lattice/tokens.json";
+                options.Security.TlsCertificate = "/etc/lattice/tls.crt";
+                options.Security.TlsKey = "/etc/lattice/tls.key";
+                options.Security.TlsCa = "/etc/lattice/ca.crt";
             })
         );
-        builder.Services.AddLatticeClient();
+        builder.Services.AddLatticeClient(options => options.Token = File.ReadAllText("/etc/lattice/operator.token").Trim());
         await builder.Build().RunAsync();
     }
 
@@ -148,6 +152,10 @@ public sealed partial class ManualExamples
                 options.Peers.Add(1, "10.0.1.11:5001");
                 options.Peers.Add(2, "10.0.1.12:5001");
                 options.Peers.Add(3, "10.0.1.13:5001");
+                options.Security.TokensFile = "/etc/lattice/tokens.json";
+                options.Security.TlsCertificate = "/etc/lattice/tls.crt";
+                options.Security.TlsKey = "/etc/lattice/tls.key";
+                options.Security.TlsCa = "/etc/lattice/ca.crt";
             })
         );
     }

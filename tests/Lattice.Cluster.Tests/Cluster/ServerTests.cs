@@ -214,6 +214,7 @@ public sealed class ServerTests
             settings with
             {
                 Cluster = settings.Cluster with { Peers = [settings.Self with { Address = address }] },
+                Security = settings.Security with { AllowsInsecure = true },
             }
         );
 

@@ -6,6 +6,7 @@ namespace Lattice.Cluster.Tests.Configuration;
 /// <summary>Warnings and errors about <c>[security]</c>, and about its absence.</summary>
 public sealed class SecuritySettingsTests
 {
+    private const string Tokens = "tokens_file = \"/t\"\ncluster_secret_file = \"/s\"\n";
     private const string Tls = "tls_certificate = \"/c\"\ntls_key = \"/k\"\ntls_ca = \"/a\"\n";
 
     private static readonly LatticePaths Paths = new("/somewhere");
@@ -19,9 +20,24 @@ public sealed class SecuritySettingsTests
     }
 
     [Theory]
-    [InlineData("", 1, "neither tokens nor TLS")]
-    [InlineData("tokens_file = \"/t\"\ncluster_secret_file = \"/s\"\n", 1, "unencrypted")]
-    [InlineData(Tls, 0, "")]
+    [InlineData("0.0.0.0", "", true)]
+    [InlineData("[::]", "", true)]
+    [InlineData("0.0.0.0", $"[security]\n{Tls}", true)]
+    [InlineData("127.0.0.1", "[network]\ngateway_on_all_addresses = true", true)]
+    [InlineData("127.0.0.1", "[http]\naddress = \"10.0.0.1:8101\"", true)]
+    [InlineData("127.0.0.1", "[etcd]\naddress = \"0.0.0.0:2379\"", true)]
+    [InlineData("127.0.0.1", "[metrics]\naddress = \"0.0.0.0:9001\"", false)]
+    [InlineData("localhost", "", false)]
+    [InlineData("0.0.0.0", "[security]\ninsecure = true", false)]
+    [InlineData("0.0.0.0", $"[security]\n{Tokens}", false)]
+    public void A_node_without_tokens_is_refused_if_other_machines_reach_its_records(string gateway, string tables, bool isRefused) =>
+        Assert.Equal(isRefused, Exposure.FindRefusal(Read(gateway, tables).Settings!) is not null);
+
+    [Theory]
+    [InlineData("insecure = true\n", 1, "The cluster is insecure")]
+    [InlineData(Tokens, 1, "unencrypted")]
+    [InlineData($"{Tokens}{Tls}insecure = true\n", 1, "has no effect")]
+    [InlineData(Tokens + Tls, 0, "")]
     public void Public_addresses_without_tokens_or_TLS_cause_a_warning(string section, int warnings, string about)
     {
         SettingsResult read = Read("0.0.0.0", $"[security]\n{section}");

@@ -218,11 +218,15 @@ public sealed class HttpApiTests(HttpApiTests.OpenNode node) : IClassFixture<Htt
     }
 
     [Fact]
-    public async Task The_port_of_the_API_says_whether_the_node_is_ready()
+    public async Task The_port_of_the_API_says_whether_the_node_is_ready_under_a_known_name()
     {
-        using var http = new HttpClient { DefaultRequestHeaders = { Host = "a-proxy.example.org" } };
+        var ready = new Uri($"http://{node.Cluster.Settings(1).Http.Address}/health/ready");
+        using var proxy = new HttpClient { DefaultRequestHeaders = { Host = "store.example.org" } };
+        using var page = new HttpClient { DefaultRequestHeaders = { Host = "rebound.example.org" } };
 
-        Assert.Equal("ready", await http.GetStringAsync(new Uri($"http://{node.Cluster.Settings(1).Http.Address}/health/ready")));
+        Assert.Equal("ready", await proxy.GetStringAsync(ready));
+        using HttpResponseMessage refused = await page.GetAsync(ready);
+        Assert.Equal(403, (int)refused.StatusCode);
     }
 
     [Fact]

@@ -11,7 +11,8 @@ public sealed class PatroniTests(ITestOutputHelper output)
     [Fact]
     public async Task The_standby_takes_over_with_all_acknowledged_rows_while_nodes_fail()
     {
-        using var nodes = new EtcdNodes();
+        // Patroni runs as another user than the nodes.
+        using var nodes = new EtcdNodes(extra: "[security]\ninsecure = true\n");
         TestCluster cluster = nodes.Cluster;
         cluster.WaitUntilHealthy();
         using var pair = new PatroniPair(new("a", nodes.Endpoints), new("b", nodes.Endpoints), output);
@@ -38,7 +39,7 @@ public sealed class PatroniTests(ITestOutputHelper output)
     [Fact]
     public async Task A_primary_whose_only_node_is_cut_off_steps_down_before_the_standby_takes_over()
     {
-        await using ManualCluster cluster = await ManualCluster.StartAsync(output, apart: 3, pace: TimeSpan.FromSeconds(1));
+        await using ManualCluster cluster = await ManualCluster.StartInsecureAsync(output, apart: 3, pace: TimeSpan.FromSeconds(1));
         using MachinePortForwarder majority = Serve(cluster, 1);
         using MachinePortForwarder minority = Serve(cluster, 3);
         cluster.Shell("lattice admin transfer-leadership 3");

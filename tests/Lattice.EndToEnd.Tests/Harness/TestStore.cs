@@ -10,7 +10,11 @@ internal sealed class TestStore(LatticeClient client) : ITestStore, IAsyncDispos
     public static Task<TestStore> ConnectAsync(TestCluster cluster, int first = 0) =>
         ConnectAsync(cluster.Name, cluster.Nodes.OrderByDescending(n => n == first).Select(cluster.GatewayOf));
 
-    public static async Task<TestStore> ConnectAsync(string cluster, IEnumerable<string> gateways)
+    public static async Task<TestStore> ConnectAsync(
+        string cluster,
+        IEnumerable<string> gateways,
+        Action<LatticeClientOptions>? configure = null
+    )
     {
         var options = new LatticeClientOptions { ClusterName = cluster, RequestTimeout = TimeSpan.FromSeconds(30) };
         foreach (string gateway in gateways)
@@ -18,6 +22,7 @@ internal sealed class TestStore(LatticeClient client) : ITestStore, IAsyncDispos
             options.Gateways.Add(gateway);
         }
 
+        configure?.Invoke(options);
         return new TestStore(await LatticeClient.ConnectAsync(options));
     }
 

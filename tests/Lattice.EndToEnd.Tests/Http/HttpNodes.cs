@@ -14,8 +14,10 @@ internal sealed class HttpNodes : IDisposable
 
     private readonly Dictionary<int, string> _addresses;
 
-    public HttpNodes()
+    /// <param name="extra">Further tables for the configuration of each node.</param>
+    public HttpNodes(string extra = "")
     {
+        Cluster = new TestCluster(extra: extra);
         _addresses = Cluster.Nodes.ToDictionary(node => node, _ => $"127.0.0.1:{Ports.Free()}");
         foreach ((int node, string address) in _addresses)
         {
@@ -28,7 +30,7 @@ internal sealed class HttpNodes : IDisposable
         Cluster.Nodes.ToList().ForEach(Cluster.WaitUntilListening);
     }
 
-    public TestCluster Cluster { get; } = new();
+    public TestCluster Cluster { get; }
 
     public string UrlOf(int node) => $"http://{_addresses[node]}";
 

@@ -14,7 +14,8 @@ public sealed class ProxyTests(ITestOutputHelper output) : IDisposable
 {
     private const string Increment = """{"then":[{"increment":{"key":"paid"}}]}""";
 
-    private readonly HttpNodes _nodes = new();
+    // The workers of nginx run as another user than the nodes.
+    private readonly HttpNodes _nodes = new("[security]\ninsecure = true\n");
     private readonly HttpClient _http = new()
     {
         BaseAddress = new Uri($"http://127.0.0.1:{Ports.Free()}/v1/"),

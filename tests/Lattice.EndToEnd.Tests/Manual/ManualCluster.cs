@@ -1,19 +1,24 @@
 using System.Globalization;
 using System.Net;
+using Lattice.Client;
 using Lattice.EndToEnd.Tests.Harness;
 using Xunit.Abstractions;
 
 namespace Lattice.EndToEnd.Tests.Manual;
 
 /// <summary>
-/// The cluster that the operations manual assumes: nodes 1 to 3 as systemd units. Clients generate a light load and record the
-/// acknowledged writes. The manual's procedures run on it literally.
+/// The cluster that the operations manual assumes: nodes 1 to 3 as systemd units, with tokens and TLS. Clients generate a light load and
+/// record the acknowledged writes. The manual's procedures run on it literally.
 /// </summary>
 internal sealed class ManualCluster : IAsyncDisposable
 {
+    /// <summary>The folder of <c>lattice cert init</c>.</summary>
+    public const string Setup = "/root/lattice-setup";
+
     private const int MaxNodes = 4;
     private const int Writers = 2;
     private const int GatewayPort = 30_001;
+    private const string Generate = "lattice config generate $n /etc/lattice/node$n.toml";
 
     // Longest accepted pause for clients during a planned procedure.
     private static readonly TimeSpan LongestPlannedPause = TimeSpan.FromSeconds(2);
@@ -50,43 +55,56 @@ internal sealed class ManualCluster : IAsyncDisposable
     /// <summary>
     /// Starts the cluster and a load with pauses. One node may have its own network: <see cref="SystemdMachine.Cut"/>.
     /// </summary>
-    public static async Task<ManualCluster> StartAsync(ITestOutputHelper output, int apart, TimeSpan pace, params string[] settings)
+    public static Task<ManualCluster> StartAsync(ITestOutputHelper output, int apart, TimeSpan pace, params string[] settings)
     {
         var machine = new SystemdMachine(apart);
-        string[] peers = [.. Enumerable.Range(1, 3).SelectMany(n => (string[])["--peer", $"{n}={machine.AddressOf(n)}:5001"])];
-        for (int node = 1; node <= 3; node++)
-        {
-            machine.Run(["lattice", "config", "generate", $"{node}", $"/etc/lattice/node{node}.toml", .. peers]).AssertSucceeded();
-            machine.Run(["edit", $"/etc/lattice/node{node}.toml", .. settings]).AssertSucceeded();
-        }
 
-        foreach (string file in (string[])["lattice", "lattice-v2.0"])
-        {
-            machine.Run("cp", "/usr/local/bin/lattice", file).AssertSucceeded();
-        }
-
-        foreach (string script in (string[])["rolling-restart.sh", "run-integration-tests.sh"])
-        {
-            File.Copy(Path.Combine(Repository.Root, "deploy/scripts", script), machine.PathOf($"/var/operator/{script}"));
-        }
-
-        machine.Run("bash", "-c", "for node in 1 2 3; do systemctl start lattice@$node & done; wait").AssertSucceeded();
-        List<MachinePortForwarder> doors =
-        [
-            .. Enumerable
-                .Range(1, MaxNodes)
-                .Select(n => new MachinePortForwarder(machine, n, new IPEndPoint(machine.AddressOf(n), GatewayPort))),
-        ];
-        var cluster = new ManualCluster(
-            output,
-            machine,
-            doors,
-            await TestStore.ConnectAsync("lattice", doors.Select(g => g.Address)),
-            pace
+        // The nodes share the machine's /etc/lattice, and only node 1 has the port 9001 of the manual.
+        machine.Shell(
+            $$"""
+            lattice cert init {{Setup}} {{PeersOf(machine.AddressOf)}}
+            for n in 1 2 3; do
+                scp {{Setup}}/hosts/$NETWORK$n/* root@node$n:/etc/lattice/
+                edit /etc/lattice/node$n.toml "metrics.address=\"$NETWORK$n:900$n\"" {{string.Join(' ', settings)}}
+            done
+            lattice cert client {{Setup}} load
+            lattice token create load --role write --tokens-file /etc/lattice/tokens.json >load.token
+            """
         );
-        cluster.WaitUntilHealthy();
-        cluster.StartLoad();
-        return cluster;
+        return RunAsync(output, machine, pace, client =>
+        {
+            string files = machine.PathOf($"{Setup}/clients/load");
+            client.Tls = new LatticeTls($"{files}/tls.crt", $"{files}/tls.key", $"{files}/ca.crt");
+            client.Token = File.ReadAllText(machine.PathOf("/var/operator/load.token")).Trim();
+        });
+    }
+
+    /// <summary>Starts the cluster without tokens and TLS, for clients that have none.</summary>
+    public static Task<ManualCluster> StartInsecureAsync(ITestOutputHelper output, int apart, TimeSpan pace)
+    {
+        var machine = new SystemdMachine(apart);
+        machine.Shell($"for n in 1 2 3; do {Generate} {PeersOf(machine.AddressOf)} --insecure; done");
+        return RunAsync(output, machine, pace);
+    }
+
+    /// <summary>Starts a former release without tokens, on <see cref="SystemdMachine.SeparateHosts"/> that others can reach.</summary>
+    public static Task<ManualCluster> StartFormerAsync(ITestOutputHelper output, string binary)
+    {
+        var machine = new SystemdMachine();
+        machine.SeparateHosts();
+        machine.CopyIn(binary, "/usr/local/bin/lattice");
+
+        // The test's clients have a way to the loopback addresses only.
+        machine.Shell(
+            $$"""
+            for n in 1 2 3; do
+                on node$n {{Generate}} {{PeersOf(node => IPAddress.Parse($"10.0.1.1{node}"))}}
+                sed -i "/^gateway = /s/10.0.1.1/$NETWORK/" /var/hosts/node$n/node$n.toml
+            done
+            cp /var/hosts/node1/node1.toml /etc/lattice
+            """
+        );
+        return RunAsync(output, machine, pace: default);
     }
 
     /// <summary>Runs a planned procedure of the manual; clients must hardly notice it.</summary>
@@ -207,6 +225,36 @@ internal sealed class ManualCluster : IAsyncDisposable
         await _store.DisposeAsync();
         _gates.ForEach(g => g.Dispose());
         Machine.Dispose();
+    }
+
+    private static string PeersOf(Func<int, IPAddress> addressOf) =>
+        string.Join(' ', Enumerable.Range(1, 3).Select(node => $"--peer {node}={addressOf(node)}:5001"));
+
+    private static async Task<ManualCluster> RunAsync(
+        ITestOutputHelper output,
+        SystemdMachine machine,
+        TimeSpan pace,
+        Action<LatticeClientOptions>? authenticate = null
+    )
+    {
+        machine.Shell("cp /usr/local/bin/lattice lattice; cp lattice lattice-v2.0");
+        foreach (string script in (string[])["rolling-restart.sh", "run-integration-tests.sh"])
+        {
+            File.Copy(Path.Combine(Repository.Root, "deploy/scripts", script), machine.PathOf($"/var/operator/{script}"));
+        }
+
+        machine.Shell("for node in 1 2 3; do systemctl start lattice@$node & done; wait");
+        List<MachinePortForwarder> gates =
+        [
+            .. Enumerable
+                .Range(1, MaxNodes)
+                .Select(n => new MachinePortForwarder(machine, n, new IPEndPoint(machine.AddressOf(n), GatewayPort))),
+        ];
+        TestStore store = await TestStore.ConnectAsync("lattice", gates.Select(g => g.Address), authenticate);
+        var cluster = new ManualCluster(output, machine, gates, store, pace);
+        cluster.WaitUntilHealthy();
+        cluster.StartLoad();
+        return cluster;
     }
 
     private string Run(string procedure, string[] mayFail)

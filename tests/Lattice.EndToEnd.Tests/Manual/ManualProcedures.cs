@@ -48,6 +48,11 @@ internal static partial class ManualProcedures
 
     public static void AddNode4(this ManualCluster cluster)
     {
+        // The one step that a secured cluster adds to the manual. The hosts of this machine share the other files.
+        cluster.Shell(
+            $"lattice cert add-host {ManualCluster.Setup} 4=${{NETWORK}}4:5001; "
+                + $"scp {ManualCluster.Setup}/hosts/${{NETWORK}}4/{{node4.toml,tls.*}} root@node4:/etc/lattice/"
+        );
         Assert.Contains("Node 4", cluster.FollowAsPlanned("adding-a-node", "lattice status"), StringComparison.Ordinal);
         cluster.WaitUntilHealthy("Quorum: 4/4");
     }
@@ -276,9 +281,10 @@ internal static partial class ManualProcedures
                         )
                     )
             );
+            string access = cluster.Shell($@"sed -nE '/^\[(security|metrics)\]/,/^$/p' /etc/lattice/node{node}.toml");
             File.WriteAllText(
                 cluster.Machine.PathOf(string.Create(CultureInfo.InvariantCulture, $"/etc/lattice/node{node}.toml")),
-                $"{peers}{settings}"
+                $"{peers}{access}\n{settings}"
             );
             cluster.Shell($"lattice config validate /etc/lattice/node{node}.toml");
         }

@@ -18,6 +18,7 @@ public sealed class ScriptTests(ITestOutputHelper output)
         "tests/build-binary.sh",
         "tests/Lattice.EndToEnd.Tests/Manual/boot.sh",
         "tests/Lattice.EndToEnd.Tests/Manual/debian-root.sh",
+        "tests/Lattice.EndToEnd.Tests/Security/stranger.sh",
         "packaging/notices.sh",
     ];
 
@@ -140,6 +141,7 @@ public sealed class ScriptTests(ITestOutputHelper output)
                 "env",
                 "LATTICE_NODE=store-0",
                 "LATTICE_NAME=store",
+                "LATTICE_SETTINGS=security.insecure = true",
                 $"LATTICE_PEERS=1={machine.AddressOf(1)}:5001",
                 "./entrypoint.sh"
             )
@@ -155,9 +157,8 @@ public sealed class ScriptTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_container_with_TLS_but_without_a_health_endpoint_prints_the_missing_setting()
+    public void The_health_check_of_a_container_works_with_TLS_and_without_a_health_address()
     {
-        const string Health = "health_address = \"127.0.0.1:9101\"";
         using var machine = new NamespacedMachine();
         foreach (string script in (string[])["entrypoint.sh", "healthcheck.sh"])
         {
@@ -178,27 +179,9 @@ public sealed class ScriptTests(ITestOutputHelper output)
                 """
             )
             .AssertSucceeded();
-        using (Process node = Start())
-        {
-            Assert.Contains(Health, node.StandardError.ReadLine()!, StringComparison.Ordinal);
-            machine.Run("lattice", "stop", "1");
-            node.Kill(entireProcessTree: true);
-            node.WaitForExit();
-        }
+        using Process node = Process.Start(machine.Enter("env", "LATTICE_NODE=1", "bash", "entrypoint.sh"))!;
 
-        // Follows the advice of the message.
-        machine
-            .Run("edit", "/etc/lattice/node1.toml", $"metrics.{Health.Replace(" = ", "=", StringComparison.Ordinal)}")
-            .AssertSucceeded();
-        using Process healthy = Start();
         Eventually.Holds(() => machine.Run("bash", "healthcheck.sh"), r => r.ExitCode == 0, TimeSpan.FromSeconds(60));
-
-        Process Start()
-        {
-            ProcessStartInfo start = machine.Enter("env", "LATTICE_NODE=1", "bash", "entrypoint.sh");
-            start.RedirectStandardError = true;
-            return Process.Start(start)!;
-        }
     }
 
     [Fact]

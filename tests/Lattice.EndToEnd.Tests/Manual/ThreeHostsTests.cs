@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 
 namespace Lattice.EndToEnd.Tests.Manual;
 
-/// <summary>Three hosts, each with only the binary and a configuration file.</summary>
+/// <summary>Three hosts, each with only the binary, its credentials and a generated configuration file.</summary>
 [Full(Part.Procedures)]
 public sealed class ThreeHostsTests : IDisposable
 {
@@ -19,8 +19,10 @@ public sealed class ThreeHostsTests : IDisposable
         _output = output;
         _machine = new SystemdMachine();
         _machine.SeparateHosts();
+        _machine.Shell("lattice cert init setup --peer 1=10.0.1.11:5001 --peer 2=10.0.1.12:5001 --peer 3=10.0.1.13:5001");
         foreach (int node in Nodes)
         {
+            _machine.Shell($"rm setup/hosts/10.0.1.1{node}/*.toml; scp setup/hosts/10.0.1.1{node}/* root@node{node}:/etc/lattice/");
             At(
                     node,
                     $"lattice config generate {node} /etc/lattice/node{node}.toml "

@@ -9,8 +9,7 @@ sudo cp lattice /usr/local/bin/
 lattice config generate 4 /etc/lattice/node4.toml
 
 # 4. Update cluster config on existing nodes
-# (sed replaces the editor; the generated file assumes that node 4 shares a host with node 3)
-sed -i -e "s/${NETWORK}3:5002/${NETWORK}4:5001/" -e "s/${NETWORK}3:30002/${NETWORK}4:30001/" /etc/lattice/node4.toml
+# (cat replaces the editor)
 for node in 1 2 3; do
     cat >> /etc/lattice/node$node.toml << END
 [[cluster.peers]]

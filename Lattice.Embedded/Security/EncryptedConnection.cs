@@ -1,0 +1,9 @@
+namespace Lattice.Silo.Security;
+
+/// <summary>Feature of an incoming connection that uses TLS.</summary>
+internal sealed class EncryptedConnection
+{
+    private EncryptedConnection() { }
+
+    public static EncryptedConnection Mark { get; } = new();
+}
