@@ -52,20 +52,20 @@ internal static class LockCommand
                 await using LatticeLock held = await call.Client.TryLockAsync(wanted, limit, options, cancellation)
                     ?? throw new CommandFailedException(ExitCodes.Negative, $"The lock '{wanted}' is held. The command was not run.");
                 ProcessStartInfo start = Prepare(call.Parsed.GetRequiredValue(program), held);
-                using CommandGuard? guard = CommandGuard.TryStart(start);
+                using CommandGuard? guard = CommandGuard.TryStart(start, () => held.TimeLeft);
                 if (guard is null)
                 {
                     await shell.Error.WriteLineAsync(
-                        "lattice: Without /bin/sh, the command continues without the lock if lattice is killed."
+                        "lattice: Without /bin/sh, the command continues without the lock if lattice is killed or suspended."
                     );
                 }
 
                 using SupervisedCommand command = Start(start, guard);
                 int exitCode = await command.WaitAsync(cancellation, held.Lost);
-                return held.Lost.IsCancellationRequested
+                return held.Lost.IsCancellationRequested || guard?.HasExpired == true
                     ? throw new CommandFailedException(
                         ExitCodes.Unavailable,
-                        "The lock was lost: it could not be renewed, or its record was deleted. "
+                        "The lock was lost: it was not renewed in time, or its record was deleted. "
                             + "The command has ended and may be incomplete."
                     )
                     : exitCode;

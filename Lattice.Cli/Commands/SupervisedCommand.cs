@@ -20,7 +20,6 @@ internal sealed partial class SupervisedCommand : IDisposable
     // Shorter than the time after which TerminationSignals ends this process.
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan ListInterval = TimeSpan.FromSeconds(1);
 
     private readonly List<PosixSignalRegistration> _registrations = [];
     private readonly Process _child;
@@ -55,7 +54,7 @@ internal sealed partial class SupervisedCommand : IDisposable
             _child = Process.Start(start)!;
         }
 
-        guard?.Watch([(_child.Id, StartOf(_child.Id))]);
+        Report([_child.Id]);
     }
 
     /// <summary>Waits for the program, and returns its exit code. If it was interrupted, its processes have ended, too.</summary>
@@ -64,9 +63,9 @@ internal sealed partial class SupervisedCommand : IDisposable
     public async Task<int> WaitAsync(CancellationToken stop, CancellationToken kill)
     {
         Task ended = _child.WaitForExitAsync(kill).WaitAsync(stop);
-        while (await Task.WhenAny(ended, Task.Delay(ListInterval, CancellationToken.None)) != ended)
+        while (await Task.WhenAny(ended, Task.Delay(_guard?.Interval ?? Timeout.InfiniteTimeSpan, CancellationToken.None)) != ended)
         {
-            _guard?.Watch(Running().Select(process => (process, StartOf(process))));
+            Report(Running());
         }
 
         if (
@@ -79,6 +78,7 @@ internal sealed partial class SupervisedCommand : IDisposable
         }
 
         long began = Stopwatch.GetTimestamp();
+        long reportedAt = 0;
         for (bool isFirst = true; Running() is [_, ..] running; isFirst = false)
         {
             if (kill.IsCancellationRequested || Stopwatch.GetElapsedTime(began) > Grace || OperatingSystem.IsWindows())
@@ -89,6 +89,12 @@ internal sealed partial class SupervisedCommand : IDisposable
             else if (isFirst)
             {
                 Signal(running, SigTerm);
+            }
+
+            if (Stopwatch.GetElapsedTime(reportedAt) >= _guard?.Interval)
+            {
+                reportedAt = Stopwatch.GetTimestamp();
+                Report(running);
             }
 
             await Task.Delay(PollInterval, CancellationToken.None);
@@ -148,6 +154,8 @@ internal sealed partial class SupervisedCommand : IDisposable
             Signal(_child is { HasExited: false } ? [_child.Id] : [], signal);
         }
     }
+
+    private void Report(List<int> processes) => _guard?.Watch(processes.Select(process => (process, StartOf(process))));
 
     private List<int> Running()
     {

@@ -59,6 +59,9 @@ internal sealed class KeepAlive : IDisposable
         }
     }
 
+    /// <summary>Time until <see cref="Lost"/> is cancelled, unless a renewal succeeds.</summary>
+    public TimeSpan TimeLeft => Until(TrustedShare);
+
     /// <exception cref="ArgumentOutOfRangeException">The time to live cannot be kept alive.</exception>
     public static void Check(TimeSpan timeToLive)
     {

@@ -36,6 +36,9 @@ public sealed class LatticeLock : IAsyncDisposable
     /// <summary>Cancelled before the lock can expire, when a renewal finds its record deleted, and when it is disposed.</summary>
     public CancellationToken Lost => _keepAlive.Lost;
 
+    /// <inheritdoc cref="KeepAlive.TimeLeft"/>
+    internal TimeSpan TimeLeft => _keepAlive.TimeLeft;
+
     /// <summary>Releases the lock. If the cluster is unavailable, the lock expires instead.</summary>
     public async ValueTask DisposeAsync()
     {

@@ -82,14 +82,41 @@ public sealed class CoordinationCommandTests(OneNode shared)
         holder.Kill();
 
         Eventually.Holds(() => processes.Count(IsRunning), running => running == 0, Timeout);
+    }
 
-        static bool IsRunning(string process) =>
-            File.Exists($"/proc/{process}/exe") && new FileInfo($"/proc/{process}/exe").LinkTarget is not null;
+    [Fact]
+    public void The_command_of_a_suspended_holder_ends_without_that_holder()
+    {
+        using var holder = new NodeProcess(
+            _cluster.Root,
+            "lock",
+            "paused",
+            "--ttl",
+            "5s",
+            "--",
+            "sh",
+            "-c",
+            "echo $$ held; exec sleep 300"
+        );
+        string command = Eventually.Holds(() => holder.Output, text => text.Contains("held", StringComparison.Ordinal), Timeout).Split(' ')[
+            0
+        ];
+        Assert.True(IsRunning(command));
+
+        holder.Pause();
+
+        Eventually.Holds(() => IsRunning(command), runs => !runs, Timeout);
+        holder.Resume();
+        Assert.True(holder.WaitForExit(Timeout));
+        Assert.Equal(2, holder.ExitCode);
     }
 
     [Fact]
     public void The_command_of_a_lock_ends_when_its_pipe_is_closed() =>
         Assert.Equal("141", Run("lock", "pipe", "--", "bash", "-c", "yes | true; echo ${PIPESTATUS[0]}"));
+
+    private static bool IsRunning(string process) =>
+        File.Exists($"/proc/{process}/exe") && new FileInfo($"/proc/{process}/exe").LinkTarget is not null;
 
     private string Run(params string[] arguments)
     {
