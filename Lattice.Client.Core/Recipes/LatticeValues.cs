@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Lattice.Client.Recipes;
 using Lattice.Grains.Requests;
 
 namespace Lattice.Client;
@@ -42,6 +43,7 @@ public sealed class LatticeValues<T>(
     private const string NeedsReflection = "Pass a JsonTypeInfo from a source-generated context.";
 
     private readonly ILatticeClient _client = client.WithPrefix(prefix);
+    private readonly ExpiryKeeper _expiry = ExpiryKeeper.Of(client);
 
     /// <summary>Stores JSON with the default options, by reflection.</summary>
     [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
@@ -77,7 +79,10 @@ public sealed class LatticeValues<T>(
     /// <summary>Replaces a value atomically, and returns the new one.</summary>
     /// <param name="key">The key.</param>
     /// <param name="update">Gets the value, or the type's default if there is none. Runs again after a concurrent write.</param>
-    /// <param name="timeToLive">Time to live of the new value; null: it never expires.</param>
+    /// <param name="timeToLive">
+    /// Time to live of the new value; <see cref="TimeSpan.MaxValue"/>: it never expires. Null: the record keeps its expiry, rounded to a
+    /// whole second.
+    /// </param>
     /// <param name="cancellation">Stops waiting. The write may still be applied.</param>
     /// <exception cref="LatticeOverloadedException">Other writers were first in 1,000 attempts.</exception>
     public async Task<T> UpdateAsync(string key, Func<T?, T> update, TimeSpan? timeToLive = null, CancellationToken cancellation = default)
@@ -87,7 +92,14 @@ public sealed class LatticeValues<T>(
         {
             T value = update(present is null ? default : present.Value);
             Expected expected = present is null ? Expected.Absent : Expected.Revision(present.Revision);
-            CompareAndSetResult result = await CompareAndSetAsync(key, expected, value, timeToLive, cancellation).ConfigureAwait(false);
+            byte[] bytes = serialize(value);
+            TimeSpan? lifetime =
+                timeToLive is null && present?.ExpiresAt is { } expiry
+                    ? await _expiry.TimeUntilAsync(expiry, cancellation).ConfigureAwait(false)
+                    : timeToLive;
+            CompareAndSetResult result = await _client
+                .CompareAndSetAsync(key, expected, bytes, lifetime, cancellation)
+                .ConfigureAwait(false);
             if (result.Succeeded)
             {
                 return value;
