@@ -1,5 +1,6 @@
 using Lattice.Orleans.Connections;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 using Orleans.Storage;
 
 namespace Lattice.Orleans.Storage;
@@ -43,12 +44,33 @@ internal sealed class FormerStorageValidator(IServiceProvider services, LatticeG
             }
         }
 
-        if (services.GetKeyedService<IGrainStorage>(former) is null)
+        if (services.GetKeyedService<IGrainStorage>(former) is not { } storage)
         {
             throw new OrleansConfigurationException(
                 $"The grain storage '{name}' has MoveFrom = '{former}', but the silo has no grain storage with this name. Add the former "
                     + "storage with this name, or remove MoveFrom if all states have been copied."
             );
         }
+
+        if (HasRedisExpiry(storage, former))
+        {
+            throw new OrleansConfigurationException(
+                $"The grain storage '{name}' has MoveFrom = '{former}', whose states expire (EntryExpiry). The copies would not. "
+                    + "To begin without these states, replace MoveFrom by TimeToLive. To keep them for good, remove EntryExpiry."
+            );
+        }
+    }
+
+    /// <summary>By reflection, because this package does not depend on Redis.</summary>
+    private bool HasRedisExpiry(IGrainStorage storage, string former)
+    {
+        if (storage.GetType().Assembly.GetType("Orleans.Persistence.RedisStorageOptions") is not { } optionsType)
+        {
+            return false;
+        }
+
+        Type monitorType = typeof(IOptionsMonitor<>).MakeGenericType(optionsType);
+        object? redis = monitorType.GetMethod(nameof(IOptionsMonitor<>.Get))!.Invoke(services.GetRequiredService(monitorType), [former]);
+        return optionsType.GetProperty("EntryExpiry")?.GetValue(redis) is not null;
     }
 }

@@ -136,6 +136,24 @@ public sealed class ConfigurationTests(LatticeFixture lattice)
         Assert.Contains("'a' → 'b' → 'a'", error.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_former_storage_whose_states_expire_prevents_the_start()
+    {
+        HostApplicationBuilder builder = LatticeFixture.NewApplication();
+        builder.Services.AddSingleton(lattice.Client);
+        var redis = StackExchange.Redis.ConfigurationOptions.Parse($"127.0.0.1:{Ports.Free()}");
+        builder.UseOrleans(silo =>
+            silo.UseLocalhostClustering(Ports.Free(), Ports.Free())
+                .AddRedisGrainStorage("former", o => (o.ConfigurationOptions, o.EntryExpiry) = (redis, TimeSpan.FromHours(1)))
+                .AddLatticeGrainStorage("carts", o => o.MoveFrom = "former")
+        );
+        using IHost host = builder.Build();
+
+        var error = await Assert.ThrowsAsync<OrleansConfigurationException>(() => host.StartAsync());
+
+        Assert.Contains("whose states expire", error.Message, StringComparison.Ordinal);
+    }
+
     private static void Set(HostApplicationBuilder builder, string key, string value) => builder.Configuration[key] = value;
 
     private static async Task<string> ErrorOfAsync(Action<LatticeGrainStorageOptions>? configure)
