@@ -32,6 +32,13 @@ internal sealed class ApplicationWriter(ILatticeClient client, TextWriter notice
         await client.PutAsync(key, value, timeToLive);
     }
 
+    /// <summary>Returns whether the record was written. Not for the positions of queues, which are merged with the present ones.</summary>
+    public async Task<bool> CompareAndSetAsync(byte[] key, Expected expected, byte[] value, TimeSpan? timeToLive)
+    {
+        await SuspendIndexesAsync(key, ApplicationRecords.RoleOf(key, value));
+        return (await client.CompareAndSetAsync(key, expected, value, timeToLive)).Succeeded;
+    }
+
     public async Task DeleteAsync(byte[] key)
     {
         RecordRole role = ApplicationRecords.RoleOf(key, value: []);

@@ -4,8 +4,6 @@ using Lattice.Archive.Format;
 using Lattice.Cli.Applications;
 using Lattice.Cli.Import;
 using Lattice.Client;
-using Lattice.Core.Replay;
-using Lattice.Core.Snapshots;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Applications;
 
@@ -39,9 +37,6 @@ internal sealed class PrefixRestore(
     public bool HasPrefix => read(_now).Any();
 
     private IEnumerable<ScannedRecord> Source => read(_now).Where(record => IsSelected(record.Key.Span));
-
-    public static Func<DateTimeOffset, IEnumerable<ScannedRecord>> RecordsOf(RestoredState state, byte[] prefix) =>
-        now => state.Records(prefix).Where(found => found.Record.VisibleAt(Moment.Of(now)).Exists).Select(Scanned);
 
     public async Task<PrefixDifference> CompareAsync(CancellationToken cancellation)
     {
@@ -140,9 +135,6 @@ internal sealed class PrefixRestore(
             }
         }
     }
-
-    private static ScannedRecord Scanned(SnapshotRecord found) =>
-        new(found.Key, new LatticeRecord(found.Record.Value, 0, found.Record.ExpiryMs == 0 ? null : Moment.ToTime(found.Record.ExpiryMs)));
 
     private static bool IsData(ScannedRecord found) =>
         ApplicationRecords.RoleOf(found.Key.Span, found.Record.Value.Span) is not (RecordRole.Live or RecordRole.QueuePosition);

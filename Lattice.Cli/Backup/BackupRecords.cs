@@ -1,4 +1,5 @@
 using Lattice.Archive.Backups;
+using Lattice.Cli.Export;
 using Lattice.Core.Sharding;
 using Lattice.Core.Snapshots;
 using Lattice.Core.State;
@@ -42,32 +43,27 @@ internal sealed class BackupRecords : IDisposable
     /// <summary>The manifest of the backup.</summary>
     public BackupManifest Manifest { get; }
 
-    /// <summary>Reads the records with a prefix, with the writes of all committed transactions. Skips expired records.</summary>
-    /// <exception cref="CommandFailedException">The backup is damaged.</exception>
-    public IEnumerable<ScannedRecord> Read(byte[] prefix, DateTimeOffset now) => Visible(SlotCoverage.ReadRecords(_snapshot, prefix), now);
+    public static ExportedRecord Export(SnapshotRecord found) =>
+        new(
+            new ScannedRecord(found.Key, new LatticeRecord(found.Record.Value, found.Record.Revision, ExpiryOf(found.Record))),
+            found.Lease
+        );
 
-    /// <summary>Like <see cref="Read"/>, but without the records that have a lease.</summary>
-    public IEnumerable<ScannedRecord> ReadRestorable(byte[] prefix, DateTimeOffset now) =>
-        Visible(SlotCoverage.ReadRestorable(_snapshot, prefix), now);
+    /// <summary>Reads the records with a prefix, with the writes of all committed transactions. They may have expired.</summary>
+    /// <exception cref="CommandFailedException">The backup is damaged.</exception>
+    public IEnumerable<SnapshotRecord> Read(byte[] prefix)
+    {
+        using IEnumerator<SnapshotRecord> records = SlotCoverage.ReadRecords(_snapshot, prefix).GetEnumerator();
+        while (MoveNext(records))
+        {
+            yield return records.Current;
+        }
+    }
 
     /// <inheritdoc/>
     public void Dispose() => _snapshot.Dispose();
 
-    private IEnumerable<ScannedRecord> Visible(IEnumerable<SnapshotRecord> all, DateTimeOffset now)
-    {
-        ulong clock = (ulong)now.ToUnixTimeMilliseconds();
-        using IEnumerator<SnapshotRecord> records = all.GetEnumerator();
-        while (MoveNext(records))
-        {
-            (ReadOnlyMemory<byte> key, StateRecord record) = records.Current;
-            if (record.VisibleAt(clock).Exists && !SystemKeys.IsReserved(key.Span))
-            {
-                yield return new ScannedRecord(key, new LatticeRecord(record.Value, record.Revision, ExpiryOf(record)));
-            }
-        }
-    }
-
-    public static DateTimeOffset? ExpiryOf(StateRecord record) =>
+    private static DateTimeOffset? ExpiryOf(StateRecord record) =>
         record.ExpiryMs switch
         {
             0 => null,

@@ -1,9 +1,10 @@
 using System.CommandLine;
+using Lattice.Archive.Format;
 using Lattice.Cli.Archives;
 using Lattice.Cli.Backup;
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Output;
-using Lattice.Grains.Requests;
+using Lattice.Core.Snapshots;
 using Command = System.CommandLine.Command;
 
 namespace Lattice.Cli.Commands;
@@ -37,10 +38,11 @@ internal static class BackupListCommand
                 var lines = new LineBuffer(shell);
                 await using (lines)
                 {
-                    foreach (ScannedRecord record in backup.Read(wanted, TimeProvider.System.GetUtcNow()))
+                    ulong now = Moment.Of(TimeProvider.System.GetUtcNow());
+                    foreach (SnapshotRecord found in backup.Read(wanted).Where(found => found.Record.VisibleAt(now).Exists))
                     {
                         cancellation.ThrowIfCancellationRequested();
-                        await ScanCommand.PrintAsync(lines, record, parsed.GetValue(keysOnly), parsed.GetValue(json));
+                        await BackupRecords.Export(found).PrintAsync(lines, parsed.GetValue(keysOnly), parsed.GetValue(json));
                     }
                 }
 

@@ -13,6 +13,9 @@ internal static class ImportCommand
 {
     private const string StandardInput = "-";
     private const string ReservedNotice = "records below {etcd}/ were skipped: they are internal. 'lattice backup' saves etcd's keys.";
+    private const string ConflictAdvice =
+        "The listed records were not imported. To write those that may have been deleted, repeat the import with --recreate. "
+        + "To replace newer values, remove the other lines from the file, and import it with --overwrite.";
 
     public static Command Create(Shell shell)
     {
@@ -29,6 +32,8 @@ internal static class ImportCommand
             DefaultValueFactory = _ => 1,
         };
         var dryRun = new Option<bool>("--dry-run") { Description = "Only check the file. Needs no cluster" };
+        var recreate = new Option<bool>("--recreate") { Description = "Also write abandoned records that may have been deleted since" };
+        var overwrite = new Option<bool>("--overwrite") { Description = "Write all abandoned records, also over newer values" };
         Option<string?> config = CommonOptions.Config();
         Option<double> timeout = CommonOptions.Timeout();
         Option<bool> json = CommonOptions.Json();
@@ -39,11 +44,16 @@ internal static class ImportCommand
                 result.AddError("--from has to be a line number, from 1.");
             }
         });
-        var command = new Command("import", "Writes the records of a file into the cluster. Existing records are replaced.")
+        var command = new Command(
+            "import",
+            "Writes the records of a file into the cluster. Existing records are replaced, but not by older, abandoned ones."
+        )
         {
             file,
             from,
             dryRun,
+            recreate,
+            overwrite,
             json,
             timeout,
             config,
@@ -69,9 +79,20 @@ internal static class ImportCommand
                 );
                 await clock.SetAsync(connection.Client, shell.Error, cancellation);
                 var run = new ImportRun(name, parsed.GetValue(from), new ImportProgress(shell, name));
-                ImportReport report = await ImportAsync(shell, connection.Client, run, reader, cancellation);
+                var target = new ApplicationWriter(connection.Client, shell.Error);
+                ulong cluster = (await connection.Client.GetTopologyAsync(cancellation)).ClusterId;
+                AbandonedImport? abandoned = parsed.GetValue(overwrite)
+                    ? null
+                    : new AbandonedImport(connection.Client, target, cluster, name, shell.Error) { Recreates = parsed.GetValue(recreate) };
+                ImportReport report = await ImportAsync(shell, target, abandoned, run, reader, cancellation);
                 await PrintAsync(shell, report, parsed.GetValue(json), "imported");
-                return run.Failure is { } failure ? throw await ExplainAsync(shell, failure, report) : ExitCodes.Success;
+                if (run.Failure is { } failure)
+                {
+                    string flags = string.Concat(new[] { recreate, overwrite }.Where(parsed.GetValue).Select(flag => $" {flag.Name}"));
+                    throw await ExplainAsync(shell, failure, report, flags);
+                }
+
+                return report.Conflicts == 0 ? ExitCodes.Success : throw new CommandFailedException(ExitCodes.Negative, ConflictAdvice);
             }
         );
         return command;
@@ -79,17 +100,14 @@ internal static class ImportCommand
 
     private static async Task<ImportReport> ImportAsync(
         Shell shell,
-        ILatticeClient client,
+        ApplicationWriter target,
+        AbandonedImport? abandoned,
         ImportRun run,
         IRecordReader reader,
         CancellationToken cancellation
     )
     {
-        var target = new ApplicationWriter(client, shell.Error);
-        var writer = new RecordWriter(record =>
-            record.IsExpired ? target.DeleteAsync(record.Key) : target.PutAsync(record.Key, record.Value, record.TimeToLive)
-        );
-        ImportReport report = await run.RunAsync(reader, writer, cancellation);
+        ImportReport report = await run.RunAsync(reader, new RecordWriter(WriteAsync), cancellation);
         try
         {
             await target.FinishAsync();
@@ -113,7 +131,20 @@ internal static class ImportCommand
             await shell.Error.WriteLineAsync($"lattice: {ApplicationRecords.LiveNotice}: {run.Live}.");
         }
 
-        return report;
+        long conflicts = abandoned?.Conflicts ?? 0;
+        return report with { Records = Math.Max(0, report.Records - conflicts), Conflicts = conflicts };
+
+        Task WriteAsync(ImportRecord record)
+        {
+            if (record.IsExpired)
+            {
+                return target.DeleteAsync(record.Key);
+            }
+
+            return abandoned is not null && record is { Abandoned: { } origin, Role: not RecordRole.QueuePosition }
+                ? abandoned.WriteAsync(record, origin)
+                : target.PutAsync(record.Key, record.Value, record.TimeToLive);
+        }
     }
 
     private static Task<IRecordReader> OpenAsync(Shell shell, string file, TimeProvider clock, CancellationToken cancellation)
@@ -135,18 +166,23 @@ internal static class ImportCommand
                 : string.Create(
                     CultureInfo.InvariantCulture,
                     $"{report.Records} {(report.Records == 1 ? "record" : "records")} "
-                        + $"{outcome}{(report.Expired > 0 ? $", {report.Expired} expired and skipped" : "")} "
+                        + $"{outcome}{Count(report.Expired, "expired and skipped")}{Count(report.Leased, "with a lease and skipped")}"
+                        + $"{Count(report.Conflicts, "in conflict and skipped")} "
                         + $"({report.Seconds:0.0} s)."
                 )
         );
 
+    private static string Count(long records, string outcome) =>
+        records == 0 ? "" : string.Create(CultureInfo.InvariantCulture, $", {records} {outcome}");
+
     /// <summary>Reports the cause, the line, and the command to continue.</summary>
-    private static async Task<Exception> ExplainAsync(Shell shell, Exception failure, ImportReport report)
+    private static async Task<Exception> ExplainAsync(Shell shell, Exception failure, ImportReport report, string flags)
     {
+        bool hasBegun = report.Records + report.Conflicts > 0;
         string next = string.Create(
             CultureInfo.InvariantCulture,
-            $"{(report.Records == 0 ? "No record was imported" : $"All records before line {report.NextLine} are imported")}. "
-                + $"Continue with: lattice import {report.File} --from {report.NextLine}"
+            $"{(hasBegun ? $"All records before line {report.NextLine} are imported" : "No record was imported")}. "
+                + $"Continue with: lattice import {report.File} --from {report.NextLine}{flags}"
         );
         string where = string.Create(CultureInfo.InvariantCulture, $"{report.File}:{report.NextLine}: ");
         if (failure is OperationCanceledException or LatticeAccessException)

@@ -9,6 +9,9 @@ internal sealed record PrefixReport(string? Prefix, string? PrefixBase64, long R
     /// <summary>Number of the records that an exact restore has deleted.</summary>
     public long? Deleted { get; init; }
 
+    /// <summary>Number of the records that a restore has left out, because they had a lease.</summary>
+    public long? Leased { get; init; }
+
     /// <summary>What a restore found before it wrote.</summary>
     public PrefixDifference? Difference { get; init; }
 

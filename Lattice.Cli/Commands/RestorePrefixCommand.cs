@@ -6,11 +6,11 @@ using Lattice.Cli.Applications;
 using Lattice.Cli.Archives;
 using Lattice.Cli.Backup;
 using Lattice.Cli.Cluster;
+using Lattice.Cli.Import;
 using Lattice.Cli.Operations;
 using Lattice.Core.Replay;
 using Lattice.Grains;
 using Lattice.Silo.Records;
-using ScannedRecord = Lattice.Grains.Requests.ScannedRecord;
 
 namespace Lattice.Cli.Commands;
 
@@ -64,7 +64,7 @@ internal static class RestorePrefixCommand
                     }
 
                     return await run.RestoreAsync(
-                        now => backup.ReadRestorable(wanted, now),
+                        new RestorableSource(() => backup.Read(wanted)),
                         backup.Manifest.Cluster,
                         backup.Manifest.TakenAt,
                         replay: null,
@@ -76,7 +76,8 @@ internal static class RestorePrefixCommand
                 using RestoredState state = await source.RestoreAsync(call.Parsed.GetValue(archive.At)!.Value);
                 var replay = ReplayReport.Of(state);
                 await shell.Error.WriteLineAsync(replay.Describe());
-                return await run.RestoreAsync(PrefixRestore.RecordsOf(state, wanted), replay.Cluster, replay.Reached, replay, cancellation);
+                var restorable = new RestorableSource(() => state.Records(wanted));
+                return await run.RestoreAsync(restorable, replay.Cluster, replay.Reached, replay, cancellation);
             }
         );
         archive.RequireOneSource(command, file);
@@ -108,7 +109,7 @@ internal static class RestorePrefixCommand
 
         /// <summary>A backup has no <paramref name="replay"/>.</summary>
         public async Task<int> RestoreAsync(
-            Func<DateTimeOffset, IEnumerable<ScannedRecord>> read,
+            RestorableSource restorable,
             string cluster,
             DateTimeOffset at,
             ReplayReport? replay,
@@ -117,7 +118,7 @@ internal static class RestorePrefixCommand
         {
             var clock = new ClusterClock(TimeProvider.System);
             await clock.SetAsync(Call.Client, Call.Shell.Error, cancellation);
-            var records = new PrefixRestore(Call.Client, clock, Prefix, read) { IsExact = IsExact, Grain = Grain };
+            var records = new PrefixRestore(Call.Client, clock, Prefix, restorable.Read) { IsExact = IsExact, Grain = Grain };
             string source = replay is null ? "backup" : "archive";
             bool compares = IsDry || IsExact || replay is not null;
             PrefixDifference? difference = compares ? await records.CompareAsync(cancellation) : null;
@@ -142,10 +143,18 @@ internal static class RestorePrefixCommand
                 (written, deleted) = await records.WriteAsync(skipsUnchanged: compares, Call.Shell.Error, cancellation);
             }
 
+            // Grains have no leased records.
+            long leased = Grain is null ? restorable.Leased : 0;
+            if (leased > 0)
+            {
+                await Call.Shell.Error.WriteLineAsync($"lattice: {ImportReport.LeasedNotice}: {leased}.");
+            }
+
             bool hasRecords = deletes || written > 0 || difference is not (null or { Missing: 0, Changed: 0, Unchanged: 0 });
             PrefixReport report = PrefixReport.Of(Prefix, written) with
             {
                 Deleted = IsExact ? deleted : null,
+                Leased = leased,
                 Difference = difference,
                 Archive = replay,
             };

@@ -1,9 +1,9 @@
 using System.CommandLine;
-using System.Text.Json;
+using Lattice.Cli.Export;
 using Lattice.Cli.Output;
 using Lattice.Client;
 using Lattice.Grains.Requests;
-using Lattice.Silo.Records;
+using Microsoft.Data.Sqlite;
 using Command = System.CommandLine.Command;
 
 namespace Lattice.Cli.Commands;
@@ -21,26 +21,22 @@ internal static class ScanCommand
         Command command = DataCommand.Create(
             shell,
             "scan",
-            "Prints records in the order of their keys, one per line: key, tab, value. Control characters are escaped.",
+            "Prints records in the order of their keys, one per line: key, tab, value. Control characters are escaped. "
+                + "With --json, it is an export of one moment.",
             [prefix, from, to, limit, keysOnly],
             async (call, cancellation) =>
             {
-                bool onlyKeys = call.Parsed.GetValue(keysOnly);
-                (ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> end) = call.Parsed.GetValue(prefix) is { } begin
+                KeyRange range = call.Parsed.GetValue(prefix) is { } begin
                     ? KeyRange.Prefix(call.Key(begin))
                     : new KeyRange(Bound(call, from), Bound(call, to));
-                int left = call.Parsed.GetValue(limit) ?? int.MaxValue;
-                var lines = new LineBuffer(call.Shell);
-                await using (lines)
+                bool onlyKeys = call.Parsed.GetValue(keysOnly);
+                if (call.Json && !onlyKeys)
                 {
-                    await foreach (ScannedRecord record in call.Client.ScanAsync(first, end, onlyKeys, cancellation: cancellation))
-                    {
-                        await PrintAsync(lines, record, onlyKeys, call.Json);
-                        if (--left == 0)
-                        {
-                            break;
-                        }
-                    }
+                    await ExportAsync(call, range, call.Parsed.GetValue(limit), cancellation);
+                }
+                else
+                {
+                    await ListAsync(call, range, call.Parsed.GetValue(limit), onlyKeys, cancellation);
                 }
 
                 return ExitCodes.Success;
@@ -66,17 +62,44 @@ internal static class ScanCommand
         return command;
     }
 
-    /// <summary>Prints a record on one line.</summary>
-    public static Task PrintAsync(LineBuffer lines, ScannedRecord record, bool onlyKeys, bool json)
+    private static async Task ListAsync(DataInvocation call, KeyRange range, int? limit, bool onlyKeys, CancellationToken cancellation)
     {
-        if (json)
+        IAsyncEnumerable<ScannedRecord> records = call.Client.ScanAsync(range.From, range.To, onlyKeys, cancellation: cancellation);
+        await using var lines = new LineBuffer(call.Shell);
+        await foreach (ScannedRecord record in limit is { } count ? records.Take(count) : records)
         {
-            var report = RecordReport.Of(record, hasValue: !onlyKeys);
-            return lines.WriteLineAsync(JsonSerializer.Serialize(report, CliJson.Lines.RecordReport));
+            await new ExportedRecord(record).PrintAsync(lines, onlyKeys, call.Json);
+        }
+    }
+
+    /// <summary>Reads all records before it prints the first, so a slow reader does not matter, and a failure prints none.</summary>
+    private static async Task ExportAsync(DataInvocation call, KeyRange range, int? limit, CancellationToken cancellation)
+    {
+        if (!range.Contains(range.From.Span))
+        {
+            return;
         }
 
-        string key = ByteText.Escape(record.Key.Span);
-        return lines.WriteLineAsync(onlyKeys ? key : $"{key}\t{ByteText.Escape(record.Record.Value.Span)}");
+        try
+        {
+            using var table = new ExportTable();
+            var export = new RangeExport(call.Client, range, table, call.Shell.Error);
+            await (limit is { } count ? export.ReadFirstAsync(count, cancellation) : export.ReadAsync(cancellation));
+            await using var lines = new LineBuffer(call.Shell);
+            foreach (ExportedRecord record in table.Read())
+            {
+                cancellation.ThrowIfCancellationRequested();
+                await record.PrintAsync(lines, onlyKeys: false, json: true);
+            }
+        }
+        catch (SqliteException e)
+        {
+            throw new CommandFailedException(
+                ExitCodes.Negative,
+                $"The temporary file of the export cannot be used: {e.Message} Set TMPDIR to a folder with free space for all records.",
+                e
+            );
+        }
     }
 
     private static byte[] Bound(DataInvocation call, Option<string?> option) =>

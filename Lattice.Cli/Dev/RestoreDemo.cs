@@ -50,7 +50,12 @@ internal sealed class RestoreDemo(DevCluster cluster, Shell shell) : Demo(cluste
         using RestoredState state = await archive.RestoreAsync(Moment.Of(before));
         Say(ReplayReport.Of(state).Describe());
         byte[] prefix = Encoding.UTF8.GetBytes(DemoLoad.Prefix);
-        var restore = new PrefixRestore(connection.Client, TimeProvider.System, prefix, PrefixRestore.RecordsOf(state, prefix));
+        var restore = new PrefixRestore(
+            connection.Client,
+            TimeProvider.System,
+            prefix,
+            new RestorableSource(() => state.Records(prefix)).Read
+        );
         (long restored, _) = await restore.WriteAsync(skipsUnchanged: true, shell.Error, cancellation);
         Say($"Restored {restored:N0} records. Reading them back.");
         Require(await load.CountMissingAsync(cancellation) == 0, "Some records are missing or differ after the restore.");

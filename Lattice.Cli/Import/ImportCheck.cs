@@ -28,7 +28,7 @@ internal static class ImportCheck
     )
     {
         long began = Stopwatch.GetTimestamp();
-        (long records, long expired, int mistakes) = (0, 0, 0);
+        (long records, long expired, long leased, int mistakes) = (0, 0, 0, 0);
         long? firstMistake = null;
         bool hasWarned = false;
         for (bool isMore = true; isMore && mistakes < MaxMistakes; )
@@ -40,7 +40,8 @@ internal static class ImportCheck
                 if (record is { IsReserved: false, Role: not RecordRole.Live } && record.Line >= from)
                 {
                     hasWarned |= await CheckSizeAsync(record, hasWarned ? TextWriter.Null : shell.Error, file);
-                    records += record.IsExpired ? 0 : 1;
+                    records += record.IsExpired || record.IsLeased ? 0 : 1;
+                    leased += record.IsLeased ? 1 : 0;
                     expired += record.IsExpired ? 1 : 0;
                 }
             }
@@ -56,7 +57,10 @@ internal static class ImportCheck
             }
         }
 
-        return new ImportReport(file, mistakes == 0, records, expired, firstMistake, Stopwatch.GetElapsedTime(began).TotalSeconds);
+        return new ImportReport(file, mistakes == 0, records, expired, firstMistake, Stopwatch.GetElapsedTime(began).TotalSeconds)
+        {
+            Leased = leased,
+        };
     }
 
     /// <summary>Returns whether the record only fits a cluster with raised limits.</summary>

@@ -7,4 +7,13 @@ namespace Lattice.Cli.Import;
 /// <param name="Expired">Number of skipped records that had expired.</param>
 /// <param name="NextLine">Line from which to continue; null if the import is complete.</param>
 /// <param name="Seconds">Duration in seconds.</param>
-internal sealed record ImportReport(string File, bool Complete, long Records, long Expired, long? NextLine, double Seconds);
+internal sealed record ImportReport(string File, bool Complete, long Records, long Expired, long? NextLine, double Seconds)
+{
+    public const string LeasedNotice = "Records with a lease were left out, because they would outlive it";
+
+    /// <summary>Number of skipped records that had a lease.</summary>
+    public long Leased { get; init; }
+
+    /// <summary>Number of abandoned records that were not written, because their keys have changed or may have.</summary>
+    public long Conflicts { get; init; }
+}

@@ -15,6 +15,7 @@ internal sealed class ImportRun(string file, long from, ImportProgress progress)
     // Hashes of the keys so far. A line that has expired removes the record of an earlier line, and no other one.
     private readonly HashSet<ulong> _keys = [];
     private long _expired;
+    private long _leased;
     private long _nextLine;
 
     /// <summary>The cause of an incomplete import; null if it is complete.</summary>
@@ -39,6 +40,10 @@ internal sealed class ImportRun(string file, long from, ImportProgress progress)
                 if (record.Role == RecordRole.Live)
                 {
                     Live++;
+                }
+                else if (record.IsLeased)
+                {
+                    _leased++;
                 }
                 else if (!record.IsReserved && (!record.IsExpired || _keys.Contains(XxHash3.HashToUInt64(record.Key))))
                 {
@@ -75,7 +80,10 @@ internal sealed class ImportRun(string file, long from, ImportProgress progress)
             _expired,
             Failure is null ? null : _nextLine,
             Stopwatch.GetElapsedTime(_began).TotalSeconds
-        );
+        )
+        {
+            Leased = _leased,
+        };
     }
 
     /// <summary>
@@ -89,7 +97,7 @@ internal sealed class ImportRun(string file, long from, ImportProgress progress)
             try
             {
                 ImportRecord? record = await reader.ReadAsync(cancellation);
-                if (record is { IsExpired: false })
+                if (record is { IsExpired: false, IsLeased: false, Abandoned: null })
                 {
                     _keys.Add(XxHash3.HashToUInt64(record.Key));
                 }

@@ -135,7 +135,11 @@ internal sealed class JsonLineReader(PipeReader input, TimeProvider time) : IRec
             {
                 fields.Set(name, Unescape(ref reader));
             }
-            else if (reader.TokenType == JsonTokenType.Number && name is "ttl" or "revision")
+            else if (reader.TokenType == JsonTokenType.Number && name is "ttl" or "revision" or "lease")
+            {
+                fields.Set(name, reader.ValueSpan);
+            }
+            else if (reader.TokenType is JsonTokenType.True or JsonTokenType.False && name is "isNew")
             {
                 fields.Set(name, reader.ValueSpan);
             }

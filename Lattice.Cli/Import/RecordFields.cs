@@ -9,13 +9,17 @@ namespace Lattice.Cli.Import;
 internal sealed class RecordFields(long line, TimeProvider time)
 {
     /// <summary>The valid names, for messages.</summary>
-    public const string Names = "key, value, ttl, expires, revision, keyBase64, valueBase64";
+    public const string Names = "key, value, ttl, expires, revision, keyBase64, valueBase64, lease, abandonedBy, isNew";
 
     private static readonly string[] Known = Names.Split(", ");
 
     private byte[]? _key;
     private byte[]? _value;
     private TimeSpan? _timeToLive;
+    private ulong _revision;
+    private ulong? _abandonedBy;
+    private bool _isLeased;
+    private bool _isNew;
 
     /// <summary>Whether a missing value means an empty one.</summary>
     public bool HasEmptyValue { get; set; }
@@ -51,7 +55,17 @@ internal sealed class RecordFields(long line, TimeProvider time)
                 SetExpiry(ParseMoment(Encoding.UTF8.GetString(text).Trim()) - time.GetUtcNow());
                 break;
             case "revision":
-                // Ignored: the cluster assigns new revisions.
+                // The cluster assigns new revisions. Only an abandoned record needs a valid one.
+                _revision = ulong.TryParse(text, CultureInfo.InvariantCulture, out ulong revision) ? revision : 0;
+                break;
+            case "lease":
+                _isLeased |= text.ContainsAnyExcept("0 "u8);
+                break;
+            case "abandonedBy":
+                _abandonedBy = ParseCluster(text);
+                break;
+            case "isNew":
+                _isNew = Ascii.EqualsIgnoreCase(text, "true"u8);
                 break;
             default:
                 throw new FormatException($"'{ByteText.Excerpt(name)}' is not a field of a record. Use {Names}.");
@@ -67,8 +81,25 @@ internal sealed class RecordFields(long line, TimeProvider time)
             (_, null) => throw new FormatException(
                 "The record has no value. Write an empty value as \"\". The output of 'lattice scan --keys-only' has no values."
             ),
-            ({ } bytes, { } content) => new ImportRecord(line, bytes, content, _timeToLive),
+            ({ } bytes, { } content) => new ImportRecord(line, bytes, content, _timeToLive)
+            {
+                IsLeased = _isLeased,
+                Abandoned = ToAbandoned(),
+            },
         };
+
+    private AbandonedWrite? ToAbandoned() =>
+        _abandonedBy switch
+        {
+            null => null,
+            _ when _revision == 0 => throw new FormatException("A record with abandonedBy needs the revision that was exported."),
+            ulong cluster => new AbandonedWrite(cluster, _revision, _isNew),
+        };
+
+    private static ulong ParseCluster(ReadOnlySpan<byte> text) =>
+        ulong.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong cluster)
+            ? cluster
+            : throw new FormatException("abandonedBy is not the id of a cluster. Leave it as it was exported.");
 
     private void SetExpiry(TimeSpan? timeToLive) =>
         _timeToLive =

@@ -39,6 +39,9 @@ internal sealed class Topology
 
     public SlotSet SetOf(uint group) => _slots[group].Value;
 
+    /// <summary>The groups that may have keys of a range.</summary>
+    public IReadOnlyList<uint> GroupsOf(KeyRange range) => range.Slot is { } slot ? [GroupOf(slot)] : Groups;
+
     public uint GroupOf(int slot)
     {
         int low = 0;

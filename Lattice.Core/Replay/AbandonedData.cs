@@ -19,6 +19,8 @@ namespace Lattice.Core.Replay;
 /// </summary>
 public sealed class AbandonedData : IDisposable
 {
+    private readonly NodeCoreOptions _options;
+    private readonly IDisk _disk;
     private readonly NodeIdentity _node;
     private readonly HistoryJoin? _join;
     private readonly bool _cannotJoin;
@@ -28,8 +30,16 @@ public sealed class AbandonedData : IDisposable
     // A branch has only the revision that its node had applied. The replay finds that of the last entry which it has kept.
     private readonly Dictionary<uint, ulong> _keptRevisions = [];
 
-    private AbandonedData(NodeIdentity node, HistoryJoin? join, WriteAheadLog log, ScratchState scratch)
+    private AbandonedData(
+        NodeCoreOptions options,
+        IDisk disk,
+        NodeIdentity node,
+        HistoryJoin? join,
+        WriteAheadLog log,
+        ScratchState scratch
+    )
     {
+        (_options, _disk) = (options, disk);
         (_node, _join, _cannotJoin) = (node, join, join?.FindObstacle() is not null);
         var cache = new RecordCache(0);
         StateMachine system = Replay(new StateMachine(scratch.Engine, SystemCatalog.Group, new StateLimits(), cache), log, scratch);
@@ -65,18 +75,13 @@ public sealed class AbandonedData : IDisposable
         }
 
         var known = HistoryFile.Load(disk, directory, node);
-        using WriteAheadLog log = WriteAheadLog.Open(
-            disk,
-            StartupIdentity.LogDirectory(options),
-            options.Log with
-            {
-                NewLogId = node.Incarnation,
-            }
-        );
+        using WriteAheadLog log = OpenLog(options, disk, node);
         var scratch = new ScratchState(openEngine());
         try
         {
             return new AbandonedData(
+                options,
+                disk,
                 node,
                 known.Successor is null ? null : new HistoryJoin(node, known, log, scratch.Engine),
                 log,
@@ -110,13 +115,44 @@ public sealed class AbandonedData : IDisposable
         ulong lowest = kept.Values.DefaultIfEmpty().Min();
         return State
             .Records([])
-            .Where(found =>
-                found.Record.Revision
-                > (_maySlotsHaveMoved ? lowest : kept.GetValueOrDefault(_catalog.GroupOf(SlotHash.SlotOf(found.Key.Span)) ?? 0))
-            );
+            .Where(found => found.Record.Revision > (_maySlotsHaveMoved ? lowest : kept.GetValueOrDefault(GroupOf(found.Key.Span))));
+    }
+
+    /// <summary>
+    /// Returns the keys of <see cref="LaterRecords"/> that are known to have had no record when the cluster left this history. If the
+    /// cluster lacks one of the other keys, it may have deleted that since.
+    /// </summary>
+    public IReadOnlySet<byte[]> FindNewKeys()
+    {
+        var newKeys = new HashSet<byte[]>(ByteKeyComparer.Instance);
+        if (_join?.Missed is not [_, ..] missed || _maySlotsHaveMoved)
+        {
+            return newKeys;
+        }
+
+        using WriteAheadLog log = OpenLog(_options, _disk, _node);
+        string snapshots = Path.Combine(_options.DataDirectory, "snapshots");
+        foreach (IGrouping<uint, byte[]> later in LaterRecords().Select(found => found.Key.ToArray()).GroupBy(key => GroupOf(key)))
+        {
+            var keys = new HashSet<byte[]>(later, ByteKeyComparer.Instance);
+            if (new KeptKeys(_disk, snapshots, log.Group(later.Key), entry => MayBeKept(later.Key, entry)).TryRemoveFrom(keys))
+            {
+                newKeys.UnionWith(keys);
+            }
+        }
+
+        return newKeys;
+
+        bool MayBeKept(uint group, LogPosition entry) =>
+            missed.Any(branch => branch.Unbroken.Contains(group) || branch.PointOf(group)?.Includes(entry) == true);
     }
 
     public void Dispose() => State.Dispose();
+
+    private static WriteAheadLog OpenLog(NodeCoreOptions options, IDisk disk, NodeIdentity node) =>
+        WriteAheadLog.Open(disk, StartupIdentity.LogDirectory(options), options.Log with { NewLogId = node.Incarnation });
+
+    private uint GroupOf(ReadOnlySpan<byte> key) => _catalog.GroupOf(SlotHash.SlotOf(key)) ?? 0;
 
     private StateMachine Replay(StateMachine state, WriteAheadLog log, ScratchState scratch)
     {

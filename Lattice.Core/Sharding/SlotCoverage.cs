@@ -59,21 +59,8 @@ public sealed class SlotCoverage
     /// system records, and the copies and leftovers of a move.
     /// </summary>
     /// <exception cref="SnapshotCorruptException">A block is damaged.</exception>
-    public static IEnumerable<SnapshotRecord> ReadRecords(SnapshotFileReader file, ReadOnlyMemory<byte> prefix)
-    {
-        var intents = new CommittedIntents(ReadStored(file, SystemKeys.Prefix.ToArray()));
-        foreach (SnapshotRecord found in intents.ApplyTo(ReadStored(file, prefix), prefix))
-        {
-            if (!found.Key.IsEmpty && !SystemKeys.IsSystem(found.Key.Span))
-            {
-                yield return found;
-            }
-        }
-    }
-
-    /// <inheritdoc cref="RestorableRecords.Read"/>
-    public static IEnumerable<SnapshotRecord> ReadRestorable(SnapshotFileReader file, byte[] prefix) =>
-        RestorableRecords.Read(start => ReadStored(file, start), prefix);
+    public static IEnumerable<SnapshotRecord> ReadRecords(SnapshotFileReader file, ReadOnlyMemory<byte> prefix) =>
+        RestorableRecords.Read(start => ReadStored(file, start), prefix.ToArray());
 
     /// <summary>Reads the records with a prefix as they are stored, each from the group that holds its slot.</summary>
     /// <exception cref="SnapshotCorruptException">A block is damaged.</exception>

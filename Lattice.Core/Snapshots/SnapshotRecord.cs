@@ -6,7 +6,11 @@ namespace Lattice.Core.Snapshots;
 /// <summary>A record in a snapshot.</summary>
 /// <param name="Key">Its key.</param>
 /// <param name="Record">The record; it may have expired.</param>
-public readonly record struct SnapshotRecord(ReadOnlyMemory<byte> Key, StateRecord Record);
+public readonly record struct SnapshotRecord(ReadOnlyMemory<byte> Key, StateRecord Record)
+{
+    /// <summary>Its lease; 0 if it has none, or if it was read as it is stored.</summary>
+    public ulong Lease { get; init; }
+}
 
 /// <summary>Selects the records of a snapshot with a key prefix.</summary>
 internal sealed class SnapshotRecordFilter(ReadOnlyMemory<byte> prefix) : ISnapshotRows

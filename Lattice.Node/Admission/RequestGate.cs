@@ -33,7 +33,7 @@ internal sealed class RequestGate(TokenAuthorizer authorizer, Quotas quotas, Fai
         ReadOnlyMemory<byte> batch = request.Payload;
         Demand demand = isWrite
             ? new Demand("IShardGrain.Write", LatticeRole.Write, token => BatchPermissions.CheckWrites(batch.Span, token))
-            : new Demand("IShardGrain.Query", LatticeRole.Read, token => BatchPermissions.CheckQueries(batch, token));
+            : new Demand("IShardGrain.Query", LatticeRole.Read, token => CheckQueries(batch, token));
         if (authorizer.Authorize(client, demand, out TokenRecord? bearer) is { } rejection)
         {
             return (null, rejection);
@@ -71,13 +71,20 @@ internal sealed class RequestGate(TokenAuthorizer authorizer, Quotas quotas, Fai
         }
 
         using FairQueue.Turn turn = await queue.EnterAsync(bearer!.Name, group, isWrite, requests, request).ConfigureAwait(false);
-        return (turn.Request is { } timed ? await execute(timed).ConfigureAwait(false) : FairQueue.Overloaded, null);
+        ShardReply reply = turn.Request is { } timed ? await execute(timed).ConfigureAwait(false) : FairQueue.Overloaded;
+        bool needsFilter = !isWrite && bearer.Role == LatticeRole.None && AttachmentPage.IsPermitted(batch.Span, bearer);
+        return (needsFilter ? AttachmentPage.Filter(reply, bearer) : reply, null);
     }
 
     public AccessRefusedException? Count(TokenRecord token, bool isLimited) => quotas.Admit(token, isLimited);
 
     /// <summary>Counts an authorized call if it is about keys. Returns the rejection if a quota is reached.</summary>
     public AccessRefusedException? Count(TokenRecord token, Demand call) => call.Keys is null ? null : quotas.Admit(token, !call.Deletes);
+
+    private static Violation? CheckQueries(ReadOnlyMemory<byte> batch, TokenRecord token) =>
+        token.Role == LatticeRole.None && AttachmentPage.IsPermitted(batch.Span, token)
+            ? null
+            : BatchPermissions.CheckQueries(batch, token);
 
     /// <summary>The token may be revoked or lose a grant while the query waits for changes.</summary>
     private async Task<(ShardReply?, AccessRefusedException?)> WatchAsync(ClientIdentity client, Demand demand, Task<ShardReply> poll)

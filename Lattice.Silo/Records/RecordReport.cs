@@ -24,6 +24,15 @@ public sealed record RecordReport
 
     public DateTimeOffset? Expires { get; init; }
 
+    /// <summary>Id of the record's lease, in an export.</summary>
+    public string? Lease { get; init; }
+
+    /// <summary>Id of the cluster that has continued without this write, in an export of abandoned records.</summary>
+    public string? AbandonedBy { get; init; }
+
+    /// <summary>Whether the key of an abandoned record is known to have had no record when the cluster left that history.</summary>
+    public bool? IsNew { get; init; }
+
     public static RecordReport Of(ReadOnlySpan<byte> key)
     {
         string? text = ByteText.Utf8OrNull(key);

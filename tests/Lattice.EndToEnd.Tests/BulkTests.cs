@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Lattice.EndToEnd.Tests.Harness;
+using static Lattice.EndToEnd.Tests.Archives.ArchiveCommands;
 
 namespace Lattice.EndToEnd.Tests;
 
@@ -109,6 +110,33 @@ public sealed class BulkTests(OneNode shared)
 
         Assert.Equal("kept/1\t1\nkept/2\t2\nkept/3\tnew\n", _cluster.Run("scan", "kept/").Output);
         Assert.Equal("changed", _cluster.Run("get", "other/1").Output);
+    }
+
+    [Fact]
+    public void No_way_into_a_cluster_makes_a_leased_record_permanent()
+    {
+        string lease = _cluster.Succeed("lease", "grant", "1h").Trim();
+        _cluster.Succeed("put", "leased/address", "10.0.1.21", "--lease", lease);
+        _cluster.Succeed("put", "leased/plain", "1");
+        string backup = Path.Combine(_cluster.Root, "leased.tar.gz");
+        _cluster.Succeed("backup", "1", backup);
+        string[] exports =
+        [
+            _cluster.Succeed("scan", "leased/", "--json"),
+            _cluster.Succeed("scan", "leased/", "--json", "--limit", "2"),
+            _cluster.Succeed("backup", "list", backup, "leased/", "--json"),
+        ];
+        _cluster.Succeed("lease", "revoke", lease);
+
+        foreach (string export in exports)
+        {
+            ProcessResult imported = _cluster.RunWithInput(Encoding.UTF8.GetBytes(export), "import", "-");
+            Assert.StartsWith("1 record imported, 1 with a lease and skipped", imported.Output, StringComparison.Ordinal);
+        }
+
+        string restored = _cluster.Succeed("restore", "prefix", "leased/", backup, "--yes", "--json");
+        Assert.Equal(1, JsonElement.Parse(restored).GetProperty("leased").GetInt32());
+        Assert.Equal("leased/plain\t1\n", _cluster.Succeed("scan", "leased/"));
     }
 
     /// <summary>A backup contains one group after another.</summary>

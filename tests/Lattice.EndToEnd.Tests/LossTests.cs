@@ -1,4 +1,4 @@
-using System.Text.Json;
+using System.Text;
 using Lattice.EndToEnd.Tests.Harness;
 using Xunit.Abstractions;
 using static Lattice.EndToEnd.Tests.Archives.ArchiveCommands;
@@ -111,7 +111,7 @@ public sealed class LossTests(ITestOutputHelper output)
         cluster.StartAll();
         WaitUntilAllHaveHistory(cluster);
         cluster.Run("put", "other", "held by all").AssertSucceeded();
-        cluster.Run("put", "key", "held by all").AssertSucceeded();
+        Array.ForEach(["key", "deleted", "unchanged"], key => cluster.Succeed("put", key, "held by all"));
         WaitUntilEqual(cluster);
         cluster[1].Kill();
 
@@ -121,12 +121,13 @@ public sealed class LossTests(ITestOutputHelper output)
             cluster.Run("admin", "transfer-leadership", $"{leader}", "--timeout", "60").AssertSucceeded();
         }
 
-        cluster.Run("put", "key", "abandoned").AssertSucceeded();
+        Array.ForEach(["key", "deleted", "unchanged", "new"], key => cluster.Succeed("put", key, "abandoned"));
         Array.ForEach(absent, node => cluster[node].Kill());
         cluster.Start(1);
         Eventually.Holds(() => cluster.Status().Output, IsAloneWithoutMajority, TimeSpan.FromSeconds(120), cluster.Logs);
         cluster.Run("admin", "transfer-leadership", "1", "--yes", "--timeout", "60").AssertSucceeded();
         cluster.Run("put", "key", "after the forced election").AssertSucceeded();
+        cluster.Succeed("delete", "deleted");
 
         Array.ForEach(absent, node => cluster.Start(node));
         Eventually.Holds(() => absent.Any(cluster.IsRunning), runs => !runs, TimeSpan.FromSeconds(120), cluster.Logs);
@@ -139,13 +140,24 @@ public sealed class LossTests(ITestOutputHelper output)
         {
             Assert.Equal(DivergedNode.ExitCode, cluster[node].ExitCode);
             Assert.Contains($"lattice admin export-abandoned {node}", cluster[node].Output, StringComparison.Ordinal);
-            JsonElement exported = JsonElement.Parse(cluster.Succeed("admin", "export-abandoned", $"{node}"));
-            Assert.Equal("abandoned", exported.GetProperty("value").GetString());
+            byte[] exported = Encoding.UTF8.GetBytes(cluster.Succeed("admin", "export-abandoned", $"{node}"));
+            ProcessResult imported = cluster.RunWithInput(exported, "import", "-");
+            Assert.Equal(1, imported.ExitCode);
+            Assert.Contains("'key' has changed since", imported.Errors, StringComparison.Ordinal);
+            Assert.Contains("'deleted' may have been deleted since", imported.Errors, StringComparison.Ordinal);
+            Assert.Equal(
+                "key\tafter the forced election\nnew\tabandoned\nother\theld by all\nunchanged\tabandoned\n",
+                cluster.Succeed("scan")
+            );
 
             string aside = $"{cluster.DataOf(node)}.aside";
             Directory.Move(cluster.DataOf(node), aside);
             cluster.Succeed("admin", "export-abandoned", $"{node}", "--data-dir", aside, "--backup", $"{aside}.tar.gz");
-            Assert.Equal("key\tabandoned\nother\theld by all\n", cluster.Succeed("backup", "list", $"{aside}.tar.gz"));
+            string[] saved = cluster.Succeed("backup", "list", $"{aside}.tar.gz").TrimEnd().Split('\n');
+            Assert.Equal(
+                ["deleted\tabandoned", "key\tabandoned", "new\tabandoned", "other\theld by all", "unchanged\tabandoned"],
+                saved.Order()
+            );
             cluster.Start(node);
         }
 

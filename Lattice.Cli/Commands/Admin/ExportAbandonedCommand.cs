@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json;
 using Lattice.Archive.Backups;
 using Lattice.Cli.Backup;
 using Lattice.Cli.Cluster;
@@ -11,10 +12,10 @@ using Lattice.Core.Snapshots;
 using Lattice.Core.Startup;
 using Lattice.Core.Storage;
 using Lattice.Core.Wire;
-using Lattice.Grains.Requests;
 using Lattice.Node.LifeCycle;
 using Lattice.Node.Standby;
 using Lattice.Silo.Configuration;
+using Lattice.Silo.Records;
 using Command = System.CommandLine.Command;
 
 namespace Lattice.Cli.Commands.Admin;
@@ -33,7 +34,7 @@ internal static class ExportAbandonedCommand
         var config = new Option<string?>("--config") { Description = "The node's configuration file", HelpName = "FILE" };
         var data = new Option<string?>("--data-dir")
         {
-            Description = "The node's data directory, if it was moved aside or the node has no configuration file",
+            Description = "The node's data directory, if it was moved aside, if the node has several, or if it has no configuration file",
             HelpName = "DIR",
         };
         var command = new Command(
@@ -54,34 +55,36 @@ internal static class ExportAbandonedCommand
                     ? SettingsSchema.Defaults(id, SettingsTemplate.DefaultPeers(id), Path.GetFullPath(directory))
                     : LocalNode.Load(shell, id, parsed.GetValue(config), ", or its directory with --data-dir DIR");
                 NodeCoreOptions options = ReplicaOptions.Of(settings, MemoryBudget.Of(settings)).Node;
-                return RunAsync(shell, WithFormerData(options), parsed.GetValue(backup), cancellation);
+                string chosen = ChooseDirectory(options.DataDirectory, isNamed: parsed.GetValue(data) is not null);
+                return RunAsync(shell, options with { DataDirectory = chosen }, parsed.GetValue(backup), cancellation);
             }
         );
         return command;
     }
 
     /// <summary>A node of a former primary has moved its data aside to become a standby, and may have been promoted since.</summary>
-    private static NodeCoreOptions WithFormerData(NodeCoreOptions node) =>
-        StandbyNode.ListFormerData(new PhysicalDisk(), node.DataDirectory) switch
+    private static string ChooseDirectory(string directory, bool isNamed)
+    {
+        string[] own = File.Exists(Path.Combine(directory, NodeIdentity.FileName)) ? [directory] : [];
+        string[] found = isNamed && own.Length > 0 ? own : [.. own, .. StandbyNode.ListFormerData(new PhysicalDisk(), directory)];
+        return found switch
         {
-            [] => node,
-            [var only] => node with { DataDirectory = only },
-            var several => throw new CommandFailedException(
+            [var only] => only,
+            [] => throw new CommandFailedException(
+                ExitCodes.Negative,
+                $"{directory} has no data of a node. If you have moved it aside, give its directory with --data-dir."
+            ),
+            _ => throw new CommandFailedException(
                 ExitCodes.Usage,
-                $"The node has the data of several former primaries: {string.Join(", ", several)}. Export each with --data-dir."
+                "The node has data of several histories. Nothing was exported. Which one do you mean? Repeat the command with one of:"
+                    + string.Concat(found.Select(path => $"\n  --data-dir {path}{(path == directory ? " (its latest data)" : "")}"))
             ),
         };
+    }
 
     private static async Task<int> RunAsync(Shell shell, NodeCoreOptions node, string? backup, CancellationToken cancellation)
     {
-        if (!File.Exists(Path.Combine(node.DataDirectory, NodeIdentity.FileName)))
-        {
-            throw new CommandFailedException(
-                ExitCodes.Negative,
-                $"{node.DataDirectory} has no data of a node. If you have moved it aside, give its directory with --data-dir."
-            );
-        }
-
+        await shell.Error.WriteLineAsync($"lattice: Reading the data of node {node.Node} in {node.DataDirectory}.");
         var disk = new PhysicalDisk();
         using IDirectoryLock held = disk.Directories.Lock(node.DataDirectory);
         try
@@ -109,23 +112,29 @@ internal static class ExportAbandonedCommand
             return ExitCodes.Success;
         }
 
-        long count = await PrintAsync(shell, data.LaterRecords(), cancellation);
+        long count = await PrintAsync(shell, data, cancellation);
         await shell.Error.WriteLineAsync(
-            $"lattice: Records that the cluster may lack: {count}. An import replaces the cluster's values of their keys, even newer ones. "
-                + "The list shows no deletions, leased records, tokens or etcd keys. --backup FILE saves all data of the node."
+            $"lattice: Records that the cluster may lack: {count}. 'lattice import' writes those whose keys have not changed since. "
+                + "The list shows no deletions, tokens or etcd keys. --backup FILE saves all data of the node."
         );
         return ExitCodes.Success;
     }
 
-    private static async Task<long> PrintAsync(Shell shell, IEnumerable<SnapshotRecord> records, CancellationToken cancellation)
+    private static async Task<long> PrintAsync(Shell shell, AbandonedData data, CancellationToken cancellation)
     {
         long count = 0;
+        IEnumerable<SnapshotRecord> records = data.LaterRecords();
+        IReadOnlySet<byte[]> newKeys = data.FindNewKeys();
         await using var lines = new LineBuffer(shell);
-        foreach ((ReadOnlyMemory<byte> key, StateRecord record) in records)
+        foreach (SnapshotRecord found in records)
         {
             cancellation.ThrowIfCancellationRequested();
-            var found = new ScannedRecord(key, new LatticeRecord(record.Value, record.Revision, BackupRecords.ExpiryOf(record)));
-            await ScanCommand.PrintAsync(lines, found, onlyKeys: false, json: true);
+            RecordReport report = BackupRecords.Export(found).Report(hasValue: true) with
+            {
+                AbandonedBy = $"{data.State.Info.ClusterId:x16}",
+                IsNew = newKeys.Contains(found.Key.ToArray()),
+            };
+            await lines.WriteLineAsync(JsonSerializer.Serialize(report, CliJson.Lines.RecordReport));
             count++;
         }
 
