@@ -5,7 +5,6 @@ using Lattice.Cli.Applications;
 using Lattice.Cli.Archives;
 using Lattice.Cli.Backup;
 using Lattice.Cli.Benchmark;
-using Lattice.Cli.Cluster;
 using Lattice.Cli.Commands;
 using Lattice.Cli.Commands.Admin;
 using Lattice.Cli.Import;
@@ -21,7 +20,6 @@ namespace Lattice.Cli;
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull
 )]
-[JsonSerializable(typeof(DevRuntime))]
 [JsonSerializable(typeof(StatusReport))]
 [JsonSerializable(typeof(StandbyReport))]
 [JsonSerializable(typeof(RecordReport))]

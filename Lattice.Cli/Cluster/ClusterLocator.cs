@@ -4,9 +4,10 @@ namespace Lattice.Cli.Cluster;
 
 /// <summary>
 /// Finds the cluster for a command. Uses the first of: <c>--endpoints</c>, <c>--config</c>, <c>LATTICE_ENDPOINTS</c>,
-/// <c>LATTICE_CONFIG</c>, the files in the configuration folder, and a running <c>lattice dev</c>.
+/// <c>LATTICE_CONFIG</c>, the files below <c>LATTICE_ROOT</c>, and the only cluster of this machine: in <c>/etc/lattice</c>, or a running
+/// <c>lattice dev</c>.
 /// </summary>
-internal sealed class ClusterLocator(LatticePaths paths, string? configVariable, DevRuntimeFile dev, string? tokenFile = null)
+internal sealed class ClusterLocator(LatticePaths paths, string? configVariable, DevRegistry dev, string? tokenFile = null)
 {
     private static readonly SecuritySettings NoSecurity = new("", "", "", null, HttpSecurity.Plain);
 
@@ -15,12 +16,16 @@ internal sealed class ClusterLocator(LatticePaths paths, string? configVariable,
 
     /// <summary>Creates the locator of this process.</summary>
     public static ClusterLocator Of(Shell shell) =>
-        new(shell.Paths, Environment.GetEnvironmentVariable(ConfigVariable), DevRuntimeFile.OfUser(), shell.TokenFile)
+        new(shell.Paths, Environment.GetEnvironmentVariable(ConfigVariable), DevRegistry.OfUser(), shell.TokenFile)
         {
+            IsRootNamed = shell.Paths.Root != "/",
             Endpoints = shell.Endpoints,
             EndpointsVariable = Environment.GetEnvironmentVariable(EndpointList.Variable),
             TlsVariables = ClientCertificate.FromEnvironment(),
         };
+
+    /// <summary>Whether <c>LATTICE_ROOT</c> has chosen the configuration folder.</summary>
+    public bool IsRootNamed { get; init; }
 
     /// <summary>Value of <c>--endpoints</c>; null if it is absent.</summary>
     public string? Endpoints { get; init; }
@@ -73,18 +78,12 @@ internal sealed class ClusterLocator(LatticePaths paths, string? configVariable,
             return (Existing(configVariable, ConfigVariable), paths);
         }
 
-        if (FileIn(paths) is { } configured)
+        (string File, LatticePaths Paths)[] configured = ClusterIn(paths);
+        (string File, LatticePaths Paths)[] found =
+            IsRootNamed && configured.Length > 0 ? configured : [.. configured.Union(RunningDevClusters())];
+        if (found.Length > 0)
         {
-            return (configured, paths);
-        }
-
-        if (dev.Read() is { } running)
-        {
-            var below = new LatticePaths(running.Root);
-            if (FileIn(below) is { } started)
-            {
-                return (started, below);
-            }
+            return found is [var only] ? only : throw SeveralClusters(found.Select(cluster => cluster.File));
         }
 
         throw new CommandFailedException(
@@ -94,6 +93,46 @@ internal sealed class ClusterLocator(LatticePaths paths, string? configVariable,
                 + "or its configuration with --config FILE, or start a local cluster with 'lattice dev'."
         );
     }
+
+    /// <summary>Returns the file of a node in the configuration folder, for a command that works on the node's data.</summary>
+    /// <exception cref="CommandFailedException">The operator may mean the node of another cluster.</exception>
+    public string FindFileOf(int node)
+    {
+        string file = paths.ConfigurationOf(node);
+        string[] others =
+            configVariable is { Length: > 0 } ? [configVariable]
+            : IsRootNamed ? []
+            : [.. RunningDevClusters().Select(c => c.File)];
+        string[] files = [file, .. others];
+        return files.Length > 1 && ConfiguredCluster.Group(files, paths).Count > 1 ? throw SeveralClusters(files) : file;
+    }
+
+    /// <summary>Whether a command without options finds the cluster in a folder.</summary>
+    public bool FindsOnly(string root)
+    {
+        try
+        {
+            return Endpoints is not { Length: > 0 }
+                && EndpointsVariable is not { Length: > 0 }
+                && FindFile(config: null).Paths.Root == root;
+        }
+        catch (CommandFailedException)
+        {
+            return false;
+        }
+    }
+
+    private static CommandFailedException SeveralClusters(IEnumerable<string> files) =>
+        new(
+            ExitCodes.Usage,
+            "This command could mean several clusters. Nothing was done. Repeat it with one of:"
+                + string.Concat(files.Select(file => $"\n  --config {file}"))
+        );
+
+    private IEnumerable<(string File, LatticePaths Paths)> RunningDevClusters() =>
+        dev.ListRoots().Select(root => new LatticePaths(root)).SelectMany(ClusterIn);
+
+    private static (string File, LatticePaths Paths)[] ClusterIn(LatticePaths root) => FileIn(root) is { } file ? [(file, root)] : [];
 
     /// <summary>
     /// Returns a cluster at the given addresses. Name, token and certificate come only from an explicitly given configuration:

@@ -9,7 +9,7 @@ internal static class LocalNode
     /// <exception cref="CommandFailedException">The file cannot be used. Nothing was changed.</exception>
     public static NodeSettings Load(Shell shell, int node, string? config, string alternative = "")
     {
-        string file = config ?? shell.Paths.ConfigurationOf(node);
+        string file = config ?? ClusterLocator.Of(shell).FindFileOf(node);
         SettingsResult loaded = SettingsFile.Load(file, node, shell.Paths);
         NodeSettings settings = loaded.Settings
             ?? throw new CommandFailedException(

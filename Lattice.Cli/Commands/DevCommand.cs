@@ -61,7 +61,7 @@ internal static class DevCommand
                     chosen == demo ? new FailoverDemo(cluster, shell.Out).RunAsync(cancellation)
                     : chosen == restore ? new RestoreDemo(cluster, shell).RunAsync(cancellation)
                     : chosen == standby ? new StandbyDemo(cluster, shell).RunAsync(cancellation)
-                    : new DevRunner(cluster, shell, DevRuntimeFile.OfUser()).RunAsync(cancellation)
+                    : new DevRunner(cluster, shell, DevRegistry.OfUser()).RunAsync(cancellation)
                 );
             }
         );

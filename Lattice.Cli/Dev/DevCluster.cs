@@ -66,7 +66,7 @@ internal sealed class DevCluster : IAsyncDisposable
             );
         }
 
-        ClusterLocation location = new ClusterLocator(paths, configVariable: null, DevRuntimeFile.OfUser(), tokenFile).Locate(
+        ClusterLocation location = new ClusterLocator(paths, configVariable: null, DevRegistry.OfUser(), tokenFile).Locate(
             paths.ConfigurationOf(present[0])
         );
         return new DevCluster(

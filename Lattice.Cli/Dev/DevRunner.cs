@@ -7,7 +7,7 @@ using Spectre.Console;
 namespace Lattice.Cli.Dev;
 
 /// <summary>Runs a local cluster until Ctrl-C, and shows its status: a live table on a terminal, else a line for each change.</summary>
-internal sealed class DevRunner(DevCluster cluster, Shell shell, DevRuntimeFile runtime)
+internal sealed class DevRunner(DevCluster cluster, Shell shell, DevRegistry registry)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
@@ -20,11 +20,12 @@ internal sealed class DevRunner(DevCluster cluster, Shell shell, DevRuntimeFile 
                 + $"are in {Path.GetDirectoryName(cluster.Nodes[0].LogFile)}. "
                 + "Press Ctrl-C to stop them."
         );
-        shell.Out.WriteLine(
-            Announce()
-                ? "Try in another shell: lattice status, lattice put greeting hello."
-                : $"Try in another shell: LATTICE_ROOT={cluster.Root} lattice status."
-        );
+        using IDisposable? entry = registry.TryAdd(cluster.Root);
+        string choice =
+            entry is not null && ClusterLocator.Of(shell).FindsOnly(cluster.Root)
+                ? ""
+                : $" --config {Quote(cluster.Nodes[0].ConfigurationFile)}";
+        shell.Out.WriteLine($"Try in another shell: lattice status{choice}, lattice put{choice} greeting hello.");
         shell.Out.WriteLine($"Applications connect to {string.Join(" or ", cluster.Location.Members.Select(m => m.Gateway))}.");
         if (cluster.HttpUrl is { } url)
         {
@@ -41,25 +42,9 @@ internal sealed class DevRunner(DevCluster cluster, Shell shell, DevRuntimeFile 
             shell.Out.WriteLine("Stopping.");
             return ExitCodes.Success;
         }
-        finally
-        {
-            runtime.Remove();
-        }
     }
 
-    private bool Announce()
-    {
-        try
-        {
-            runtime.Write(cluster.Root);
-            return true;
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            // The user has no home folder, or no permission to write to it.
-            return false;
-        }
-    }
+    private static string Quote(string path) => path.Contains(' ', StringComparison.Ordinal) ? $"\"{path}\"" : path;
 
     private Task<int> ShowTableAsync(CancellationToken cancellation)
     {

@@ -180,17 +180,23 @@ public sealed class CommandLineTests : IDisposable
     {
         string given = Generate("given");
         string variable = Generate("variable");
-        var none = new DevRuntimeFile(Path.Combine(_root.Path, "none.json"));
-        var dev = new DevRuntimeFile(Path.Combine(_root.Path, "dev.json"));
+        var none = new DevRegistry(_root.File("none"));
+        var dev = new DevRegistry(_root.File("registry"));
         string devFile = Generate("dev");
-        dev.Write(Path.Combine(_root.Path, "dev"));
+        using IDisposable? running = dev.TryAdd(Path.Combine(_root.Path, "dev"));
         var empty = new LatticePaths(Path.Combine(_root.Path, "empty"));
         string folderFile = Generate("folder");
         var folder = new LatticePaths(Path.Combine(_root.Path, "folder"));
 
         Assert.Equal(given, new ClusterLocator(folder, variable, dev).FindFile(given).File);
         Assert.Equal(variable, new ClusterLocator(folder, variable, dev).FindFile(null).File);
-        Assert.Equal(folderFile, new ClusterLocator(folder, null, dev).FindFile(null).File);
+        Assert.Equal(folderFile, new ClusterLocator(folder, null, none).FindFile(null).File);
+        Assert.Equal(
+            folderFile,
+            new ClusterLocator(folder, null, dev) { IsRootNamed = true }
+                .FindFile(null)
+                .File
+        );
         Assert.Equal(devFile, new ClusterLocator(empty, null, dev).FindFile(null).File);
         Assert.Throws<CommandFailedException>(() => new ClusterLocator(empty, null, none).FindFile(null));
     }
@@ -200,7 +206,7 @@ public sealed class CommandLineTests : IDisposable
     {
         string file = Generate("file");
         var paths = new LatticePaths(Path.Combine(_root.Path, "file"));
-        var dev = new DevRuntimeFile(Path.Combine(_root.Path, "none.json"));
+        var dev = new DevRegistry(_root.File("none"));
 
         ClusterLocation given = new ClusterLocator(paths, null, dev) { Endpoints = "a:1, b:2", EndpointsVariable = "c:3" }.Locate(file);
         Assert.Equal(("a:1 b:2", "lattice"), (string.Join(' ', given.Members), given.Name));
@@ -227,7 +233,7 @@ public sealed class CommandLineTests : IDisposable
         Directory.CreateDirectory(paths.ConfigurationDirectory);
         await RunAsync("config", "generate", "1", paths.ConfigurationOf(1), "--peer", "1=127.0.0.1:5001", "--peer", "2=127.0.0.1:5002");
         await RunAsync("config", "generate", "2", paths.ConfigurationOf(2), "--peer", "2=127.0.0.1:5002", "--peer", "3=127.0.0.1:5003");
-        var locator = new ClusterLocator(paths, null, new DevRuntimeFile(Path.Combine(_root.Path, "none.json")));
+        var locator = new ClusterLocator(paths, null, new DevRegistry(_root.File("none")));
         Assert.Equal(paths.ConfigurationOf(1), locator.FindFile(null).File);
 
         await RunAsync("config", "generate", "1", Path.Combine(paths.ConfigurationDirectory, "other.toml"), "--peer", "1=127.0.0.1:6001");
@@ -238,13 +244,54 @@ public sealed class CommandLineTests : IDisposable
         Assert.Contains("--config FILE", refused.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public void The_record_of_a_stopped_dev_cluster_is_ignored()
+    [Theory]
+    [InlineData("installed")]
+    [InlineData("empty")]
+    public void A_dev_cluster_beside_another_cluster_has_to_be_chosen_while_it_runs(string root)
     {
-        string path = Path.Combine(_root.Path, "dev.json");
-        File.WriteAllText(path, $$"""{"pid":{{int.MaxValue}},"root":"/tmp"}""");
+        (string other, string started) = (Generate("installed"), Generate("dev"));
+        var dev = new DevRegistry(_root.File("registry"));
+        var locator = new ClusterLocator(new LatticePaths(_root.File(root)), null, dev);
+        using IDisposable? first = root == "empty" ? dev.TryAdd(_root.File("installed")) : null;
 
-        Assert.Null(new DevRuntimeFile(path).Read());
+        using (dev.TryAdd(_root.File("dev")))
+        {
+            CommandFailedException refused = Assert.Throws<CommandFailedException>(() => locator.Locate(null));
+
+            Assert.Equal(ExitCodes.Usage, refused.ExitCode);
+            Assert.Equal([$"  --config {started}", $"  --config {other}"], refused.Message.Split('\n')[1..].Order(StringComparer.Ordinal));
+            Assert.False(locator.FindsOnly(_root.File("dev")));
+        }
+
+        Assert.Equal(other, locator.FindFile(null).File);
+    }
+
+    [Fact]
+    public async Task A_command_for_the_data_of_a_node_does_not_ignore_the_configuration_of_another_cluster()
+    {
+        string installed = Generate("installed");
+        string other = _root.File("other.toml");
+        await RunAsync("config", "generate", "1", other, "--peer", "1=127.0.0.1:6001");
+        var paths = new LatticePaths(_root.File("installed"));
+        var none = new DevRegistry(_root.File("none"));
+
+        Assert.Equal(installed, new ClusterLocator(paths, installed, none).FindFileOf(1));
+        Assert.Throws<CommandFailedException>(() => new ClusterLocator(paths, other, none).FindFileOf(1));
+    }
+
+    [Fact]
+    public async Task The_export_of_abandoned_data_asks_which_of_several_directories_it_should_read()
+    {
+        Generate("");
+        string data = new LatticePaths(_root.Path).DataOf(1);
+        string former = Directory.CreateDirectory(Path.Combine(data, "abandoned-20270101T000000Z")).FullName;
+        await File.WriteAllTextAsync(Path.Combine(data, "identity"), "");
+
+        CommandFailedException asked = await Assert.ThrowsAsync<CommandFailedException>(() => RunAsync("admin", "export-abandoned", "1"));
+        await Assert.ThrowsAnyAsync<Exception>(() => RunAsync("admin", "export-abandoned", "1", "--data-dir", data));
+
+        Assert.EndsWith($"--data-dir {data} (its latest data)\n  --data-dir {former}", asked.Message, StringComparison.Ordinal);
+        Assert.Equal($"lattice: Reading the data of node 1 in {data}.", _errors.ToString().Trim());
     }
 
     [Fact]
