@@ -55,7 +55,7 @@ public sealed class ArchitectureTests
             "Connections Json Serializers Layouts Membership Directories Streams Reminders States Indexes Storage Journals Transactions "
             + "Moves Hosting",
         ["Lattice.Cli"] =
-            "Output Cluster Configuration Certificates Operations Benchmark Applications Import Status Backup Archives Dev " + "Commands",
+            "Output Cluster Configuration Certificates Operations Benchmark Applications Import Export Status Backup Archives Dev Commands",
     };
 
     private static readonly TimeSpan RegexTimeout = TimeSpan.FromSeconds(10);
