@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Text.Json;
 using Lattice.Archive.Backups;
+using Lattice.Archive.Format;
+using Lattice.Cli.Archives;
 using Lattice.Cli.Backup;
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Output;
@@ -28,7 +30,7 @@ internal static class ExportAbandonedCommand
         Argument<int> node = CommonOptions.Node<int>("Id of the node, which must be stopped");
         var backup = new Option<string?>("--backup")
         {
-            Description = "Write all data of the node as a backup instead. It is not encrypted",
+            Description = "Write all data of the node as a backup instead. It is encrypted with [archive] key_file, if there is one",
             HelpName = "FILE",
         };
         var config = new Option<string?>("--config") { Description = "The node's configuration file", HelpName = "FILE" };
@@ -56,7 +58,11 @@ internal static class ExportAbandonedCommand
                     : LocalNode.Load(shell, id, parsed.GetValue(config), ", or its directory with --data-dir DIR");
                 NodeCoreOptions options = ReplicaOptions.Of(settings, MemoryBudget.Of(settings)).Node;
                 string chosen = ChooseDirectory(options.DataDirectory, isNamed: parsed.GetValue(data) is not null);
-                return RunAsync(shell, options with { DataDirectory = chosen }, parsed.GetValue(backup), cancellation);
+                string keyFile = parsed.GetValue(data) is null
+                    ? settings.Archive.KeyFile
+                    : ArchiveArguments.ConfiguredKeyFile(shell, parsed);
+                BackupTarget? target = parsed.GetValue(backup) is { } file ? new BackupTarget(file, ArchiveKeys.Load(keyFile)) : null;
+                return RunAsync(shell, options with { DataDirectory = chosen }, target, cancellation);
             }
         );
         return command;
@@ -82,7 +88,7 @@ internal static class ExportAbandonedCommand
         };
     }
 
-    private static async Task<int> RunAsync(Shell shell, NodeCoreOptions node, string? backup, CancellationToken cancellation)
+    private static async Task<int> RunAsync(Shell shell, NodeCoreOptions node, BackupTarget? backup, CancellationToken cancellation)
     {
         await shell.Error.WriteLineAsync($"lattice: Reading the data of node {node.Node} in {node.DataDirectory}.");
         var disk = new PhysicalDisk();
@@ -103,12 +109,12 @@ internal static class ExportAbandonedCommand
         }
     }
 
-    private static async Task<int> ExportAsync(Shell shell, AbandonedData data, string? backup, CancellationToken cancellation)
+    private static async Task<int> ExportAsync(Shell shell, AbandonedData data, BackupTarget? backup, CancellationToken cancellation)
     {
         if (backup is not null)
         {
-            StateExport.Write(shell, data.State, BackupManifest.Of(data), backup, cancellation);
-            await shell.Out.WriteLineAsync($"{backup} is a backup with all data of node {data.State.Info.Node}.");
+            StateExport.Write(shell, data.State, BackupManifest.Of(data), backup.File, cancellation, backup.Keys);
+            await shell.Out.WriteLineAsync($"{backup.File} is a backup with all data of node {data.State.Info.Node}.");
             return ExitCodes.Success;
         }
 
@@ -140,4 +146,6 @@ internal static class ExportAbandonedCommand
 
         return count;
     }
+
+    private sealed record BackupTarget(string File, ArchiveKeys Keys);
 }
