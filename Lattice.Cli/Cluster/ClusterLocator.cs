@@ -65,6 +65,9 @@ internal sealed class ClusterLocator(LatticePaths paths, string? configVariable,
         };
     }
 
+    /// <summary>Whether <see cref="Locate"/> finds the cluster by its addresses, and not by a configuration file.</summary>
+    public bool UsesEndpoints(string? config) => Endpoints is { Length: > 0 } || (config is null && EndpointsVariable is { Length: > 0 });
+
     /// <summary>Returns the configuration file for <see cref="Locate"/>, and the folders that belong to it.</summary>
     public (string File, LatticePaths Paths) FindFile(string? config)
     {

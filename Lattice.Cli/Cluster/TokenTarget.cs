@@ -45,7 +45,7 @@ internal sealed class TokenTarget
     public static TokenTarget Find(Shell shell, string? config, string? tokensFile) =>
         tokensFile is { Length: > 0 }
             ? new TokenTarget(shell, config, new TokenFile(tokensFile), isFileNamed: true)
-            : new TokenTarget(shell, config, shell.Endpoints is { Length: > 0 } ? null : FileOf(shell, config), isFileNamed: false);
+            : new TokenTarget(shell, config, FileOf(shell, config), isFileNamed: false);
 
     /// <summary>Like <see cref="Find"/>, for a command that changes existing tokens.</summary>
     public static TokenTarget FindForChange(Shell shell, string? config, string? tokensFile)
@@ -163,18 +163,14 @@ internal sealed class TokenTarget
     private static TokenFile? FileOf(Shell shell, string? config)
     {
         ClusterLocator locator = ClusterLocator.Of(shell);
-        string path;
-        LatticePaths paths;
-        try
+
+        // This machine's file may be that of another cluster than the one at these addresses.
+        if (locator.UsesEndpoints(config))
         {
-            (path, paths) = locator.FindFile(config);
-        }
-        catch (CommandFailedException) when (locator.EndpointsVariable is { Length: > 0 })
-        {
-            // This machine has only the cluster's addresses.
             return null;
         }
 
+        (string path, LatticePaths paths) = locator.FindFile(config);
         SettingsResult loaded = SettingsFile.Load(path, node: null, paths);
         return loaded.Settings is not { } settings
                 ? throw new CommandFailedException(

@@ -71,4 +71,19 @@ public sealed class EndpointTests
             return start;
         }
     }
+
+    [Fact]
+    public void A_token_command_for_other_endpoints_leaves_the_tokens_of_this_host_alone()
+    {
+        using var files = new SecurityFiles();
+        using var cluster = new TestCluster(nodes: 1, files.Tokens);
+        cluster.Run("token", "create", "shop", "--role", "write").AssertSucceeded();
+        string before = File.ReadAllText(files.TokensFile);
+        cluster.Variables["LATTICE_ENDPOINTS"] = $"127.0.0.1:{Ports.Free()}";
+
+        ProcessResult revoked = cluster.Run("token", "revoke", "shop");
+
+        Assert.True(revoked.ExitCode == 2, revoked.ToString());
+        Assert.Equal(before, File.ReadAllText(files.TokensFile));
+    }
 }
