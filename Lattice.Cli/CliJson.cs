@@ -7,6 +7,7 @@ using Lattice.Cli.Backup;
 using Lattice.Cli.Benchmark;
 using Lattice.Cli.Commands;
 using Lattice.Cli.Commands.Admin;
+using Lattice.Cli.Export;
 using Lattice.Cli.Import;
 using Lattice.Cli.Operations;
 using Lattice.Node.Applications;
@@ -23,6 +24,7 @@ namespace Lattice.Cli;
 [JsonSerializable(typeof(StatusReport))]
 [JsonSerializable(typeof(StandbyReport))]
 [JsonSerializable(typeof(RecordReport))]
+[JsonSerializable(typeof(ExportReport))]
 [JsonSerializable(typeof(ChangeReport))]
 [JsonSerializable(typeof(LeaseReport))]
 [JsonSerializable(typeof(GrainReport))]

@@ -19,7 +19,7 @@ internal static class CasCommand
         Command command = DataCommand.Create(
             shell,
             "cas",
-            "Compare-and-set: sets a value if the record is as expected. Otherwise prints the present record; exit code 1.",
+            "Compare-and-set: replaces the record, with its expiry and lease, if it is as expected. Otherwise prints it; exit code 1.",
             [key, value, revision, absent, old],
             async (call, cancellation) =>
             {

@@ -10,14 +10,14 @@ namespace Lattice.Cli.Export;
 /// <param name="Lease">Its lease; 0 if it has none.</param>
 internal readonly record struct ExportedRecord(ScannedRecord Found, ulong Lease = 0)
 {
-    public RecordReport Report(bool hasValue) => RecordReport.Of(Found, hasValue) with { Lease = Lease == 0 ? null : $"{Lease:x16}" };
+    public ExportReport Report(bool hasValue) => new(RecordReport.Of(Found, hasValue)) { Lease = Lease == 0 ? null : $"{Lease:x16}" };
 
     /// <summary>Prints the record on one line.</summary>
     public Task PrintAsync(LineBuffer lines, bool onlyKeys, bool json)
     {
         if (json)
         {
-            return lines.WriteLineAsync(JsonSerializer.Serialize(Report(hasValue: !onlyKeys), CliJson.Lines.RecordReport));
+            return lines.WriteLineAsync(JsonSerializer.Serialize(Report(hasValue: !onlyKeys), CliJson.Lines.ExportReport));
         }
 
         string key = ByteText.Escape(Found.Key.Span);

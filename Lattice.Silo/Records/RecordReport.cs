@@ -3,7 +3,7 @@ using Lattice.Grains.Requests;
 namespace Lattice.Silo.Records;
 
 /// <summary>A record, or the result of a write. Keys and values are text if they are UTF-8, else base64.</summary>
-public sealed record RecordReport
+public record RecordReport
 {
     public string? Key { get; init; }
 
@@ -23,15 +23,6 @@ public sealed record RecordReport
     public string? ValueBase64 { get; init; }
 
     public DateTimeOffset? Expires { get; init; }
-
-    /// <summary>Id of the record's lease, in an export.</summary>
-    public string? Lease { get; init; }
-
-    /// <summary>Id of the cluster that has continued without this write, in an export of abandoned records.</summary>
-    public string? AbandonedBy { get; init; }
-
-    /// <summary>Whether the key of an abandoned record is known to have had no record when the cluster left that history.</summary>
-    public bool? IsNew { get; init; }
 
     public static RecordReport Of(ReadOnlySpan<byte> key)
     {

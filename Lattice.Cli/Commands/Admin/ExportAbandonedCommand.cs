@@ -5,6 +5,7 @@ using Lattice.Archive.Format;
 using Lattice.Cli.Archives;
 using Lattice.Cli.Backup;
 using Lattice.Cli.Cluster;
+using Lattice.Cli.Export;
 using Lattice.Cli.Output;
 using Lattice.Core.Disk;
 using Lattice.Core.Divergences;
@@ -17,7 +18,6 @@ using Lattice.Core.Wire;
 using Lattice.Node.LifeCycle;
 using Lattice.Node.Standby;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Records;
 using Command = System.CommandLine.Command;
 
 namespace Lattice.Cli.Commands.Admin;
@@ -135,12 +135,12 @@ internal static class ExportAbandonedCommand
         foreach (SnapshotRecord found in records)
         {
             cancellation.ThrowIfCancellationRequested();
-            RecordReport report = BackupRecords.Export(found).Report(hasValue: true) with
+            ExportReport report = BackupRecords.Export(found).Report(hasValue: true) with
             {
                 AbandonedBy = $"{data.State.Info.ClusterId:x16}",
                 IsNew = newKeys.Contains(found.Key.ToArray()),
             };
-            await lines.WriteLineAsync(JsonSerializer.Serialize(report, CliJson.Lines.RecordReport));
+            await lines.WriteLineAsync(JsonSerializer.Serialize(report, CliJson.Lines.ExportReport));
             count++;
         }
 

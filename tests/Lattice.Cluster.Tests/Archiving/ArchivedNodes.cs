@@ -127,6 +127,7 @@ internal sealed class ArchivedNodes : IAsyncDisposable
             ' ',
             state
                 .Records("k/"u8.ToArray())
+                .Where(found => found.Lease == 0)
                 .Select(found => $"{Encoding.UTF8.GetString(found.Key.Span[2..])}={Encoding.UTF8.GetString(found.Record.Value.Span)}")
                 .Order(StringComparer.Ordinal)
         );
