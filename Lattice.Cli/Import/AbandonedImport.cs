@@ -16,6 +16,7 @@ internal sealed class AbandonedImport(ILatticeClient client, ApplicationWriter t
 {
     private const string Changed = "has changed since";
     private const string Deleted = "may have been deleted since";
+    private const string OtherExpiry = "may have got another expiry since";
 
     private long _conflicts;
 
@@ -47,7 +48,9 @@ internal sealed class AbandonedImport(ILatticeClient client, ApplicationWriter t
 
         if (IsOlder(present, origin))
         {
-            return await ReplaceAsync(record, Expected.Revision(present.Revision));
+            // A change of only the expiry leaves the revision as it is.
+            bool hasExpiry = present.ExpiresAt is not null || record.TimeToLive is not null;
+            return hasExpiry ? OtherExpiry : await ReplaceAsync(record, Expected.Revision(present.Revision));
         }
 
         return present.Value.Span.SequenceEqual(record.Value) ? null : Changed;

@@ -36,6 +36,17 @@ public sealed class AbandonedImportTests
         Assert.Equal((expected, listed), ((await _client.GetAsync("key"))?.Text, list));
     }
 
+    [Fact]
+    public async Task An_older_value_with_an_expiry_does_not_become_permanent()
+    {
+        ulong revision = await _client.PutAsync("key", "older", TimeSpan.FromHours(1));
+
+        string list = await ImportAsync(new AbandonedWrite(Cluster, revision + 1, IsNew: false), recreates: false);
+
+        Assert.Equal("file:3: 'key' may have got another expiry since.", list);
+        Assert.NotNull((await _client.GetAsync("key"))!.ExpiresAt);
+    }
+
     private async Task<string> ImportAsync(AbandonedWrite origin, bool recreates)
     {
         using var list = new StringWriter();
