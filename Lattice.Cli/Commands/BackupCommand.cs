@@ -111,12 +111,13 @@ internal static class BackupCommand
         WrittenBackup written;
         using (var progress = new PassDisplay(shell))
         {
-            // A cluster that is given by its addresses need not be the one in this machine's configuration.
+            // This machine's configuration may be that of another cluster, or lack the key that the other nodes have.
+            bool mayBeWrongKey = location.Members.Any(member => member.Id == 0) || !what.Target.IsEncrypted;
             var run = new BackupRun(what.Target.Address, what.Target.CreateOutput, cancellation)
             {
                 Node = what.Node,
                 IsForced = what.IsForced,
-                AssumedKeys = location.Members.Any(member => member.Id == 0) ? what.Target.DefaultKeys : null,
+                AssumedKeys = mayBeWrongKey ? what.Target.DefaultKeys : null,
                 Progress = progress,
             };
             written = await run.RunAsync(connection.Client, Shell.Operator, timeout);

@@ -66,6 +66,7 @@ internal static class CertCommand
                 $"Created the files of node {node.Id}. Copy them, start the node, and add it with 'lattice admin add-node':"
             );
             CertInitCommand.PrintCopyCommands(shell, folder, [HostCredentials.HostOf(node)]);
+            shell.Out.WriteLine($"Before the start, repeat in node{node.Id}.toml what you have set on the other nodes, such as [archive].");
             return ExitCodes.Success;
         });
         return command;

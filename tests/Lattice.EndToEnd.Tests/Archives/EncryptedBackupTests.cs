@@ -7,6 +7,22 @@ namespace Lattice.EndToEnd.Tests.Archives;
 public sealed class EncryptedBackupTests
 {
     [Fact]
+    public void A_host_whose_configuration_lacks_the_clusters_key_writes_no_plain_backup()
+    {
+        using var folder = new TestFolder();
+        string archive = Settings(Directory.CreateDirectory(folder.File("archive")).FullName, WriteKey(folder.File("key")));
+        using var cluster = new TestCluster(nodes: 1, archive);
+        cluster.StartAll();
+        cluster.WaitUntilHealthy();
+        cluster.Set(1, archive, "");
+
+        ProcessResult refused = cluster.Run("backup", "1", folder.File("backup"));
+
+        Assert.Contains("the cluster has an encryption key", refused.Errors, StringComparison.Ordinal);
+        Assert.False(File.Exists(folder.File("backup")));
+    }
+
+    [Fact]
     public async Task An_encrypted_backup_restores_a_node_and_opens_only_whole_and_with_its_key()
     {
         using var folder = new TestFolder();
