@@ -111,7 +111,7 @@ internal sealed partial class PeerListener(
             ),
             PeerRequest.NeedsMajority or PeerRequest.WritesStates => stop.Answer(kind),
             PeerRequest.Protections => new Outcome(OutcomeKind.Done, host.Protections.Value, 0),
-            PeerRequest.Withdrawals => withdrawals.Answer(body.Span),
+            PeerRequest.Withdrawals => await withdrawals.AnswerAsync(body).ConfigureAwait(false),
             PeerRequest.Starting => starts.Note(body.Span),
             PeerRequest.History when host.Catalog.IsBootstrapped && !host.History.HasEnded => new Outcome(
                 OutcomeKind.Done,

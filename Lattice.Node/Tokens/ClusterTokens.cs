@@ -121,7 +121,10 @@ internal sealed record ClusterTokens
             return this;
         }
 
-        List<TokenRecord> created = [.. Created.Select(t => left.Remove(t.Hash) ? Revoked(t, now) : t)];
+        List<TokenRecord> created =
+        [
+            .. Created.Select(t => left.Remove(t.Hash, out TokenRecord? given) ? Revoked(t, given.RevokedAt ?? now) : t),
+        ];
         List<TokenRecord> revoked = [.. NeededOfFiles(now), .. left.Values.Select(t => Revoked(t, t.RevokedAt ?? now))];
         int surplus = created.Count + revoked.Count - MaxEntries;
         if (surplus > 0)

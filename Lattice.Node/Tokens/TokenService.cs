@@ -23,6 +23,7 @@ internal sealed class TokenService(
     MemberDirectory members,
     AuditTrail audit,
     NodeWithdrawals withdrawals,
+    WithdrawalExchange exchange,
     WithdrawalRecorder recorder,
     TimeProvider time
 )
@@ -32,7 +33,6 @@ internal sealed class TokenService(
 
     private static readonly TimeSpan ChangeTimeout = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan AppliedTimeout = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan SaveTimeout = TimeSpan.FromSeconds(1);
 
     public async Task<TokenReply> ListAsync() => GetUnsupportedReply() ?? new TokenReply { Tokens = await collector.AskAsync() };
 
@@ -112,7 +112,7 @@ internal sealed class TokenService(
             return NotFound($"token '{rotation.Name}' that is not revoked");
         }
 
-        TokenRecord successor = rotation.CreateSuccessor(former, now);
+        TokenRecord successor = rotation.CreateSuccessor(withdrawals.Current.WithOwnLifetime(former), now);
         TokenRecord[] retired = [.. rotation.Retire(all, now)];
         string? refusal = TokenRules.CheckSuccessor(successor, all, now);
         if (refusal is not null)
@@ -227,9 +227,7 @@ internal sealed class TokenService(
         }
 
         int[] unconfirmed = await WaitUntilAppliedAsync();
-
-        // The operator may stop and restore the cluster at once. The other nodes save the withdrawal within a second.
-        await Task.Run(withdrawals.Save).WaitAtMostAsync(SaveTimeout, time, CancellationToken.None);
+        await exchange.SaveEverywhereAsync();
         return new TokenReply { UnconfirmedNodes = unconfirmed };
     }
 

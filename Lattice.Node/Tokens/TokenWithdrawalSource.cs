@@ -44,7 +44,8 @@ internal sealed class TokenWithdrawalSource(ReplicaHost host, TimeProvider time)
         from former in _former.Created.ExceptBy(tokens.All.Select(token => token.Hash), token => token.Hash)
         join TokenRecord successor in tokens.Created on former.Name equals successor.Name into successors
         where former.RevokedAt is null && successors.Any(successor => successor.CreatedAt >= former.CreatedAt)
-        select new Withdrawal(Withdrawal.RotatedSecret, former.Hash, successors.Max(successor => successor.CreatedAt));
+        let newest = successors.MaxBy(successor => successor.CreatedAt)!
+        select TokenWithdrawals.Rotation(former, newest.CreatedAt, newest);
 
     private IEnumerable<Withdrawal> FindChanged(ClusterTokens tokens, ulong revision) =>
         from token in tokens.All

@@ -37,15 +37,32 @@ internal static class TokenWithdrawals
     /// <summary>Returns the revocations and rotations that the cluster's tokens show.</summary>
     public static IEnumerable<Withdrawal> FindEnded(ClusterTokens tokens)
     {
-        ILookup<string, DateTimeOffset> created = tokens.Created.ToLookup(t => t.Name, t => t.CreatedAt, StringComparer.Ordinal);
-        IEnumerable<TokenRecord> former = tokens.Created.Where(token => token.CreatedAt < created[token.Name].Max());
+        Dictionary<string, TokenRecord> newest = tokens
+            .Created.GroupBy(token => token.Name, StringComparer.Ordinal)
+            .ToDictionary(named => named.Key, named => named.MaxBy(token => token.CreatedAt)!, StringComparer.Ordinal);
+        IEnumerable<TokenRecord> former = tokens.Created.Where(token => token.CreatedAt < newest[token.Name].CreatedAt);
         return Revocations(tokens.All)
             .Concat(
                 from token in former.Concat(tokens.RevokedOfFiles)
                 where token is { RevokedAt: null, ExpiresAt: not null }
-                select new Withdrawal(Withdrawal.RotatedSecret, token.Hash, token.ExpiresAt!.Value)
+                select Rotation(token, token.ExpiresAt!.Value, newest.GetValueOrDefault(token.Name))
             );
     }
+
+    public static Withdrawal Rotation(TokenRecord former, DateTimeOffset end, TokenRecord? successor) =>
+        new(Withdrawal.RotatedSecret, former.Hash, end) { NextLifetime = successor?.ExpiresAt - successor?.CreatedAt };
+
+    /// <summary>
+    /// Returns a secret with the lifetime that the next one inherits. If a recovery has lost its successor, its own expiry is only the end
+    /// that the rotation gave it.
+    /// </summary>
+    public static TokenRecord WithOwnLifetime(this WithdrawalList list, TokenRecord token) =>
+        list.Find(Withdrawal.RotatedSecret, token.Hash) is { } rotation
+            ? token with
+            {
+                ExpiresAt = token.CreatedAt + rotation.NextLifetime,
+            }
+            : token;
 
     public static IEnumerable<Withdrawal> Revocations(IEnumerable<TokenRecord> tokens) =>
         from token in tokens

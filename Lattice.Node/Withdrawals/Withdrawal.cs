@@ -12,6 +12,9 @@ internal sealed record Withdrawal(string Kind, string Hash, DateTimeOffset At)
     public const string RotatedSecret = "rotated";
     public const string ChangedRights = "changed";
 
+    /// <summary>For <see cref="RotatedSecret"/>: the lifetime of the secret that has replaced it; null if that does not expire.</summary>
+    public TimeSpan? NextLifetime { get; init; }
+
     /// <summary>For <see cref="ChangedRights"/>: the token after the change.</summary>
     public TokenRecord? Rights { get; init; }
 

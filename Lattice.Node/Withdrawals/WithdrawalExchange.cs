@@ -32,6 +32,9 @@ internal sealed partial class WithdrawalExchange(
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ArchiveTimeout = TimeSpan.FromSeconds(5);
 
+    // Within the second that a peer waits for its answer.
+    private static readonly TimeSpan SaveTimeout = TimeSpan.FromMilliseconds(700);
+
     // For each peer that has answered, the lessons of this node that it has received.
     private readonly ConcurrentDictionary<int, int> _told = new();
     private long? _askedAt;
@@ -45,6 +48,12 @@ internal sealed partial class WithdrawalExchange(
     /// withdrawals before they form a majority. A silent peer delays it by a second.
     /// </summary>
     public Task BeforeStartAsync() => own.IsUsed ? AskAsync(members.Others()) : Task.CompletedTask;
+
+    /// <summary>
+    /// Precedes the reply to a withdrawal. A node that is killed a moment later may not find the change in its state at its next start, so
+    /// each node that answers has it in its file by then.
+    /// </summary>
+    public Task SaveEverywhereAsync() => Task.WhenAll(SaveAsync(), AskAsync(members.Others()));
 
     /// <summary>Gives all nodes that answer the withdrawals that any of them or an archive has.</summary>
     public async Task BeforeForcedElectionAsync()
@@ -78,7 +87,12 @@ internal sealed partial class WithdrawalExchange(
 
     /// <summary>Answers <see cref="PeerRequest.Withdrawals"/>.</summary>
     /// <exception cref="InvalidDataException">The request has no list.</exception>
-    public Outcome Answer(ReadOnlySpan<byte> request) => new(OutcomeKind.Done, own.Learn(WithdrawalList.Decode(request)).Encode(), 0);
+    public async Task<Outcome> AnswerAsync(ReadOnlyMemory<byte> request)
+    {
+        WithdrawalList united = own.Learn(WithdrawalList.Decode(request.Span));
+        await SaveAsync();
+        return new Outcome(OutcomeKind.Done, united.Encode(), 0);
+    }
 
     /// <inheritdoc/>
     protected override async Task RunOnceAsync(CancellationToken stopping)
@@ -103,6 +117,8 @@ internal sealed partial class WithdrawalExchange(
             await ReadAsync(source).WaitAsync(stopping);
         }
     }
+
+    private Task SaveAsync() => Task.Run(own.Save).WaitAtMostAsync(SaveTimeout, time, CancellationToken.None);
 
     private bool HasPassed(long? since, TimeSpan span) => since is not { } timestamp || time.GetElapsedTime(timestamp) >= span;
 

@@ -88,6 +88,41 @@ public sealed class WithdrawalTests
         Assert.Null(found.Restrict(Token("operator"), revision: 1).RevokedAt);
     }
 
+    [Theory]
+    [InlineData(null)]
+    [InlineData(90)]
+    public void A_token_keeps_its_lifetime_if_it_is_rotated_again_after_a_recovery_has_lost_its_new_secret(int? days)
+    {
+        TimeSpan? lifetime = days * TimeSpan.FromDays(1);
+        TokenRecord restored = Token("shop") with { ExpiresAt = Token("shop").CreatedAt + lifetime };
+        var lost = new TokenRotation("shop", AccessToken.HashOf("lost"), TimeSpan.Zero, ExpiresAt: null);
+        var before = new ClusterTokens { Created = [restored] };
+        ClusterTokens rotated = before.WithRotated(lost.CreateSuccessor(restored, Now), lost.Retire([restored], Now), Now)!;
+        WithdrawalList list = WithdrawalList.Decode(ListOf([.. TokenWithdrawals.FindEnded(rotated)]).Encode());
+
+        var again = new TokenRotation("shop", AccessToken.HashOf("again"), TimeSpan.Zero, ExpiresAt: null);
+        TokenRecord successor = again.CreateSuccessor(list.WithOwnLifetime(list.Restrict(restored, revision: 1)), Now.AddHours(1));
+
+        Assert.Equal(lifetime, successor.ExpiresAt - successor.CreatedAt);
+    }
+
+    [Fact]
+    public async Task Every_node_has_a_revocation_in_its_file_when_the_call_returns()
+    {
+        await using TokenCluster cluster = await TokenCluster.StartAsync(nodes: 3);
+        string hash = AccessToken.HashOf(await cluster.CreateAsync("shop", "write:shop/"));
+
+        await cluster.Operator.Administration.RevokeTokenAsync("shop", "test");
+
+        Assert.All(cluster.Nodes.Nodes, node =>
+            Assert.Contains(
+                hash,
+                File.ReadAllText(Path.Combine(cluster.Nodes.Settings(node).Storage.DataDirectory, WithdrawalFile.Name)),
+                StringComparison.Ordinal
+            )
+        );
+    }
+
     private static TokenRecord Token(string name, LatticeRole role = LatticeRole.Write) =>
         new(name, role, AccessToken.HashOf(name), Now.AddDays(-1), ExpiresAt: null, RevokedAt: null);
 
