@@ -8,7 +8,6 @@ using Lattice.Node.Operations;
 using Lattice.Node.Peers;
 using Lattice.Node.Routing;
 using Lattice.Node.Withdrawals;
-using Lattice.Protocol.Threading;
 
 namespace Lattice.Node.Tokens;
 

@@ -118,7 +118,7 @@ internal sealed partial class WithdrawalExchange(
         }
     }
 
-    private Task SaveAsync() => Task.Run(own.Save).WaitAtMostAsync(SaveTimeout, time, CancellationToken.None);
+    private async Task SaveAsync() => await Task.Run(own.Save).WaitAtMostAsync(SaveTimeout, time, CancellationToken.None);
 
     private bool HasPassed(long? since, TimeSpan span) => since is not { } timestamp || time.GetElapsedTime(timestamp) >= span;
 
