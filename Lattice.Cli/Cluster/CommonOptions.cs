@@ -7,8 +7,20 @@ namespace Lattice.Cli.Cluster;
 internal static class CommonOptions
 {
     /// <summary><c>--config FILE</c>.</summary>
-    public static Option<string?> Config() =>
-        new("--config") { Description = "Configuration file of any node, to find the cluster", HelpName = "FILE" };
+    public static Option<string?> Config(string description = "Configuration file of any node, to find the cluster")
+    {
+        var config = new Option<string?>("--config") { Description = description, HelpName = "FILE" };
+
+        // With an unset variable, a script would work on the cluster of this machine.
+        config.Validators.Add(result =>
+        {
+            if (result.Tokens is [{ Value: "" }])
+            {
+                result.AddError("--config is empty. Give a configuration file, or leave the option out.");
+            }
+        });
+        return config;
+    }
 
     /// <summary><c>--token-file FILE</c>, available in all commands.</summary>
     public static Option<string?> TokenFile { get; } =

@@ -41,7 +41,7 @@ internal static class RestoreCommand
             Description = "Restore a former primary although its standby has taken over. Only if that site is lost, and stopped",
         };
         var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask if tokens may have been revoked since the backup" };
-        var config = new Option<string?>("--config") { Description = "Configuration file of the node", HelpName = "FILE" };
+        Option<string?> config = CommonOptions.Config("Configuration file of the node");
         Option<bool> json = CommonOptions.Json();
         var command = new Command(
             "restore",

@@ -138,6 +138,8 @@ public sealed class CommandLineTests : IDisposable
     [InlineData("config", "generate", "1", "file", "--membership", "mysql")]
     [InlineData("status", "--endpoints", "10.0.1.11")]
     [InlineData("status", "--endpoints", ",")]
+    [InlineData("put", "key", "value", "--config", "")]
+    [InlineData("restore", "1", "file", "--config", "")]
     [InlineData("admin", "trace", "some")]
     [InlineData("admin", "trace", "0")]
     [InlineData("admin", "trace", "all", "--last", "0")]

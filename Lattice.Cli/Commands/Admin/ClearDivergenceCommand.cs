@@ -18,7 +18,7 @@ internal static class ClearDivergenceCommand
     {
         Argument<int> node = CommonOptions.Node<int>("Id of the node");
         var yes = new Option<bool>("--yes") { Description = "Confirm that data that only this node has is lost to the cluster" };
-        var config = new Option<string?>("--config") { Description = "The node's configuration file", HelpName = "FILE" };
+        Option<string?> config = CommonOptions.Config("The node's configuration file");
         var data = new Option<string?>("--data-dir")
         {
             Description = "The node's data directory, if it has no configuration file, as in an application",

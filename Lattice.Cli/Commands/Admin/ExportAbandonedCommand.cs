@@ -33,7 +33,7 @@ internal static class ExportAbandonedCommand
             Description = "Write all data of the node as a backup instead. It is encrypted with [archive] key_file, if there is one",
             HelpName = "FILE",
         };
-        var config = new Option<string?>("--config") { Description = "The node's configuration file", HelpName = "FILE" };
+        Option<string?> config = CommonOptions.Config("The node's configuration file");
         var data = new Option<string?>("--data-dir")
         {
             Description = "The node's data directory, if it was moved aside, if the node has several, or if it has no configuration file",

@@ -27,7 +27,7 @@ internal static class PromoteCommand
         var yes = new Option<bool>("--yes", "-y") { Description = "Do not ask before writes may be lost" };
         Option<double> timeout = CommonOptions.Timeout(DefaultPatience);
         timeout.Description = "Time to wait for the primary's confirmation: seconds, or a number with a unit (30s, 2m)";
-        var config = new Option<string?>("--config") { Description = "Configuration file of a node of the standby", HelpName = "FILE" };
+        Option<string?> config = CommonOptions.Config("Configuration file of a node of the standby");
         var command = new Command("promote", "Lets a standby take the place of its primary. Loses nothing if the primary still runs.")
         {
             at,
