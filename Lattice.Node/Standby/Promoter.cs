@@ -30,7 +30,6 @@ public sealed class Promoter(ArchiveRoot root, IPromotionSite site, PromotionOpt
     private SourceSurvey _survey = null!;
     private PromotionRequest _request = null!;
     private TimelineTail _tail = null!;
-    private string _validTokens = "";
 
     // The operator has accepted that the writes after this time are lost; null: no loss is accepted.
     private ulong? _acceptedMs;
@@ -90,7 +89,6 @@ public sealed class Promoter(ArchiveRoot root, IPromotionSite site, PromotionOpt
     private async Task<TimelineHeader> PromoteAsync(SiteAnswer[] answers, CancellationToken cancellation)
     {
         StandbyStatus[] nodes = PromotionChecks.Require(answers, _survey, options.Source, options.AtMs);
-        _validTokens = nodes.MaxBy(node => node.UntilMs)!.ValidTokens ?? "";
         _request = new PromotionRequest(_survey.NextNumber, [.. nodes.Select(node => node.Self)], options.AtMs, random.NextInt64());
         _tail = new TimelineTail(Current, replayed: nodes.Max(node => node.NextSegment) - 1, mayLackKey: options.AtMs is not null);
         Segment last = await _tail.ReadAsync();
@@ -233,7 +231,8 @@ public sealed class Promoter(ArchiveRoot root, IPromotionSite site, PromotionOpt
 
             // A node with a delay replays the rest only when the timeline is closed.
             ulong untilMs = nodes.Max(node => current.Contains(node) && node.Delay > TimeSpan.Zero ? last.CompleteMs : node.UntilMs);
-            await AcceptLossAsync(Math.Min(untilMs, options.AtMs ?? ulong.MaxValue), IsPaused(last), cancellation);
+            StandbyStatus furthest = nodes.MaxBy(node => node.UntilMs)!;
+            await AcceptLossAsync(Math.Min(untilMs, options.AtMs ?? ulong.MaxValue), IsPaused(last), furthest, cancellation);
         }
     }
 
@@ -241,7 +240,7 @@ public sealed class Promoter(ArchiveRoot root, IPromotionSite site, PromotionOpt
     private bool NeedsCurrentTimeline(StandbyStatus[] nodes) =>
         options.AtMs is not { } atMs || (atMs >= Current.Header.BeganMs && atMs > nodes.Max(node => node.UntilMs));
 
-    private async Task AcceptLossAsync(ulong untilMs, bool hasPrimaryStopped, CancellationToken cancellation)
+    private async Task AcceptLossAsync(ulong untilMs, bool hasPrimaryStopped, StandbyStatus furthest, CancellationToken cancellation)
     {
         if (_acceptedMs <= untilMs)
         {
@@ -254,14 +253,14 @@ public sealed class Promoter(ArchiveRoot root, IPromotionSite site, PromotionOpt
                 + "that are lost too: stop it or its clients if you can.";
         await site.ConfirmAsync(
             $"The standby has every write that the primary has acknowledged until {Moment.Text(TimeMargin.PromiseFor(untilMs))}. "
-                + $"Later writes may be lost.{primary}{await DescribeTokensAsync(hasPrimaryStopped)}",
+                + $"Later writes may be lost.{primary}{await DescribeTokensAsync(untilMs, hasPrimaryStopped, furthest)}",
             cancellation
         );
         _acceptedMs = untilMs;
     }
 
     /// <summary>Returns nothing if the archive has all withdrawals. The promoted nodes take them from there.</summary>
-    private async Task<string> DescribeTokensAsync(bool hasPrimaryStopped)
+    private async Task<string> DescribeTokensAsync(ulong untilMs, bool hasPrimaryStopped, StandbyStatus furthest)
     {
         if (!HasTokens)
         {
@@ -269,7 +268,16 @@ public sealed class Promoter(ArchiveRoot root, IPromotionSite site, PromotionOpt
         }
 
         bool hasList = (await ArchivedWithdrawals.ReadAsync(root, Current.Header.ClusterId)).List is not null;
-        string tokens = _validTokens.Length == 0 ? "the tokens of the tokens files" : $"{_validTokens}, and those of the tokens files";
+        string tokens = furthest.ValidTokens is [_, ..] names
+            ? $"{names}, and those of the tokens files"
+            : "the tokens of the tokens files";
+        if (furthest.UntilMs < untilMs)
+        {
+            tokens +=
+                $". It may also be any token that was created after {Moment.Text(furthest.UntilMs)}, because the standby has not replayed "
+                + "that time yet; 'lattice token list' names those after the promotion";
+        }
+
         return hasList && hasPrimaryStopped
             ? ""
             : $"\nA token that was revoked or rotated after {(hasList ? "the end of the archive" : "that time")} is valid again. "
@@ -297,7 +305,7 @@ public sealed class Promoter(ArchiveRoot root, IPromotionSite site, PromotionOpt
         bool isComplete = cut.IsComplete && !_survey.IsCurrentReplaced;
         if (!isComplete)
         {
-            await AcceptLossAsync(cut.UntilMs, IsPaused(await _tail.ReadAsync()), cancellation);
+            await AcceptLossAsync(cut.UntilMs, IsPaused(await _tail.ReadAsync()), chosen[0], cancellation);
         }
 
         TimelineHeader seal = DescribeSeal(
