@@ -408,7 +408,7 @@ public static class LatticeServer
                 silo.AddActivityPropagation();
             }
         });
-        WebApplication app = builder.Build();
+        WebApplication app = NodeBuilder.Build(builder);
         LogStart(app.Logger, settings, app.Services.GetRequiredService<NodeInfo>().Version);
         try
         {

@@ -1,27 +1,31 @@
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace Lattice.Silo.Connections;
 
 /// <summary>
-/// Kestrel's own transport, which does without one of its addresses if that is taken. Several nodes of a machine may have the same port
-/// at different addresses, and only one of them can have it at 127.0.0.1 too.
+/// An address that the web host does without if it is taken. Several nodes of a machine may have the same port at different addresses,
+/// and only one of them can have it at 127.0.0.1 too.
 /// </summary>
-internal sealed class OptionalListener(SocketTransportFactory sockets, EndPoint optional, ILogger<OptionalListener> logger)
+internal sealed record OptionalAddress(EndPoint Address);
+
+/// <summary>A transport for Kestrel that goes on without the <see cref="OptionalAddress"/>.</summary>
+internal sealed class OptionalListener(IConnectionListenerFactory sockets, OptionalAddress optional, ILogger<OptionalListener> logger)
     : IConnectionListenerFactory
 {
-    /// <param name="services">Those of the web host.</param>
-    /// <param name="optional">The address that may be taken.</param>
-    public static OptionalListener Create(IServiceProvider services, EndPoint optional) =>
-        ActivatorUtilities.CreateInstance<OptionalListener>(
-            services,
-            ActivatorUtilities.CreateInstance<SocketTransportFactory>(services),
-            optional
-        );
+    /// <summary>Adds it if the host has such an address. Call it last, because a silo replaces the transports before it.</summary>
+    public static void AddTo(IServiceCollection services)
+    {
+        if (services.Any(service => service.ServiceType == typeof(OptionalAddress)))
+        {
+            services.AddSingleton<IConnectionListenerFactory>(provided =>
+                ActivatorUtilities.CreateInstance<OptionalListener>(provided, PacedSockets.Create(provided))
+            );
+        }
+    }
 
     public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
@@ -29,7 +33,7 @@ internal sealed class OptionalListener(SocketTransportFactory sockets, EndPoint 
         {
             return await sockets.BindAsync(endpoint, cancellationToken).ConfigureAwait(false);
         }
-        catch (Exception e) when (e is AddressInUseException or SocketException && endpoint.Equals(optional))
+        catch (Exception e) when (e is AddressInUseException or SocketException && endpoint.Equals(optional.Address))
         {
             logger.LogInformation(
                 "Another process listens at {Address}, so this node serves its metrics only at its own address",

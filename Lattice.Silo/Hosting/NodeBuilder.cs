@@ -1,11 +1,12 @@
 using Lattice.Silo.Configuration;
+using Lattice.Silo.Connections;
 using Lattice.Silo.Logging;
 using Lattice.Silo.Monitoring;
 using Microsoft.AspNetCore.Builder;
 
 namespace Lattice.Silo.Hosting;
 
-/// <summary>Begins the host of a node or a standby, with its log, its telemetry and the endpoint for page and metrics.</summary>
+/// <summary>Builds the host of a node or a standby, with its log, its telemetry and the endpoint for page and metrics.</summary>
 internal static class NodeBuilder
 {
     public static WebApplicationBuilder Create(NodeSettings settings)
@@ -18,5 +19,12 @@ internal static class NodeBuilder
         NodeTelemetry.AddTo(builder, settings);
         HttpEndpoint.Configure(builder, settings);
         return builder;
+    }
+
+    /// <summary>Completes the host, after all other services are added.</summary>
+    public static WebApplication Build(WebApplicationBuilder builder)
+    {
+        OptionalListener.AddTo(builder.Services);
+        return builder.Build();
     }
 }

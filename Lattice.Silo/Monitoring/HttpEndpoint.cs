@@ -61,7 +61,7 @@ internal static class HttpEndpoint
         var local = new IPEndPoint(IPAddress.Loopback, port);
         if (settings.Security.Tls is not null && !address.Equals(local) && !SettingsRules.IsUnspecified(address.Address))
         {
-            builder.Services.AddSingleton<IConnectionListenerFactory>(services => OptionalListener.Create(services, local));
+            builder.Services.AddSingleton(new OptionalAddress(local));
             builder.WebHost.ConfigureKestrel(kestrel => Listen(kestrel, local, settings.Security));
         }
     }

@@ -87,7 +87,7 @@ internal sealed class StandbyHost(NodeSettings settings, SystemdWatchdog watchdo
 
         services.AddStandby(checksTokens);
         services.AddSingleton(provided => new StandbyNode(node, DevicesOf(provided), provided.GetRequiredService<ILogger<StandbyNode>>()));
-        return builder.Build();
+        return NodeBuilder.Build(builder);
     }
 
     private StandbyDevices DevicesOf(IServiceProvider services)
