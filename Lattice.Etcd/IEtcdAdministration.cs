@@ -1,4 +1,5 @@
 using Lattice.Grains.Requests;
+using Lattice.Node.Withdrawals;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace Lattice.Etcd;
@@ -7,6 +8,8 @@ namespace Lattice.Etcd;
 internal interface IEtcdAdministration
 {
     bool RequiresTokens { get; }
+
+    ILoginWithdrawals Withdrawals { get; }
 
     /// <summary>The valid tokens.</summary>
     IEnumerable<(string Name, LatticeRole Role)> Tokens { get; }

@@ -6,6 +6,7 @@ using Lattice.Node.Admission;
 using Lattice.Node.Hosting;
 using Lattice.Node.Operations;
 using Lattice.Node.Peers;
+using Lattice.Node.Withdrawals;
 using Lattice.Protocol.Peers;
 using Lattice.Protocol.Threading;
 using Microsoft.AspNetCore.Http.Features;
@@ -22,6 +23,7 @@ internal sealed class EtcdAdministration(
     IOperations operations,
     AuditTrail audit,
     AccessLog log,
+    ILoginWithdrawals withdrawals,
     TimeProvider time,
     TokenStore? tokens = null,
     ITokenAuthorizer? authorizer = null,
@@ -34,6 +36,8 @@ internal sealed class EtcdAdministration(
     private readonly ConcurrentDictionary<int, (IReplicaCalls Process, string Url)> _urls = new();
 
     public bool RequiresTokens => authorizer is not null;
+
+    public ILoginWithdrawals Withdrawals => withdrawals;
 
     public IEnumerable<(string Name, LatticeRole Role)> Tokens =>
         (tokens?.Current ?? []).Where(t => t.RefusalAt(time.GetUtcNow()) is null).Select(t => (t.Name, t.Role));

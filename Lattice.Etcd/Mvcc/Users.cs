@@ -3,6 +3,7 @@ using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
 using Lattice.Grains.Requests;
+using Lattice.Node.Withdrawals;
 
 namespace Lattice.Etcd.Mvcc;
 
@@ -19,6 +20,9 @@ internal sealed class Users(AuthState state)
 
     private readonly Lazy<Dictionary<string, StoredUser>> _byName = new(() => state.Users.ToDictionary(user => user.Name));
     private readonly ConcurrentDictionary<string, Principal> _principals = new(StringComparer.Ordinal);
+    private volatile Restriction? _lastRestriction;
+
+    private sealed record Restriction(WithdrawalList Withdrawals, Users Remaining);
 
     public static Users None { get; } = new(new AuthState { Revision = 1 });
 
@@ -34,6 +38,30 @@ internal sealed class Users(AuthState state)
     public static string Describe(string user) => $"user '{user}'";
 
     public StoredUser? Find(string name) => _byName.Value.GetValueOrDefault(name);
+
+    /// <summary>Returns the users without those that a recovery has brought back after their <see cref="Logins">login</see> ended.</summary>
+    public Users Without(WithdrawalList withdrawals)
+    {
+        if (_lastRestriction is { } last && last.Withdrawals == withdrawals)
+        {
+            return last.Remaining;
+        }
+
+        AuthState rest = state.Clone();
+        rest.Users.Clear();
+        rest.Users.AddRange(state.Users.Where(user => !withdrawals.HasLogin(Logins.Of(user))));
+        Users remaining = rest.Users.Count == state.Users.Count ? this : new Users(rest);
+        _lastRestriction = new Restriction(withdrawals, remaining);
+        return remaining;
+    }
+
+    /// <summary>Whether one of these users has every permission that a user of another revision has.</summary>
+    public bool HasRightsOf(StoredUser user, Users others, StoredUser other)
+    {
+        return user.Roles.Contains(Root) || (!other.Roles.Contains(Root) && HasAll(PermissionType.Read) && HasAll(PermissionType.Write));
+
+        bool HasAll(PermissionType type) => RangesOf(user, type).ToHashSet().IsSupersetOf(others.RangesOf(other, type));
+    }
 
     /// <summary>Returns a token that all nodes accept until the user is deleted or gets another password. No node stores it.</summary>
     public string BeginSession(StoredUser user)

@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Lattice.Etcd.Mvcc;
+using Lattice.Node.Withdrawals;
 
 namespace Lattice.Etcd.Services;
 
@@ -77,15 +78,18 @@ internal sealed class AuthService(EtcdLayer layer, Gatekeeper gate)
 
     private async Task<Users> ReadAsync(Call call)
     {
+        // In this order. A later withdrawal would hide a user whose new login has not been applied here yet.
+        WithdrawalList withdrawals = _administration.Withdrawals.Known;
         await layer.Barrier.PassAsync(call.Cancellation);
-        return layer.Space.Users!;
+        return layer.Space.Users!.Without(withdrawals);
     }
 
     /// <summary>Like <see cref="ReadAsync"/>, but also without a majority, so that an operator can log in and save a snapshot.</summary>
     private async Task<Users> ReadKnownAsync(Call call)
     {
+        WithdrawalList withdrawals = _administration.Withdrawals.Known;
         await layer.CatchUpAsync(call.Cancellation);
-        return layer.Space.Users ?? throw Errors.Timeout;
+        return layer.Space.Users?.Without(withdrawals) ?? throw Errors.Timeout;
     }
 
     private async Task<AuthenticateResponse> AuthenticateAsync(AuthenticateRequest request, Call call)
@@ -211,7 +215,8 @@ internal sealed class AuthService(EtcdLayer layer, Gatekeeper gate)
     {
         while (true)
         {
-            AuthState before = (await ReadAsync(call)).State;
+            Users users = await ReadAsync(call);
+            AuthState before = users.State;
             Principal caller = await call.DemandAsync(LatticeRole.Admin);
             AuthState after = before.Clone();
             change(after);
@@ -220,6 +225,7 @@ internal sealed class AuthService(EtcdLayer layer, Gatekeeper gate)
                 return new EmptyResponse { Header = layer.Header() };
             }
 
+            Logins.Renew(users, after);
             (after.Revision, after.Secret) = (before.Revision + 1, after.Secret.IsEmpty ? Users.NewSecret() : after.Secret);
             if (after.CalculateSize() > Math.Max(Users.MaxBytes, before.CalculateSize()))
             {
@@ -236,6 +242,7 @@ internal sealed class AuthService(EtcdLayer layer, Gatekeeper gate)
             }
 
             _administration.Audit(caller.Description, $"etcd {describe()}");
+            await _administration.Withdrawals.WithdrawAsync(Logins.FindEnded(before, after));
             await layer.Barrier.PassAsync(call.Cancellation);
             return new EmptyResponse { Header = layer.Header() };
         }

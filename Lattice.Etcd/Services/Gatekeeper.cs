@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using Grpc.Core;
 using Lattice.Core.Commands;
 using Lattice.Etcd.Mvcc;
+using Lattice.Node.Withdrawals;
 
 namespace Lattice.Etcd.Services;
 
@@ -32,14 +33,15 @@ internal sealed class Gatekeeper(EtcdLayer layer, IEtcdAdministration administra
             await (role == LatticeRole.Admin ? layer.CatchUpAsync(call.Cancellation) : layer.Barrier.PassAsync(call.Cancellation));
         }
 
-        if (Identify(client) is { } known && IsPermitted(known, role, keys, out _))
+        WithdrawalList withdrawals = administration.Withdrawals.Known;
+        if (Identify(client, withdrawals) is { } known && IsPermitted(known, role, keys, out _))
         {
             return known;
         }
 
         // Another node may just have acknowledged a new user or permission. So this node catches up before it rejects the call.
         await layer.Barrier.TryPassAsync(RecheckTimeout, call.Cancellation);
-        Principal user = Identify(client) ?? throw RejectUnknown(call);
+        Principal user = Identify(client, withdrawals) ?? throw RejectUnknown(call);
         if (!IsPermitted(user, role, keys, out string? deniedAction))
         {
             throw Reject(call, user, deniedAction);
@@ -68,9 +70,9 @@ internal sealed class Gatekeeper(EtcdLayer layer, IEtcdAdministration administra
     }
 
     /// <summary>Returns the user whose session or certificate the client has; null if there is none.</summary>
-    private Principal? Identify(Credentials client)
+    private Principal? Identify(Credentials client, WithdrawalList withdrawals)
     {
-        Users users = layer.Space.Users ?? throw Errors.Timeout;
+        Users users = layer.Space.Users?.Without(withdrawals) ?? throw Errors.Timeout;
         return IsOn(users) ? users.Identify(client) : users.Anyone;
     }
 

@@ -2,6 +2,7 @@ using System.IO.Hashing;
 using System.Security.Cryptography;
 using Lattice.Etcd.Mvcc;
 using Lattice.Etcd.Snapshots;
+using Lattice.Node.Withdrawals;
 
 namespace Lattice.Etcd.Services;
 
@@ -98,7 +99,10 @@ internal sealed class MaintenanceService(EtcdLayer layer, IEtcdAdministration ad
 
     private async Task SnapshotAsync(Send<SnapshotResponse> send, Call call)
     {
-        BoltFile file = EtcdSnapshot.Of(await CaptureAsync(call));
+        WithdrawalList withdrawals = administration.Withdrawals.Known;
+        StoreImage image = await CaptureAsync(call);
+        StoreState state = image.State with { Users = image.State.Users.Without(withdrawals) };
+        BoltFile file = EtcdSnapshot.Of(image with { State = state });
         using var checksum = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         long remaining = file.Length;
         foreach (byte[] pages in file.Encode())

@@ -159,6 +159,9 @@ public sealed class SnapshotImport
             Roles = { database.Read("authRoles").Select(row => StoredRole.Parser.WithDiscardUnknownFields(true).ParseFrom(row.Value)) },
             Secret = Users.NewSecret(),
         };
+
+        // The users of an earlier import of this snapshot may be withdrawn by now.
+        Logins.Renew(Users.None, state);
         return state.CalculateSize() > Users.MaxBytes
                 ? throw new InvalidDataException($"its users and roles have more than {Users.MaxBytes >> 20} MiB")
             : state.Users.DistinctBy(user => user.Name).Count() < state.Users.Count ? throw new InvalidDataException("it has a user twice")

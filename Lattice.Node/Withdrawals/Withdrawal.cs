@@ -11,6 +11,7 @@ internal sealed record Withdrawal(string Kind, string Hash, DateTimeOffset At)
     public const string RevokedToken = "revoked";
     public const string RotatedSecret = "rotated";
     public const string ChangedRights = "changed";
+    public const string Login = "login";
 
     /// <summary>For <see cref="RotatedSecret"/>: the lifetime of the secret that has replaced it; null if that does not expire.</summary>
     public TimeSpan? NextLifetime { get; init; }

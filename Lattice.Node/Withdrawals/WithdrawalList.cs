@@ -41,6 +41,9 @@ public sealed class WithdrawalList
     /// <summary>Returns the same object if the other list adds nothing.</summary>
     public WithdrawalList Union(WithdrawalList other) => With(other._entries.Values, other.ForgottenUntil);
 
+    /// <summary>Whether a login of <see cref="ILoginWithdrawals"/> is withdrawn.</summary>
+    public bool HasLogin(string login) => _entries.ContainsKey((Withdrawal.Login, login));
+
     /// <summary>Returns the same object if the entries add nothing.</summary>
     internal WithdrawalList With(IEnumerable<Withdrawal> entries) => With(entries, forgottenUntil: null);
 

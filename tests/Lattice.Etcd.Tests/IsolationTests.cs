@@ -161,6 +161,41 @@ public sealed class IsolationTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_restore_brings_back_no_user_password_or_permission_that_was_withdrawn()
+    {
+        string session = await AddUserAsync();
+        foreach (string name in new[] { "deleted", "rotated", "widened" })
+        {
+            await RootAsync($"user add {name}:password");
+        }
+
+        byte[] backup = await _cluster.Nodes.BackUpAsync(_cluster.OperatorToken);
+        await RootAsync("user delete deleted");
+        await Tool.EtcdctlAsync(
+            _nodes[0].Url,
+            $"--user root:{_cluster.OperatorToken} user passwd rotated --interactive=false",
+            input: "new\n"
+        );
+        await RootAsync("role revoke-permission shop shop/ --prefix");
+        await RootAsync("user grant-role widened root");
+
+        await RestoreWithWithdrawalsOfAsync(node: 3, backup);
+
+        Assert.Equal("operator widened", (await RootAsync("user list")).Trim().ReplaceLineEndings(" "));
+        Assert.Contains(
+            "invalid auth token",
+            await PostAsync(_nodes[1], session, "kv/range", $$"""{"key":{{Shop}}}"""),
+            StringComparison.Ordinal
+        );
+        Assert.Contains("authentication failed", await LogInAsync("rotated"), StringComparison.Ordinal);
+        await RootAsync("user add rotated:password");
+        Assert.Contains("token", await LogInAsync("rotated"), StringComparison.Ordinal);
+
+        Task<string> LogInAsync(string user) =>
+            PostAsync(_nodes[1], "none", "auth/authenticate", $$"""{"name":"{{user}}","password":"password"}""");
+    }
+
+    [Fact]
     public async Task The_quota_of_requests_applies_and_lets_deletes_pass()
     {
         Metadata shop = [new("token", await _cluster.CreateAsync("shop", "write:shop/", record => record with { QuotaRequests = 1 }))];
@@ -178,6 +213,21 @@ public sealed class IsolationTests : IAsyncLifetime, IDisposable
     }
 
     private Task<string> RootAsync(string command) => Tool.EtcdctlAsync(_nodes[0].Url, $"--user root:{_cluster.OperatorToken} {command}");
+
+    /// <summary>Restores all nodes. One keeps its withdrawals, as <c>lattice restore</c> does with a node's former data.</summary>
+    private async Task RestoreWithWithdrawalsOfAsync(int node, byte[] backup)
+    {
+        string file = Path.Combine(_cluster.Nodes.DataOf(node), "withdrawals");
+        byte[] withdrawals = await File.ReadAllBytesAsync(file);
+        foreach (int each in _cluster.Nodes.Nodes)
+        {
+            await _cluster.Nodes.StopAndRestoreAsync(each, backup);
+        }
+
+        await File.WriteAllBytesAsync(file, withdrawals);
+        await _cluster.Nodes.StartAsync();
+        await _cluster.Nodes.WaitUntilLedAsync();
+    }
 
     /// <summary>Returns the token of a session.</summary>
     private async Task<string> AddUserAsync()
