@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using System.Text.Json;
 using Aspire.Hosting.ApplicationModel;
@@ -98,6 +99,19 @@ public sealed class AppHostTests(DevelopmentCluster cluster) : IClassFixture<Dev
         ExecuteCommandResult result = await cluster.Application.ResourceCommands.ExecuteCommandAsync(resource, command);
 
         Assert.True(result.Success, result.Message);
+    }
+
+    [Theory]
+    [InlineData("http", "v1/records?prefix=")]
+    [InlineData("metrics", "api/cluster")]
+    public async Task A_node_rejects_another_user(string endpoint, string route)
+    {
+        var url = new Uri(cluster.Application.GetEndpoint("lattice-1", endpoint), route);
+        string[] asOtherUser = ["--reuid", "65534", "--regid", "65534", "--clear-groups", "curl", "--silent", url.AbsoluteUri];
+
+        using Process curl = Process.Start(new ProcessStartInfo("setpriv", asOtherUser) { RedirectStandardOutput = true })!;
+
+        Assert.Contains("its own user", await curl.StandardOutput.ReadToEndAsync().WaitAsync(Timeout), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,25 +1,23 @@
-using System.Collections.Concurrent;
 using System.Net;
 
-namespace Lattice.EndToEnd.Tests.Security;
+namespace Lattice.EndToEnd.Tests.Harness;
 
-/// <summary>An HTTP server that keeps the body of every request. It stands for a collector, a language model and a webhook.</summary>
-internal sealed class RequestRecorder : IDisposable
+/// <summary>An HTTP server that passes on the path and body of every request, and answers as a collector of OTLP does.</summary>
+internal sealed class HttpSink : IDisposable
 {
     private readonly HttpListener _listener = new();
-    private readonly ConcurrentQueue<(string Path, byte[] Body)> _requests = new();
+    private readonly Action<string, byte[]> _take;
     private readonly Task _serving;
 
-    public RequestRecorder()
+    public HttpSink(Action<string, byte[]> take)
     {
+        _take = take;
         _listener.Prefixes.Add(Address + "/");
         _listener.Start();
         _serving = Task.Run(ServeAsync);
     }
 
     public string Address { get; } = $"http://127.0.0.1:{Ports.Free()}";
-
-    public IReadOnlyCollection<(string Path, byte[] Body)> Requests => _requests;
 
     public void Dispose()
     {
@@ -37,7 +35,8 @@ internal sealed class RequestRecorder : IDisposable
                 HttpListenerContext context = await _listener.GetContextAsync();
                 using var body = new MemoryStream();
                 await context.Request.InputStream.CopyToAsync(body);
-                _requests.Enqueue((context.Request.Url!.AbsolutePath, body.ToArray()));
+                _take(context.Request.Url!.AbsolutePath, body.ToArray());
+                context.Response.ContentType = "application/x-protobuf";
                 context.Response.Close();
             }
             catch (HttpListenerException)

@@ -7,6 +7,7 @@ using Lattice.EndToEnd.Tests.Kubernetes;
 using Lattice.EndToEnd.Tests.Manual;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace Lattice.EndToEnd.Tests.Security;
 
@@ -188,7 +189,7 @@ public sealed class ClosedByDefaultTests
     }
 
     [Fact]
-    public async Task An_embedded_node_serves_only_its_user()
+    public async Task An_embedded_node_and_a_silo_that_joins_it_serve_only_their_user()
     {
         using var folder = new TestFolder();
         (int siloPort, int gatewayPort, int httpPort) = (Ports.Free(), Ports.Free(), Ports.Free());
@@ -202,18 +203,35 @@ public sealed class ClosedByDefaultTests
         await host.StartAsync();
         LatticeClient client = host.Services.GetRequiredService<LatticeClient>();
         await client.PutAsync("secret", Secret);
+        using var log = new RecordedLog();
+        (int joinedPort, int joinedGateway) = (Ports.Free(), Ports.Free());
+        HostApplicationBuilder joining = Host.CreateEmptyApplicationBuilder(settings: null);
+        joining.Logging.AddProvider(log);
+        joining.UseOrleans(silo =>
+            silo.ConfigureEndpoints(IPAddress.Loopback, joinedPort, joinedGateway)
+                .JoinLattice(options => options.Peers.Add(1, $"127.0.0.1:{siloPort}"))
+        );
+        using IHost joined = joining.Build();
+        await joined.StartAsync();
 
         // The node is in this process, so the stranger has this machine's network, and tries only the node's ports.
         using var tools = new TestFolder();
         File.Copy(LatticeBinary.Path, tools.File("lattice"));
         File.Copy(Path.Combine(Repository.Root, "tests/Lattice.EndToEnd.Tests/Security/stranger.sh"), tools.File("stranger.sh"));
-        string addresses = $"127.0.0.1:{siloPort} 127.0.0.1:{gatewayPort} 127.0.0.1:{httpPort}";
+        string addresses = string.Join(
+            ' ',
+            new[] { siloPort, gatewayPort, httpPort, joinedPort, joinedGateway }.Select(port => $"127.0.0.1:{port}")
+        );
         string asStranger = $"{Strangers.AsOtherUser} env PATH={tools.Path}:/usr/bin TMPDIR=/tmp";
         ProcessResult answers = ProcessResult.OfTool("bash", "-c", $"chmod 755 {tools.Path}; cd /; {asStranger} stranger.sh {addresses}");
 
         Assert.Contains("its own user", answers.Output, StringComparison.Ordinal);
         Assert.DoesNotContain(Secret, answers.Output, StringComparison.Ordinal);
         Assert.Null(await client.GetAsync("stranger"));
+        Assert.All(["the port of nodes", "the gateway"], port =>
+            Assert.Contains(log.Entries, entry => entry.Contains($"Access denied: a connection to {port}", StringComparison.Ordinal))
+        );
+        await joined.StopAsync();
         await host.StopAsync();
     }
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net.Http.Headers;
 using System.Runtime.Versioning;
 using System.Text;
@@ -22,12 +23,16 @@ public sealed class MarkerTests : IDisposable
     private readonly Marker _value = new();
     private readonly TestFolder _shared = new();
     private readonly SecurityFiles _files = new();
-    private readonly RequestRecorder _outside = new();
+    private readonly ConcurrentQueue<(string Path, byte[] Body)> _sent = new();
+
+    // It stands for a collector, a language model and a webhook.
+    private readonly HttpSink _outside;
     private readonly List<(string Place, byte[] Content)> _exposed = [];
     private readonly TestCluster _cluster;
 
     public MarkerTests()
     {
+        _outside = new HttpSink((path, body) => _sent.Enqueue((path, body)));
         _cluster = new TestCluster(
             extra: $"""
             {_files.Tokens}
@@ -202,10 +207,10 @@ public sealed class MarkerTests : IDisposable
         ExposeFiles(new DirectoryInfo(_shared.File("archive")).EnumerateFiles("*", SearchOption.AllDirectories));
         Assert.Equal(
             ["/alarm", "/api/chat", "/v1/logs", "/v1/metrics", "/v1/traces"],
-            _outside.Requests.Select(request => request.Path).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal),
+            _sent.Select(request => request.Path).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal),
             StringComparer.Ordinal
         );
-        _exposed.AddRange(_outside.Requests);
+        _exposed.AddRange(_sent);
     }
 
     private void Expose(string place, string text) => _exposed.Add((place, Encoding.UTF8.GetBytes(text)));

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using System.Net;
+using Lattice.EndToEnd.Tests.Harness;
 
 namespace Lattice.EndToEnd.Tests.Telemetry;
 
@@ -16,22 +16,14 @@ internal sealed class OtlpCollector : IDisposable
     private const int ScopeName = 1;
     private const int Items = 2;
 
-    private readonly HttpListener _listener = new();
     private readonly ConcurrentQueue<CollectedSpan> _spans = new();
     private readonly ConcurrentDictionary<string, bool> _metrics = new(StringComparer.Ordinal);
     private readonly ConcurrentQueue<string> _logs = new();
-    private readonly Task _serving;
+    private readonly HttpSink _sink;
 
-    public OtlpCollector()
-    {
-        Address = $"http://127.0.0.1:{Ports.Free()}";
+    public OtlpCollector() => _sink = new HttpSink((path, body) => Take(path, new ProtobufMessage(body)));
 
-        _listener.Prefixes.Add(Address + "/");
-        _listener.Start();
-        _serving = Task.Run(ServeAsync);
-    }
-
-    public string Address { get; }
+    public string Address => _sink.Address;
 
     public IReadOnlyCollection<CollectedSpan> Spans => _spans;
 
@@ -39,37 +31,7 @@ internal sealed class OtlpCollector : IDisposable
 
     public IReadOnlyCollection<string> Logs => _logs;
 
-    public void Dispose()
-    {
-        _listener.Stop();
-        _serving.Wait();
-        _listener.Close();
-    }
-
-    private async Task ServeAsync()
-    {
-        while (_listener.IsListening)
-        {
-            try
-            {
-                HttpListenerContext context = await _listener.GetContextAsync();
-                using var body = new MemoryStream();
-                await context.Request.InputStream.CopyToAsync(body);
-                Take(context.Request.Url!.AbsolutePath, new ProtobufMessage(body.ToArray()));
-                context.Response.ContentType = "application/x-protobuf";
-                context.Response.Close();
-            }
-            catch (HttpListenerException)
-            {
-                // The test has ended, or a killed node did not wait for the reply.
-                continue;
-            }
-            catch (ObjectDisposedException)
-            {
-                return;
-            }
-        }
-    }
+    public void Dispose() => _sink.Dispose();
 
     private void Take(string path, ProtobufMessage request)
     {
