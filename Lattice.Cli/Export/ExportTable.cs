@@ -15,13 +15,16 @@ internal sealed class ExportTable : IDisposable
         PRAGMA cache_size = -16384;
         BEGIN;
         CREATE TABLE records (key BLOB PRIMARY KEY, revision INTEGER, expires INTEGER, value BLOB);
+        CREATE TABLE expiries (key BLOB PRIMARY KEY, revision INTEGER, expires INTEGER) WITHOUT ROWID;
         CREATE TABLE attachments (key BLOB PRIMARY KEY, revision INTEGER, lease INTEGER) WITHOUT ROWID;
         """;
 
     // An attachment with a higher revision has replaced the one that the record had.
     private const string SelectAll = """
-        SELECT r.key, r.revision, r.expires, r.value, coalesce(a.lease, 0)
-        FROM records r LEFT JOIN attachments a ON a.key = r.key AND a.revision >= r.revision
+        SELECT r.key, r.revision, iif(e.key IS NULL, r.expires, e.expires), r.value, coalesce(a.lease, 0)
+        FROM records r
+        LEFT JOIN expiries e ON e.key = r.key AND e.revision = r.revision
+        LEFT JOIN attachments a ON a.key = r.key AND a.revision >= r.revision
         WHERE r.value IS NOT NULL ORDER BY r.key
         """;
 
@@ -33,6 +36,7 @@ internal sealed class ExportTable : IDisposable
     private readonly SqliteConnection _database = new("Data Source=");
     private readonly SqliteCommand _addScanned;
     private readonly SqliteCommand _addChanged;
+    private readonly SqliteCommand _addExpiry;
     private readonly SqliteCommand _addAttachment;
 
     public ExportTable()
@@ -41,6 +45,7 @@ internal sealed class ExportTable : IDisposable
         Execute(Schema);
         _addScanned = Prepare("INSERT OR IGNORE INTO records VALUES (?1, ?2, ?3, ?4)", parameters: 4);
         _addChanged = Prepare("INSERT OR REPLACE INTO records VALUES (?1, ?2, ?3, ?4)", parameters: 4);
+        _addExpiry = Prepare("INSERT OR REPLACE INTO expiries VALUES (?1, ?2, ?3)", parameters: 3);
         _addAttachment = Prepare(UpsertAttachment, parameters: 3);
     }
 
@@ -49,6 +54,10 @@ internal sealed class ExportTable : IDisposable
 
     /// <summary>Replaces a record, or deletes it with null.</summary>
     public void AddChange(ReadOnlyMemory<byte> key, LatticeRecord? record) => Add(_addChanged, key, record);
+
+    /// <summary>Replaces the expiry of the record with that revision, even if the scan adds that record later.</summary>
+    public void AddExpiry(ReadOnlyMemory<byte> key, ulong revision, DateTimeOffset? expires) =>
+        Run(_addExpiry, key.ToArray(), (long)revision, expires?.UtcTicks);
 
     public void AddAttachment(ReadOnlySpan<byte> key, ulong revision, ulong lease) =>
         Run(_addAttachment, key.ToArray(), (long)revision, (long)lease);
@@ -71,6 +80,7 @@ internal sealed class ExportTable : IDisposable
     {
         _addScanned.Dispose();
         _addChanged.Dispose();
+        _addExpiry.Dispose();
         _addAttachment.Dispose();
         _database.Dispose();
     }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Lattice.Client;
 using Lattice.Client.Groups;
 using Lattice.Client.Recipes;
+using Lattice.Client.Watches;
 using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
 
@@ -15,6 +16,7 @@ namespace Lattice.Cli.Export;
 internal sealed class RangeExport(LatticeClient client, KeyRange range, ExportTable table, TextWriter notices)
 {
     private const int MaxRounds = 1000;
+    private const WatchOptions Contents = WatchOptions.ReportProgress | ExpiryChanges.Option;
 
     // The groups keep only a limited size of changes, so these are fetched during the scan.
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(250);
@@ -131,7 +133,17 @@ internal sealed class RangeExport(LatticeClient client, KeyRange range, ExportTa
         return await check();
     }
 
-    private void Apply(Change change) => table.AddChange(change.Key, change.Record);
+    private void Apply(Change change)
+    {
+        if (change.Kind == ExpiryChanges.Kind)
+        {
+            table.AddExpiry(change.Key, change.Record!.Revision, change.Record.ExpiresAt);
+        }
+        else
+        {
+            table.AddChange(change.Key, change.Record);
+        }
+    }
 
     /// <summary>Fetches further changes: at least those of all transactions that were committed before this call.</summary>
     private async Task CatchUpAsync(Action<Change> handle, CancellationToken cancellation)
@@ -141,7 +153,7 @@ internal sealed class RangeExport(LatticeClient client, KeyRange range, ExportTa
         timeout.CancelAfter(client.RequestTimeout);
         try
         {
-            await foreach (Change change in client.WatchAsync(range, _position, WatchOptions.ReportProgress, timeout.Token))
+            await foreach (Change change in client.WatchAsync(range, _position, Contents, timeout.Token))
             {
                 if (change.Kind == ChangeKind.Progress)
                 {

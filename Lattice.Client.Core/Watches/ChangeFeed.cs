@@ -166,7 +166,7 @@ internal sealed class ChangeFeed(WatchHub hub, ulong cluster, uint group, byte[]
             Cluster = cluster,
             Feed = _id,
             Watchers = (uint)index.All.Length,
-            WithPrevious = index.WithPrevious,
+            Extras = index.Extras,
             Ranges = index.Ranges,
         };
         try

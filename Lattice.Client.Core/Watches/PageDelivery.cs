@@ -49,7 +49,8 @@ internal static class PageDelivery
         int slot = SlotHash.SlotOf(stored.Key.Span);
         foreach (Subscription subscription in subscriptions)
         {
-            if (subscription.Slots.Contains(slot) && TryPass(subscription, position))
+            bool isWanted = stored.Kind != StoredChangeKind.NewExpiry || subscription.Watch.Extras.HasFlag(ChangeExtras.NewExpiries);
+            if (isWanted && subscription.Slots.Contains(slot) && TryPass(subscription, position))
             {
                 subscription.Watch.Add(subscription, change ??= Convert(stored));
             }
@@ -84,8 +85,12 @@ internal static class PageDelivery
     private static Change Convert(StoredChange stored) =>
         new((ChangeKind)stored.Kind, stored.Key.ToArray(), stored.Revision)
         {
-            Record =
-                stored.Kind == StoredChangeKind.Put ? LatticeRecord.Of(stored.Value.ToArray(), stored.Revision, stored.ExpiryMs) : null,
+            Record = stored.Kind switch
+            {
+                StoredChangeKind.Put => LatticeRecord.Of(stored.Value.ToArray(), stored.Revision, stored.ExpiryMs),
+                StoredChangeKind.NewExpiry => LatticeRecord.Of(default, stored.PreviousRevision, stored.ExpiryMs),
+                _ => null,
+            },
             PreviousRevision = stored.PreviousRevision,
             Previous = stored.Previous is { } before
                 ? LatticeRecord.Of(before.Value.ToArray(), stored.PreviousRevision, before.ExpiryMs)

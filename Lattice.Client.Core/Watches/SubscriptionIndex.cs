@@ -15,7 +15,7 @@ internal sealed class SubscriptionIndex
         _ends = new ReadOnlyMemory<byte>[all.Length];
         Build(0, all.Length);
         Ranges = Cover();
-        WithPrevious = Array.Exists(all, subscription => subscription.Watch.Options.HasFlag(WatchOptions.IncludePrevious));
+        Extras = all.Aggregate(ChangeExtras.None, (extras, subscription) => extras | subscription.Watch.Extras);
     }
 
     public static Comparer<Subscription> ByStart { get; } =
@@ -26,7 +26,8 @@ internal sealed class SubscriptionIndex
     /// <summary>Few ordered, disjoint ranges that contain those of all subscriptions.</summary>
     public List<(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> To)> Ranges { get; }
 
-    public bool WithPrevious { get; }
+    /// <summary>All that any of the subscriptions needs.</summary>
+    public ChangeExtras Extras { get; }
 
     public void Find(ReadOnlySpan<byte> key, List<Subscription> found) => Find(key, 0, All.Length, found);
 

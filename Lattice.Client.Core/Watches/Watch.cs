@@ -30,7 +30,9 @@ internal sealed class Watch(WatchHub hub, KeyRange range, WatchOptions options, 
 
     public KeyRange Range => range;
 
-    public WatchOptions Options => options;
+    public ChangeExtras Extras { get; } =
+        (options.HasFlag(WatchOptions.IncludePrevious) ? ChangeExtras.Previous : ChangeExtras.None)
+        | (options.HasFlag(ExpiryChanges.Option) ? ChangeExtras.NewExpiries : ChangeExtras.None);
 
     public bool IsFull => _unreadBytes >= MaxUnreadBytes;
 

@@ -87,6 +87,7 @@ internal sealed class ChangeHistory(RecordStore store)
         ulong oldest = Topics.Find(query.Topic.Span) is { } topic ? Math.Max(topic.Since, _marks.Of(topic.Prefix)) + 1 : revision + 2;
         int next = Search(Math.Max(from, oldest));
         next = next < 0 ? ~next : next;
+        bool withPrevious = query.Extras.HasFlag(ChangeExtras.Previous);
         var found = new List<(ChangePosition, StoredChange)>();
         for (long bytes = 0; next < _records.Count && bytes < PageBytes; next++)
         {
@@ -105,9 +106,9 @@ internal sealed class ChangeHistory(RecordStore store)
             for (int i = 0; i < _lastRead.Changes.Count; i++)
             {
                 StoredChange change = _lastRead.Changes[i];
-                if (change.Kind == StoredChangeKind.Moved || (query.Contains(change.Key.Span) && !SystemKeys.IsOfEtcd(change.Key.Span)))
+                if (IsRequested(change, query))
                 {
-                    found.Add((new ChangePosition(record, (uint)i), query.WithPrevious ? change : change with { Previous = null }));
+                    found.Add((new ChangePosition(record, (uint)i), withPrevious ? change : change with { Previous = null }));
                 }
             }
 
@@ -146,6 +147,14 @@ internal sealed class ChangeHistory(RecordStore store)
 
         return deleted.Count == 0 ? [] : Delete(deleted, MarksWithout(deleted, ofAllUpTo: keepsShares ? upTo : ulong.MaxValue));
     }
+
+    private static bool IsRequested(StoredChange change, ChangeQuery query) =>
+        change.Kind switch
+        {
+            StoredChangeKind.Moved => true,
+            StoredChangeKind.NewExpiry when !query.Extras.HasFlag(ChangeExtras.NewExpiries) => false,
+            _ => query.Contains(change.Key.Span) && !SystemKeys.IsOfEtcd(change.Key.Span),
+        };
 
     /// <summary>Raises the marks first. The conditions keep delayed commands from lowering them, or deleting beyond them.</summary>
     private List<Command> Delete(List<Header> records, TrimMarks marks)

@@ -1,5 +1,6 @@
 using Lattice.Core.Commands;
 using Lattice.Core.Storage;
+using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Changes;
 
@@ -86,7 +87,11 @@ internal sealed class ChangeRecorder(UncommittedRecords records, SlotOwnership s
         (ReadOnlyMemory<byte> key, StateRecord before, StateRecord after) = effect;
         if (before.Exists && after.Exists && before.Revision == after.Revision)
         {
-            // Only the expiry has changed.
+            if (_level >= FeatureLevels.ExpiryChanges && before.ExpiryMs != after.ExpiryMs)
+            {
+                _changes.Add(StoredChange.NewExpiry(key, revision, after.Revision, after.ExpiryMs));
+            }
+
             return;
         }
 

@@ -49,6 +49,9 @@ public static class FeatureLevels
     /// <summary>The record with which a primary pauses for the promotion of its standby.</summary>
     internal const int Pauses = 6;
 
+    /// <summary>Change records also have the changes of only the expiry, for exports.</summary>
+    internal const int ExpiryChanges = 7;
+
 #if LATTICE_NEXT
     // The next version, as built by the tests of upgrades (-p:LatticeNext=true). Every entry contains the level at which it was
     // written, so the current version rejects entries of the next one.
@@ -57,13 +60,13 @@ public static class FeatureLevels
     public const int Oldest = 2;
 
     /// <summary>Highest level that this binary supports.</summary>
-    public const int Newest = 7;
+    public const int Newest = 8;
 #else
     /// <summary>Lowest level that this binary supports.</summary>
     internal const int Oldest = 1;
 
     /// <summary>Highest level that this binary supports.</summary>
-    public const int Newest = 6;
+    public const int Newest = 7;
 #endif
 
     internal static LevelRange OfThisBinary => new(Oldest, Newest);

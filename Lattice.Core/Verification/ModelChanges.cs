@@ -1,4 +1,5 @@
 using Lattice.Core.Commands;
+using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Changes;
 
@@ -11,8 +12,9 @@ internal sealed class ModelChanges(ModelRecords records, SlotOwnership slots)
     private TopicTable _topics = TopicTable.Empty;
     private int _next;
     private long _replacedBytes;
+    private int _level;
 
-    public void Begin() => (_next, _replacedBytes) = (0, 0);
+    public void Begin(int level) => (_next, _replacedBytes, _level) = (0, 0, level);
 
     public void ReadTopics() =>
         _topics = records.Whole(SystemKeys.Topics, records.Find(SystemKeys.Topics)) is { } table
@@ -34,8 +36,18 @@ internal sealed class ModelChanges(ModelRecords records, SlotOwnership slots)
         for (_next = _topics.IsEmpty ? records.Effects.Count : _next; _next < records.Effects.Count; _next++)
         {
             (ReadOnlyMemory<byte> key, ModelRecord? before, ModelRecord? after) = records.Effects[_next];
-            if (before?.Revision == after?.Revision || !IsWatched(key.Span))
+            if (!IsWatched(key.Span))
             {
+                continue;
+            }
+
+            if (before?.Revision == after?.Revision)
+            {
+                if (after is not null && after.ExpiryMs != before?.ExpiryMs && _level >= FeatureLevels.ExpiryChanges)
+                {
+                    _changes.Add(StoredChange.NewExpiry(key, revision, after.Revision, after.ExpiryMs));
+                }
+
                 continue;
             }
 
@@ -64,9 +76,9 @@ internal sealed class ModelChanges(ModelRecords records, SlotOwnership slots)
         }
     }
 
-    public void End(ref ulong revision, int level)
+    public void End(ref ulong revision)
     {
-        foreach (byte[] value in _changes.Count == 0 ? [] : ChangeRecords.Encode(_changes, level))
+        foreach (byte[] value in _changes.Count == 0 ? [] : ChangeRecords.Encode(_changes, _level))
         {
             revision++;
             records.Put(SystemKeys.Changes(revision), revision, 0, value);

@@ -87,7 +87,7 @@ internal sealed class ReferenceModel
         {
             _clockMs = Math.Max(_clockMs, payload.TimeMs);
             (_rules.Level, _rewrittenBytes) = (payload.Level, 0);
-            _changes.Begin();
+            _changes.Begin(payload.Level);
             if (_slots.Table is not { Move: not null })
             {
                 _records.RemoveExpired(_clockMs);
@@ -100,7 +100,7 @@ internal sealed class ReferenceModel
                 results.Add(ExecuteBatch(payload.Batches[i], entry.Index, i, payload.Level));
             }
 
-            _changes.End(ref _revision, payload.Level);
+            _changes.End(ref _revision);
         }
 
         return new ModelEntry(_records.Effects, results, _revision, _clockMs, _difference + _records.DigestDifference, members);

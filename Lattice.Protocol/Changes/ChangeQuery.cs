@@ -3,6 +3,15 @@ using Lattice.Grains.Requests;
 
 namespace Lattice.Protocol.Changes;
 
+/// <summary>Contents that a query for changes gets only on request. The numbers are part of the wire format.</summary>
+[Flags]
+internal enum ChangeExtras : byte
+{
+    None = 0,
+    Previous = 1,
+    NewExpiries = 2,
+}
+
 /// <summary>Requests changes from the history of a group (<c>docs/internals/watches.md</c>).</summary>
 /// <param name="Topic">Prefix of all keys of interest.</param>
 /// <param name="From">Lowest revision of a change record. 0 begins a watch at the next revision.</param>
@@ -29,7 +38,7 @@ internal sealed record ChangeQuery(ReadOnlyMemory<byte> Topic, ulong From)
     /// <summary>To begin a watch, the hash of the slots that the group has to own.</summary>
     public ulong Slots { get; init; }
 
-    public bool WithPrevious { get; init; }
+    public ChangeExtras Extras { get; init; }
 
     /// <summary>Keys of interest, as ordered and disjoint ranges. An empty end stands for no end.</summary>
     public IReadOnlyList<(ReadOnlyMemory<byte> From, ReadOnlyMemory<byte> To)> Ranges { get; init; } = [];
@@ -65,7 +74,7 @@ internal sealed record ChangeQuery(ReadOnlyMemory<byte> Topic, ulong From)
             Feed = reader.U64(),
             Watchers = reader.U32(),
             Slots = reader.U64(),
-            WithPrevious = reader.U8() != 0,
+            Extras = (ChangeExtras)reader.U8(),
             Ranges = ranges,
         };
         for (int left = reader.U8(); left > 0; left--)
@@ -97,7 +106,7 @@ internal sealed record ChangeQuery(ReadOnlyMemory<byte> Topic, ulong From)
         writer.U64(Feed);
         writer.U32(Watchers);
         writer.U64(Slots);
-        writer.U8(WithPrevious ? (byte)1 : (byte)0);
+        writer.U8((byte)Extras);
         writer.U8((byte)Ranges.Count);
         foreach ((ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> to) in Ranges)
         {

@@ -11,6 +11,9 @@ internal enum StoredChangeKind : byte
 
     /// <summary>Slots have moved. Their later changes are in another group, after the revision of this change.</summary>
     Moved = 4,
+
+    /// <summary>A record has got another expiry, and keeps its value and its revision, which is the previous one.</summary>
+    NewExpiry = 5,
 }
 
 /// <summary>A change in the history of a group (<c>docs/internals/watches.md</c>).</summary>
@@ -39,6 +42,9 @@ internal readonly record struct StoredChange(StoredChangeKind Kind, ReadOnlyMemo
         slots.WriteTo(writer);
         return new StoredChange(StoredChangeKind.Moved, default, revision) { Value = writer.ToArray() };
     }
+
+    public static StoredChange NewExpiry(ReadOnlyMemory<byte> key, ulong revision, ulong recordRevision, ulong expiryMs) =>
+        new(StoredChangeKind.NewExpiry, key, revision) { ExpiryMs = expiryMs, PreviousRevision = recordRevision };
 
     public static StoredChange Read(ref FieldReader reader) =>
         new((StoredChangeKind)reader.U8(), reader.Bytes16(), reader.U64())

@@ -60,6 +60,44 @@ public sealed class ExportTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_export_has_the_expiry_that_a_transaction_has_set_with_a_value()
+    {
+        LatticeClient writer = _cluster.Operator;
+        await Task.WhenAll(Enumerable.Range(0, Accounts).Select(i => writer.PutAsync($"seat/{i}", "")));
+        string[] seats = ["seat/0", "seat/1", "seat/2", "seat/3"];
+        await HoldAsync(days: 1);
+        using var ended = new CancellationTokenSource();
+        Task load = ProlongAsync();
+
+        var differences = new List<double>();
+        while (differences.Count < 20 * seats.Length)
+        {
+            var records = (await ExportAsync(writer, "seat/")).ToDictionary(record => record.Found.KeyText, record => record.Found.Record);
+            int days = int.Parse(records["seat/days"].Text, CultureInfo.InvariantCulture);
+            differences.AddRange(
+                seats.Select(seat => Math.Round((records[seat].ExpiresAt!.Value - DateTimeOffset.UtcNow).TotalDays) - days)
+            );
+        }
+
+        await ended.CancelAsync();
+        await load;
+        Assert.Equal([0], differences.Distinct());
+
+        async Task ProlongAsync()
+        {
+            for (int turn = 0; !ended.IsCancellationRequested; turn++)
+            {
+                await HoldAsync(days: 1 + (turn % 10_000));
+            }
+        }
+
+        Task HoldAsync(int days) =>
+            seats
+                .Aggregate(writer.Transaction().Put("seat/days", $"{days}"), (hold, seat) => hold.Expire(seat, TimeSpan.FromDays(days)))
+                .CommitAsync();
+    }
+
+    [Fact]
     public async Task A_token_with_grants_learns_the_leases_of_its_keys_and_no_other_keys()
     {
         LatticeClient owner = _cluster.Operator;

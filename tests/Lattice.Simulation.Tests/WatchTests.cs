@@ -1,4 +1,5 @@
 using Lattice.Client;
+using Lattice.Client.Watches;
 using Lattice.Core.Catalog;
 using Lattice.Core.State;
 using Lattice.Core.Upgrade;
@@ -30,6 +31,35 @@ public sealed class WatchTests
             }
 
             Assert.Equal((100, "changed"), (copy.Count, copy["k/0001"]));
+        });
+    }
+
+    [Theory]
+    [InlineData(FeatureLevels.ExpiryChanges - 1, 0)]
+    [InlineData(FeatureLevels.ExpiryChanges, 1)]
+    public void Only_the_watch_of_an_export_gets_a_new_expiry(int level, int expected)
+    {
+        var s = new ClientScenario(levels: new LevelRange(1, level));
+        s.Run(async () =>
+        {
+            ulong revision = await s.Client.PutAsync("k/1", "value");
+            WatchToken start = await s.Client.GetWatchTokenAsync(Watched);
+            await s.Client.ExpireAsync("k/1", TimeSpan.FromHours(1));
+            DateTimeOffset? expiry = (await s.Client.GetAsync("k/1"))!.ExpiresAt;
+
+            Change[][] read = await Task.WhenAll(ReadAsync(ExpiryChanges.Option), ReadAsync(WatchOptions.None));
+
+            Assert.Equal(
+                Enumerable.Repeat((ExpiryChanges.Kind, revision, expiry), expected),
+                read[0].Select(change => (change.Kind, change.Record!.Revision, change.Record.ExpiresAt))
+            );
+            Assert.Empty(read[1]);
+
+            async Task<Change[]> ReadAsync(WatchOptions options) =>
+                await s
+                    .Client.WatchAsync(Watched, start, options | WatchOptions.ReportProgress)
+                    .TakeWhile(change => change.Kind != ChangeKind.Progress)
+                    .ToArrayAsync();
         });
     }
 
