@@ -37,11 +37,15 @@ public sealed class ArchiveUpkeepTests : IDisposable
         }
 
         copy.StartAll();
-        copy.WaitUntilHealthy();
+        copy.WaitUntilHealthy(Deadline, "--ignore-archive");
         Assert.Equal("user/ada\tlast\n", copy.Succeed("scan", "user/"));
         Assert.Equal("shop/members/ann\tnot a silo\n", copy.Succeed("scan", "shop/"));
         copy.Succeed("admin", "split", "1", "--timeout", "120");
-        Eventually.Holds(() => copy.Succeed("status"), text => text.Contains("of another cluster", StringComparison.Ordinal), Deadline);
+        Eventually.Holds(
+            () => copy.Run("status"),
+            status => status.ExitCode == 1 && status.Output.Contains("of another cluster", StringComparison.Ordinal),
+            Deadline
+        );
         Assert.Equal(objects, Objects(""));
     }
 

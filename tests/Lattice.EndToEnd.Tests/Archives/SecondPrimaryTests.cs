@@ -121,7 +121,7 @@ public sealed class SecondPrimaryTests : IDisposable
     {
         West.Set(1, $"target = \"{_sites.TargetOf("west")}", $"target = \"{_sites.TargetOf("west")}/missing");
         West.Start(1);
-        West.WaitUntilHealthy(Deadline);
+        West.WaitUntilHealthy(Deadline, "--ignore-archive");
         East.Succeed("admin", "promote", "--yes", "--timeout", "1");
         West.Succeed("put", "ignorant", "");
         Eventually.Holds(

@@ -148,7 +148,7 @@ public sealed class StandbyTests(ITestOutputHelper output)
         // The primary acknowledges a write while it cannot reach its archive, and is lost.
         sites.West.Set(1, $"target = \"{sites.TargetOf("west")}", $"target = \"{sites.TargetOf("west")}/missing");
         sites.West.Start(1);
-        sites.West.WaitUntilHealthy(Deadline);
+        sites.West.WaitUntilHealthy(Deadline, "--ignore-archive");
         sites.West.Succeed("put", "late", "only in the west");
         Kill(sites.West);
         Promote(sites.East, "--yes", "--timeout", "1");
