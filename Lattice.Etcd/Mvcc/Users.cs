@@ -39,7 +39,7 @@ internal sealed class Users(AuthState state)
 
     public StoredUser? Find(string name) => _byName.Value.GetValueOrDefault(name);
 
-    /// <summary>Returns the users without those that a recovery has brought back after their <see cref="Logins">login</see> ended.</summary>
+    /// <summary>Leaves out the users that a recovery has brought back after their <see cref="Logins">login</see> ended.</summary>
     public Users Without(WithdrawalList withdrawals)
     {
         if (_lastRestriction is { } last && last.Withdrawals == withdrawals)

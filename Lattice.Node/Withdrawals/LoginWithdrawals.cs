@@ -1,6 +1,6 @@
 namespace Lattice.Node.Withdrawals;
 
-/// <summary>The withdrawals of a layer with users of its own, such as etcd's. A login is a hash of a user's credentials and rights.</summary>
+/// <summary>The withdrawals of a layer with users of its own, such as etcd's. A login is a user's hash, with its rights.</summary>
 public interface ILoginWithdrawals
 {
     /// <summary>The same object until it changes.</summary>
