@@ -32,7 +32,7 @@ internal sealed class EtcdLayer : IAsyncDisposable
         (Group, Options) = (group, options);
         var journal = new Journal(group, options.RequestTimeout, _stopping.Token);
         Log = new FailureLog(group, logger, _stopping.Token);
-        Space = new KeySpace(journal);
+        Space = new KeySpace(journal, group.Withdraw);
         Barrier = new ReadBarrier(Space, Log, options.RequestTimeout, group.Time, _stopping.Token);
         _sequencer = new Sequencer(group, journal, Space, options, Log);
         _forwarder = new Forwarder(group, options.RequestTimeout);

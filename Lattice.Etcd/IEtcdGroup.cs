@@ -41,6 +41,9 @@ internal interface IEtcdGroup
     /// <summary>Stops this node, because its memory has changed.</summary>
     void Halt(string finding);
 
+    /// <summary>Withdraws the logins that an applied change of users has ended.</summary>
+    void Withdraw(IEnumerable<string> logins);
+
     /// <summary>Completes when the leader changes. It may not complete if the slot or the group moves.</summary>
     Task LeaderChange(int known);
 

@@ -6,6 +6,7 @@ using Lattice.Grains;
 using Lattice.Grains.Requests;
 using Lattice.Node.Hosting;
 using Lattice.Node.Routing;
+using Lattice.Node.Withdrawals;
 using Lattice.Protocol.Peers;
 using Lattice.Protocol.Threading;
 using Members = Lattice.Core.Consensus.Configuration;
@@ -13,8 +14,14 @@ using Members = Lattice.Core.Consensus.Configuration;
 namespace Lattice.Etcd.Hosting;
 
 /// <summary>Routes the requests of the etcd layer like those of a client.</summary>
-internal sealed class EtcdGroup(NodeInfo self, ReplicaHost host, IOwnRequests requests, IPeerDirectory peers, TimeProvider time)
-    : IEtcdGroup
+internal sealed class EtcdGroup(
+    NodeInfo self,
+    ReplicaHost host,
+    IOwnRequests requests,
+    IPeerDirectory peers,
+    ILoginWithdrawals withdrawals,
+    TimeProvider time
+) : IEtcdGroup
 {
     public int Node => self.Node;
 
@@ -50,6 +57,8 @@ internal sealed class EtcdGroup(NodeInfo self, ReplicaHost host, IOwnRequests re
     public Task LeaderChange(int known) => requests.LeaderChange(Group, known);
 
     public void ReportNotLeader(int node) => requests.ReportNotLeader(Group, node);
+
+    public void Withdraw(IEnumerable<string> logins) => withdrawals.Withdraw(logins);
 
     public void Halt(string finding) =>
         host.ReportFatal(

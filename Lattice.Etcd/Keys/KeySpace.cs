@@ -4,7 +4,9 @@ using Lattice.Etcd.Storage;
 namespace Lattice.Etcd.Keys;
 
 /// <summary>A node's copy of the key space: the result of the journal up to <see cref="Position"/>.</summary>
-internal sealed class KeySpace(Journal journal) : IDisposable
+/// <param name="journal">The records of the key space.</param>
+/// <param name="withdraw">Receives the <see cref="Logins"/> that a committed change has ended.</param>
+internal sealed class KeySpace(Journal journal, Action<IEnumerable<string>> withdraw) : IDisposable
 {
     private volatile Extent? _position;
     private volatile Users? _users;
@@ -43,6 +45,7 @@ internal sealed class KeySpace(Journal journal) : IDisposable
     /// <summary>Shows the tentative mutations to readers and watchers.</summary>
     public void Commit(Extent position)
     {
+        Users? former = _users;
         lock (Lock)
         {
             // First, so that a compaction in the same entry takes no change from watchers that are up to date.
@@ -51,7 +54,7 @@ internal sealed class KeySpace(Journal journal) : IDisposable
             (_users, _position) = (Store.Committed.Users, position);
         }
 
-        Advanced.Pulse();
+        Announce(former);
     }
 
     public void Rollback()
@@ -240,6 +243,15 @@ internal sealed class KeySpace(Journal journal) : IDisposable
             (Store, _users, _position) = (store, store.Committed.Users, head.Log);
         }
 
+        Announce(formerUsers: null);
+    }
+
+    private void Announce(Users? formerUsers)
+    {
         Advanced.Pulse();
+        if (_users is { } users && users != formerUsers)
+        {
+            withdraw(users.State.EndedLogins);
+        }
     }
 }

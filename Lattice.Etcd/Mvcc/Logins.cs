@@ -25,6 +25,12 @@ internal static class Logins
         }
     }
 
-    public static IEnumerable<string> FindEnded(AuthState before, AuthState after) =>
-        before.Users.Select(Of).Except(after.Users.Select(Of));
+    /// <summary>
+    /// Notes the logins that a change ends in its result. Each node that applies it withdraws them, also if its caller gets no reply.
+    /// </summary>
+    public static void NoteEnded(AuthState before, AuthState after)
+    {
+        after.EndedLogins.Clear();
+        after.EndedLogins.AddRange(before.Users.Select(Of).Except(after.Users.Select(Of)));
+    }
 }

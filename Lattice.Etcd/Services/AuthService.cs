@@ -216,7 +216,10 @@ internal sealed class AuthService(EtcdLayer layer, Gatekeeper gate)
         while (true)
         {
             Users users = await ReadAsync(call);
-            AuthState before = users.State;
+            AuthState before = users.State.Clone();
+
+            // They do not count towards the size.
+            before.EndedLogins.Clear();
             Principal caller = await call.DemandAsync(LatticeRole.Admin);
             AuthState after = before.Clone();
             change(after);
@@ -232,6 +235,7 @@ internal sealed class AuthService(EtcdLayer layer, Gatekeeper gate)
                 throw Errors.Rejected($"users and roles may have {Users.MaxBytes >> 20} MiB together. Delete unused ones");
             }
 
+            Logins.NoteEnded(before, after);
             try
             {
                 await layer.ProposeAsync(new Proposal { Auth = after, AuthRevision = before.Revision }, call.Cancellation);
@@ -242,7 +246,7 @@ internal sealed class AuthService(EtcdLayer layer, Gatekeeper gate)
             }
 
             _administration.Audit(caller.Description, $"etcd {describe()}");
-            await _administration.Withdrawals.WithdrawAsync(Logins.FindEnded(before, after));
+            await _administration.Withdrawals.WithdrawEverywhereAsync(after.EndedLogins);
             await layer.Barrier.PassAsync(call.Cancellation);
             return new EmptyResponse { Header = layer.Header() };
         }

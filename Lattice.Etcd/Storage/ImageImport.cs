@@ -56,9 +56,9 @@ internal sealed class ImageImport(ulong id, long firstRecord, Journal journal, L
 
         ImagePart part = ImagePart.Parser.ParseFrom([.. _part]);
         _part.Clear();
-        if (piece.EndsImage && _store.Latest.Users == Users.None && present.Latest.Users != Users.None)
+        if (piece.EndsImage && present.Latest.Users != Users.None)
         {
-            part.Auth ??= present.Latest.Users.State;
+            part.Auth = Succeed(present.Latest.Users.State, part.Auth);
         }
 
         Load(part, piece.EndsImage);
@@ -75,6 +75,19 @@ internal sealed class ImageImport(ulong id, long firstRecord, Journal journal, L
         {
             yield return Switch(head.Clone());
         }
+    }
+
+    /// <summary>The users of the image replace the present ones. These stay if it has none.</summary>
+    private AuthState Succeed(AuthState present, AuthState? ofLastPart)
+    {
+        if (ofLastPart is null && _store.Latest.Users == Users.None)
+        {
+            return present;
+        }
+
+        AuthState imported = ofLastPart ?? _store.Latest.Users.State.Clone();
+        Logins.NoteEnded(present, imported);
+        return imported;
     }
 
     private void Load(ImagePart part, bool isLast)

@@ -6,20 +6,30 @@ public interface ILoginWithdrawals
     /// <summary>The same object until it changes.</summary>
     WithdrawalList Known { get; }
 
-    /// <summary>Withdraws logins for good, on all nodes that answer.</summary>
-    Task WithdrawAsync(IEnumerable<string> logins);
+    /// <summary>Withdraws logins for good. The node's file and its peers get them within a second.</summary>
+    void Withdraw(IEnumerable<string> logins);
+
+    /// <summary>Like <see cref="Withdraw"/>, and waits until all nodes that answer have saved them.</summary>
+    Task WithdrawEverywhereAsync(IReadOnlyCollection<string> logins);
 }
 
 internal sealed class LoginWithdrawals(NodeWithdrawals own, WithdrawalExchange exchange, TimeProvider time) : ILoginWithdrawals
 {
     public WithdrawalList Known => own.Current;
 
-    public async Task WithdrawAsync(IEnumerable<string> logins)
+    public void Withdraw(IEnumerable<string> logins)
     {
-        WithdrawalList ended = WithdrawalList.None.With(logins.Select(login => new Withdrawal(Withdrawal.Login, login, time.GetUtcNow())));
-        if (own.IsUsed && ended.Count > 0)
+        if (own.IsUsed)
         {
-            own.Learn(ended);
+            own.Learn(WithdrawalList.None.With(logins.Select(login => new Withdrawal(Withdrawal.Login, login, time.GetUtcNow()))));
+        }
+    }
+
+    public async Task WithdrawEverywhereAsync(IReadOnlyCollection<string> logins)
+    {
+        if (own.IsUsed && logins.Count > 0)
+        {
+            Withdraw(logins);
             await exchange.SaveEverywhereAsync();
         }
     }

@@ -3,8 +3,10 @@ using Google.Protobuf;
 using Lattice.Etcd.Snapshots;
 using Lattice.Grains;
 using Lattice.Grains.Access;
+using Lattice.Node.Withdrawals;
 using Lattice.Protocol.Calls;
 using Lattice.Silo.Security;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Etcd.Tests;
 
@@ -17,10 +19,14 @@ public sealed class ImportTests(ImportTests.UsedEtcd etcd) : IClassFixture<Impor
     {
         await using EtcdCluster cluster = await EtcdCluster.StartAsync(3);
         await cluster[2].PutAsync("trial", "");
-        Assert.Contains("needs an empty key space", await ImportAsync(cluster, etcd.Snapshot, succeeds: false), StringComparison.Ordinal);
+        Assert.Contains(
+            "needs an empty key space",
+            await ImportAsync(cluster.Nodes, etcd.Snapshot, succeeds: false),
+            StringComparison.Ordinal
+        );
         await Tool.EtcdctlAsync(cluster[2].Url, "del trial");
 
-        Assert.Contains("leases: 1, users: 2, roles: 2", await ImportAsync(cluster, etcd.Snapshot), StringComparison.Ordinal);
+        Assert.Contains("leases: 1, users: 2, roles: 2", await ImportAsync(cluster.Nodes, etcd.Snapshot), StringComparison.Ordinal);
 
         await Assert.AllAsync([1, 2, 3], node => AssertSameAsync(cluster[node].Url));
         Assert.Equal("etcdserver: user name is empty", await ErrorOfAsync(() => cluster[3].GetAsync("shop/lock")));
@@ -67,11 +73,11 @@ public sealed class ImportTests(ImportTests.UsedEtcd etcd) : IClassFixture<Impor
         await Tool.EtcdctlAsync(cluster[1].Url, "del trial");
         await cluster.Nodes.RestartAsync(isDiskFull: true);
 
-        Assert.Contains("reserve_mb", await ImportAsync(cluster, etcd.Snapshot, succeeds: false), StringComparison.Ordinal);
+        Assert.Contains("reserve_mb", await ImportAsync(cluster.Nodes, etcd.Snapshot, succeeds: false), StringComparison.Ordinal);
         Assert.Empty((await cluster[1].GetAllAsync()).Kvs);
 
         await cluster.Nodes.RestartAsync(isDiskFull: false);
-        await ImportAsync(cluster, etcd.Snapshot);
+        await ImportAsync(cluster.Nodes, etcd.Snapshot);
         await AssertSameAsync(cluster[1].Url);
     }
 
@@ -91,7 +97,7 @@ public sealed class ImportTests(ImportTests.UsedEtcd etcd) : IClassFixture<Impor
         if (!(await SendAsync(client, pieces[^1])).HasChanged)
         {
             Assert.Empty((await cluster[1].GetAllAsync()).Kvs);
-            await ImportAsync(cluster, etcd.Snapshot);
+            await ImportAsync(cluster.Nodes, etcd.Snapshot);
         }
 
         await cluster.OperateAsync(OperationKind.SplitGroup, r => r with { Group = 3 - from }, () => GroupsOf(cluster) == 2);
@@ -121,7 +127,7 @@ public sealed class ImportTests(ImportTests.UsedEtcd etcd) : IClassFixture<Impor
         foreach ((byte[] content, string error) in rows)
         {
             await File.WriteAllBytesAsync(folder.File("db"), content);
-            Assert.Contains(error, await ImportAsync(cluster, folder.File("db"), succeeds: false), StringComparison.Ordinal);
+            Assert.Contains(error, await ImportAsync(cluster.Nodes, folder.File("db"), succeeds: false), StringComparison.Ordinal);
         }
 
         Assert.Equal(2, await cluster[1].PutAsync("first", ""));
@@ -151,11 +157,31 @@ public sealed class ImportTests(ImportTests.UsedEtcd etcd) : IClassFixture<Impor
         );
         string[] asOperator = ["--token-file", folder.File("token")];
 
-        Assert.Matches("(?s)mallory.*Not confirmed", await ImportAsync(cluster, folder.File("db"), succeeds: false, asOperator));
+        Assert.Matches("(?s)mallory.*Not confirmed", await ImportAsync(cluster.Nodes, folder.File("db"), succeeds: false, asOperator));
         await Tool.EtcdctlAsync(cluster[1].Url, "--user mallory:secret get k", succeeds: false);
 
-        await ImportAsync(cluster, folder.File("db"), succeeds: true, [.. asOperator, "--yes"]);
+        await ImportAsync(cluster.Nodes, folder.File("db"), succeeds: true, [.. asOperator, "--yes"]);
         await Tool.EtcdctlAsync(cluster[1].Url, "--user mallory:secret get k");
+    }
+
+    [Fact]
+    public async Task The_users_that_an_import_replaces_are_withdrawn()
+    {
+        using var folder = new TestFolder();
+        string url = $"http://127.0.0.1:{Ports.Free()}";
+        await using TokenCluster cluster = await TokenCluster.StartAsync(1, s =>
+            s with
+            {
+                Etcd = s.Etcd with { Address = new Uri(url).Authority },
+            }
+        );
+        await File.WriteAllTextAsync(folder.File("token"), cluster.OperatorToken);
+        await Tool.EtcdctlAsync(url, $"--user root:{cluster.OperatorToken} user add former:secret");
+        ILoginWithdrawals withdrawals = cluster.Nodes[1].Services.GetRequiredService<ILoginWithdrawals>();
+
+        await ImportAsync(cluster.Nodes, etcd.Snapshot, succeeds: true, ["--token-file", folder.File("token")]);
+
+        await Eventually.HoldsAsync(() => withdrawals.Known.Count == 1, Deadline, "the former user is withdrawn");
     }
 
     [Fact]
@@ -180,9 +206,9 @@ public sealed class ImportTests(ImportTests.UsedEtcd etcd) : IClassFixture<Impor
     private static Task<EtcdResult> SendAsync(Client.LatticeClient client, Protos.ImportPiece piece) =>
         client.Administration.ImportEtcdAsync(new EtcdImport(piece.ToByteArray(), null), default);
 
-    private static async Task<string> ImportAsync(EtcdCluster cluster, string file, bool succeeds = true, params string[] options)
+    private static async Task<string> ImportAsync(InProcessCluster cluster, string file, bool succeeds = true, params string[] options)
     {
-        string[] arguments = ["etcd", "import", file, "--timeout", "60", "--endpoints", cluster.Nodes.Settings(1).Self.Gateway, .. options];
+        string[] arguments = ["etcd", "import", file, "--timeout", "60", "--endpoints", cluster.Settings(1).Self.Gateway, .. options];
         string built = AppContext.BaseDirectory.Replace("tests/Lattice.Etcd.Tests", "Lattice.Cli", StringComparison.Ordinal);
         using var lattice = new Tool(Environment.GetEnvironmentVariable("LATTICE_BINARY") ?? Path.Combine(built, "lattice"), arguments);
         return await lattice.CompleteAsync(succeeds);

@@ -4,10 +4,12 @@ using Etcdserverpb;
 using Google.Protobuf;
 using Grpc.Core;
 using Lattice.Etcd.Hosting;
+using Lattice.Etcd.Mvcc;
 using Lattice.Etcd.Services;
 using Lattice.Etcd.Transport;
 using Lattice.Silo.Etcd;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Lattice.Etcd.Tests;
 
@@ -196,6 +198,23 @@ public sealed class IsolationTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_restore_brings_back_no_user_whose_deletion_got_no_reply()
+    {
+        await AddUserAsync();
+        byte[] backup = await _cluster.Nodes.BackUpAsync(_cluster.OperatorToken);
+
+        string login = await DeleteUserBehindTheServiceAsync();
+
+        await Eventually.HoldsAsync(
+            () => _cluster.Nodes.Nodes.All(node => File.ReadAllText(WithdrawalsOf(node)).Contains(login, StringComparison.Ordinal)),
+            Deadline,
+            "all nodes have saved the withdrawal"
+        );
+        await RestoreWithWithdrawalsOfAsync(node: 3, backup);
+        Assert.Equal("operator", (await RootAsync("user list")).Trim());
+    }
+
+    [Fact]
     public async Task The_quota_of_requests_applies_and_lets_deletes_pass()
     {
         Metadata shop = [new("token", await _cluster.CreateAsync("shop", "write:shop/", record => record with { QuotaRequests = 1 }))];
@@ -214,10 +233,26 @@ public sealed class IsolationTests : IAsyncLifetime, IDisposable
 
     private Task<string> RootAsync(string command) => Tool.EtcdctlAsync(_nodes[0].Url, $"--user root:{_cluster.OperatorToken} {command}");
 
+    private string WithdrawalsOf(int node) => Path.Combine(_cluster.Nodes.DataOf(node), "withdrawals");
+
+    /// <summary>Commits the deletion of the only user like a node that dies right afterwards. Returns the user's login.</summary>
+    private async Task<string> DeleteUserBehindTheServiceAsync()
+    {
+        var group = new FaultyGroup(ActivatorUtilities.CreateInstance<EtcdGroup>(_cluster.Nodes[1].Services)) { Withdraws = false };
+        await using var layer = new EtcdLayer(group, new LayerOptions(1L << 30, 0, Deadline), NullLogger.Instance);
+        await layer.Barrier.PassAsync(default);
+        Protos.AuthState before = layer.Space.Users!.State;
+        var after = new Protos.AuthState(before) { Revision = before.Revision + 1 };
+        after.Users.Clear();
+        Logins.NoteEnded(before, after);
+        await layer.ProposeAsync(new Protos.Proposal { Auth = after, AuthRevision = before.Revision }, default);
+        return Logins.Of(Assert.Single(before.Users));
+    }
+
     /// <summary>Restores all nodes. One keeps its withdrawals, as <c>lattice restore</c> does with a node's former data.</summary>
     private async Task RestoreWithWithdrawalsOfAsync(int node, byte[] backup)
     {
-        string file = Path.Combine(_cluster.Nodes.DataOf(node), "withdrawals");
+        string file = WithdrawalsOf(node);
         byte[] withdrawals = await File.ReadAllBytesAsync(file);
         foreach (int each in _cluster.Nodes.Nodes)
         {

@@ -37,6 +37,10 @@ internal sealed class FaultyGroup(IEtcdGroup real) : IEtcdGroup
 
     public void Halt(string finding) => Finding = finding;
 
+    public bool Withdraws { get; init; } = true;
+
+    public void Withdraw(IEnumerable<string> logins) => real.Withdraw(Withdraws ? logins : []);
+
     public Task LeaderChange(int known) => new TaskCompletionSource().Task;
 
     public void ReportNotLeader(int node) { }
