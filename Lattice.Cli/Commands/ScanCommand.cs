@@ -83,7 +83,7 @@ internal static class ScanCommand
         try
         {
             using var table = new ExportTable();
-            var export = new RangeExport(call.Client, range, table, call.Shell.Error);
+            var export = new RangeExport(call.Client, range, table);
             await (limit is { } count ? export.ReadFirstAsync(count, cancellation) : export.ReadAsync(cancellation));
             await using var lines = new LineBuffer(call.Shell);
             foreach (ExportedRecord record in table.Read())

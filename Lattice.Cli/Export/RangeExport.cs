@@ -12,8 +12,7 @@ namespace Lattice.Cli.Export;
 /// <param name="client">A client of the cluster. It needs only the permission to read the range.</param>
 /// <param name="range">The keys.</param>
 /// <param name="table">Receives the records.</param>
-/// <param name="notices">Receives warnings.</param>
-internal sealed class RangeExport(LatticeClient client, KeyRange range, ExportTable table, TextWriter notices)
+internal sealed class RangeExport(LatticeClient client, KeyRange range, ExportTable table)
 {
     private const int MaxRounds = 1000;
     private const WatchOptions Contents = WatchOptions.ReportProgress | ExpiryChanges.Option;
@@ -22,7 +21,6 @@ internal sealed class RangeExport(LatticeClient client, KeyRange range, ExportTa
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(250);
 
     private WatchToken? _position;
-    private bool _areLeasesHidden;
 
     /// <summary>Reads all records of the range.</summary>
     public async Task ReadAsync(CancellationToken cancellation)
@@ -72,6 +70,7 @@ internal sealed class RangeExport(LatticeClient client, KeyRange range, ExportTa
 
     private async Task ReadWithChangesAsync(CancellationToken cancellation)
     {
+        await DemandExpiryChangesAsync(cancellation);
         _position = await client.GetWatchTokenAsync(range, cancellation);
         await ScanWhileAsync(ApplyChangesAsync, cancellation);
         await ReadLeasesAsync(cancellation);
@@ -82,6 +81,19 @@ internal sealed class RangeExport(LatticeClient client, KeyRange range, ExportTa
         {
             await CatchUpAsync(Apply, cancellation);
             return true;
+        }
+    }
+
+    private async Task DemandExpiryChangesAsync(CancellationToken cancellation)
+    {
+        if (!(await client.GetTopologyAsync(cancellation)).HasExpiryChanges)
+        {
+            throw new CommandFailedException(
+                ExitCodes.Unavailable,
+                "Records were written during the export, and below feature level 7 it could miss a new expiry. Nothing was exported. "
+                    + "Upgrade and start all nodes, and run 'lattice admin finalize-upgrade'. "
+                    + "Until then, export while no one writes, or use 'lattice backup'."
+            );
         }
     }
 
@@ -187,11 +199,6 @@ internal sealed class RangeExport(LatticeClient client, KeyRange range, ExportTa
     /// <summary>Watches do not report attachments. So they are read before and after the records, and both results count.</summary>
     private async Task ReadLeasesAsync(CancellationToken cancellation)
     {
-        if (_areLeasesHidden)
-        {
-            return;
-        }
-
         byte[] first = SystemKeys.Start(SystemKind.Attachment);
         try
         {
@@ -208,10 +215,11 @@ internal sealed class RangeExport(LatticeClient client, KeyRange range, ExportTa
         }
         catch (LatticeAccessException e) when (e.Refusal == AccessRefusal.OutsideGrant)
         {
-            _areLeasesHidden = true;
-            await notices.WriteLineAsync(
-                "lattice: Nodes before version 0.7.0 show no leases to a token without a role. "
-                    + "An import would make leased records permanent."
+            throw new CommandFailedException(
+                ExitCodes.NotPermitted,
+                "Nodes before version 0.7.0 show no leases to a token without a role, so an import would make leased records permanent. "
+                    + "Nothing was exported. Use a token with the role read, or upgrade the nodes.",
+                e
             );
         }
     }

@@ -17,7 +17,7 @@ internal sealed class Topology
         Groups = [.. _runs.Select(run => run.Group).Distinct()];
         _slots = Groups.ToDictionary(group => group, group => new Lazy<SlotSet>(() => SlotSet.Of(slot => GroupOf(slot) == group)));
         (ClusterId, MapHash, _hasSlotChecks) = (topology.ClusterId, ShardMapHash.Of(topology), topology.HasSlotChecks);
-        (Owner, HasDecisions) = (new OwnerTag(topology.Owner), topology.HasDecisions);
+        (Owner, HasDecisions, HasExpiryChanges) = (new OwnerTag(topology.Owner), topology.HasDecisions, topology.HasExpiryChanges);
     }
 
     public ulong ClusterId { get; }
@@ -27,6 +27,9 @@ internal sealed class Topology
 
     /// <inheritdoc cref="ClusterTopology.HasDecisions"/>
     public bool HasDecisions { get; }
+
+    /// <inheritdoc cref="ClusterTopology.HasExpiryChanges"/>
+    public bool HasExpiryChanges { get; }
 
     /// <summary>The <see cref="ShardMapHash"/>.</summary>
     public ulong MapHash { get; }

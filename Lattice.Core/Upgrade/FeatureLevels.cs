@@ -50,7 +50,7 @@ public static class FeatureLevels
     internal const int Pauses = 6;
 
     /// <summary>Change records also have the changes of only the expiry, for exports.</summary>
-    internal const int ExpiryChanges = 7;
+    public const int ExpiryChanges = 7;
 
 #if LATTICE_NEXT
     // The next version, as built by the tests of upgrades (-p:LatticeNext=true). Every entry contains the level at which it was

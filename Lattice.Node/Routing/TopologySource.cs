@@ -22,7 +22,8 @@ internal sealed class TopologySource(NodeInfo info, ReplicaHost host, GatewayDir
         | NodeFeatures.TopologyRequests
         | (info.Archive is null ? NodeFeatures.None : NodeFeatures.Archive)
         | (host.Level >= FeatureLevels.SlotMoves ? NodeFeatures.SlotChecks : NodeFeatures.None)
-        | (host.Level >= FeatureLevels.Decisions ? NodeFeatures.Decisions : NodeFeatures.None);
+        | (host.Level >= FeatureLevels.Decisions ? NodeFeatures.Decisions : NodeFeatures.None)
+        | (host.Level >= FeatureLevels.ExpiryChanges ? NodeFeatures.ExpiryChanges : NodeFeatures.None);
 
     /// <param name="isCurrent">
     /// Whether to return the current shard map. Callers that do not follow slots to other groups get that of the bootstrap

@@ -28,6 +28,10 @@ public sealed record ClusterTopology
     [field: NonSerialized]
     internal bool HasDecisions { get; init; }
 
+    /// <summary>Whether the groups record the changes of only the expiry. Only known from a greeting.</summary>
+    [field: NonSerialized]
+    internal bool HasExpiryChanges { get; init; }
+
     /// <summary>Owner tag of the client's token; 0 without one. Only known from a greeting.</summary>
     [field: NonSerialized]
     internal uint Owner { get; init; }

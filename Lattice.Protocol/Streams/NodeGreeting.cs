@@ -24,6 +24,9 @@ internal enum NodeFeatures : uint
 
     /// <summary>The cluster has an archive, so a standby may have taken its place without its knowledge.</summary>
     Archive = 16,
+
+    /// <summary>The groups record the changes of only the expiry, for <see cref="Changes.ChangeExtras.NewExpiries"/>.</summary>
+    ExpiryChanges = 32,
 }
 
 /// <summary>
@@ -111,6 +114,7 @@ internal sealed record NodeGreeting(int Node, ClusterTopology Topology, NodeFeat
                 Gateways = gateways,
                 HasSlotChecks = features.HasFlag(NodeFeatures.SlotChecks),
                 HasDecisions = features.HasFlag(NodeFeatures.Decisions),
+                HasExpiryChanges = features.HasFlag(NodeFeatures.ExpiryChanges),
                 Owner = reader.Rest.IsEmpty ? 0 : reader.U32(),
             },
             features

@@ -144,7 +144,7 @@ public sealed class ExportTests : IAsyncLifetime
     private static async Task<List<ExportedRecord>> ExportAsync(LatticeClient client, string prefix)
     {
         using var table = new ExportTable();
-        await new RangeExport(client, KeyRange.Prefix(prefix), table, TextWriter.Null).ReadAsync(CancellationToken.None);
+        await new RangeExport(client, KeyRange.Prefix(prefix), table).ReadAsync(CancellationToken.None);
         return [.. table.Read()];
     }
 }

@@ -21,6 +21,45 @@ public sealed class ReleasedDataTests
     [Promise]
     public Task Data_and_backups_of_the_last_release_can_be_opened_and_restored() => OpenAndRestoreAsync("0.6.0");
 
+    [Fact]
+    public async Task An_export_that_could_miss_a_new_expiry_is_refused_until_the_upgrade_is_finalized()
+    {
+        using var cluster = new TestCluster(name: ReleasedData.ClusterName);
+        new ReleasedData("0.6.0").Unpack(Path.GetDirectoryName(cluster.DataOf(1))!);
+        cluster.StartAll();
+        cluster.WaitUntilHealthy();
+        await using LatticeClient client = await LatticeClient.ConnectAsync(cluster.ClientOptions());
+        using var ended = new CancellationTokenSource();
+        Task load = Task.Run(ProlongAsync);
+
+        ProcessResult refused = await ExportUntilAsync(cluster, succeeds: false);
+        cluster.Run("admin", "finalize-upgrade").AssertSucceeded();
+        ProcessResult exported = await ExportUntilAsync(cluster, succeeds: true);
+
+        await ended.CancelAsync();
+        await load;
+        Assert.Equal("", refused.Output);
+        Assert.Contains("'lattice admin finalize-upgrade'", refused.Errors, StringComparison.Ordinal);
+        Assert.Contains("lasting", exported.Output, StringComparison.Ordinal);
+
+        async Task ProlongAsync()
+        {
+            while (!ended.IsCancellationRequested)
+            {
+                await client.ExpireAsync("lasting", TimeSpan.FromDays(1));
+            }
+        }
+    }
+
+    /// <summary>Before the upgrade is finalized, an export succeeds only while the groups are idle.</summary>
+    private static Task<ProcessResult> ExportUntilAsync(TestCluster cluster, bool succeeds) =>
+        Eventually.HoldsAsync(
+            () => Task.FromResult(cluster.Run("scan", "", "--json")),
+            export => export.ExitCode == 0 == succeeds,
+            TimeSpan.FromSeconds(60),
+            succeeds ? "an export succeeds" : "an export is refused"
+        );
+
     private static async Task OpenAndRestoreAsync(string version)
     {
         var released = new ReleasedData(version);
@@ -106,8 +145,7 @@ public sealed class ReleasedDataTests
             );
         }
 
-        ProcessResult scan = cluster.Run("scan", "", "--json");
-        scan.AssertSucceeded();
+        ProcessResult scan = await ExportUntilAsync(cluster, succeeds: true);
         Dictionary<string, JsonElement> held = Parse(ReleasedData.Lasting(scan.Output));
         Dictionary<string, JsonElement> written = Parse(released.Records);
         Assert.Equal(written.Keys.Order(StringComparer.Ordinal), held.Keys.Order(StringComparer.Ordinal));
