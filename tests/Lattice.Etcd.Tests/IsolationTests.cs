@@ -204,6 +204,9 @@ public sealed class IsolationTests : IAsyncLifetime, IDisposable
         byte[] backup = await _cluster.Nodes.BackUpAsync(_cluster.OperatorToken);
 
         string login = await DeleteUserBehindTheServiceAsync();
+        int sequencer = ActivatorUtilities.CreateInstance<EtcdGroup>(_cluster.Nodes[1].Services).Leader;
+        await _cluster.Nodes.StopAsync(sequencer);
+        await _cluster.Nodes.StartAsync(sequencer);
 
         await Eventually.HoldsAsync(
             () => _cluster.Nodes.Nodes.All(node => File.ReadAllText(WithdrawalsOf(node)).Contains(login, StringComparison.Ordinal)),
@@ -235,7 +238,7 @@ public sealed class IsolationTests : IAsyncLifetime, IDisposable
 
     private string WithdrawalsOf(int node) => Path.Combine(_cluster.Nodes.DataOf(node), "withdrawals");
 
-    /// <summary>Commits the deletion of the only user like a node that dies right afterwards. Returns the user's login.</summary>
+    /// <summary>Commits the deletion of the only user without the steps that follow the commit. Returns the user's login.</summary>
     private async Task<string> DeleteUserBehindTheServiceAsync()
     {
         var group = new FaultyGroup(ActivatorUtilities.CreateInstance<EtcdGroup>(_cluster.Nodes[1].Services)) { Withdraws = false };

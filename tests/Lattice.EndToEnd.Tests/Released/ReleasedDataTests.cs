@@ -33,7 +33,7 @@ public sealed class ReleasedDataTests
         Task load = Task.Run(ProlongAsync);
 
         ProcessResult refused = await ExportUntilAsync(cluster, succeeds: false);
-        cluster.Run("admin", "finalize-upgrade").AssertSucceeded();
+        cluster.Run("admin", "finalize-upgrade", "--yes").AssertSucceeded();
         ProcessResult exported = await ExportUntilAsync(cluster, succeeds: true);
 
         await ended.CancelAsync();
