@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Security.Cryptography;
 using System.Text;
 using Lattice.Client;
-using Lattice.Client.Groups;
+using Lattice.Client.Core.Groups;
 using Lattice.Grains.Requests;
 using Microsoft.Extensions.Caching.Distributed;
 

@@ -1,5 +1,5 @@
 using Lattice.Client;
-using Lattice.Client.Recipes;
+using Lattice.Client.Core.Recipes;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace Lattice.AspNetCore;

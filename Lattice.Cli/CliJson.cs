@@ -10,7 +10,7 @@ using Lattice.Cli.Commands.Admin;
 using Lattice.Cli.Export;
 using Lattice.Cli.Import;
 using Lattice.Cli.Operations;
-using Lattice.Node.Applications;
+using Lattice.Client.Core.Applications;
 using Lattice.Silo.Records;
 using Lattice.Silo.Status;
 

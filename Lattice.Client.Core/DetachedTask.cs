@@ -1,4 +1,4 @@
-namespace Lattice.Client;
+namespace Lattice.Client.Core;
 
 internal static class DetachedTask
 {

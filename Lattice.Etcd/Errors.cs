@@ -54,9 +54,6 @@ internal static class Errors
     public static RpcException Reloaded =>
         Of(StatusCode.Unavailable, "lattice: the node has loaded the key space again. Resume the watch from its last revision");
 
-    public static RpcException LevelTooLow =>
-        Rejected("users, roles and imports need feature level 4. Upgrade all nodes, then run 'lattice admin finalize-upgrade'");
-
     public static RpcException ImportInterrupted =>
         Of(StatusCode.Aborted, "lattice: a change of the leader or another import has interrupted this one");
 

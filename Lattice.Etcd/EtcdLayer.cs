@@ -5,6 +5,7 @@ using Lattice.Etcd.Mvcc;
 using Lattice.Etcd.Sequencing;
 using Lattice.Etcd.Storage;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 using Lattice.Protocol.Threading;
 using Microsoft.Extensions.Logging;
 
@@ -157,9 +158,8 @@ internal sealed class EtcdLayer : IAsyncDisposable
         bool isIdempotent = proposal is { HasRenew: true } or { TimeToLive: not null } or { Leases: not null } or { Import: not null };
         for (var retry = new RetryTimer(Group.Time, Options.RequestTimeout, cancellation); !retry.IsOver; )
         {
-            bool? isSupported = proposal is { Auth: null, Import: null } ? true : Group.SupportsUsers;
-            int leader = isSupported == false ? throw Errors.LevelTooLow : Group.Leader;
-            if (leader != 0 && isSupported is not null)
+            int leader = Group.Leader;
+            if (leader != 0)
             {
                 PendingProposal pending = (leader == Group.Node ? _sequencer.Queue : _forwarder.Queue).Add(proposal, sender);
                 await pending.Task.WaitAtMostAsync(retry.Left, Group.Time, cancellation);

@@ -1,5 +1,5 @@
-using Lattice.Grains.Requests;
 using Lattice.Node.Withdrawals;
+using Lattice.Protocol.Requests;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace Lattice.Etcd;

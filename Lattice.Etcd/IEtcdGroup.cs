@@ -26,13 +26,10 @@ internal interface IEtcdGroup
 
     (int ValueBytes, int Operations) Limits { get; }
 
-    /// <summary>Whether all nodes understand users and imports; null while the cluster is starting.</summary>
-    bool? SupportsUsers => true;
-
     /// <summary>Identify the data directories of the group's voters. After a restore of the cluster, all are new.</summary>
     IEnumerable<ulong> Incarnations { get; }
 
-    /// <summary>Id of the cluster's history; 0 at a feature level without one.</summary>
+    /// <summary>Id of the cluster's history; 0 until it has one.</summary>
     ulong History { get; }
 
     /// <summary>Whether the group may have lost entries since the cluster had a history.</summary>

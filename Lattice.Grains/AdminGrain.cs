@@ -1,5 +1,3 @@
-using Lattice.Grains.Access;
-using Lattice.Grains.Operations;
 using Lattice.Node.Operations;
 using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
@@ -52,16 +50,16 @@ internal sealed class AdminGrain(IServiceProvider services, TimeProvider time, I
     public void Dispose() => _manager?.Dispose();
 
     /// <inheritdoc/>
-    public async ValueTask<OperationPlan> Plan(OperationRequest request) => await Manager.PlanAsync(Named(request));
+    public async ValueTask<OperationPlan> Plan(OperationRequest request) => await Manager.PlanAsync(request);
 
     /// <inheritdoc/>
-    public async ValueTask<OperationReport> Start(OperationRequest request) => await Manager.StartAsync(Named(request));
+    public async ValueTask<OperationReport> Start(OperationRequest request) => await Manager.StartAsync(request);
 
     /// <inheritdoc/>
     public async ValueTask<OperationReport?> Find(Guid id) => await Manager.FindAsync(id);
 
     /// <inheritdoc/>
-    public async ValueTask<OperationReport?> Cancel(Guid id, string who) => await Manager.CancelAsync(id, CallerContext.Describe(who));
+    public async ValueTask<OperationReport?> Cancel(Guid id, string who) => await Manager.CancelAsync(id, who);
 
     /// <inheritdoc/>
     public async ValueTask<OperationHistory> List() => await Manager.ListAsync();
@@ -74,7 +72,4 @@ internal sealed class AdminGrain(IServiceProvider services, TimeProvider time, I
 
     /// <inheritdoc/>
     public async ValueTask Resume() => await Manager.MaintainAsync();
-
-    /// <summary>Adds the name of the caller's token to the name that the caller states.</summary>
-    private static OperationRequest Named(OperationRequest request) => request with { Who = CallerContext.Describe(request.Who) };
 }

@@ -1,4 +1,3 @@
-using Lattice.Grains.Operations;
 using Lattice.Node.Operations;
 
 namespace Lattice.Grains;

@@ -1,4 +1,4 @@
-namespace Lattice.Grains.Operations;
+namespace Lattice.Grains;
 
 /// <summary>Audit trail for operator actions on nodes; key 0. The <see cref="AdminGrain"/> stores it with its operations.</summary>
 [Alias("lattice.audit")]

@@ -1,4 +1,4 @@
-namespace Lattice.Grains.Verification;
+namespace Lattice.Grains;
 
 /// <summary>
 /// Compares the replicas of a group and records incidents; the key is the group id. It works only on request, and no request path

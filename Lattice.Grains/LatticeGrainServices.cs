@@ -6,7 +6,6 @@ using Lattice.Protocol.Peers;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Metadata;
 using Orleans.Runtime.GrainDirectory;
-using Orleans.Runtime.Hosting;
 
 namespace Lattice.Grains;
 
@@ -19,10 +18,10 @@ public static class LatticeGrainServices
         silo.AddGrainService<ReplicaService>();
         silo.AddGrainService<OperatorService>();
         silo.AddOutgoingGrainCallFilter<HistoryCallFilter>().AddIncomingGrainCallFilter<HistoryCallFilter>();
-        silo.AddGrainDirectory(LocalGrainDirectory.Name, static (_, _) => new LocalGrainDirectory());
         silo.Services.AddSingleton<IGrainDirectoryResolver, LocalGrainDirectoryResolver>();
         silo.Services.AddSingleton<IGrainTypeProvider, NodeGrainTypes>();
         silo.Services.AddSingleton<IOperations, AdminGrainClient>();
+        silo.Services.AddSingleton<IShards, ShardGrains>();
         silo.Services.AddSingleton<IVerifiers, VerifierGrains>();
         silo.Services.AddSingleton<SiloDirectory>()
             .AddSingleton<IPeerProcesses>(static services => services.GetRequiredService<SiloDirectory>())

@@ -40,7 +40,5 @@ internal sealed class OperatorService(GrainId self, Orleans.Runtime.Silo host, I
     public ValueTask ChangeMembers(uint group, MembershipStep change, int node, ulong incarnation) =>
         calls.ChangeMembers(group, change, node, incarnation);
 
-    public ValueTask ForceElection(uint group) => calls.ForceElection(group);
-
     public ValueTask Leave(string who) => calls.Leave(who);
 }

@@ -12,10 +12,6 @@ internal sealed class ReplicaService(GrainId self, Orleans.Runtime.Silo host, IL
     : GrainService(self, host, loggers),
         IReplicaService
 {
-    public ValueTask Deliver(ReadOnlyMemory<byte> frame) => calls.Deliver(frame);
-
-    public ValueTask DeliverAnswered(ReadOnlyMemory<byte> frame) => calls.DeliverAnswered(frame);
-
     public ValueTask<ShardReply> Write(uint group, ReadOnlyMemory<byte> batch) => calls.Write(group, batch);
 
     public ValueTask<ShardReply> Query(uint group, ReadOnlyMemory<byte> batch, bool linearizable) =>

@@ -1,27 +1,38 @@
 using Lattice.Grains.Placement;
-using Lattice.Node.Compatibility;
+using Lattice.Node.Shards;
+using Lattice.Protocol.Peers;
 using Orleans.Concurrency;
 
 namespace Lattice.Grains;
 
-/// <summary>Serves requests to a group. A stateless worker, so that several threads can handle the requests of one group.</summary>
+/// <summary>The methods of a shard grain that the admin grain and the verifier grain call.</summary>
+[Alias("lattice.group")]
+internal interface IGroupGrain : IGrainWithIntegerKey, IGroupCalls;
+
+/// <summary>
+/// The door of a group. A stateless worker, so that it needs no grain directory, and several threads can serve one group.
+/// </summary>
 [StatelessWorker]
 [Reentrant]
 [LocalLookup]
-internal sealed class ShardGrain(IHomeGroups router) : Grain, IShardGrain
+internal sealed class ShardGrain(IShardRequests requests, IGroupHandlers handlers) : Grain, IShardGrain, IGroupGrain
 {
-    private uint _group;
+    private uint Group => (uint)this.GetPrimaryKeyLong();
 
-    /// <inheritdoc/>
-    public override Task OnActivateAsync(CancellationToken cancellationToken)
-    {
-        _group = (uint)this.GetPrimaryKeyLong();
-        return Task.CompletedTask;
-    }
+    private IGroupCalls Replicas => field ??= handlers.Of(Group);
 
-    /// <inheritdoc/>
-    public ValueTask<ShardReply> Write(ShardRequest request) => router.WriteAsync(_group, request);
+    public ValueTask<ShardReply> Write(ShardRequest request) => new(requests.WriteAsync(Group, request));
 
-    /// <inheritdoc/>
-    public ValueTask<ShardReply> Query(ShardRequest request) => new(router.QueryAsync(_group, request));
+    public ValueTask<ShardReply> Query(ShardRequest request) => new(requests.QueryAsync(Group, request, scansAll: false));
+
+    public ValueTask<ShardReply> QueryAll(ShardRequest request) => new(requests.QueryAsync(Group, request, scansAll: true));
+
+    public ValueTask<IReadOnlyList<ReplicaSample>> GetStatus() => Replicas.GetStatus();
+
+    public ValueTask<IReadOnlyList<ReplicaSample>> GetDigests(ulong index) => Replicas.GetDigests(index);
+
+    public ValueTask<bool> TransferLeadership(int leader, int to) => Replicas.TransferLeadership(leader, to);
+
+    public ValueTask<bool> ChangeMembers(int leader, MembershipStep change, int node, ulong incarnation) =>
+        Replicas.ChangeMembers(leader, change, node, incarnation);
 }

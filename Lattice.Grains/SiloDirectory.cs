@@ -1,5 +1,5 @@
 using System.Collections.Frozen;
-using Lattice.Grains.Connections;
+using Lattice.Grains.Abstractions.Connections;
 using Lattice.Node.Hosting;
 using Lattice.Node.LifeCycle;
 using Lattice.Node.Peers;

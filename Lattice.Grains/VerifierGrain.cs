@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
 using Orleans.Placement;
 
-namespace Lattice.Grains.Verification;
+namespace Lattice.Grains;
 
 /// <summary>Hosts the verifier of a group: one activation in the cluster, placed on the node that first calls it.</summary>
 [Reentrant]

@@ -1,4 +1,3 @@
-using Lattice.Grains.Verification;
 using Lattice.Node.Hosting;
 using Lattice.Node.Verifiers;
 using Microsoft.Extensions.Logging;

@@ -4,12 +4,12 @@ using Lattice.Node.Applications;
 using Lattice.Node.Archiving;
 using Lattice.Node.Backup;
 using Lattice.Node.Calls;
-using Lattice.Node.Compatibility;
 using Lattice.Node.Hosting;
 using Lattice.Node.LifeCycle;
 using Lattice.Node.Operations;
 using Lattice.Node.Peers;
 using Lattice.Node.Routing;
+using Lattice.Node.Shards;
 using Lattice.Node.Status;
 using Lattice.Node.Telemetry;
 using Lattice.Node.Tokens;
@@ -33,7 +33,6 @@ public static class NodeServices
             .AddWithdrawals()
             .AddTelemetry()
             .AddRouting()
-            .AddHomeGroups()
             .AddVerifiers()
             .AddStatus()
             .AddOperations()
@@ -43,6 +42,7 @@ public static class NodeServices
             .AddUsage()
             .AddCalls()
             .AddAdmission()
+            .AddShards()
             .AddApplications()
             .AddLifeCycle();
 }

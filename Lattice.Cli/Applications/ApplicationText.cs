@@ -1,6 +1,5 @@
 using System.Globalization;
-using Lattice.Node.Applications;
-using Lattice.Protocol.Applications;
+using Lattice.Client.Core.Applications;
 
 namespace Lattice.Cli.Applications;
 

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Text;
 using Lattice.Client;
+using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
-using Lattice.Protocol.Applications;
 using Lattice.Silo.Records;
 
 namespace Lattice.Cli.Applications;

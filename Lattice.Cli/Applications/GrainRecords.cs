@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using Lattice.Protocol.Applications;
+using Lattice.Client.Core.Applications;
 
 namespace Lattice.Cli.Applications;
 

@@ -1,7 +1,6 @@
 using System.Text;
 using Lattice.Client;
-using Lattice.Client.Applications;
-using Lattice.Protocol.Applications;
+using Lattice.Client.Core.Applications;
 using Lattice.Silo.Records;
 
 namespace Lattice.Cli.Applications;

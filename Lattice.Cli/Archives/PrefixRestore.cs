@@ -4,8 +4,9 @@ using Lattice.Archive.Format;
 using Lattice.Cli.Applications;
 using Lattice.Cli.Import;
 using Lattice.Client;
+using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
-using Lattice.Protocol.Applications;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Cli.Archives;
 

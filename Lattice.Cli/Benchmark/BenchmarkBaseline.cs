@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Lattice.Silo.Configuration;
+using Lattice.Node.Settings;
 
 namespace Lattice.Cli.Benchmark;
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Lattice.Protocol.Threading;
 using Spectre.Console;
 
 namespace Lattice.Cli.Benchmark;
@@ -75,20 +76,14 @@ internal sealed class BenchmarkProgress(Shell shell)
         long began = Stopwatch.GetTimestamp();
         long last = began;
         long before = 0;
-        using var timer = new PeriodicTimer(interval);
-        try
+        await Repeat.EveryAsync(interval, TellAsync, TimeProvider.System, end);
+
+        Task TellAsync(CancellationToken cancellation)
         {
-            while (await timer.WaitForNextTickAsync(end))
-            {
-                long now = completed();
-                double rate = (now - before) / Stopwatch.GetElapsedTime(last).TotalSeconds;
-                (before, last) = (now, Stopwatch.GetTimestamp());
-                await tell(Stopwatch.GetElapsedTime(began), rate);
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            // The benchmark has ended.
+            long now = completed();
+            double rate = (now - before) / Stopwatch.GetElapsedTime(last).TotalSeconds;
+            (before, last) = (now, Stopwatch.GetTimestamp());
+            return tell(Stopwatch.GetElapsedTime(began), rate);
         }
     }
 }

@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Lattice.Embedded.Security;
 using Lattice.Grains.Access;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Security;
 using static Lattice.Cli.Configuration.HostCredentials;
 
 namespace Lattice.Cli.Certificates;

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Lattice.Silo.Configuration;
+using Lattice.Node.Settings;
 
 namespace Lattice.Cli.Cluster;
 

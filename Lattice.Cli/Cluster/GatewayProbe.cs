@@ -1,5 +1,5 @@
 using System.Net.Sockets;
-using Lattice.Silo.Configuration;
+using Lattice.Node.Settings;
 
 namespace Lattice.Cli.Cluster;
 

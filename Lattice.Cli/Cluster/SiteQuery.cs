@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Lattice.Client;
-using Lattice.Client.Gateways;
+using Lattice.Client.Core.Gateways;
 using Lattice.Node.Standby;
 
 namespace Lattice.Cli.Cluster;

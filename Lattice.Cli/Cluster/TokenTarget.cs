@@ -1,13 +1,14 @@
 using Lattice.Client;
+using Lattice.Embedded.Security;
 using Lattice.Grains.Access;
+using Lattice.Node.Settings;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Security;
 
 namespace Lattice.Cli.Cluster;
 
 /// <summary>
 /// Chooses where token commands work: in the cluster or in a tokens file on this machine. The file is used if it is given with
-/// <c>--tokens-file</c> or the cluster cannot be used: it is stopped, has an earlier version, or has no token for the operator
+/// <c>--tokens-file</c> or the cluster cannot be used: it is stopped, or has no token for the operator
 /// yet.
 /// </summary>
 internal sealed class TokenTarget

@@ -1,6 +1,6 @@
+using Lattice.Embedded.Security;
 using Lattice.Grains.Access;
 using Lattice.Node.Admission;
-using Lattice.Silo.Security;
 
 namespace Lattice.Cli.Commands;
 

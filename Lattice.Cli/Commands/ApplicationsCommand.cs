@@ -3,10 +3,8 @@ using System.Text;
 using System.Text.Json;
 using Lattice.Cli.Applications;
 using Lattice.Cli.Operations;
-using Lattice.Client.Applications;
+using Lattice.Client.Core.Applications;
 using Lattice.Grains;
-using Lattice.Node.Applications;
-using Lattice.Protocol.Applications;
 using Lattice.Silo.Records;
 
 namespace Lattice.Cli.Commands;

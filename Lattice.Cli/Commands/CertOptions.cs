@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Lattice.Cli.Configuration;
+using Lattice.Node.Settings;
 using Lattice.Silo.Configuration;
 
 namespace Lattice.Cli.Commands;

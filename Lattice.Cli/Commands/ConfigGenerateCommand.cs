@@ -2,6 +2,7 @@ using System.CommandLine;
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Configuration;
 using Lattice.Node.Hosting;
+using Lattice.Node.Settings;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Security;
 

@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Text;
 using System.Text.Json;
 using Lattice.Client;
-using Lattice.Silo.Configuration;
+using Lattice.Node.Settings;
 using Lattice.Silo.Records;
 
 namespace Lattice.Cli.Commands;

@@ -3,9 +3,8 @@ using System.Text;
 using System.Text.Json;
 using Lattice.Cli.Output;
 using Lattice.Client;
-using Lattice.Client.Applications;
+using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
-using Lattice.Protocol.Applications;
 using Lattice.Silo.Records;
 using Command = System.CommandLine.Command;
 

@@ -5,6 +5,7 @@ using Lattice.Cli.Applications;
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Import;
 using Lattice.Client;
+using Lattice.Client.Core.Applications;
 
 namespace Lattice.Cli.Commands;
 

@@ -3,7 +3,7 @@ using System.CommandLine.Parsing;
 using System.Text.Json;
 using Lattice.Cli.Output;
 using Lattice.Client;
-using Lattice.Client.Coordination;
+using Lattice.Client.Core.Coordination;
 using Lattice.Silo.Records;
 
 namespace Lattice.Cli.Commands;

@@ -8,11 +8,11 @@ using Lattice.Cli.Backup;
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Operations;
 using Lattice.Cli.Output;
+using Lattice.Embedded.Security;
 using Lattice.Grains;
 using Lattice.Node.LifeCycle;
 using Lattice.Node.Withdrawals;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Security;
 
 namespace Lattice.Cli.Commands;
 

@@ -2,8 +2,9 @@ using System.CommandLine;
 using System.Runtime.CompilerServices;
 using Lattice.Cli.Cluster;
 using Lattice.Cli.Dev;
-using Lattice.Silo;
+using Lattice.Node.Settings;
 using Lattice.Silo.Configuration;
+using Lattice.Silo.Server;
 
 namespace Lattice.Cli.Commands;
 

@@ -2,9 +2,9 @@ using System.CommandLine;
 using System.Net.Sockets;
 using Lattice.Cli.Cluster;
 using Lattice.Grains;
+using Lattice.Node.Settings;
 using Lattice.Node.Standby;
 using Lattice.Protocol.Threading;
-using Lattice.Silo.Configuration;
 
 namespace Lattice.Cli.Commands;
 

@@ -240,7 +240,7 @@ internal static class TokenCommand
                     : reply is null
                         ? $"The token '{revoked}' is revoked in {target.File.Path}. "
                             + $"{target.FileReason}{(target.FileReason.Length > 0 ? " " : "")}Nodes that use this file inform the "
-                            + "others. For nodes of earlier versions, copy the file."
+                            + "others."
                     : $"The token '{revoked}' is revoked {DescribeReach(reply)}"
                 );
                 await AdministratorSecrets.UpdateFileAsync(shell, target.LocalFile, revoked, file =>

@@ -2,11 +2,13 @@ using System.Buffers;
 using System.CommandLine;
 using System.Globalization;
 using System.IO.Pipelines;
+using System.Text;
 using System.Text.Json;
 using Lattice.Cli.Import;
 using Lattice.Cli.Output;
 using Lattice.Client;
 using Lattice.Grains.Requests;
+using Lattice.Node.Settings;
 using Lattice.Silo.Records;
 using Command = System.CommandLine.Command;
 
@@ -48,8 +50,21 @@ internal static class TxnCommand
 
     private static async Task<Transaction> ReadAsync(Shell shell, string file, CancellationToken cancellation)
     {
-        PipeReader input = await Utf8Input.OpenAsync(file == StandardInput ? shell.OpenInput() : File.OpenRead(file), cancellation);
-        ReadResult text = await input.ReadAtLeastAsync(MaxBytes + 1, cancellation);
+        PipeReader input = Utf8Input.Open(file == StandardInput ? shell.OpenInput() : File.OpenRead(file));
+        ReadResult text;
+        try
+        {
+            text = await input.ReadAtLeastAsync(MaxBytes + 1, cancellation);
+        }
+        catch (DecoderFallbackException e)
+        {
+            throw new CommandFailedException(
+                ExitCodes.Negative,
+                $"The transaction is not UTF-8 text. Nothing was done. {StrictText.Remedy}",
+                e
+            );
+        }
+
         if (text.Buffer.Length > MaxBytes)
         {
             throw new CommandFailedException(

@@ -1,3 +1,4 @@
+using Lattice.Node.Settings;
 using Lattice.Silo.Configuration;
 
 namespace Lattice.Cli.Configuration;

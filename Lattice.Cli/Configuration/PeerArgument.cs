@@ -1,4 +1,5 @@
 using System.Globalization;
+using Lattice.Node.Settings;
 using Lattice.Silo.Configuration;
 
 namespace Lattice.Cli.Configuration;

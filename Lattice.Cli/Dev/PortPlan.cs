@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Lattice.Node.Settings;
 using Lattice.Silo.Configuration;
 
 namespace Lattice.Cli.Dev;

@@ -5,8 +5,8 @@ using Lattice.Archive.Targets;
 using Lattice.Archive.Timelines;
 using Lattice.Cli.Cluster;
 using Lattice.Client;
+using Lattice.Node.Settings;
 using Lattice.Node.Standby;
-using Lattice.Silo.Configuration;
 using Lattice.Silo.Status;
 
 namespace Lattice.Cli.Dev;

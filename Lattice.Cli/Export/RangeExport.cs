@@ -1,10 +1,11 @@
 using System.Diagnostics;
 using Lattice.Client;
-using Lattice.Client.Groups;
-using Lattice.Client.Recipes;
-using Lattice.Client.Watches;
+using Lattice.Client.Core.Groups;
+using Lattice.Client.Core.Recipes;
+using Lattice.Client.Core.Watches;
 using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Cli.Export;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using Lattice.Cli.Applications;
 using Lattice.Cli.Output;
+using Lattice.Client.Core.Applications;
 using Lattice.Core.Commands;
 using Lattice.Silo.Configuration;
 

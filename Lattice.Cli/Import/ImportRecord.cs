@@ -1,4 +1,5 @@
-using Lattice.Cli.Applications;
+using Lattice.Client.Core.Applications;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Cli.Import;
 
@@ -18,7 +19,7 @@ internal sealed record ImportRecord(long Line, byte[] Key, byte[] Value, TimeSpa
     public bool IsExpired => TimeToLive is { TotalMilliseconds: < 1 };
 
     /// <summary>Exports of version 0.3.0 have the journal of the etcd endpoint. Writing it would take etcd's keys back in time.</summary>
-    public bool IsReserved => Grains.Requests.SystemKeys.IsOfEtcd(Key);
+    public bool IsReserved => SystemKeys.IsOfEtcd(Key);
 
     public RecordRole Role => ApplicationRecords.RoleOf(Key, Value);
 }

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.IO.Hashing;
-using Lattice.Cli.Applications;
+using Lattice.Client.Core.Applications;
 
 namespace Lattice.Cli.Import;
 

@@ -1,5 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using System.Text;
+using Lattice.Node.Settings;
 
 namespace Lattice.Cli.Import;
 
@@ -20,7 +22,25 @@ internal static class ImportSource
     /// <param name="cancellation">Cancels reading.</param>
     public static async Task<IRecordReader> OpenAsync(Stream input, TimeProvider time, CancellationToken cancellation)
     {
-        PipeReader text = await Utf8Input.OpenAsync(input, cancellation);
+        PipeReader text = Utf8Input.Open(input);
+        try
+        {
+            bool isJson = await PeekAsync(text, cancellation) is (byte)'{' or (byte)'[';
+            return isJson ? new JsonLineReader(text, time) : new TableReader(text.AsStream(), time);
+        }
+        catch (DecoderFallbackException)
+        {
+            // The first read reports it, like any mistake in a line.
+            return new JsonLineReader(text, time);
+        }
+    }
+
+    /// <summary>The text is decoded ahead of the records, so the cause may be in a later line.</summary>
+    public static ImportLineException NotUtf8(long line, Exception? cause) =>
+        new($"The text from here on is not all UTF-8. {StrictText.Remedy}", cause) { Line = line, IsLast = true };
+
+    private static async Task<byte> PeekAsync(PipeReader text, CancellationToken cancellation)
+    {
         while (true)
         {
             ReadResult start = await text.ReadAsync(cancellation);
@@ -28,7 +48,7 @@ internal static class ImportSource
             if (first != 0 || start.IsCompleted || start.Buffer.Length > MaxBlankBytes)
             {
                 text.AdvanceTo(start.Buffer.Start);
-                return first is (byte)'{' or (byte)'[' ? new JsonLineReader(text, time) : new TableReader(text.AsStream(), time);
+                return first;
             }
 
             text.AdvanceTo(start.Buffer.Start, start.Buffer.End);

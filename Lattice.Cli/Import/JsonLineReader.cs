@@ -72,6 +72,10 @@ internal sealed class JsonLineReader(PipeReader input, TimeProvider time) : IRec
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => input.CompleteAsync();
 
+    /// <summary>Returns the number of the character that contains a byte, from 1.</summary>
+    private static long ColumnAt(ReadOnlySpan<byte> line, long offset) =>
+        Encoding.UTF8.GetCharCount(line[..(int)Math.Clamp(offset, 0, line.Length)]) + 1;
+
     private static SequencePosition? FindLineEnd(ReadOnlySequence<byte> text)
     {
         var reader = new SequenceReader<byte>(text);
@@ -86,7 +90,7 @@ internal sealed class JsonLineReader(PipeReader input, TimeProvider time) : IRec
         }
         catch (DecoderFallbackException e)
         {
-            throw Utf8Check.Undecodable(_lines + 1, e);
+            throw ImportSource.NotUtf8(_lines + 1, e);
         }
     }
 
@@ -98,23 +102,26 @@ internal sealed class JsonLineReader(PipeReader input, TimeProvider time) : IRec
             return null;
         }
 
-        Utf8Check.Check(line, _lines);
         var reader = new Utf8JsonReader(line);
         try
         {
             return Parse(ref reader);
+        }
+        catch (JsonException e) when (line.Contains((byte)0))
+        {
+            throw ImportSource.NotUtf8(_lines, e);
         }
         catch (JsonException e)
         {
             throw new ImportLineException($"The line is not a JSON object such as {Example}. To convert a JSON array: jq -c '.[]'.", e)
             {
                 Line = _lines,
-                Column = Utf8Check.ColumnAt(line, e.BytePositionInLine ?? 0),
+                Column = ColumnAt(line, e.BytePositionInLine ?? 0),
             };
         }
         catch (FormatException e)
         {
-            throw new ImportLineException(e.Message, e) { Line = _lines, Column = Utf8Check.ColumnAt(line, reader.TokenStartIndex) };
+            throw new ImportLineException(e.Message, e) { Line = _lines, Column = ColumnAt(line, reader.TokenStartIndex) };
         }
     }
 

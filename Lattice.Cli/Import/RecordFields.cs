@@ -49,17 +49,17 @@ internal sealed class RecordFields(long line, TimeProvider time)
                 _value = Once(_value, FromBase64(name, text), "value");
                 break;
             case "ttl":
-                SetExpiry(DurationText.ParseTimeToLive(Encoding.UTF8.GetString(text).Trim()));
+                SetExpiry(DurationText.ParseTimeToLive(Encoding.UTF8.GetString(Whole(text))));
                 break;
             case "expires":
                 SetExpiry(ParseMoment(Encoding.UTF8.GetString(text).Trim()) - time.GetUtcNow());
                 break;
             case "revision":
                 // The cluster assigns new revisions. Only an abandoned record needs a valid one.
-                _revision = ulong.TryParse(text, CultureInfo.InvariantCulture, out ulong revision) ? revision : 0;
+                _revision = ulong.TryParse(Whole(text), CultureInfo.InvariantCulture, out ulong revision) ? revision : 0;
                 break;
             case "lease":
-                _isLeased |= text.ContainsAnyExcept("0 "u8);
+                _isLeased |= Whole(text).ContainsAnyExcept((byte)'0');
                 break;
             case "abandonedBy":
                 _abandonedBy = ParseCluster(text);
@@ -95,6 +95,15 @@ internal sealed class RecordFields(long line, TimeProvider time)
             _ when _revision == 0 => throw new FormatException("A record with abandonedBy needs the revision that was exported."),
             ulong cluster => new AbandonedWrite(cluster, _revision, _isNew),
         };
+
+    /// <summary>Spreadsheets and pandas write 60 as 60.0 or 60,00. Three zeros stay an error: they may be thousands.</summary>
+    private static ReadOnlySpan<byte> Whole(ReadOnlySpan<byte> text)
+    {
+        ReadOnlySpan<byte> number = text[Ascii.Trim(text)];
+        int point = number.LastIndexOfAny(".,"u8);
+        bool hasEmptyFraction = point > 0 && number[(point + 1)..] is [(byte)'0'] or [(byte)'0', (byte)'0'];
+        return hasEmptyFraction ? number[..point] : number;
+    }
 
     private static ulong ParseCluster(ReadOnlySpan<byte> text) =>
         ulong.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ulong cluster)

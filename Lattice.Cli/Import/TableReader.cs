@@ -10,11 +10,13 @@ namespace Lattice.Cli.Import;
 internal sealed class TableReader : IRecordReader
 {
     private const int LongestName = 20;
+    private const int MaxTitles = 10;
 
     private readonly CsvReader _table;
     private readonly TimeProvider _time;
     private readonly CountingStream _input;
     private string[]? _columns;
+    private int _titles;
 
     // The read of the next row, if it has begun.
     private Task<bool>? _ahead;
@@ -45,6 +47,11 @@ internal sealed class TableReader : IRecordReader
         {
             while (await (Interlocked.Exchange(ref _ahead, null) ?? _table.ReadAsync(cancellation).AsTask()))
             {
+                if (_columns is null && _table.RawRecord.Contains((byte)0))
+                {
+                    throw ImportSource.NotUtf8(_table.LineNumber, cause: null);
+                }
+
                 // Tools that write TSV do not quote. So a quote within a field is text there, as in a JSON value.
                 if (_quoting is { } mistake && (mistake != CsvMalformedReason.StrayQuote || _table.Separator != '\t'))
                 {
@@ -52,10 +59,9 @@ internal sealed class TableReader : IRecordReader
                 }
 
                 _quoting = null;
-                Utf8Check.Check(_table.RawRecord, _table.LineNumber);
                 if (_columns is null)
                 {
-                    _columns = ReadHeader();
+                    _columns = IsTitle() ? null : ReadHeader();
                 }
                 else if (ReadRecord(_columns) is { } record)
                 {
@@ -64,11 +70,11 @@ internal sealed class TableReader : IRecordReader
                 }
             }
 
-            return null;
+            return _columns is null && _titles > 0 ? throw Header("key or value is missing.") : null;
         }
         catch (DecoderFallbackException e)
         {
-            throw Utf8Check.Undecodable(_table.LineNumber + 1, e);
+            throw ImportSource.NotUtf8(_table.LineNumber + 1, e);
         }
         catch (CsvFormatException e)
         {
@@ -139,6 +145,14 @@ internal sealed class TableReader : IRecordReader
     private static bool HasKeyAndValue(string[] names) =>
         names.Any(n => n.StartsWith("key", StringComparison.Ordinal)) && names.Any(n => n.StartsWith("value", StringComparison.Ordinal));
 
+    /// <summary>A row above the header is a title if it has at most one text. A record has two, so none is skipped.</summary>
+    private bool IsTitle()
+    {
+        string[] texts = [.. Enumerable.Range(0, _table.FieldCount).Select(_table.GetString).Where(text => text.Trim().Length > 0)];
+        bool isTitle = texts is [] || (texts is [var only] && RecordFields.Find(only) is null);
+        return isTitle && ++_titles <= MaxTitles;
+    }
+
     private string[] ReadHeader()
     {
         string[] names = new string[_table.FieldCount];
@@ -150,8 +164,8 @@ internal sealed class TableReader : IRecordReader
                     ? ""
                     : RecordFields.Find(name)
                         ?? throw Header(
-                            $"'{ByteText.Excerpt(name)}' is none of {RecordFields.Names}. Remove lines above the header, and columns "
-                                + "that do not belong to a record."
+                            $"'{ByteText.Excerpt(name)}' is none of {RecordFields.Names}. Remove columns that do not belong to a record, "
+                                + "and lines above the header that have several fields."
                         );
             if (names[i].Length > 0 && char.IsWhiteSpace(name[0]))
             {

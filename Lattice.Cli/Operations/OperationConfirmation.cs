@@ -1,6 +1,6 @@
 using System.Text;
 using Lattice.Grains;
-using Lattice.Silo.Configuration;
+using Lattice.Node.Settings;
 
 namespace Lattice.Cli.Operations;
 

@@ -1,7 +1,6 @@
 using Lattice.Grains.Requests;
-using Lattice.Protocol.Applications;
 
-namespace Lattice.Client.Applications;
+namespace Lattice.Client.Core.Applications;
 
 /// <summary>The events of a queue that could not be delivered. They do not expire, also after they have returned to the queue.</summary>
 internal sealed class DeadLetters(ILatticeClient lattice, StreamQueue queue)

@@ -1,8 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text;
-using Lattice.Protocol.Applications;
 
-namespace Lattice.Client.Applications;
+namespace Lattice.Client.Core.Applications;
 
 /// <summary>The keys of an index: <c>SERVICE/indexes/STORAGE/TYPE/NAME/…</c>, or <c>SERVICE/unique-indexes/…</c>.</summary>
 /// <param name="prefix">Beginning of all of them.</param>
@@ -21,7 +20,7 @@ internal sealed class IndexKeys(byte[] prefix)
     /// <summary>Key of the <see cref="IndexProgress"/>.</summary>
     public byte[] Progress { get; } = [.. prefix, .. "progress"u8];
 
-    /// <summary>Prefix of the records <c>CLUSTER/SILO</c>, by which silos of version 0.5.0 learn who has the index.</summary>
+    /// <summary>Prefix of the records <c>CLUSTER/SILO</c>, which tell the silos that have had the index.</summary>
     public byte[] Silos { get; } = [.. prefix, .. "silos/"u8];
 
     public static IndexKeys Of(string service, string id) => new([.. RecordKey.Prefix(service), .. Encoding.UTF8.GetBytes(id)]);

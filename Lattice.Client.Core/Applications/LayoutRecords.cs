@@ -1,7 +1,6 @@
 using Lattice.Grains.Requests;
-using Lattice.Protocol.Applications;
 
-namespace Lattice.Client.Applications;
+namespace Lattice.Client.Core.Applications;
 
 /// <summary>Reads and changes the <see cref="Layout"/> of an application, and finds its running silos.</summary>
 internal sealed class LayoutRecords(ILatticeClient lattice, string service)

@@ -1,8 +1,7 @@
 using System.Buffers.Text;
 using Lattice.Grains.Requests;
-using Lattice.Protocol.Applications;
 
-namespace Lattice.Client.Applications;
+namespace Lattice.Client.Core.Applications;
 
 /// <param name="Queue">The queue.</param>
 /// <param name="Delivered">Number up to which its events are delivered.</param>

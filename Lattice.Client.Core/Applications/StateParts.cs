@@ -1,9 +1,8 @@
 using System.Globalization;
 using System.Text;
 using Lattice.Grains.Requests;
-using Lattice.Protocol.Applications;
 
-namespace Lattice.Client.Applications;
+namespace Lattice.Client.Core.Applications;
 
 /// <summary>
 /// Splits a state that exceeds the default limit of a record, 1 MiB. Its first record has the usual key. The others are in the same

@@ -1,4 +1,4 @@
-namespace Lattice.Client.Commits;
+namespace Lattice.Client.Core.Commits;
 
 /// <summary>Compares keys by their bytes.</summary>
 internal sealed class KeyComparer : IComparer<ReadOnlyMemory<byte>>, IEqualityComparer<ReadOnlyMemory<byte>>

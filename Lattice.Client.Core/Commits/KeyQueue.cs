@@ -1,4 +1,4 @@
-namespace Lattice.Client.Commits;
+namespace Lattice.Client.Core.Commits;
 
 /// <summary>
 /// Lets this client's transactions over groups take turns for a key, in the order of their arrival. The groups have no queue for a locked

@@ -1,7 +1,8 @@
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 using Lattice.Protocol.Transactions;
 
-namespace Lattice.Client.Commits;
+namespace Lattice.Client.Core.Commits;
 
 /// <summary>
 /// Commits a transaction over groups in two rounds, without locking the keys of its last group (<c>docs/internals/transactions.md</c>).

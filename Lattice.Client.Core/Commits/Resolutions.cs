@@ -1,7 +1,7 @@
-using Lattice.Client.Gateways;
+using Lattice.Client.Core.Gateways;
 using Lattice.Protocol.Threading;
 
-namespace Lattice.Client.Commits;
+namespace Lattice.Client.Core.Commits;
 
 /// <summary>The transactions whose callers have their answers, and whose keys this client still unlocks. Thread-safe.</summary>
 internal sealed class Resolutions(ClientRuntime runtime)
@@ -18,8 +18,7 @@ internal sealed class Resolutions(ClientRuntime runtime)
     /// <summary>Follows a resolution, and ignores its failure. Returns at once, unless too many are running.</summary>
     /// <param name="resolution">The resolution.</param>
     /// <param name="timeLeft">How long the transaction's caller may still wait.</param>
-    /// <param name="mustWait">Whether to wait for the resolution in any case.</param>
-    public async Task AddAsync(Task resolution, TimeSpan timeLeft, bool mustWait)
+    public async Task AddAsync(Task resolution, TimeSpan timeLeft)
     {
         bool isFull;
         lock (_gate)
@@ -28,7 +27,7 @@ internal sealed class Resolutions(ClientRuntime runtime)
         }
 
         Task followed = FollowAsync(resolution);
-        if (isFull || mustWait)
+        if (isFull)
         {
             await followed.WaitAtMostAsync(timeLeft, runtime.Time).ConfigureAwait(false);
         }

@@ -1,6 +1,6 @@
 using Lattice.Grains.Requests;
 
-namespace Lattice.Client.Commits;
+namespace Lattice.Client.Core.Commits;
 
 /// <summary>
 /// Counts how often this client's transactions over groups have used each slot lately, to find the keys that must not be locked.

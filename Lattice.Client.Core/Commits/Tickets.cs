@@ -1,8 +1,9 @@
-using Lattice.Client.Gateways;
+using Lattice.Client.Core.Gateways;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 using Lattice.Protocol.Transactions;
 
-namespace Lattice.Client.Commits;
+namespace Lattice.Client.Core.Commits;
 
 /// <summary>
 /// This client's current ticket in each group. A ticket is a record with a time to live, and its transactions can commit only while it

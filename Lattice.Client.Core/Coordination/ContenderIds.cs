@@ -1,4 +1,4 @@
-namespace Lattice.Client.Coordination;
+namespace Lattice.Client.Core.Coordination;
 
 /// <summary>
 /// The unique ends of the keys of contenders. A process reuses them: each new key leaves a tombstone, which every scan of the queue has to

@@ -1,7 +1,7 @@
-using Lattice.Client.Recipes;
+using Lattice.Client.Core.Recipes;
 using Lattice.Grains.Requests;
 
-namespace Lattice.Client.Coordination;
+namespace Lattice.Client.Core.Coordination;
 
 /// <summary>
 /// The queue of a lock or an election: one expiring record for each contender, in the order of their revisions. The records share a slot,
@@ -69,9 +69,7 @@ internal sealed class ContenderQueue
         long sent = IClientClock.Of(_client).GetTimestamp();
         var put = Operation.Put(RecordExtensions.Bytes(key), RecordExtensions.Bytes(options.Owner), KeepAlive.WithSkew(options.TimeToLive));
 
-        // The prefix is no record. But a cluster whose feature level could not renew the lock rejects this operation, and says why.
-        var join = new Command([], [put, Operation.Expire(Range.From, null)]);
-        CommandResult joined = await _client.ExecuteAsync(join, CancellationToken.None).ConfigureAwait(false);
+        CommandResult joined = await _client.ExecuteAsync(new Command([], [put]), CancellationToken.None).ConfigureAwait(false);
         return new LatticeLock(_client, key, joined.Revision, options.TimeToLive, sent);
     }
 

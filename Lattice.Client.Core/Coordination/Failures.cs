@@ -1,4 +1,4 @@
-namespace Lattice.Client.Coordination;
+namespace Lattice.Client.Core.Coordination;
 
 /// <summary>How locks, leases and elections treat failed requests.</summary>
 internal static class Failures

@@ -1,7 +1,7 @@
-using Lattice.Client.Groups;
+using Lattice.Client.Core.Groups;
 using Lattice.Protocol.Threading;
 
-namespace Lattice.Client.Coordination;
+namespace Lattice.Client.Core.Coordination;
 
 /// <summary>
 /// Renews a time to live, and reports its loss before the cluster can end it. The cluster counts from the execution of a renewal. This

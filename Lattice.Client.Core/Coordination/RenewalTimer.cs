@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace Lattice.Client.Coordination;
+namespace Lattice.Client.Core.Coordination;
 
 /// <summary>
 /// A timer that fires once for each <see cref="Change"/>, on a thread that all such timers share. Those of .NET need a free thread of the

@@ -1,4 +1,4 @@
-namespace Lattice.Client.Gateways;
+namespace Lattice.Client.Core.Gateways;
 
 /// <summary>
 /// The timeout of a request's attempts. A hung node is abandoned after <see cref="LatticeClientOptions.AttemptTimeout"/>. Slow

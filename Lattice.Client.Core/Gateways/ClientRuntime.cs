@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using Lattice.Grains.Requests;
 
-namespace Lattice.Client.Gateways;
+namespace Lattice.Client.Core.Gateways;
 
 /// <summary>Time, randomness and threads of a client. The simulator replaces them, to run the client deterministically.</summary>
 internal class ClientRuntime

@@ -1,6 +1,6 @@
 using Lattice.Protocol.Tls;
 
-namespace Lattice.Client.Gateways;
+namespace Lattice.Client.Core.Gateways;
 
 internal static class ClientTls
 {

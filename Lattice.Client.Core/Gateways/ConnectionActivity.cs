@@ -1,4 +1,4 @@
-namespace Lattice.Client.Gateways;
+namespace Lattice.Client.Core.Gateways;
 
 /// <summary>
 /// Tracks when bytes last moved on the connections to a gateway. This distinguishes a slow link or a busy machine from a hung

@@ -2,7 +2,7 @@ using System.Net;
 using Lattice.Grains;
 using Lattice.Protocol.Streams;
 
-namespace Lattice.Client.Gateways;
+namespace Lattice.Client.Core.Gateways;
 
 /// <summary>A gateway in the client's pool.</summary>
 /// <param name="Address">Its address, host:port.</param>

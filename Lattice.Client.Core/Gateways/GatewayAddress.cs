@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Lattice.Protocol.Streams;
 
-namespace Lattice.Client.Gateways;
+namespace Lattice.Client.Core.Gateways;
 
 /// <summary>
 /// Resolves a gateway's address. A name such as <c>localhost</c> may have several addresses, and the node may listen on only one.

@@ -1,7 +1,7 @@
 using Lattice.Protocol.Calls;
 using Lattice.Protocol.Threading;
 
-namespace Lattice.Client.Gateways;
+namespace Lattice.Client.Core.Gateways;
 
 /// <summary>
 /// Makes idempotent calls that any node can answer. If a node is silent for the attempt timeout, another node is asked in

@@ -1,6 +1,6 @@
 using Lattice.Grains;
 
-namespace Lattice.Client.Gateways;
+namespace Lattice.Client.Core.Gateways;
 
 /// <summary>
 /// The gateways of a cluster: the configured ones and those of discovered members. So a client keeps working when all configured

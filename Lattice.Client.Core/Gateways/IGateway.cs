@@ -1,7 +1,7 @@
 using Lattice.Grains;
 using Lattice.Protocol.Calls;
 
-namespace Lattice.Client.Gateways;
+namespace Lattice.Client.Core.Gateways;
 
 /// <summary>A connection to one node.</summary>
 internal interface IGateway
@@ -23,7 +23,7 @@ internal interface IGateway
 
     /// <summary>Returns the current topology.</summary>
     /// <param name="knownMap">The <see cref="Protocol.Streams.ShardMapHash"/> of the caller's map.</param>
-    /// <param name="waitMs">How long the node may wait for another map. Nodes of earlier versions do not wait.</param>
+    /// <param name="waitMs">How long the node may wait for another map.</param>
     Task<ClusterTopology> NextTopologyAsync(ulong knownMap, int waitMs);
 
     /// <summary>Makes a call for status or administration.</summary>

@@ -1,4 +1,4 @@
-namespace Lattice.Client.Gateways;
+namespace Lattice.Client.Core.Gateways;
 
 /// <summary>Chooses the gateway for a call.</summary>
 internal interface IGatewayPool : IAsyncDisposable

@@ -6,7 +6,7 @@ using Lattice.Protocol.Streams;
 using Lattice.Protocol.Threading;
 using Lattice.Protocol.Tls;
 
-namespace Lattice.Client.Gateways;
+namespace Lattice.Client.Core.Gateways;
 
 /// <summary>A gateway that reconnects by itself, and knows whether its node has answered lately.</summary>
 /// <param name="address">host:port.</param>
@@ -40,7 +40,7 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
     private readonly CancellationTokenSource _disposed = new();
     private readonly Lock _gate = new();
     private readonly TaskCompletionSource _firstAttempt = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private volatile NodeConnection? _connection;
+    private volatile RequestConnection? _connection;
     private Task _connecting = Task.CompletedTask;
     private TaskCompletionSource _outcome = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile LatticeAccessException? _refusal;
@@ -59,7 +59,7 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
     public string Address => address;
 
     /// <inheritdoc/>
-    public int Node => _connection?.Node ?? 0;
+    public int Node => _connection?.Greeting.Node ?? 0;
 
     /// <inheritdoc/>
     public bool IsConnected => _connection is not null;
@@ -67,14 +67,14 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
     /// <inheritdoc/>
     public long LastActivity => _activity.Last;
 
-    /// <inheritdoc cref="NodeConnection.History"/>
-    public ulong History => _connection?.History ?? 0;
+    /// <summary>Id of the node's history; 0: it has none.</summary>
+    public ulong History => _connection?.History.Id ?? 0;
 
     /// <summary>Whether the client knows a history that has ended the node's.</summary>
     public bool HasEndedHistory => histories.HasEnded(History);
 
-    /// <inheritdoc cref="NodeConnection.HasArchive"/>
-    public bool HasArchive => _connection?.HasArchive == true;
+    /// <inheritdoc cref="NodeFeatures.Archive"/>
+    public bool HasArchive => _connection?.Greeting.Features.HasFlag(NodeFeatures.Archive) == true;
 
     /// <summary>Completes when the first attempt to connect has ended, whatever its outcome.</summary>
     public Task FirstAttempt => _firstAttempt.Task;
@@ -89,7 +89,7 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
     public string? StandbyNotice => _connection is null ? _standbyNotice : null;
 
     /// <summary>The connection, if reads and writes may use it.</summary>
-    private NodeConnection? Admitted => _connection is { } open && histories.Admits(open.History) ? open : null;
+    private RequestConnection? Admitted => _connection is { } open && histories.Admits(open.History.Id) ? open : null;
 
     /// <summary>Starts to connect, and retries until connected.</summary>
     /// <returns>
@@ -111,10 +111,12 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
     }
 
     /// <inheritdoc/>
-    public Task<ShardReply> WriteAsync(uint group, ShardRequest request) => Admitted?.WriteAsync(group, request) ?? RefuseAsync();
+    public Task<ShardReply> WriteAsync(uint group, ShardRequest request) =>
+        Admitted?.SendAsync(RequestKind.Write, group, request) ?? RefuseAsync();
 
     /// <inheritdoc/>
-    public Task<ShardReply> QueryAsync(uint group, ShardRequest request) => Admitted?.QueryAsync(group, request) ?? RefuseAsync();
+    public Task<ShardReply> QueryAsync(uint group, ShardRequest request) =>
+        Admitted?.SendAsync(RequestStream.KindOfQuery(request), group, request) ?? RefuseAsync();
 
     /// <inheritdoc/>
     public Task<ClusterTopology> TopologyAsync() => _connection?.TopologyAsync() ?? Task.FromException<ClusterTopology>(NotConnected());
@@ -192,10 +194,7 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
     {
         await _disposed.CancelAsync().ConfigureAwait(false);
         await Task.WhenAll(_connecting, _probing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (_connection is { } open)
-        {
-            await open.DisposeAsync().ConfigureAwait(false);
-        }
+        _connection?.Dispose();
 
         _disposed.Dispose();
     }
@@ -215,15 +214,6 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
         return Task.FromResult(new ShardReply { Status = ShardStatus.Unavailable, Message = message });
     }
 
-    /// <summary>Opens a short connection to get the node's current greeting.</summary>
-    private async Task<NodeGreeting> GetGreetingAsync(IPEndPoint endpoint)
-    {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(_disposed.Token);
-        deadline.CancelAfter(FirstConnectTimeout);
-        using RequestConnection? brief = await OpenAsync(endpoint, deadline.Token).ConfigureAwait(false);
-        return brief?.Greeting ?? throw new LatticeUnavailableException($"The gateway {address} closed the connection.");
-    }
-
     private async Task<RequestConnection?> OpenAsync(IPEndPoint endpoint, CancellationToken deadline)
     {
         TlsHandshake? tls = ClientTls.CreateHandshake(options.Tls);
@@ -239,7 +229,7 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
     }
 
     /// <summary>Drops a connection and reconnects.</summary>
-    private void Drop(NodeConnection former)
+    private void Drop(RequestConnection former)
     {
         lock (_gate)
         {
@@ -257,9 +247,9 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
     }
 
     /// <summary>Keeps the present connection unless a new one reaches another node, so that requests keep their outcomes.</summary>
-    private async Task ProbeAsync(NodeConnection current)
+    private async Task ProbeAsync(RequestConnection current)
     {
-        NodeConnection? unused;
+        RequestConnection? unused;
         try
         {
             unused = await TryConnectAsync(FirstConnectTimeout).ConfigureAwait(false);
@@ -279,20 +269,17 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
             }
         }
 
-        if (unused is not null)
-        {
-            await unused.DisposeAsync().ConfigureAwait(false);
-        }
+        unused?.Dispose();
     }
 
     /// <summary>A restored cluster may have a node with the same id behind the same address.</summary>
-    private bool IsOtherNode(NodeConnection made, NodeConnection current) =>
-        made.Node != current.Node || (histories.Admits(made.History) && !histories.Admits(current.History));
+    private bool IsOtherNode(RequestConnection made, RequestConnection current) =>
+        made.Greeting.Node != current.Greeting.Node || (histories.Admits(made.History.Id) && !histories.Admits(current.History.Id));
 
-    private async Task ReconnectAsync(NodeConnection former)
+    private Task ReconnectAsync(RequestConnection former)
     {
-        await former.DisposeAsync().ConfigureAwait(false);
-        await ConnectUntilDoneAsync().ConfigureAwait(false);
+        former.Dispose();
+        return ConnectUntilDoneAsync();
     }
 
     private async Task ConnectUntilDoneAsync()
@@ -342,13 +329,13 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
         }
     }
 
-    private async Task DropWhenEndedAsync(NodeConnection made)
+    private async Task DropWhenEndedAsync(RequestConnection made)
     {
-        await made.WaitForEndAsync().ConfigureAwait(false);
+        await made.Ended.ConfigureAwait(false);
         Drop(made);
     }
 
-    private async Task<NodeConnection?> TryConnectAsync(TimeSpan within)
+    private async Task<RequestConnection?> TryConnectAsync(TimeSpan within)
     {
         RequestConnection? requests = null;
         try
@@ -362,16 +349,14 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
                 return null;
             }
 
-            if (requests.Greeting is { } greeting && greeting.Topology.Name != options.AdoptName(greeting.Topology.Name))
+            if (requests.Greeting.Topology.Name is var name && name != options.AdoptName(name))
             {
-                throw new LatticeUnavailableException($"The node at {address} belongs to the cluster '{greeting.Topology.Name}'.");
+                throw new LatticeUnavailableException($"The node at {address} belongs to the cluster '{name}'.");
             }
 
             requests.OnHistory = histories.See;
             histories.See(requests.History);
-            return requests.Greeting?.Features.HasFlag(NodeFeatures.Calls) == true
-                ? new NodeConnection(requests.Greeting.Node, requests, former: null, () => GetGreetingAsync(endpoint))
-                : await ConnectToEarlierVersionAsync(endpoint, requests, deadline.Token).ConfigureAwait(false);
+            return requests;
         }
         catch (Exception e)
         {
@@ -381,27 +366,6 @@ internal sealed class NodeGateway(string address, LatticeClientOptions options, 
             return e is LatticeAccessException or TlsFilesException
                 ? throw new LatticeAccessException((e as LatticeAccessException)?.Refusal, e.Message, e)
                 : null;
-        }
-    }
-
-    private async Task<NodeConnection> ConnectToEarlierVersionAsync(
-        IPEndPoint endpoint,
-        RequestConnection requests,
-        CancellationToken deadline
-    )
-    {
-        var former = FormerNode.Create(address, endpoint, options, _activity);
-        try
-        {
-            // The greeting of version 0.1.0 has neither the cluster's name nor the node's id.
-            _ = options.AdoptName("");
-            int node = requests.Greeting?.Node ?? await former.OpenAsync(deadline).ConfigureAwait(false);
-            return new NodeConnection(node, requests, former, () => GetGreetingAsync(endpoint));
-        }
-        catch
-        {
-            await former.CloseAsync().ConfigureAwait(false);
-            throw;
         }
     }
 }

@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 
-namespace Lattice.Client.Gateways;
+namespace Lattice.Client.Core.Gateways;
 
 /// <summary>
 /// A socket that is read by a thread of its own. .NET completes asynchronous reads on the thread pool, where replies would wait behind

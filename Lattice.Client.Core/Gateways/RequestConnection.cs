@@ -11,7 +11,7 @@ using Lattice.Protocol.Calls;
 using Lattice.Protocol.Streams;
 using Lattice.Protocol.Tls;
 
-namespace Lattice.Client.Gateways;
+namespace Lattice.Client.Core.Gateways;
 
 /// <summary>
 /// A connection for reads, writes and calls. It avoids several thread switches of an Orleans call at either end. Continuations of
@@ -26,15 +26,19 @@ internal sealed class RequestConnection(Socket socket, ConnectionActivity activi
     private volatile bool _hasEnded;
     private volatile string? _tlsProblem;
     private volatile HistoryIds? _laterHistory;
+    private ClusterTopology? _greeted;
 
     /// <summary>Completes when the connection has ended.</summary>
     public Task Ended => _ended.Task;
 
-    /// <summary>The node's greeting; null if the node has an earlier version.</summary>
-    public NodeGreeting? Greeting { get; private set; }
+    /// <summary>The node's greeting, with which the connection is opened.</summary>
+    public NodeGreeting Greeting { get; private set; } = null!;
+
+    /// <summary>The node is shutting down: until this time, other gateways are preferred.</summary>
+    public long AvoidUntil { get; set; }
 
     /// <summary>The node's history as of its last reply.</summary>
-    public HistoryIds History => _laterHistory ?? Greeting?.History ?? HistoryIds.None;
+    public HistoryIds History => _laterHistory ?? Greeting.History;
 
     /// <summary>Called when the node has entered another history, before any reply of that one is returned.</summary>
     public Action<HistoryIds>? OnHistory { get; set; }
@@ -76,7 +80,8 @@ internal sealed class RequestConnection(Socket socket, ConnectionActivity activi
             ShardReply answer = await greeting.WaitAsync(deadline).ConfigureAwait(false);
             if (answer.Status == ShardStatus.Ok)
             {
-                connection.Greeting = NodeGreeting.Decode(answer.Payload);
+                connection.Greeting = ReadGreeting(answer.Payload, gateway);
+                connection._greeted = connection.Greeting.Topology;
                 return connection;
             }
 
@@ -104,7 +109,7 @@ internal sealed class RequestConnection(Socket socket, ConnectionActivity activi
         return null;
     }
 
-    /// <summary>Makes a call to the node, whose greeting has <see cref="NodeFeatures.Calls"/>.</summary>
+    /// <summary>Makes a call to the node.</summary>
     /// <exception cref="LatticeRequestException">The arguments are too large. Nothing was done.</exception>
     /// <exception cref="LatticeUnavailableException">The connection has ended. The call may have been executed.</exception>
     /// <exception cref="LatticeAccessException">The node rejects this call.</exception>
@@ -127,17 +132,23 @@ internal sealed class RequestConnection(Socket socket, ConnectionActivity activi
         };
     }
 
-    /// <summary>Returns the current topology of a node whose greeting has <see cref="NodeFeatures.TopologyRequests"/>.</summary>
+    /// <summary>Returns the topology: first that of the greeting, then the current one.</summary>
+    public Task<ClusterTopology> TopologyAsync() =>
+        Interlocked.Exchange(ref _greeted, null) is { } greeted ? Task.FromResult(greeted) : NextTopologyAsync(knownMap: 0, waitMs: 0);
+
     /// <inheritdoc cref="IGateway.NextTopologyAsync"/>
     /// <exception cref="LatticeUnavailableException">The connection has ended, or is overloaded.</exception>
     /// <exception cref="LatticeAccessException">The node rejects this client.</exception>
     public async Task<ClusterTopology> NextTopologyAsync(ulong knownMap, int waitMs)
     {
+        _greeted = null;
         byte[] payload = new byte[sizeof(ulong)];
         BinaryPrimitives.WriteUInt64LittleEndian(payload, knownMap);
         ShardReply reply = await SendAsync(RequestKind.Topology, 0, new ShardRequest { Payload = payload, TimeoutMs = waitMs })
             .ConfigureAwait(false);
-        return NodeGreeting.Decode(reply.Payload)?.Topology ?? throw new LatticeUnavailableException(reply.Message);
+        return reply.Status == ShardStatus.Ok
+            ? NodeGreeting.Decode(reply.Payload).Topology
+            : throw new LatticeUnavailableException(reply.Message);
     }
 
     /// <summary>Sends a request to a group or to the node.</summary>
@@ -194,6 +205,19 @@ internal sealed class RequestConnection(Socket socket, ConnectionActivity activi
     {
         socket.Dispose();
         End(new IOException("The client closed the connection."));
+    }
+
+    private static NodeGreeting ReadGreeting(ReadOnlyMemory<byte> bytes, IPEndPoint gateway)
+    {
+        try
+        {
+            return NodeGreeting.Decode(bytes);
+        }
+        catch (WireFormatException e)
+        {
+            string message = $"The node at {gateway} runs a version that this client does not support. Upgrade the cluster first.";
+            throw new LatticeAccessException(refusal: null, message, e);
+        }
     }
 
     private Task<ShardReply> AddPending(ulong id, TaskCreationOptions options = TaskCreationOptions.None)
@@ -259,8 +283,9 @@ internal sealed class RequestConnection(Socket socket, ConnectionActivity activi
     {
         if (!_waiting.TryRemove(frame.Id, out TaskCompletionSource<ShardReply>? done))
         {
-            if (frame is { Id: 0, Refusal: null } && NodeGreeting.Decode(frame.Reply.Payload) is { } greeting)
+            if (frame is { Id: 0, Refusal: null, Reply.Status: ShardStatus.Ok })
             {
+                var greeting = NodeGreeting.Decode(frame.Reply.Payload);
                 OnHistory?.Invoke(greeting.History);
                 _laterHistory = greeting.History;
             }

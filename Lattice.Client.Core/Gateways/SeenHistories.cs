@@ -1,6 +1,6 @@
 using Lattice.Protocol.Streams;
 
-namespace Lattice.Client.Gateways;
+namespace Lattice.Client.Core.Gateways;
 
 /// <summary>The histories of its cluster that a client has seen. It never returns to one that another has ended. Thread-safe.</summary>
 internal sealed class SeenHistories
@@ -14,7 +14,7 @@ internal sealed class SeenHistories
     /// <summary>The history that the client uses; 0: it has seen none.</summary>
     public ulong Current => _current.Id;
 
-    /// <summary>Whether reads and writes may go to a node with this history. Empty nodes and earlier versions have none.</summary>
+    /// <summary>Whether reads and writes may go to a node with this history. Empty nodes have none.</summary>
     public bool Admits(ulong history) => history == 0 || history == Current;
 
     public bool HasEnded(ulong history) => _current.Ended.Contains(history);

@@ -1,4 +1,4 @@
-namespace Lattice.Client.Gateways;
+namespace Lattice.Client.Core.Gateways;
 
 /// <summary>The answer of a standby's node to a greeting.</summary>
 /// <param name="notice">Says why it serves nothing.</param>

@@ -1,4 +1,4 @@
-namespace Lattice.Client.Groups;
+namespace Lattice.Client.Core.Groups;
 
 /// <summary>The error of a request that this client has not sent, because too many are ahead of it.</summary>
 internal static class BacklogMessage

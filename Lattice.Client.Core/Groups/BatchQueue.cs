@@ -1,7 +1,7 @@
 using System.Threading.Channels;
 using Lattice.Protocol.Threading;
 
-namespace Lattice.Client.Groups;
+namespace Lattice.Client.Core.Groups;
 
 /// <summary>
 /// Queues and batches the requests for one group. Requests that arrive during a call form the next batch, so a lone request never

@@ -1,9 +1,10 @@
 using System.Buffers.Binary;
-using Lattice.Client.Gateways;
+using Lattice.Client.Core.Gateways;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 using Lattice.Protocol.Transactions;
 
-namespace Lattice.Client.Groups;
+namespace Lattice.Client.Core.Groups;
 
 /// <summary>Grants, renews and revokes leases (<see cref="LeaseCommands"/>).</summary>
 internal sealed class ClusterLeases(ILatticeClient client, ShardMap map, Func<uint, GroupReader> readerOf, ClientRuntime runtime)

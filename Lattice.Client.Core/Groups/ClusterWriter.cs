@@ -1,34 +1,32 @@
 using System.Collections.Concurrent;
 using System.Text;
-using Lattice.Client.Commits;
+using Lattice.Client.Core.Commits;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 using Lattice.Protocol.Threading;
 using Lattice.Protocol.Transactions;
 
-namespace Lattice.Client.Groups;
+namespace Lattice.Client.Core.Groups;
 
 /// <summary>Sends a command to the group of its slot, or coordinates it as a transaction over slots.</summary>
-internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, LatticeClientOptions options)
+internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, TurnQueue queue, LatticeClientOptions options)
 {
-    private const int LevelCheckIntervalMs = 60_000;
-
     // With more, their steps would wait behind each other until the tickets have expired.
-    private const int TransactionsAtOnce = 512;
+    private static readonly Lane Transactions = Lane.Of("transactions", capacity: 512);
 
-    // A cluster of an earlier feature level rejects a whole batch with a newer command, so these have batches of their own.
-    private readonly ConcurrentDictionary<(uint Group, bool IsExtended), GroupWriter> _writers = new();
+    private readonly ConcurrentDictionary<uint, GroupWriter> _writers = new();
     private readonly KeyQueue _turns = new();
-    private readonly TurnQueue _running = new(TransactionsAtOnce, options.Runtime.Time);
     private readonly Tickets _tickets = new(options.Runtime);
     private readonly SlotUses _uses = new();
     private readonly Resolutions _resolutions = new(options.Runtime);
-    private long _levelCheckedAtMs = options.Runtime.NowMs;
 
     public Task<CommandResult> ExecuteAsync(Command command, CancellationToken cancellation)
     {
         // Under overload most transactions end here. Thrown through several methods, the exception would cost as much as their work.
         bool isSurplus =
-            _running.TakesLongerThan(options.LongestQueueing) && !cancellation.IsCancellationRequested && HasSeveralGroups(command);
+            queue.TakesLongerThan(Transactions, options.LongestQueueing)
+            && !cancellation.IsCancellationRequested
+            && HasSeveralGroups(command);
         return isSurplus ? Task.FromException<CommandResult>(Overloaded()) : SendAsync(command, cancellation);
     }
 
@@ -50,7 +48,7 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
         {
             Topology known = await map.GetAsync(cancellation).ConfigureAwait(false);
             CommandResult result = isPlain
-                ? await Writer(known.GroupOf(slot), isExtended: false).WriteAsync(command, cancellation, began).ConfigureAwait(false)
+                ? await Writer(known.GroupOf(slot)).WriteAsync(command, cancellation, began).ConfigureAwait(false)
                 : await CoordinateAsync(command, new Groups(this, map, options, known, began, cancellation), cancellation)
                     .ConfigureAwait(false);
             if (result.Status != CommandStatus.Refused)
@@ -67,7 +65,7 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
         }
     }
 
-    /// <summary>Whether every feature level can execute the command: puts, deletes and gets in one slot.</summary>
+    /// <summary>Whether the command needs no coordinator: it has only puts, deletes and gets in one slot.</summary>
     private static bool IsPlain(Command command, int slot)
     {
         bool hasOneKey = command.Conditions.Count + command.Operations.Count == 1;
@@ -117,10 +115,14 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
             : TransactionCoordinator.ExecuteAsync(groups, command);
     }
 
-    /// <summary>Runs a transaction over groups when fewer than <see cref="TransactionsAtOnce"/> others do.</summary>
+    /// <summary>Runs a transaction over groups when it is its turn.</summary>
     private async Task<CommandResult> AdmitAsync(Command command, HashSet<int> slots, Groups groups)
     {
-        if (!await _running.EnterAsync(options.LongestQueueing - groups.Elapsed, groups.Cancellation).ConfigureAwait(false))
+        if (
+            !await queue
+                .EnterAsync(Transactions, cost: 1, options.LongestQueueing - groups.Elapsed, groups.Cancellation)
+                .ConfigureAwait(false)
+        )
         {
             groups.Cancellation.ThrowIfCancellationRequested();
             throw Overloaded();
@@ -142,7 +144,7 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
             if (isCounted)
             {
                 isCounted = false;
-                _running.Leave();
+                queue.Leave(Transactions, cost: 1);
             }
         }
     }
@@ -150,9 +152,8 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
     private Task<CommandResult> CommitAsync(Command command, HashSet<int> slots, Groups groups, Action waits)
     {
         IEnumerable<ReadOnlyMemory<byte>> locked = command.Keys.Where(key => !SystemKeys.IsSystem(key.Span));
-        if (!groups.HasDecisions || command.Step!.Keys.Count > 0)
+        if (command.Step!.Keys.Count > 0)
         {
-            CheckLevelNowAndThen(groups);
             return _turns.RunAsync(locked, () => groups.ExecuteInTurnAsync(command, new TwoPhaseCommit(groups, command).TryAsync), waits);
         }
 
@@ -161,17 +162,6 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
         var commit = new LastGroupCommit(groups, _tickets, command, lastSlot);
         locked = locked.Where(key => groupOf(SlotHash.SlotOf(key.Span)) != groupOf(lastSlot));
         return _turns.RunAsync(locked, () => groups.ExecuteInTurnAsync(command, commit.TryAsync), waits);
-    }
-
-    /// <summary>Nothing else tells a client that the cluster's upgrade was finalized.</summary>
-    private void CheckLevelNowAndThen(Groups groups)
-    {
-        long now = options.Runtime.NowMs;
-        if (!groups.HasDecisions && now - Volatile.Read(ref _levelCheckedAtMs) >= LevelCheckIntervalMs)
-        {
-            Volatile.Write(ref _levelCheckedAtMs, now);
-            map.Refresh();
-        }
     }
 
     private static CommandResult WithoutLeases(CommandResult result, Command command, Command whole)
@@ -188,12 +178,8 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
         return result with { Records = [.. result.Records.Take(count)], Held = [.. result.Held.Take(count)] };
     }
 
-    public GroupWriter Writer(uint group, bool isExtended) =>
-        _writers.GetOrAdd(
-            (group, isExtended),
-            static (id, state) => new GroupWriter(id.Group, state.router.Value, state.options),
-            (router, options)
-        );
+    public GroupWriter Writer(uint group) =>
+        _writers.GetOrAdd(group, static (id, state) => new GroupWriter(id, state.router.Value, state.options), (router, options));
 
     private sealed class Groups(
         ClusterWriter writer,
@@ -210,8 +196,6 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
         private string _obstacle = "A group has not answered in time, or the conditions kept changing. Check 'lattice status'.";
 
         public Func<int, uint> Map => _known.GroupOf;
-
-        public bool HasDecisions => _known.HasDecisions;
 
         public CancellationToken Cancellation => cancellation;
 
@@ -241,20 +225,8 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
             long? since = command.Step?.Phase is TransactionPhase.Commit or TransactionPhase.Abort ? null : began;
             try
             {
-                CommandResult result = await writer
-                    .Writer(group, isExtended: true)
-                    .WriteAsync(command, CancellationToken.None, since)
-                    .ConfigureAwait(false);
+                CommandResult result = await writer.Writer(group).WriteAsync(command, CancellationToken.None, since).ConfigureAwait(false);
                 _obstacle = result.Reason == RefusalReason.Busy ? result.Message : _obstacle;
-                if (
-                    command.Step?.Phase == TransactionPhase.Decide
-                    && result.Reason is RefusalReason.FeatureLevel or RefusalReason.Malformed
-                )
-                {
-                    // A restore may have lowered the cluster's feature level.
-                    map.Refresh();
-                }
-
                 return result;
             }
             catch (LatticeTimeoutException e) when (command.Step?.Phase is TransactionPhase.Prepare or TransactionPhase.Inspect)
@@ -277,8 +249,7 @@ internal sealed class ClusterWriter(ShardMap map, Lazy<GroupRouter> router, Latt
         {
             double leftMs = Math.Max(0, (options.RequestTimeout - Elapsed).TotalMilliseconds);
 
-            // Nodes of earlier versions begin a watch without waiting for locked keys, and would report this transaction as a change.
-            return writer._resolutions.AddAsync(resolution, TimeSpan.FromMilliseconds(leftMs), mustWait: !HasDecisions);
+            return writer._resolutions.AddAsync(resolution, TimeSpan.FromMilliseconds(leftMs));
         }
     }
 }

@@ -1,7 +1,8 @@
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 using Lattice.Protocol.Streams;
 
-namespace Lattice.Client.Groups;
+namespace Lattice.Client.Core.Groups;
 
 /// <summary>
 /// Rejects requests that exceed the wire format before they are queued. In a batch they would fail the requests of other callers

@@ -1,4 +1,4 @@
-namespace Lattice.Client.Groups;
+namespace Lattice.Client.Core.Groups;
 
 /// <summary>
 /// The shortest duration of the calls of the last one or two minutes. That is the time of the network and the disks, without the time that

@@ -1,8 +1,9 @@
 using System.Diagnostics;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
-namespace Lattice.Client.Groups;
+namespace Lattice.Client.Core.Groups;
 
 /// <summary>Reads from one group at one consistency. Gets are batched; each page of a scan is a call of its own.</summary>
 internal sealed class GroupReader
@@ -12,7 +13,7 @@ internal sealed class GroupReader
     private readonly GroupRouter _router;
     private readonly BatchQueue<Pending> _queue;
     private readonly Lazy<BatchQueue<Pending>> _urgent;
-    private readonly PageQueue _pages;
+    private readonly PageLane _pages;
     private readonly LatticeClientOptions _options;
 
     private sealed class Pending(ReadOnlyMemory<byte> key, LatticeClientOptions options) : PendingRequest<LatticeRecord?>(options)
@@ -23,7 +24,7 @@ internal sealed class GroupReader
         public bool IsLocked { get; set; }
     }
 
-    public GroupReader(uint group, ReadConsistency consistency, GroupRouter router, PageQueue pages, LatticeClientOptions options)
+    public GroupReader(uint group, ReadConsistency consistency, GroupRouter router, PageLane pages, LatticeClientOptions options)
     {
         _group = group;
         _consistency = consistency;

@@ -1,11 +1,11 @@
 using System.Collections.Concurrent;
-using Lattice.Client.Gateways;
+using Lattice.Client.Core.Gateways;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Changes;
 using Lattice.Protocol.Threading;
 
-namespace Lattice.Client.Groups;
+namespace Lattice.Client.Core.Groups;
 
 /// <summary>
 /// Sends a call to a group through any working gateway. An attempt that times out is retried through another gateway. This is

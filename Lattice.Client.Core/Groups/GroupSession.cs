@@ -1,6 +1,6 @@
 using Lattice.Grains.Requests;
 
-namespace Lattice.Client.Groups;
+namespace Lattice.Client.Core.Groups;
 
 /// <summary>
 /// A session with one group. It numbers the commands, so that the group applies a retried batch only once. It carries one batch at a

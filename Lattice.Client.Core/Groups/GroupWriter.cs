@@ -2,8 +2,9 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
-namespace Lattice.Client.Groups;
+namespace Lattice.Client.Core.Groups;
 
 /// <summary>Writes to one group. They are batched and belong to a session, so that retries are applied only once.</summary>
 internal sealed class GroupWriter

@@ -1,6 +1,6 @@
 using Lattice.Grains.Requests;
 
-namespace Lattice.Client.Groups;
+namespace Lattice.Client.Core.Groups;
 
 /// <summary>A scan over all groups, or that of one slot. It reads each page by page, and merges the records in key order.</summary>
 internal sealed class MergedScan

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace Lattice.Client.Groups;
+namespace Lattice.Client.Core.Groups;
 
 /// <summary>A queued request. Its caller waits for at most <see cref="LatticeClientOptions.RequestTimeout"/> from its arrival.</summary>
 /// <param name="options">The client's options.</param>

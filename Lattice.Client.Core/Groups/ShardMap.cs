@@ -1,10 +1,11 @@
-using Lattice.Client.Gateways;
+using Lattice.Client.Core.Gateways;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 using Lattice.Protocol.Streams;
 using Lattice.Protocol.Threading;
 
-namespace Lattice.Client.Groups;
+namespace Lattice.Client.Core.Groups;
 
 /// <summary>The shard map, fetched with the first request and again after slots have moved to another group.</summary>
 internal sealed class ShardMap(IGatewayPool pool, GatewayCalls calls, LockCauses locks, LatticeClientOptions options)
@@ -21,7 +22,7 @@ internal sealed class ShardMap(IGatewayPool pool, GatewayCalls calls, LockCauses
     // Pause before the map is requested again while the cluster is not bootstrapped.
     private static readonly TimeSpan BootstrapPollInterval = TimeSpan.FromMilliseconds(50);
 
-    // Pause before each request for the new map. A node answers at once if it lags behind the client, or has an earlier version.
+    // Pause before each request for the new map. A node answers at once if it lags behind the client.
     private static readonly TimeSpan MovePollInterval = TimeSpan.FromMilliseconds(5);
 
     private readonly Lock _gate = new();
@@ -99,7 +100,7 @@ internal sealed class ShardMap(IGatewayPool pool, GatewayCalls calls, LockCauses
         throw new LatticeUnavailableException(
             reason switch
             {
-                RefusalReason.Busy => $"The request has waited {time} {await locks.DescribeAsync(message, known).ConfigureAwait(false)}",
+                RefusalReason.Busy => $"The request has waited {time} {message} {await locks.DescribeAsync(known).ConfigureAwait(false)}",
                 RefusalReason.FeatureLevel => $"The cluster's feature level was too low for this request {time} "
                     + "Start or upgrade all nodes, then run 'lattice admin finalize-upgrade'.",
                 _ => $"The records are moving to another group, and no group served them {time} Check 'lattice status'.",

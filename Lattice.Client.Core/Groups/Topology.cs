@@ -1,32 +1,28 @@
 using Lattice.Grains;
-using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 using Lattice.Protocol.Streams;
 
-namespace Lattice.Client.Groups;
+namespace Lattice.Client.Core.Groups;
 
 /// <summary>Maps slots to groups. Immutable.</summary>
 internal sealed class Topology
 {
     private readonly SlotRun[] _runs;
     private readonly Dictionary<uint, Lazy<SlotSet>> _slots;
-    private readonly bool _hasSlotChecks;
 
     public Topology(ClusterTopology topology)
     {
         _runs = [.. topology.Slots.OrderBy(run => run.First)];
         Groups = [.. _runs.Select(run => run.Group).Distinct()];
         _slots = Groups.ToDictionary(group => group, group => new Lazy<SlotSet>(() => SlotSet.Of(slot => GroupOf(slot) == group)));
-        (ClusterId, MapHash, _hasSlotChecks) = (topology.ClusterId, ShardMapHash.Of(topology), topology.HasSlotChecks);
-        (Owner, HasDecisions, HasExpiryChanges) = (new OwnerTag(topology.Owner), topology.HasDecisions, topology.HasExpiryChanges);
+        (ClusterId, MapHash, Owner) = (topology.ClusterId, ShardMapHash.Of(topology), new OwnerTag(topology.Owner));
+        HasExpiryChanges = topology.HasExpiryChanges;
     }
 
     public ulong ClusterId { get; }
 
     /// <summary>Marks the ids of this client's leases and transactions.</summary>
     public OwnerTag Owner { get; }
-
-    /// <inheritdoc cref="ClusterTopology.HasDecisions"/>
-    public bool HasDecisions { get; }
 
     /// <inheritdoc cref="ClusterTopology.HasExpiryChanges"/>
     public bool HasExpiryChanges { get; }
@@ -37,8 +33,8 @@ internal sealed class Topology
     /// <summary>All groups that have slots.</summary>
     public IReadOnlyList<uint> Groups { get; }
 
-    /// <summary>Hash of the group's slots; null if the nodes do not check it.</summary>
-    public ulong? SlotsOf(uint group) => _hasSlotChecks ? SetOf(group).Hash : null;
+    /// <summary>Hash of the group's slots, which the group checks in a scan.</summary>
+    public ulong SlotsOf(uint group) => SetOf(group).Hash;
 
     public SlotSet SetOf(uint group) => _slots[group].Value;
 

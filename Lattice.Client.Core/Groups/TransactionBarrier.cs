@@ -1,9 +1,10 @@
 using Lattice.Grains;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 using Lattice.Protocol.Threading;
 using Lattice.Protocol.Transactions;
 
-namespace Lattice.Client.Groups;
+namespace Lattice.Client.Core.Groups;
 
 /// <summary>What may be wrong with the snapshots of a backup.</summary>
 [Flags]
@@ -49,8 +50,7 @@ internal sealed class TransactionBarrier(ShardMap map, ClusterWriter writer, Gro
         while (true)
         {
             Topology known = await map.GetAsync(cancellation).ConfigureAwait(false);
-            bool hasTransactions = known.SlotsOf(known.Groups[0]) is not null;
-            bool needsBarrier = hasTransactions && (hasSeveralGroups || known.Groups.Count > 1);
+            bool needsBarrier = hasSeveralGroups || known.Groups.Count > 1;
             BarrierRecords? barrier = needsBarrier ? new BarrierRecords(known.Groups, options.Runtime.NextId(), SendAsync) : null;
             var required = new Dictionary<uint, ulong>();
             (uint Group, ulong Applied)[]? taken = null;
@@ -62,7 +62,7 @@ internal sealed class TransactionBarrier(ShardMap map, ClusterWriter writer, Gro
                 {
                     taken = [.. (await take().ConfigureAwait(false)).Where(snapshot => snapshot.Group != 0)];
                     isCurrent = isCurrent && required.All(need => taken.Any(has => has.Group == need.Key && has.Applied >= need.Value));
-                    hasSeveralGroups = hasTransactions && taken.Count(snapshot => snapshot.Applied != LeftOut) > 1;
+                    hasSeveralGroups = taken.Count(snapshot => snapshot.Applied != LeftOut) > 1;
                 }
             }
             finally
@@ -112,9 +112,7 @@ internal sealed class TransactionBarrier(ShardMap map, ClusterWriter writer, Gro
     /// <summary>Returns false if slots have moved, perhaps to a group without the barrier.</summary>
     private async Task<bool> ReadIndexAsync(Topology known, uint group, Dictionary<uint, ulong> indexes)
     {
-        byte[] query = known.SlotsOf(group) is { } slots
-            ? QueryBatch.EncodeScan(new ScanPage(SystemKeys.End, SystemKeys.End, 0, KeysOnly: true), slots)
-            : QueryBatch.EncodeGets([]);
+        byte[] query = QueryBatch.EncodeScan(new ScanPage(SystemKeys.End, SystemKeys.End, 0, KeysOnly: true), known.SlotsOf(group));
         ReadOnlyMemory<byte> answer = await router
             .CallAsync(group, query, ReadConsistency.Linearizable, StepTimeout, CancellationToken.None)
             .ConfigureAwait(false);
@@ -128,7 +126,7 @@ internal sealed class TransactionBarrier(ShardMap map, ClusterWriter writer, Gro
 
     private async Task<CommandResult?> SendAsync(uint group, Command command)
     {
-        Task<CommandResult> write = writer.Writer(group, isExtended: true).WriteAsync(command, CancellationToken.None);
+        Task<CommandResult> write = writer.Writer(group).WriteAsync(command, CancellationToken.None);
         try
         {
             return await write.WaitAsync(StepTimeout, options.Runtime.Time).ConfigureAwait(false);

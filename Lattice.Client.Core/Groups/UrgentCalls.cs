@@ -1,4 +1,4 @@
-namespace Lattice.Client.Groups;
+namespace Lattice.Client.Core.Groups;
 
 /// <summary>
 /// Calls that must not depend on a free thread of the pool: renewals, and calls for which a thread blocks. They have queues of their own,

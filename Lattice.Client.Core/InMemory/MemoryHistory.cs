@@ -1,8 +1,9 @@
-using Lattice.Client.Watches;
+using Lattice.Client.Core.Watches;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Changes;
+using Lattice.Protocol.Requests;
 
-namespace Lattice.Client.InMemory;
+namespace Lattice.Client.Core.InMemory;
 
 /// <summary>The recent changes of a <see cref="MemoryStore"/>. A token has the number of the next change. Not thread-safe.</summary>
 internal sealed class MemoryHistory

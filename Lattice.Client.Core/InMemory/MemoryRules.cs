@@ -1,9 +1,10 @@
-using Lattice.Client.Commits;
-using Lattice.Client.Groups;
+using Lattice.Client.Core.Commits;
+using Lattice.Client.Core.Groups;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 using Lattice.Protocol.Transactions;
 
-namespace Lattice.Client.InMemory;
+namespace Lattice.Client.Core.InMemory;
 
 /// <summary>Rejects the commands that a cluster with the default limits rejects.</summary>
 internal static class MemoryRules

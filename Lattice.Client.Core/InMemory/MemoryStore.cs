@@ -1,7 +1,8 @@
-using Lattice.Client.Commits;
+using Lattice.Client.Core.Commits;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
-namespace Lattice.Client.InMemory;
+namespace Lattice.Client.Core.InMemory;
 
 /// <summary>The records and leases of an <see cref="InMemoryLatticeClient"/>. Not thread-safe.</summary>
 internal sealed class MemoryStore(MemoryHistory history)

@@ -1,4 +1,4 @@
-namespace Lattice.Client.Recipes;
+namespace Lattice.Client.Core.Recipes;
 
 /// <summary>
 /// Watches a range in the background until it is disposed. So a position stays within the groups' history while its owner reads something

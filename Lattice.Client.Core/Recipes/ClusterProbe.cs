@@ -1,4 +1,4 @@
-namespace Lattice.Client.Recipes;
+namespace Lattice.Client.Core.Recipes;
 
 /// <summary>The request of a health check.</summary>
 internal static class ClusterProbe

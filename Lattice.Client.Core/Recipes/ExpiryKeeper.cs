@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace Lattice.Client.Recipes;
+namespace Lattice.Client.Core.Recipes;
 
 /// <summary>Finds the time to live with which a new value ends when the former one would have. One for each client; thread-safe.</summary>
 internal sealed class ExpiryKeeper

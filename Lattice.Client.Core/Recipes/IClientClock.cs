@@ -1,4 +1,4 @@
-namespace Lattice.Client.Recipes;
+namespace Lattice.Client.Core.Recipes;
 
 /// <summary>A client with a clock of its own. Its locks and leases are renewed by that clock.</summary>
 internal interface IClientClock

@@ -1,6 +1,6 @@
 using Lattice.Grains.Requests;
 
-namespace Lattice.Client.Recipes;
+namespace Lattice.Client.Core.Recipes;
 
 /// <summary>A client that fetches fewer records for a caller who knows how many it will read.</summary>
 internal interface ILimitedScans

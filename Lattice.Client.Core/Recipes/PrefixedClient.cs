@@ -1,7 +1,7 @@
 using Lattice.Grains;
 using Lattice.Grains.Requests;
 
-namespace Lattice.Client.Recipes;
+namespace Lattice.Client.Core.Recipes;
 
 /// <summary>The keys of another client that begin with a prefix.</summary>
 internal sealed class PrefixedClient(ILatticeClient inner, ReadOnlyMemory<byte> prefix) : ILatticeClient, IClientClock, ILimitedScans

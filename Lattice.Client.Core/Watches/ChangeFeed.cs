@@ -1,11 +1,11 @@
-using Lattice.Client.Gateways;
-using Lattice.Client.Groups;
+using Lattice.Client.Core.Gateways;
+using Lattice.Client.Core.Groups;
 using Lattice.Grains;
 using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Changes;
 
-namespace Lattice.Client.Watches;
+namespace Lattice.Client.Core.Watches;
 
 /// <summary>
 /// Fetches the changes of one topic of one group for all watches of a client. Subscriptions that are up to date share one long poll. The

@@ -1,7 +1,8 @@
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Changes;
+using Lattice.Protocol.Requests;
 
-namespace Lattice.Client.Watches;
+namespace Lattice.Client.Core.Watches;
 
 /// <summary>
 /// Version 2 of the cursors in a watch position. They are written in the order of their slots, each

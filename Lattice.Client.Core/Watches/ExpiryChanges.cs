@@ -1,6 +1,6 @@
 using Lattice.Protocol.Changes;
 
-namespace Lattice.Client.Watches;
+namespace Lattice.Client.Core.Watches;
 
 /// <summary>
 /// Changes of only the expiry, which exports follow. Applications' watches do not get them, so they are no members of the public enums.

@@ -1,7 +1,8 @@
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Changes;
+using Lattice.Protocol.Requests;
 
-namespace Lattice.Client.Watches;
+namespace Lattice.Client.Core.Watches;
 
 /// <summary>Hands a page of changes to the subscriptions for which it was requested. Needs <see cref="WatchHub.Gate"/>.</summary>
 internal static class PageDelivery

@@ -1,7 +1,7 @@
-using Lattice.Grains.Requests;
 using Lattice.Protocol.Changes;
+using Lattice.Protocol.Requests;
 
-namespace Lattice.Client.Watches;
+namespace Lattice.Client.Core.Watches;
 
 /// <summary>One cursor of a running watch. Guarded by <see cref="WatchHub.Gate"/>.</summary>
 /// <param name="watch">The watch.</param>

@@ -1,6 +1,6 @@
 using Lattice.Protocol.Changes;
 
-namespace Lattice.Client.Watches;
+namespace Lattice.Client.Core.Watches;
 
 /// <summary>Finds the subscriptions of a key: an interval tree in an array. Immutable.</summary>
 internal sealed class SubscriptionIndex

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Changes;
+using Lattice.Protocol.Requests;
 
-namespace Lattice.Client.Watches;
+namespace Lattice.Client.Core.Watches;
 
 /// <summary>
 /// One running watch: its subscriptions, and the changes that its reader has not taken yet. A slot belongs to one subscription at a time,

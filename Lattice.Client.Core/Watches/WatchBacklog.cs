@@ -1,4 +1,4 @@
-namespace Lattice.Client.Watches;
+namespace Lattice.Client.Core.Watches;
 
 /// <summary>The size of the changes that a watch has fetched, and its reader has not got yet. Thread-safe.</summary>
 internal sealed class WatchBacklog

@@ -1,7 +1,7 @@
-using Lattice.Grains.Requests;
 using Lattice.Protocol.Changes;
+using Lattice.Protocol.Requests;
 
-namespace Lattice.Client.Watches;
+namespace Lattice.Client.Core.Watches;
 
 /// <summary>Where the next changes of some slots are.</summary>
 /// <param name="Group">The group that owned the slots at the position.</param>

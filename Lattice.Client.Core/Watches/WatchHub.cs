@@ -1,9 +1,9 @@
 using System.Runtime.CompilerServices;
-using Lattice.Client.Groups;
+using Lattice.Client.Core.Groups;
 using Lattice.Grains;
 using Lattice.Protocol.Changes;
 
-namespace Lattice.Client.Watches;
+namespace Lattice.Client.Core.Watches;
 
 /// <summary>The watches of a client, and the feeds that they share (<c>docs/internals/watches.md</c>).</summary>
 internal sealed class WatchHub(ShardMap map, Lazy<GroupRouter> router, LatticeClientOptions options)

@@ -1,19 +1,26 @@
 using System.Text;
+using Lattice.Core.Commands;
+using Lattice.Grains.Requests;
 
 namespace Lattice.Core.Catalog;
 
 /// <summary>The records of the system group that operators change. The others are the nodes' own bookkeeping.</summary>
 internal static class OperatorRecords
 {
-    public static IReadOnlyList<byte[]> Keys { get; } =
-    [Encoding.UTF8.GetBytes(SystemCatalog.Key), Encoding.UTF8.GetBytes(SystemValue.TokensKey)];
+    private static readonly byte[] Catalog = Encoding.UTF8.GetBytes(SystemCatalog.Key);
+    private static readonly byte[] Tokens = Encoding.UTF8.GetBytes(SystemValue.TokensKey);
 
-    /// <summary>Whether encoded writes may change one of them.</summary>
-    public static bool AreIn(ReadOnlySpan<byte> writes)
+    public static IReadOnlyList<byte[]> Keys { get; } = [Catalog, Tokens];
+
+    /// <summary>Whether a write batch may change one of them.</summary>
+    public static bool AreIn(ReadOnlySpan<byte> batch) => CommandSearch.Find(batch, ChangesOne).Count > 0;
+
+    private static bool ChangesOne(ParsedCommand command, ReadOnlySpan<byte> batch)
     {
-        foreach (byte[] key in Keys)
+        foreach (ref readonly ParsedOperation operation in command.Operations)
         {
-            if (writes.IndexOf(key) >= 0)
+            ReadOnlySpan<byte> key = batch[operation.Key];
+            if (operation.Kind != OperationKind.Get && (key.SequenceEqual(Catalog) || key.SequenceEqual(Tokens)))
             {
                 return true;
             }

@@ -95,7 +95,7 @@ public sealed record SystemCatalog
     public ulong LastMove { get; init; }
 
     /// <summary>
-    /// Moves of the last minutes, oldest first. A former owner may have executed a write that its client repeats after the move.
+    /// Moves of the last minutes, oldest first. The load of their groups has not settled yet.
     /// </summary>
     public ImmutableArray<FormerSlots> Former { get; init; } = [];
 
@@ -103,7 +103,7 @@ public sealed record SystemCatalog
     public int Replicas { get; init; }
 
     /// <summary>
-    /// Whether groups are split, merged and moved automatically. Off in clusters of earlier versions, whose clients a split slows down.
+    /// Whether groups are split, merged and moved automatically. Off in clusters that began before version 0.3.0.
     /// </summary>
     public bool IsBalancing { get; init; }
 
@@ -130,10 +130,6 @@ public sealed record SystemCatalog
     /// <summary>Whether slots have moved since the bootstrap, or are to move.</summary>
     [JsonIgnore]
     public bool HasMoves => !Moved.IsEmpty || !Moves.IsEmpty;
-
-    /// <summary>Groups that had the slot in the last minutes, and then the one that has it; oldest first.</summary>
-    public IReadOnlyList<uint> RecentGroupsOf(int slot) =>
-        [.. Former.Where(move => move.Slots.Any(span => span.Contains(slot))).Select(move => move.From), GroupIn(Map, slot)];
 
     /// <summary>Returns the number of slots of each group, by its id.</summary>
     public int[] CountSlots()
@@ -247,10 +243,6 @@ public sealed record SystemCatalog
 
     /// <summary>Removes the former owners that no repeated write can need any more.</summary>
     public SystemCatalog ForgetOldMoves(ulong nowMs) => this with { Former = Former.RemoveAll(former => former.AtMs + RecentMs <= nowMs) };
-
-    /// <summary>Whether a move returns slots to a group that had them in the last minutes.</summary>
-    public bool Returns(SlotMoveOrder move) =>
-        Former.Any(former => former.From == move.To && former.Slots.Any(a => move.Slots.Any(b => a.First < b.End && b.First < a.End)));
 
     /// <summary>Removes the first move, which is complete.</summary>
     internal SystemCatalog CompleteMove() => this with { Moves = Moves.RemoveAt(0), LastMove = Moves[0].Id };

@@ -2,6 +2,7 @@ using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
 using Lattice.Protocol;
 using Lattice.Protocol.Changes;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.Commands;
 

@@ -16,8 +16,8 @@ internal static class ChangeRecords
 
     /// <summary>Divides changes into records, and keeps their order.</summary>
     /// <param name="changes">The changes of an entry.</param>
-    /// <param name="level">Feature level of the entry.</param>
-    public static IEnumerable<byte[]> Encode(IReadOnlyList<StoredChange> changes, int level)
+    /// <param name="rules">Those of the entry.</param>
+    public static IEnumerable<byte[]> Encode(IReadOnlyList<StoredChange> changes, EntryRules rules)
     {
         for (int next = 0; next < changes.Count; )
         {
@@ -27,7 +27,7 @@ internal static class ChangeRecords
             while (next < changes.Count && writer.Length < FullBytes)
             {
                 StoredChange change = changes[next];
-                isMixed |= level >= FeatureLevels.HistoryShares && !change.Topic.SequenceEqual(first.Topic);
+                isMixed |= rules.SeparatesTopics && !change.Topic.SequenceEqual(first.Topic);
                 if (isMixed && writer.Length + change.ContentBytes > FullBytesIfMixed)
                 {
                     break;

@@ -2,6 +2,7 @@ using System.Text;
 using Lattice.Core.Storage;
 using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.Commands;
 
@@ -13,15 +14,18 @@ internal sealed class CommandRules(StateLimits limits, SlotOwnership slots)
 {
     private const int LongestShownKey = 64;
 
+    // A query may read system records.
+    private static readonly EntryRules WithoutReservedKeys = new(FeatureLevels.First);
+
     /// <summary>Returns the reason to refuse a command, or <see cref="RefusalReason.None"/>.</summary>
     /// <param name="command">The command.</param>
     /// <param name="batch">Its batch.</param>
-    /// <param name="level">The feature level of its entry.</param>
-    public (RefusalReason Code, string Message) Check(ParsedCommand command, ReadOnlySpan<byte> batch, int level)
+    /// <param name="rules">Those of its entry.</param>
+    public (RefusalReason Code, string Message) Check(ParsedCommand command, ReadOnlySpan<byte> batch, EntryRules rules)
     {
         int most = limits.MaxTransactionOperations;
         int surplus = Math.Max(command.OperationCount, command.ConditionCount) - most;
-        if (surplus > 1 || (surplus == 1 && !HasReceipt(command, batch, level)))
+        if (surplus > 1 || (surplus == 1 && !HasReceipt(command, batch, rules)))
         {
             return (
                 RefusalReason.TransactionTooLarge,
@@ -33,7 +37,7 @@ internal sealed class CommandRules(StateLimits limits, SlotOwnership slots)
         int slot = -1;
         foreach (ref readonly ParsedCondition condition in command.Conditions)
         {
-            if (CheckKey(batch[condition.Key], command.Phase, level, ref slot) is { Code: not RefusalReason.None } refusal)
+            if (CheckKey(batch[condition.Key], command.Phase, rules, ref slot) is { Code: not RefusalReason.None } refusal)
             {
                 return refusal;
             }
@@ -42,13 +46,13 @@ internal sealed class CommandRules(StateLimits limits, SlotOwnership slots)
         foreach (ref readonly ParsedOperation operation in command.Operations)
         {
             ReadOnlySpan<byte> key = batch[operation.Key];
-            if (CheckKey(key, command.Phase, level, ref slot) is { Code: not RefusalReason.None } refusal)
+            if (CheckKey(key, command.Phase, rules, ref slot) is { Code: not RefusalReason.None } refusal)
             {
                 return refusal;
             }
 
             int length = batch[operation.Value].Length;
-            if (length > limits.MaxValueBytes && !MayExceedValueLimit(key, level))
+            if (length > limits.MaxValueBytes && !MayExceedValueLimit(key, rules))
             {
                 return (
                     RefusalReason.ValueTooLarge,
@@ -59,7 +63,7 @@ internal sealed class CommandRules(StateLimits limits, SlotOwnership slots)
 
         foreach ((Range key, _) in command.StepKeys)
         {
-            if (CheckKey(batch[key], command.Phase, level, ref slot) is { Code: not RefusalReason.None } refusal)
+            if (CheckKey(batch[key], command.Phase, rules, ref slot) is { Code: not RefusalReason.None } refusal)
             {
                 return refusal;
             }
@@ -97,7 +101,7 @@ internal sealed class CommandRules(StateLimits limits, SlotOwnership slots)
         int slot = -1;
         return SystemKeys.KindOf(key) == SystemKind.Lease
             ? CheckSlot(key, ref slot)
-            : CheckKey(key, TransactionPhase.None, FeatureLevels.First, ref slot);
+            : CheckKey(key, TransactionPhase.None, WithoutReservedKeys, ref slot);
     }
 
     /// <summary>
@@ -116,23 +120,23 @@ internal sealed class CommandRules(StateLimits limits, SlotOwnership slots)
     }
 
     /// <summary>The node adds a receipt to a caller's transaction, which may have the whole limit itself.</summary>
-    private static bool HasReceipt(ParsedCommand command, ReadOnlySpan<byte> batch, int level)
+    private static bool HasReceipt(ParsedCommand command, ReadOnlySpan<byte> batch, EntryRules rules)
     {
         foreach (ref readonly ParsedCondition condition in command.Conditions)
         {
             if (SystemKeys.KindOf(batch[condition.Key]) == SystemKind.Receipt)
             {
-                return level >= FeatureLevels.Receipts;
+                return rules.HasReceipts;
             }
         }
 
         return false;
     }
 
-    private static bool MayExceedValueLimit(ReadOnlySpan<byte> key, int level) =>
-        level >= FeatureLevels.SystemRecords && SystemKeys.IsSystem(key) && SystemKeys.KindOf(key) != SystemKind.Receipt;
+    private static bool MayExceedValueLimit(ReadOnlySpan<byte> key, EntryRules rules) =>
+        rules.HasSystemRecords && SystemKeys.IsSystem(key) && SystemKeys.KindOf(key) != SystemKind.Receipt;
 
-    private (RefusalReason Code, string Message) CheckKey(ReadOnlySpan<byte> key, TransactionPhase phase, int level, ref int slot)
+    private (RefusalReason Code, string Message) CheckKey(ReadOnlySpan<byte> key, TransactionPhase phase, EntryRules rules, ref int slot)
     {
         if (key.IsEmpty)
         {
@@ -141,7 +145,7 @@ internal sealed class CommandRules(StateLimits limits, SlotOwnership slots)
 
         if (
             phase == TransactionPhase.Execute
-            && (key.SequenceEqual(SystemKeys.Barrier) || (level >= FeatureLevels.Pauses && key.SequenceEqual(SystemKeys.Pause)))
+            && (key.SequenceEqual(SystemKeys.Barrier) || (rules.HasPauses && key.SequenceEqual(SystemKeys.Pause)))
         )
         {
             return default;
@@ -156,13 +160,13 @@ internal sealed class CommandRules(StateLimits limits, SlotOwnership slots)
             {
                 SystemKind.Attachment => SystemKeys.AttachedKey(key),
                 SystemKind.Lease => default,
-                SystemKind.Receipt when level >= FeatureLevels.Receipts => default,
+                SystemKind.Receipt when rules.HasReceipts => default,
                 SystemKind.Transaction when phase is TransactionPhase.Execute or TransactionPhase.Decide => default,
                 _ => key,
             };
         }
 
-        if (level >= FeatureLevels.SystemRecords && SystemKeys.IsSystem(own))
+        if (rules.HasSystemRecords && SystemKeys.IsSystem(own))
         {
             return (
                 RefusalReason.Malformed,

@@ -1,5 +1,6 @@
 using Lattice.Core.Storage;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.Commands;
 

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Lattice.Grains.Requests;
 using Lattice.Protocol;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.Commands;
 

@@ -1,4 +1,4 @@
-using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.Commands;
 

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.Commands;
 

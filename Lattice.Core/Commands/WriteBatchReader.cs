@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
 using Lattice.Protocol;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.Commands;
 
@@ -35,8 +36,11 @@ internal ref struct WriteBatchReader
     /// </summary>
     public bool IsInternal { get; private set; }
 
-    /// <summary>The feature level that the commands need; 0: any. For versions without that level, the batch is malformed.</summary>
-    public int NeededLevel { get; private set; }
+    /// <summary>Whether a command counts, sets an expiry, or is a step of a transaction.</summary>
+    public bool HasSystemCommands { get; private set; }
+
+    /// <summary>Whether a command decides a transaction.</summary>
+    public bool HasDecisions { get; private set; }
 
     /// <summary>Offset of the next command.</summary>
     public readonly int Position => _reader.Position;
@@ -82,7 +86,7 @@ internal ref struct WriteBatchReader
         }
 
         opened = first;
-        opened.NeededLevel = check.NeededLevel;
+        (opened.HasSystemCommands, opened.HasDecisions) = (check.HasSystemCommands, check.HasDecisions);
         count = first.Count;
         return true;
     }
@@ -144,12 +148,15 @@ internal ref struct WriteBatchReader
         return true;
     }
 
+    public readonly bool IsSupportedBy(EntryRules rules) =>
+        (rules.HasSystemRecords || !HasSystemCommands) && (rules.HasDecisions || !HasDecisions);
+
     private bool TryReadStep(ParsedCommand command)
     {
         bool isFirst = command is { Phase: TransactionPhase.None, ConditionCount: 0 };
         command.Phase = (TransactionPhase)_reader.U8();
         bool decides = command.Phase == TransactionPhase.Decide;
-        NeededLevel = Math.Max(NeededLevel, decides ? FeatureLevels.Decisions : FeatureLevels.SystemRecords);
+        (HasSystemCommands, HasDecisions) = (true, HasDecisions || decides);
         var id = new UInt128(_reader.U64(), _reader.U64());
         (command.Transaction, command.Decided) = decides ? (UInt128.Zero, id) : (id, UInt128.Zero);
         List<(Range Key, ulong Revision)> keys = decides ? command.DecidedKeys : command.StepKeys;
@@ -201,7 +208,7 @@ internal ref struct WriteBatchReader
                 operation.TimeToLiveMs = _reader.U64();
                 break;
             case OperationKind.Increment or OperationKind.Expire when !IsInternal:
-                NeededLevel = Math.Max(NeededLevel, FeatureLevels.SystemRecords);
+                HasSystemCommands = true;
                 operation.Value = _reader.Bytes32();
                 operation.TimeToLiveMs = _reader.U64();
                 int length = operation.Value.End.Value - operation.Value.Start.Value;

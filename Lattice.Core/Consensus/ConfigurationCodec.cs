@@ -104,7 +104,7 @@ public static class ConfigurationCodec
 
     /// <summary>
     /// Time at which the entry recovered the group, in microseconds since 1970 by the clock of its leader. 0: the entry recovered
-    /// no group, or the cluster's feature level was below <see cref="Upgrade.FeatureLevels.UniqueRevisions"/>.
+    /// no group, or version 0.1.0 wrote it.
     /// </summary>
     internal static ulong RecoveredAt(ReadOnlySpan<byte> bytes) =>
         bytes[0] == Version ? BinaryPrimitives.ReadUInt64LittleEndian(bytes[HeaderBytes..]) : 0;

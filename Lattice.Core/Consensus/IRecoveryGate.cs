@@ -3,7 +3,7 @@ namespace Lattice.Core.Consensus;
 /// <summary>A group is only recovered in a history of the cluster that was begun for that recovery.</summary>
 internal interface IRecoveryGate
 {
-    /// <summary>The node's history. 0: the cluster's feature level has none, and a recovery needs no permission.</summary>
+    /// <summary>The node's history. 0: it has none yet.</summary>
     ulong HistoryId { get; }
 
     /// <summary>If this returns false, the node tries to begin such a history.</summary>

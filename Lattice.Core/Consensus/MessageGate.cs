@@ -152,7 +152,7 @@ internal sealed class MessageGate(RaftCore core)
             case MessageKind.AppendReply
             or MessageKind.HeartbeatReply
             or MessageKind.VoteReply
-            or MessageKind.PreVoteReply when Counts(message) && !IsLearnerOfForcedTerm(message):
+            or MessageKind.PreVoteReply when Counts(message):
                 core.BecomeFollower(message.Term, 0);
                 break;
             default:
@@ -163,13 +163,6 @@ internal sealed class MessageGate(RaftCore core)
 
     private bool Counts(Message message) =>
         core.CanBootstrap ? message.IsBootstrap : core.Configuration.Accepts(message.From, message.FromIncarnation);
-
-    /// <summary>
-    /// Such a learner was restored from a history that the group has left. In its term, no voter would campaign any more. A learner that
-    /// has really won a forced election says so by its heartbeats.
-    /// </summary>
-    private bool IsLearnerOfForcedTerm(Message message) =>
-        core.Configuration.Learners.Contains(message.From) && ForcedTerms.IsMissed(message.Term, core.Term);
 
     private void OnRemoved(Message message)
     {

@@ -53,7 +53,7 @@ internal sealed class RaftCore
     public Configuration Configuration => Configurations.Effective;
 
     /// <inheritdoc cref="IRecoveryGate.HistoryId"/>
-    public ulong HistoryId => Options.RecoveryGate?.HistoryId ?? 0;
+    public ulong HistoryId => Options.RecoveryGate.HistoryId;
 
     public ulong Term { get; private set; }
 
@@ -105,15 +105,8 @@ internal sealed class RaftCore
     /// <summary>Whether this incarnation is a voter of the effective configuration.</summary>
     public bool IsAcceptedVoter => Configuration.IsVoter(Node) && Configuration.Accepts(Node, Incarnation);
 
-    /// <summary>
-    /// Whether this log lacks a forced election that the term reveals. Its configuration may name voters that have lost their votes by
-    /// that election. So the replica can lead only after a recovery, which asks all nodes.
-    /// </summary>
-    public bool HasMissedForcedElection => ForcedTerms.IsMissed(Term, Log.Last.Term);
-
     public bool CanCampaign =>
-        !_isRemoved
-        && (Search.MayBootstrapNow || (IsAcceptedVoter && !HasMissedForcedElection && !Configurations.HasCommittedPending(Log.Commit)));
+        !_isRemoved && (Search.MayBootstrapNow || (IsAcceptedVoter && !Configurations.HasCommittedPending(Log.Commit)));
 
     /// <summary>
     /// Whether a leader was heard so recently that this replica grants no vote. This keeps a replica that returns from a partition

@@ -36,14 +36,13 @@ internal sealed record RaftOptions
     public ulong BootstrapClusterId { get; init; }
 
     /// <summary>
-    /// Returns the time of a recovery that was won with the votes of the given nodes, in microseconds since 1970. It is stored in
-    /// the first entry, and the state machine raises the revision by it. 0: a node runs a version that cannot read such an entry.
-    /// Null: the time is never stored.
+    /// Returns the time of a recovery, in microseconds since 1970. It is stored in the first entry, and the state machine raises the
+    /// revision by it.
     /// </summary>
-    public Func<IReadOnlyCollection<int>, ulong>? TimeOfRecovery { get; init; }
+    public Func<ulong> TimeOfRecovery { get; init; } = static () => 0;
 
-    /// <summary>Null: a recovery needs no permission.</summary>
-    internal IRecoveryGate? RecoveryGate { get; init; }
+    /// <summary>Permits the recoveries of the group.</summary>
+    public required IRecoveryGate RecoveryGate { get; init; }
 
     /// <summary>The group, for <see cref="RecoveryGate"/>.</summary>
     internal uint Group { get; init; }

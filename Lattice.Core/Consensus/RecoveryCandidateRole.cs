@@ -88,21 +88,13 @@ internal sealed class RecoveryCandidateRole(RaftCore core, IReadOnlyCollection<i
             incarnations = recovered.IsMember(node) ? incarnations.SetItem(node, incarnation) : incarnations;
         }
 
-        ulong recoveredAtUs = Core.Options.TimeOfRecovery?.Invoke(participants) ?? 0;
-        if (forced && Core.HistoryId == 0)
-        {
-            // Only the winner enters such a term. A loser would make others believe that they have missed a forced election.
-            Core.EnterTerm(ForcedTerms.Next(Core.Term, recoveredAtUs));
-            Core.VoteFor(Core.Node);
-        }
-
         Core.BecomeLeader(
             recovered with
             {
                 Incarnations = incarnations.SetItem(Core.Node, Core.Incarnation),
             },
             alone: participants.Count == 0,
-            recoveredAtUs
+            Core.Options.TimeOfRecovery()
         );
     }
 

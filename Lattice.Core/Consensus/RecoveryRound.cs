@@ -71,11 +71,7 @@ internal sealed class RecoveryRound(RaftCore core)
     public void OnLeaderlessTimeout()
     {
         // If the voters are intact, an election suffices. Otherwise even a learner may have the most advanced log.
-        bool needed =
-            core.PassiveKind == RaftRole.Recovering
-            || core.HasMissedForcedElection
-            || IsRecent(core.UnknownIncarnationTick)
-            || IsRecent(_soughtTick);
+        bool needed = core.PassiveKind == RaftRole.Recovering || IsRecent(core.UnknownIncarnationTick) || IsRecent(_soughtTick);
         if (_forced || (needed && core.Configurations.Latest.IsMember(core.Node)))
         {
             Ask();
@@ -266,13 +262,8 @@ internal sealed class RecoveryRound(RaftCore core)
     /// <summary>Answers from an earlier history do not count: their senders may have received entries since.</summary>
     private bool IsPermitted()
     {
-        if (core.HistoryId == 0)
-        {
-            return true;
-        }
-
         var request = new RecoveryRequest(new Member(core.Node, core.Incarnation), core.Log.Last, core.Configurations.Latest, Answers);
-        return _askedInHistory == core.HistoryId && core.Options.RecoveryGate!.Permits(core.Options.Group, request);
+        return _askedInHistory == core.HistoryId && core.Options.RecoveryGate.Permits(core.Options.Group, request);
     }
 
     private void Campaign()

@@ -26,6 +26,7 @@ public enum RaiseOutcome
 /// Raises the cluster's feature level, in the loop of the system group's leader. Every frame contains the levels that its sender
 /// supports. Once all members support a higher level, the leader records this with the time. The level is raised when an operator
 /// requests it, or after <see cref="NodeCoreOptions.FinalizeAfter"/>. Until then, every node can be downgraded.
+/// A level below those of this binary is raised at once.
 /// </summary>
 internal sealed class FeatureLevelController(NodeCoreOptions options, TimeProvider time)
 {
@@ -45,30 +46,25 @@ internal sealed class FeatureLevelController(NodeCoreOptions options, TimeProvid
         }
     }
 
-    /// <summary>Whether all of these nodes support a level. False if a node has never sent a frame.</summary>
-    public bool AllKnow(IEnumerable<int> nodes, int level) =>
-        options.Levels.Newest >= level && nodes.All(node => _heard.TryGetValue(node, out LevelRange levels) && levels.Newest >= level);
-
     /// <summary>The system group was recovered: the cluster was restored from a backup, or has lost a part of its log.</summary>
     public void Recovered() => Volatile.Write(ref _recoveredAtMs, time.GetUtcNow().ToUnixTimeMilliseconds());
 
     /// <summary>Called in the system group's loop.</summary>
     public void Tick(ReplicaLoop system, ClusterLevel now)
     {
-        // A new cluster rejects splits and watches until it has a level.
-        if (++_ticks < TicksBetweenLooks && now.Level != 0)
+        // The first history waits for the level.
+        if (++_ticks < TicksBetweenLooks && now.Level >= options.Levels.Oldest)
         {
             return;
         }
 
         _ticks = 0;
-        if (!IsLed(system) || _inFlight || Reach(system.Raft) is not { } reach)
+        if (!IsLed(system) || _inFlight)
         {
-            // A short absence of a member, such as a restart, does not reset the waiting time.
             return;
         }
 
-        ClusterLevel due = Due(now, reach);
+        ClusterLevel due = Due(now, Reach(system.Raft));
         if (due != now)
         {
             Write(system, now, due, static _ => { });
@@ -98,20 +94,26 @@ internal sealed class FeatureLevelController(NodeCoreOptions options, TimeProvid
         }
     }
 
-    /// <summary>The record to write if all members support levels up to <paramref name="reach"/>.</summary>
-    internal ClusterLevel Due(ClusterLevel now, int reach)
+    /// <summary>The record to write.</summary>
+    /// <param name="highest">The highest level that all members support; null: a member is unreachable.</param>
+    internal ClusterLevel Due(ClusterLevel now, int? highest)
     {
+        if (options.Levels.IsAbove(now.Level))
+        {
+            // The leader works at this level already. So do its voters, or it would not have heard them.
+            return new ClusterLevel { Level = options.Levels.Oldest };
+        }
+
+        if (highest is not { } reach)
+        {
+            // A short absence of a member, such as a restart, does not reset the waiting time.
+            return now;
+        }
+
         if (now.Level == 0)
         {
             // A new cluster has no older version to return to.
             return new ClusterLevel { Level = reach };
-        }
-
-        long recoveredAtMs = Volatile.Read(ref _recoveredAtMs);
-        if (recoveredAtMs != 0 && now.Level < FeatureLevels.UniqueRevisions && reach >= FeatureLevels.UniqueRevisions)
-        {
-            // Versions that know only the first level cannot read the entry of the recovery.
-            return new ClusterLevel { Level = FeatureLevels.UniqueRevisions };
         }
 
         if (reach <= now.Level)
@@ -120,6 +122,7 @@ internal sealed class FeatureLevelController(NodeCoreOptions options, TimeProvid
             return now with { Next = 0, NextSinceMs = 0 };
         }
 
+        long recoveredAtMs = Volatile.Read(ref _recoveredAtMs);
         long ms = time.GetUtcNow().ToUnixTimeMilliseconds();
         if (now.Next != reach || now.NextSinceMs > ms || (now.NextSinceMs < recoveredAtMs && recoveredAtMs <= ms))
         {

@@ -11,6 +11,7 @@ using Lattice.Core.State;
 using Lattice.Core.Storage;
 using Lattice.Core.Threading;
 using Lattice.Core.Tracing;
+using Lattice.Core.Upgrade;
 using Lattice.Core.Verification;
 
 namespace Lattice.Core.Groups;
@@ -69,8 +70,8 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
         History = new NodeHistory(LoadHistory(devices), _identity, devices, options.DataDirectory, () => _replicas!.All);
         PeerHistories = new PeerHistories(History, options, devices);
         _histories = new HistoryController(History, PeerHistories, _records, options, devices);
-        _historyRecord = new HistoryRecorder(History, devices.Random);
-        _factory = new ReplicaFactory(options, devices, startup, _identity, _records, wal, _engine, Trace, _levels, _wallClock, _histories);
+        _historyRecord = new HistoryRecorder(History);
+        _factory = new ReplicaFactory(options, devices, startup, _identity, _records, wal, _engine, Trace, _wallClock, _histories);
         _replicas = new ReplicaSet(this, _factory, _identity, wal, _engine);
         _writer = devices.Writer ?? new LeaderWriter();
         _moves = new SlotMoves(devices.Writer, _scheduler, _tickSignal);
@@ -83,8 +84,8 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
         _heartbeats = new NodeHeartbeats(this, options, _transport, devices.Time);
         _flushWaiters = new FlushWaiters(wal);
         _level = Math.Max(Identity.Level, options.Levels.Oldest);
-        _transport.UseLevel(_level);
         _transport.UseCluster(Identity.ClusterId);
+        OlderPeers = new OlderPeers(options.Levels);
         Stall = new LogStall(wal, options.Replica);
         Strangers = new Strangers(options, _transport, devices.Time, node =>
             Find(0)?.Status.Configuration.Incarnations.GetValueOrDefault(node) ?? 0
@@ -108,6 +109,8 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
     public LogStall Stall { get; }
 
     public Strangers Strangers { get; }
+
+    public OlderPeers OlderPeers { get; }
 
     public NodeHistory History { get; }
 
@@ -238,7 +241,11 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
         {
             ulong lamport = FrameCodec.Open(frame, out ReadOnlyMemory<byte> messages);
             (ulong cluster, ulong history) = MessageCodec.OriginOf(messages.Span);
-            if (Strangers.IsForeign(sender, cluster, Identity.ClusterId))
+            LevelRange levels = FrameCodec.LevelsOf(frame.Span);
+            if (
+                Strangers.IsForeign(sender, cluster, Identity.ClusterId)
+                || OlderPeers.IsOlder(sender, levels, hasHistory: history != 0, _records.Level.Level)
+            )
             {
                 return;
             }
@@ -247,7 +254,7 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
             bool isAdmitted = PeerHistories.Admits(sender, history);
             if (isAdmitted)
             {
-                _levels.Heard(sender, FrameCodec.LevelsOf(frame.Span));
+                _levels.Heard(sender, levels);
                 _wallClock.Heard(sender, FrameCodec.WallClockOf(frame.Span));
             }
 
@@ -398,7 +405,7 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
     {
         SystemCatalog? catalog = _records.Read(state);
         _historyRecord.Read(state);
-        if (_records.Level.Level > 0)
+        if (_records.Level.Level > 0 || Identity.Level > 0)
         {
             UseLevel(_records.Level.Level);
         }
@@ -460,7 +467,6 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
         if (_identity.RaiseLevel(level) is { } reached)
         {
             _level = reached;
-            _transport.UseLevel(reached);
         }
     }
 
@@ -468,7 +474,13 @@ internal sealed class NodeCore : IReplicaContext, IDisposable
     private void KeepLevel(ReplicaLoop system)
     {
         _levels.Tick(system, _records.Level);
-        _historyRecord.Tick(system, _level);
+
+        // Peers take a history as proof that the cluster has reached that level.
+        if (History.Own is not null || _records.Level.Level >= FeatureLevels.Oldest)
+        {
+            _historyRecord.Tick(system, Catalog.ClusterId);
+        }
+
         if (_records.Level.Level > Identity.Level)
         {
             UseLevel(_records.Level.Level);

@@ -7,7 +7,6 @@ using Lattice.Core.Startup;
 using Lattice.Core.State;
 using Lattice.Core.Storage;
 using Lattice.Core.Tracing;
-using Lattice.Core.Upgrade;
 
 namespace Lattice.Core.Groups;
 
@@ -21,7 +20,6 @@ internal sealed class ReplicaFactory(
     WriteAheadLog log,
     BufferedStateEngine engine,
     CausalTrace trace,
-    FeatureLevelController levels,
     ClusterWallClock wallClock,
     IRecoveryGate recoveries
 )
@@ -92,16 +90,15 @@ internal sealed class ReplicaFactory(
         ulong incarnation = identity.Identity.IncarnationIn(group);
         GroupLog groupLog = log.Group(group);
         LogRecoveryRules.Reconcile(group, options.DataDirectory, groupLog, state);
-        RaftOptions raftOptions = options.Replica.Raft(options.Node, incarnation, new Random(devices.Random.Next())) with
+        RaftOptions raftOptions = options.Replica.Raft(options.Node, incarnation, new Random(devices.Random.Next()), recoveries) with
         {
             Peers = options.Peers,
             Group = group,
-            RecoveryGate = recoveries,
             ElectionBackoffTicks = () => group == 0 ? 0 : context.ElectionBackoffTicks,
             ClusterNodes = () => cluster.Catalog.NodesOf(group).IsEmpty ? null : cluster.Members.Incarnations.Keys,
             BootstrapPeers = group == 0 && startup.MayBootstrap ? options.Peers : [],
             BootstrapClusterId = (ulong)devices.Random.NextInt64(1, long.MaxValue),
-            TimeOfRecovery = voters => TimeOfRecovery(voters, context.Level),
+            TimeOfRecovery = () => wallClock.NowUs,
         };
         var raft = new RaftNode(raftOptions, groupLog, groupLog.HardState, state.Configuration, state.Applied.Index);
         var components = new ReplicaComponents(
@@ -119,10 +116,4 @@ internal sealed class ReplicaFactory(
         );
         return new Replica(components, options.Replica, devices.Time, devices.Transport, context);
     }
-
-    /// <summary>
-    /// A recovered cluster need not have reached the level at which this is written: it is enough that all voters can read it.
-    /// </summary>
-    private ulong TimeOfRecovery(IReadOnlyCollection<int> voters, int level) =>
-        level < FeatureLevels.UniqueRevisions && !levels.AllKnow(voters, FeatureLevels.UniqueRevisions) ? 0 : wallClock.NowUs;
 }

@@ -25,7 +25,7 @@ internal sealed class Strangers(NodeCoreOptions options, IReplicaTransport trans
     public IReadOnlyDictionary<int, ulong> All =>
         _peers.Where(peer => peer.Value.Incarnation == incarnationOf(peer.Key)).ToDictionary(peer => peer.Key, peer => peer.Value.Cluster);
 
-    /// <summary>Whether a frame has to be dropped. Ids are 0 for a node without a cluster, and for earlier versions.</summary>
+    /// <summary>Whether a frame has to be dropped. Ids are 0 for a node without a cluster.</summary>
     public bool IsForeign(int sender, ulong cluster, ulong own)
     {
         if (cluster == own || cluster == 0 || own == 0)

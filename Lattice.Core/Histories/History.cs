@@ -9,7 +9,7 @@ namespace Lattice.Core.Histories;
 /// <summary>
 /// Which history of its cluster some data belongs to (<c>docs/internals/invariants.md</c>). Each recovery begins one. Immutable.
 /// </summary>
-/// <param name="Id">Random. It is even for the first history of a cluster, and odd for one that a recovery has begun.</param>
+/// <param name="Id">It is even for the first history of a cluster, and random and odd for one that a recovery has begun.</param>
 /// <param name="Branches">The recoveries that have led to it, the oldest first.</param>
 /// <param name="Replaced">Further histories that it has ended: those that a restore has overwritten, and very old ancestors.</param>
 public sealed record History(ulong Id, Branch[] Branches, ulong[] Replaced)
@@ -29,7 +29,11 @@ public sealed record History(ulong Id, Branch[] Branches, ulong[] Replaced)
     [JsonIgnore]
     public IEnumerable<ulong> Ended => Replaced.Concat(Branches.Select(branch => branch.Parent));
 
-    internal static History CreateFirst(Random random) => new(2 * (ulong)random.NextInt64(1, long.MaxValue), [], []);
+    /// <summary>
+    /// Returns the first history of a cluster. Nodes whose data has none yet derive the same one, also if they cannot reach each other. So
+    /// a recovery of such data ends the history of the absent nodes.
+    /// </summary>
+    internal static History FirstOf(ulong cluster) => new(2 * cluster, [], []);
 
     internal static ulong NewBranchId(Random random) => (2 * (ulong)random.NextInt64()) + 1;
 

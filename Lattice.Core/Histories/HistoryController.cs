@@ -130,7 +130,8 @@ internal sealed class HistoryController(
         {
             _survey = null;
             HistoryReport report = own.Report();
-            if (report.Successor is null && finished.Conclude(report, (ulong)devices.Time.GetUtcNow().ToUnixTimeMilliseconds()) is { } next)
+            ulong nowMs = (ulong)devices.Time.GetUtcNow().ToUnixTimeMilliseconds();
+            if (report.Successor is null && finished.Conclude(report, nowMs) is { } next)
             {
                 own.Meet(next);
             }

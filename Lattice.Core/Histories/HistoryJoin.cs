@@ -85,7 +85,7 @@ internal sealed class HistoryJoin(NodeIdentity node, HistoryFile known, WriteAhe
             return false;
         }
 
-        return group == SystemCatalog.Group ? OperatorRecords.AreIn(entry.Data.Span) : EntryPayload.Decode(entry.Data).Batches.Count > 0;
+        return EntryPayload.Decode(entry.Data).Batches.Any(batch => group != SystemCatalog.Group || OperatorRecords.AreIn(batch.Span));
     }
 
     private AbandonedHistoryException DescribeTakeover()

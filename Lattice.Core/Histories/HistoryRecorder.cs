@@ -3,12 +3,11 @@ using Lattice.Core.Catalog;
 using Lattice.Core.Consensus;
 using Lattice.Core.Replication;
 using Lattice.Core.State;
-using Lattice.Core.Upgrade;
 
 namespace Lattice.Core.Histories;
 
 /// <summary>Keeps the history in a record of the system group, and gives a cluster its first one. Runs in that group's loop.</summary>
-internal sealed class HistoryRecorder(NodeHistory own, Random random)
+internal sealed class HistoryRecorder(NodeHistory own)
 {
     private static readonly byte[] Key = Encoding.UTF8.GetBytes(History.Key);
 
@@ -30,13 +29,13 @@ internal sealed class HistoryRecorder(NodeHistory own, Random random)
         }
     }
 
-    public void Tick(ReplicaLoop system, int level)
+    public void Tick(ReplicaLoop system, ulong cluster)
     {
-        bool isDue = own.Own is null ? level >= FeatureLevels.Histories : !IsRecorded;
+        bool isDue = own.Own is null || !IsRecorded;
         if (isDue && !_inFlight && system.Raft.Role == RaftRole.Leader)
         {
             _inFlight = true;
-            byte[] value = (own.Own ?? History.CreateFirst(random)).Encode();
+            byte[] value = (own.Own ?? History.FirstOf(cluster)).Encode();
             system.Write(SystemRecordBatch.Write(Key, value, SystemRecordBatch.IsUnchanged(Key, _revision)), _ => _inFlight = false);
         }
     }

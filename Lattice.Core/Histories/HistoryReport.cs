@@ -69,8 +69,11 @@ public sealed record HistoryReport(
 
     internal byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, HistoryJson.Default.HistoryReport);
 
-    /// <summary>A voter without a history may be of a cluster that was restored later, from a backup of an earlier level.</summary>
-    public bool IsEndedBy(History other) => Own is null ? !HasVote : other.Ends(Id);
+    /// <summary>
+    /// Data without a history belongs to the first one of its cluster. If it has no vote, it is a backup, and any history ends it.
+    /// </summary>
+    public bool IsEndedBy(History other, ulong cluster) =>
+        Own is null ? !HasVote || other.Ends(History.FirstOf(cluster).Id) : other.Ends(Id);
 
     internal ReportedLog? LogOf(uint group) => Array.Find(Logs, log => log.Group == group);
 }

@@ -39,10 +39,14 @@ internal sealed class HistorySurvey(ulong id, int[] asked)
 
         HistoryReport newest = _answers.Values.MaxBy(node => Rank(node.LogOf(SystemCatalog.Group)))!;
         HistoryReport[] participants = [.. _answers.Values.Where(node => needed.Contains(node.Sender.Node) || !IsRemoved(node, newest))];
-        Branch branch = BranchOf(participants, own, newest, nowMs);
-        Branch? present = own.Own!.Branches.LastOrDefault();
+
+        // Data of an earlier feature level may have no history yet.
+        ulong cluster = Waiting.Values.First().Configuration.ClusterId;
+        History parent = own.Own ?? participants.Select(node => node.Own).OfType<History>().FirstOrDefault(History.FirstOf(cluster));
+        Branch branch = BranchOf(parent, participants, own, newest, nowMs);
+        Branch? present = parent.Branches.LastOrDefault();
         return Waiting.Keys.Any(group => branch.PointOf(group) is not null && !IsSameFor(group, branch, present))
-            ? own.Own.Continue(branch, participants.SelectMany(node => node.Replaced))
+            ? parent.Continue(branch, participants.SelectMany(node => node.Replaced))
             : null;
     }
 
@@ -57,7 +61,7 @@ internal sealed class HistorySurvey(ulong id, int[] asked)
         && point.Last == next.PointOf(group)!.Last
         && point.Replicas.SequenceEqual(next.PointOf(group)!.Replicas);
 
-    private Branch BranchOf(HistoryReport[] participants, HistoryReport own, HistoryReport newest, ulong nowMs)
+    private Branch BranchOf(History parent, HistoryReport[] participants, HistoryReport own, HistoryReport newest, ulong nowMs)
     {
         ILookup<uint, (int Node, ReportedLog Log)> groups = participants
             .SelectMany(node => node.Logs.Select(log => (node.Sender.Node, Log: log)))
@@ -65,7 +69,7 @@ internal sealed class HistorySurvey(ulong id, int[] asked)
         uint[] unbroken = [.. groups.Where(group => group.Any(replica => replica.Log.HasLeader)).Select(group => group.Key)];
         return new Branch(
             id,
-            own.Id,
+            parent.Id,
             nowMs,
             IsRestore: !Array.Exists(participants, node => node.HasVote),
             [.. participants.Select(node => node.Sender)],

@@ -3,7 +3,7 @@ namespace Lattice.Core.Histories;
 /// <summary>The history of a node's data. Thread-safe.</summary>
 public interface INodeHistory
 {
-    /// <summary>Null below the feature level of histories, and until an empty node has heard of one.</summary>
+    /// <summary>Null until the node has applied the record of the cluster's first history, or has met another one.</summary>
     History? Own { get; }
 
     /// <summary>Whether the node has met a later history. From then on, its replicas take no input.</summary>

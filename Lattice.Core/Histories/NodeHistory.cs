@@ -89,7 +89,7 @@ internal sealed class NodeHistory(
                 return;
             }
 
-            bool endsOwn = Report().IsEndedBy(other);
+            bool endsOwn = Report().IsEndedBy(other, identity.Identity.ClusterId);
             if (HasTakenPartIn(other) || (IsEmpty && (isServed || endsOwn)))
             {
                 _offered = other;

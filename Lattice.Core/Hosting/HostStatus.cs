@@ -56,6 +56,9 @@ public sealed record HostStatus
     /// <summary>Peers that have the data of another cluster.</summary>
     public IReadOnlyList<int> Strangers { get; init; } = [];
 
+    /// <summary>For each peer that works at an older feature level than this node can, what an operator has to do.</summary>
+    public IReadOnlyList<string> OlderPeers { get; init; } = [];
+
     /// <summary>Nodes with data of an abandoned history: this one, or followers of the groups that it leads.</summary>
     public IReadOnlyList<int> NodesWithOtherHistory { get; init; } = [];
 

@@ -14,7 +14,9 @@ using Lattice.Core.Startup;
 using Lattice.Core.Storage;
 using Lattice.Core.Telemetry;
 using Lattice.Core.Tracing;
+using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.Hosting;
 
@@ -312,6 +314,7 @@ public sealed class ReplicaHost : IAsyncDisposable
             DroppedFrames = Core.DroppedFrames,
             DiskFull = Core.DiskFull,
             LogStall = Core.Stall.Duration,
+            OlderPeers = Array.ConvertAll(Core.OlderPeers.All, OlderPeers.Describe),
             Strangers = [.. Core.Strangers.All.Keys.Order()],
             Volume = Core.Space.Latest,
         };

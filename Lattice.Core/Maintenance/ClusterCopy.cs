@@ -1,10 +1,8 @@
 using System.IO.Hashing;
 using System.Text;
+using Lattice.Core.Commands;
 
 namespace Lattice.Core.Maintenance;
-
-/// <summary>Selects records by their keys and values.</summary>
-public delegate bool RecordFilter(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value);
 
 /// <summary>A cluster of its own that is restored from the snapshot of another one.</summary>
 /// <param name="Name">Name of the copy.</param>

@@ -1,14 +1,17 @@
 using Lattice.Core.Groups;
+using Lattice.Core.Upgrade;
 using Microsoft.Extensions.Logging;
 
 namespace Lattice.Core.Monitoring;
 
 /// <summary>
-/// Logs once when the log stalls or recovers, for each peer of another cluster, and for each history. Used by the tick thread.
+/// Logs once when the log stalls or recovers, for each peer of another cluster or an older level, and for each history.
+/// Used by the tick thread.
 /// </summary>
 internal sealed partial class NodeConditionLog(NodeCore core, string directory, ILogger logger)
 {
     private readonly HashSet<int> _strangers = [];
+    private readonly HashSet<int> _olderPeers = [];
     private bool _wasStalled;
     private ulong _history;
 
@@ -33,6 +36,14 @@ internal sealed partial class NodeConditionLog(NodeCore core, string directory, 
             LogHistory(history.Id);
         }
 
+        if (core.OlderPeers.Any)
+        {
+            foreach (int node in core.OlderPeers.All.Where(_olderPeers.Add))
+            {
+                LogOlderPeer(OlderPeers.Describe(node));
+            }
+        }
+
         if (core.Strangers.Any || _strangers.Count > 0)
         {
             IReadOnlyDictionary<int, ulong> strangers = core.Strangers.All;
@@ -50,6 +61,9 @@ internal sealed partial class NodeConditionLog(NodeCore core, string directory, 
             + "Nodes with working disks take over this node's groups. Check the disk and its file system"
     )]
     private partial void LogStalled(string directory, double seconds);
+
+    [LoggerMessage(Level = LogLevel.Error, Message = "{Problem}")]
+    private partial void LogOlderPeer(string problem);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "The node's data belongs to the history {History:x16}")]
     private partial void LogHistory(ulong history);

@@ -5,6 +5,7 @@ using Lattice.Core.Storage;
 using Lattice.Core.Wire;
 using Lattice.Grains.Requests;
 using Lattice.Protocol;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.Replay;
 

@@ -1,12 +1,12 @@
 using System.Text;
 using Lattice.Core.Catalog;
+using Lattice.Core.Commands;
 using Lattice.Core.Histories;
 using Lattice.Core.Sharding;
 using Lattice.Core.Snapshots;
 using Lattice.Core.Startup;
 using Lattice.Core.State;
 using Lattice.Core.Storage;
-using Lattice.Protocol.Applications;
 
 namespace Lattice.Core.Replay;
 
@@ -24,18 +24,21 @@ public sealed class FollowedState : IDisposable
     private FollowedState(ScratchState scratch, ClusterReplay replay)
     {
         (_scratch, _replay) = (scratch, replay);
-        _replay.Committing = NoteMemberships;
+        _replay.Committing = NoteWrites;
         Publish();
     }
 
-    /// <summary>Gets the key of each new membership table of an application, before the engine has it.</summary>
-    public Action<byte[]>? MembershipAdded { get; set; }
+    /// <summary>Gets the key and the value of each written record, before the engine has it.</summary>
+    public Action<ReadOnlySpan<byte>, ReadOnlySpan<byte>>? Writing { get; set; }
 
     /// <summary>The access tokens of the primary. Any thread.</summary>
     public SystemValue Tokens => _tokens.Current;
 
     /// <summary>The protections that the primary requires. Any thread.</summary>
     public SystemValue Protections => _protections.Current;
+
+    /// <summary>The feature level of the primary.</summary>
+    public int Level => SystemRecord.Read(States.First(), ClusterLevel.Key, static value => ClusterLevel.Decode(value))?.Level ?? 0;
 
     /// <summary>Null below the feature level of histories.</summary>
     public History? RecordedHistory => SystemRecord.Read(States.First(), History.Key, static value => History.Decode(value));
@@ -102,8 +105,8 @@ public sealed class FollowedState : IDisposable
         bool HasReachedPause() => States.All(state => state.SystemRecords.PausedHistory == history);
     }
 
-    /// <summary>Reads all keys, and returns those that applications may have their membership tables under.</summary>
-    public List<byte[]> FindMemberships(CancellationToken cancellation)
+    /// <summary>Reads all keys of the data groups, and returns those of the records that pass both tests.</summary>
+    public List<byte[]> FindKeys(Func<ReadOnlySpan<byte>, bool> mayMatch, RecordFilter matches, CancellationToken cancellation)
     {
         var keys = new List<byte[]>();
         foreach (StateMachine state in States.Skip(1))
@@ -114,7 +117,7 @@ public sealed class FollowedState : IDisposable
             {
                 cancellation.ThrowIfCancellationRequested();
                 ReadOnlySpan<byte> key = cursor.Key[StateKeys.PrefixSize..];
-                if (MayBeMembership(key) && ProviderRecords.KindOf(key, state.Get(key)) == RecordKind.Membership)
+                if (mayMatch(key) && matches(key, state.Get(key)))
                 {
                     keys.Add(key.ToArray());
                 }
@@ -146,22 +149,14 @@ public sealed class FollowedState : IDisposable
     private static byte[] LayoutOf(StateMachine state) =>
         state.Records.Read(state.Group == SystemCatalog.Group ? Encoding.UTF8.GetBytes(SystemCatalog.Key) : []).Value.ToArray();
 
-    // Every key passes here, so the cheap test comes first.
-    private static bool MayBeMembership(ReadOnlySpan<byte> key) =>
-        key.IndexOf("/members/"u8) >= 0 && ProviderRecords.IsKeyOfMembership(key);
-
-    private void NoteMemberships(IReadOnlyList<Effect> effects)
+    private void NoteWrites(IReadOnlyList<Effect> effects)
     {
         for (int i = 0; i < effects.Count; i++)
         {
             Effect effect = effects[i];
-            if (
-                effect.After.Exists
-                && MayBeMembership(effect.Key.Span)
-                && ProviderRecords.KindOf(effect.Key.Span, effect.After.ValueSpan) == RecordKind.Membership
-            )
+            if (effect.After.Exists)
             {
-                MembershipAdded?.Invoke(effect.Key.ToArray());
+                Writing?.Invoke(effect.Key.Span, effect.After.ValueSpan);
             }
         }
     }

@@ -7,6 +7,7 @@ using Lattice.Core.Snapshots;
 using Lattice.Core.State;
 using Lattice.Core.Wire;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.Replay;
 

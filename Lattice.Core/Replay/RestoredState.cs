@@ -6,6 +6,7 @@ using Lattice.Core.State;
 using Lattice.Core.Storage;
 using Lattice.Core.Verification;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.Replay;
 

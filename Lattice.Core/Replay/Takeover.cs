@@ -10,7 +10,6 @@ using Lattice.Core.Startup;
 using Lattice.Core.State;
 using Lattice.Core.Wire;
 using Lattice.Grains.Requests;
-using Lattice.Protocol.Applications;
 
 namespace Lattice.Core.Replay;
 
@@ -25,11 +24,12 @@ public sealed class Takeover(History history, IReadOnlyList<int> nodes)
 {
     private Branch Promotion => history.Branches[^1];
 
-    /// <param name="memberships">The keys that may have membership tables whose silos count as lost.</param>
-    public void Apply(FollowedState followed, IReadOnlyList<byte[]> memberships)
+    /// <param name="keys">The records of the data groups that may name lost machines.</param>
+    /// <param name="rewrite">Returns the new value of such a record; null to keep it.</param>
+    public void Apply(FollowedState followed, IReadOnlyList<byte[]> keys, Func<ReadOnlySpan<byte>, byte[]?> rewrite)
     {
         StateMachine system = followed.States.First();
-        int level = SystemRecord.Read(system, ClusterLevel.Key, static value => ClusterLevel.Decode(value))!.Level;
+        int level = followed.Level;
         byte[] members = ConfigurationCodec.Encode(MembersAfter(system.Configuration), true, recoveredAtUs: Promotion.BeganMs * 1000);
         foreach (StateMachine state in followed.States)
         {
@@ -41,7 +41,7 @@ public sealed class Takeover(History history, IReadOnlyList<int> nodes)
 
             if (state.Applied.Index == index + 1)
             {
-                IEnumerable<Command> changes = state == system ? ForgetNodes(system) : DeclareSilosDead(state, memberships);
+                IEnumerable<Command> changes = state == system ? ForgetNodes(system) : Rewrite(state, keys, rewrite);
                 ReadOnlyMemory<byte>[] batches = [.. changes.Select(command => WriteBatch.Encode([command]))];
                 state.Apply([new Entry(index + 2, term + 1, EntryKind.Command, EntryPayload.Encode(state.ClockMs, batches, level))]);
             }
@@ -72,10 +72,13 @@ public sealed class Takeover(History history, IReadOnlyList<int> nodes)
         }.Save(disk, options.DataDirectory);
     }
 
-    private static IEnumerable<Command> DeclareSilosDead(StateMachine state, IReadOnlyList<byte[]> memberships) =>
-        from key in memberships.OrderBy(Convert.ToHexString, StringComparer.Ordinal)
-        where ProviderRecords.KindOf(key, state.Get(key)) == RecordKind.Membership
-        let changed = LostSilos.DeclareDead(state.Get(key))
+    private static IEnumerable<Command> Rewrite(
+        StateMachine state,
+        IReadOnlyList<byte[]> keys,
+        Func<ReadOnlySpan<byte>, byte[]?> rewrite
+    ) =>
+        from key in keys.OrderBy(Convert.ToHexString, StringComparer.Ordinal)
+        let changed = rewrite(state.Get(key))
         where changed is not null
         select SystemRecordBatch.Change(key, changed);
 

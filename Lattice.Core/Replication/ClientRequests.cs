@@ -3,7 +3,6 @@ using Lattice.Core.Consensus;
 using Lattice.Core.State;
 using Lattice.Core.Telemetry;
 using Lattice.Core.Tracing;
-using Lattice.Core.Upgrade;
 using Lattice.Core.Verification;
 using Lattice.Core.Wire;
 
@@ -248,7 +247,7 @@ internal sealed class ClientRequests
             _watches.Tick(_raft.Leader);
         }
 
-        _retention.Tick(applier.MayServe && _raft.Role == RaftRole.Leader && !IsStopped && _context.Level >= FeatureLevels.SystemRecords);
+        _retention.Tick(applier.MayServe && _raft.Role == RaftRole.Leader && !IsStopped);
         _counters.Watched(_watches.Watchers, _state.SystemRecords.History.Bytes);
     }
 

@@ -7,7 +7,7 @@ namespace Lattice.Core.Replication;
 /// <summary>
 /// Header of a frame between nodes: checksum, version, sender, Lamport timestamp and supported feature levels. The messages
 /// follow in the format of <see cref="MessageCodec"/>. The checksum is end-to-end, from memory to memory, while transport
-/// checksums do not cover copies between buffers. From feature level 2 on, the sender's wall clock time follows the messages
+/// checksums do not cover copies between buffers. The sender's wall clock time follows the messages
 /// (<see cref="ClusterWallClock"/>).
 /// </summary>
 public static class FrameCodec
@@ -21,6 +21,7 @@ public static class FrameCodec
     /// <summary>Size of the header.</summary>
     internal const int HeaderBytes = ChecksumBytes + 1 + 4 + 8 + 2 + 2;
 
+    // An empty node of version 0.6.0 sends this until it has applied the cluster's level.
     private const byte VersionWithoutCalendar = 2;
     private const int ChecksumBytes = 8;
     private const int VersionAt = ChecksumBytes;
@@ -30,11 +31,10 @@ public static class FrameCodec
     private const int NewestAt = OldestAt + 2;
 
     /// <summary>Writes the header of a frame with complete messages.</summary>
-    /// <param name="frame"><see cref="HeaderBytes"/> unused bytes, then the messages.</param>
-    /// <param name="hasCalendar">Whether the sender's wall clock time follows the messages.</param>
-    internal static void Seal(Span<byte> frame, int from, ulong lamport, LevelRange levels, bool hasCalendar = false)
+    /// <param name="frame"><see cref="HeaderBytes"/> unused bytes, then the messages and the wall clock time.</param>
+    internal static void Seal(Span<byte> frame, int from, ulong lamport, LevelRange levels)
     {
-        frame[VersionAt] = hasCalendar ? Version : VersionWithoutCalendar;
+        frame[VersionAt] = Version;
         BinaryPrimitives.WriteInt32LittleEndian(frame[FromAt..], from);
         BinaryPrimitives.WriteUInt64LittleEndian(frame[LamportAt..], lamport);
         BinaryPrimitives.WriteUInt16LittleEndian(frame[OldestAt..], checked((ushort)levels.Oldest));

@@ -26,8 +26,7 @@ public sealed class FrameWriter
 
     /// <summary>Completes the frame. Its Lamport timestamp covers all previous events of this node.</summary>
     /// <param name="levels">Supported feature levels; null: those of this binary.</param>
-    /// <param name="calendarMs">The node's wall clock time in milliseconds since 1970; 0: omitted, because the cluster's feature
-    /// level does not support it.</param>
+    /// <param name="calendarMs">The node's wall clock time in milliseconds since 1970; 0: unknown.</param>
     /// <param name="clusterId">The node's cluster; 0: it has none yet.</param>
     /// <param name="historyId">The node's history; 0: it has none.</param>
     /// <returns>The frame, valid until <see cref="Clear"/>.</returns>
@@ -45,19 +44,10 @@ public sealed class FrameWriter
             MessageCodec.WriteOrigin(_buffer, clusterId, historyId);
         }
 
-        if (calendarMs != 0)
-        {
-            BinaryPrimitives.WriteUInt64LittleEndian(_buffer.GetSpan(FrameCodec.WallClockBytes), calendarMs);
-            _buffer.Advance(FrameCodec.WallClockBytes);
-        }
+        BinaryPrimitives.WriteUInt64LittleEndian(_buffer.GetSpan(FrameCodec.WallClockBytes), calendarMs);
+        _buffer.Advance(FrameCodec.WallClockBytes);
 
-        FrameCodec.Seal(
-            MemoryMarshal.AsMemory(_buffer.WrittenMemory).Span,
-            node,
-            clock.Tick(),
-            levels ?? FeatureLevels.OfThisBinary,
-            hasCalendar: calendarMs != 0
-        );
+        FrameCodec.Seal(MemoryMarshal.AsMemory(_buffer.WrittenMemory).Span, node, clock.Tick(), levels ?? FeatureLevels.OfThisBinary);
         return _buffer.WrittenMemory;
     }
 

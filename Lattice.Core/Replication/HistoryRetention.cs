@@ -1,6 +1,5 @@
 using Lattice.Core.Commands;
 using Lattice.Core.State;
-using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
 
 namespace Lattice.Core.Replication;
@@ -73,8 +72,7 @@ internal sealed class HistoryRetention(StateMachine state, ReplicaSettings setti
             Store(topics with { Topics = topics.Topics.RemoveAll(topic => topic.Renewed <= unused) });
         }
 
-        bool keepsShares = context.Level >= FeatureLevels.HistoryShares;
-        if (!_isTrimming && history.Trim(RevisionBefore(1), MaxBytes, keepsShares) is { Count: > 0 } deletions)
+        if (!_isTrimming && history.Trim(RevisionBefore(1), MaxBytes) is { Count: > 0 } deletions)
         {
             _isTrimming = true;
             context.WriteToLeader(state.Group, WriteBatch.EncodeInternal(deletions), _ => _isTrimming = false);

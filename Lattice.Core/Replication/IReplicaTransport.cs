@@ -21,9 +21,6 @@ public interface IReplicaTransport
     /// <summary>Sends all queued messages. Called after all replicas have processed a tick. Thread-safe.</summary>
     void FlushAll();
 
-    /// <summary>Uses the frame format of a feature level. Thread-safe.</summary>
-    void UseLevel(int level) { }
-
     /// <summary>Names a cluster in all further frames. Thread-safe.</summary>
     void UseCluster(ulong clusterId) { }
 

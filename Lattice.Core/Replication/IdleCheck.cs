@@ -1,6 +1,5 @@
 using Lattice.Core.Catalog;
 using Lattice.Core.Consensus;
-using Lattice.Core.Upgrade;
 
 namespace Lattice.Core.Replication;
 
@@ -26,7 +25,6 @@ internal sealed class IdleCheck(
     public bool IsIdle() =>
         _raft.CanHibernate
         && components.Group != SystemCatalog.Group
-        && context.Level >= FeatureLevels.Hibernation
         && !context.DiskFull
         && components.State.Applied.Index == _raft.LastIndex
         && requests.IsIdle

@@ -3,6 +3,7 @@ using Lattice.Core.Consensus;
 using Lattice.Core.Wire;
 using Lattice.Grains.Requests;
 using Lattice.Protocol;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.Replication;
 

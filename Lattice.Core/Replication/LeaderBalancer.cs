@@ -21,7 +21,7 @@ internal sealed class LeaderBalancer(uint group, ReplicaSettings settings, IRepl
 
     private int TicksBeforeMove => 6 * settings.ElectionTicks;
 
-    /// <summary>Adds to heartbeat replies whether this node declines leadership. Earlier versions ignore that.</summary>
+    /// <summary>Adds to heartbeat replies whether this node declines leadership.</summary>
     public Message Mark(Message message) =>
         message.Kind == MessageKind.HeartbeatReply && context.DeclinesLeadership ? message with { Reject = true } : message;
 

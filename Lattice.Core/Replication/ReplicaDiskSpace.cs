@@ -3,6 +3,7 @@ using Lattice.Core.Catalog;
 using Lattice.Core.Commands;
 using Lattice.Core.Consensus;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.Replication;
 

@@ -69,9 +69,10 @@ public sealed record ReplicaSettings
     /// <summary>Silence of a peer that wakes a hibernating replica: the shortest election timeout of a quiescent group.</summary>
     internal int HibernationTimeoutTicks => QuiescentTicks - 1 + ElectionTicks;
 
-    internal RaftOptions Raft(int node, ulong incarnation, Random random) =>
+    internal RaftOptions Raft(int node, ulong incarnation, Random random, IRecoveryGate recoveries) =>
         new()
         {
+            RecoveryGate = recoveries,
             Node = node,
             Incarnation = incarnation,
             ElectionTicks = ElectionTicks,

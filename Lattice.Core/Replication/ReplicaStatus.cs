@@ -85,19 +85,6 @@ public sealed record ReplicaStatus
     /// </summary>
     internal DigestSample Sample(int node, ulong incarnation, DigestRing? digests, ulong index)
     {
-        if (ForcedTerms.IsMissed(Term, LastTerm))
-        {
-            // State and members may be those of an abandoned history, so neither may outvote the other replicas.
-            return new DigestSample
-            {
-                Node = node,
-                Incarnation = incarnation,
-                State = Verification,
-                Term = Term,
-                Index = index,
-            };
-        }
-
         UInt128? digest = null;
         if (digests is null)
         {

@@ -1,8 +1,8 @@
 using Lattice.Core.Commands;
 using Lattice.Core.State;
-using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Changes;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.Replication;
 
@@ -55,15 +55,8 @@ internal sealed class WatchQueue(StateMachine state, HistoryRetention retention,
     /// <summary>Adds a query that may read the applied state.</summary>
     public void Add(ReadOnlyMemory<byte> batch, Action<Outcome> completed, int leader)
     {
-        // A running watch shows that the level was raised, even if this node does not know it yet.
         ChangeQuery? query = ChangeQuery.TryDecode(batch);
-        if (query is { From: 0 } && context.Level < FeatureLevels.SystemRecords)
-        {
-            const string Message =
-                "The cluster's feature level has no watches. Upgrade all nodes, then run 'lattice admin finalize-upgrade'.";
-            completed(Refusal(RefusalReason.FeatureLevel, Message, leader));
-        }
-        else if (query is null)
+        if (query is null)
         {
             completed(Refusal(RefusalReason.Malformed, "The query for changes is malformed.", leader));
         }

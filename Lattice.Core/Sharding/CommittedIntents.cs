@@ -3,6 +3,7 @@ using Lattice.Core.Snapshots;
 using Lattice.Core.Storage;
 using Lattice.Grains.Requests;
 using Lattice.Protocol;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.Sharding;
 

@@ -1,6 +1,6 @@
 using Lattice.Core.Snapshots;
 using Lattice.Core.Storage;
-using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.Sharding;
 

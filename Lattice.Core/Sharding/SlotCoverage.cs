@@ -4,6 +4,7 @@ using Lattice.Core.Commands;
 using Lattice.Core.Snapshots;
 using Lattice.Core.State;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.Sharding;
 

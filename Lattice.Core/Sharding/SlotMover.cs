@@ -3,6 +3,7 @@ using Lattice.Core.Commands;
 using Lattice.Core.Replication;
 using Lattice.Core.State;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.Sharding;
 

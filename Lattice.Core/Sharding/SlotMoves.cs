@@ -5,6 +5,7 @@ using Lattice.Core.Replication;
 using Lattice.Core.Startup;
 using Lattice.Core.State;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.Sharding;
 

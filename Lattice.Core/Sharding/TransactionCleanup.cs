@@ -3,6 +3,7 @@ using Lattice.Core.Replication;
 using Lattice.Core.Startup;
 using Lattice.Core.State;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 using Lattice.Protocol.Transactions;
 
 namespace Lattice.Core.Sharding;

@@ -39,7 +39,7 @@ internal sealed class NodeIdentityFile(NodeCoreOptions options, IDisk disk, Node
 
     /// <summary>
     /// Writes down the feature level before the node works at it: an older version that is started here later must notice before it
-    /// changes anything.
+    /// changes anything. A level below those of this binary is raised to the lowest of them.
     /// </summary>
     /// <returns>The level at which the node works; null: the volume is full, so nothing changes yet.</returns>
     /// <exception cref="FeatureLevelException">This binary does not know the level.</exception>
@@ -48,8 +48,8 @@ internal sealed class NodeIdentityFile(NodeCoreOptions options, IDisk disk, Node
         lock (_gate)
         {
             // The state may be that of an earlier applied index than the identity knows of.
-            level = Math.Max(level, _identity.Level);
-            FeatureLevelException.ThrowUnlessIn(options.Node, level, options.Levels);
+            level = Math.Max(level, Math.Max(_identity.Level, options.Levels.Oldest));
+            FeatureLevelException.ThrowIfNewer(options.Node, level, options.Levels);
             if (level > _identity.Level)
             {
                 try

@@ -60,10 +60,7 @@ internal sealed record StartupIdentity(NodeIdentity Identity, bool MayBootstrap)
             );
         }
 
-        if (found.Level > 0)
-        {
-            FeatureLevelException.ThrowUnlessIn(options.Node, found.Level, options.Levels);
-        }
+        FeatureLevelException.ThrowIfNewer(options.Node, found.Level, options.Levels);
 
         ulong? logOf = ReadMarker(disk, logDirectory);
         if (logOf == found.Incarnation && (hasSegments || found.ClusterId == 0))

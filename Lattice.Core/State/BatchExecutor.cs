@@ -12,8 +12,8 @@ internal sealed class BatchExecutor(StateLimits limits, CommandExecutor commands
     private readonly ParsedCommand _command = new();
     private readonly WireWriter _results = commands.Results;
 
-    // Feature level of the current entry. The outcome depends on it, never on the version of the binary.
-    private int _level;
+    // Those of the current entry. The outcome depends on them, never on the version of the binary.
+    private EntryRules _rules;
 
     // Bytes of remembered results in the result of the current batch.
     private long _repeated;
@@ -21,7 +21,7 @@ internal sealed class BatchExecutor(StateLimits limits, CommandExecutor commands
     /// <summary>Executes an entry; returns the results of its batches.</summary>
     public ReadOnlyMemory<byte>[] Execute(EntryPayload entry, ulong index)
     {
-        _level = entry.Level;
+        _rules = entry.Rules;
         commands.BeginEntry(entry);
         sessions.RemoveIdle(entry.SilentSince, commands.ClockMs);
         var results = new ReadOnlyMemory<byte>[entry.Batches.Count];
@@ -42,9 +42,9 @@ internal sealed class BatchExecutor(StateLimits limits, CommandExecutor commands
     {
         _repeated = 0;
         bool wellFormed = WriteBatchReader.TryOpen(batch, _command, out WriteBatchReader reader, out int count);
-        if (reader.IsInternal && _level < FeatureLevels.SlotMoves)
+        if (reader.IsInternal && !_rules.HasSystemRecords)
         {
-            // Earlier versions do not know the format of the batch.
+            // The release of this entry did not know the format of the batch.
             (wellFormed, count) = (false, 1);
         }
 
@@ -59,7 +59,7 @@ internal sealed class BatchExecutor(StateLimits limits, CommandExecutor commands
                 "The write batch is malformed, so none of its commands was executed. Check whether the client is newer than the cluster."
             );
         }
-        else if (reader.NeededLevel > _level)
+        else if (!reader.IsSupportedBy(_rules))
         {
             RefuseAll(
                 count,
@@ -99,7 +99,7 @@ internal sealed class BatchExecutor(StateLimits limits, CommandExecutor commands
             return;
         }
 
-        if (_level >= FeatureLevels.UniqueRevisions && reader.Began >= index)
+        if (_rules.RejectsLostSessions && reader.Began >= index)
         {
             RefuseAll(
                 reader.Count,

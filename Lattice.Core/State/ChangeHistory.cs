@@ -2,6 +2,7 @@ using Lattice.Core.Commands;
 using Lattice.Core.Storage;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Changes;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.State;
 
@@ -119,11 +120,12 @@ internal sealed class ChangeHistory(RecordStore store)
         return new ChangePage(query.Topic, oldest, isLast ? revision + 1 : _records[next].Revision, isLast, found);
     }
 
-    /// <summary>Commands that delete the oldest records: those up to a revision, and those beyond a size.</summary>
+    /// <summary>
+    /// Commands that delete the oldest records: those up to a revision, and those beyond a size unless they are within a share.
+    /// </summary>
     /// <param name="upTo">The revision.</param>
     /// <param name="maxBytes">The size.</param>
-    /// <param name="keepsShares">Whether records that are within a share stay until they are too old.</param>
-    public List<Command> Trim(ulong upTo, long maxBytes, bool keepsShares)
+    public List<Command> Trim(ulong upTo, long maxBytes)
     {
         var deleted = new List<Header>();
 
@@ -137,7 +139,7 @@ internal sealed class ChangeHistory(RecordStore store)
                 break;
             }
 
-            bool isKept = !isOld && keepsShares && _shares.IsWithinShare(record.Claims, maxBytes);
+            bool isKept = !isOld && _shares.IsWithinShare(record.Claims, maxBytes);
             if (!isKept && !record.IsDeleted)
             {
                 deleted.Add(record);
@@ -145,7 +147,7 @@ internal sealed class ChangeHistory(RecordStore store)
             }
         }
 
-        return deleted.Count == 0 ? [] : Delete(deleted, MarksWithout(deleted, ofAllUpTo: keepsShares ? upTo : ulong.MaxValue));
+        return deleted.Count == 0 ? [] : Delete(deleted, MarksWithout(deleted, ofAllUpTo: upTo));
     }
 
     private static bool IsRequested(StoredChange change, ChangeQuery query) =>

@@ -3,6 +3,7 @@ using Lattice.Core.Storage;
 using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Changes;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.State;
 
@@ -15,11 +16,11 @@ internal sealed class ChangeRecorder(UncommittedRecords records, SlotOwnership s
     // Number of effects that were examined.
     private int _seen;
     private long _previousBytes;
-    private int _level;
+    private EntryRules _rules;
 
     private TopicTable Topics => _topics ??= ReadTopics();
 
-    public void BeginEntry(int level) => (_seen, _previousBytes, _level) = (records.Effects.Count, 0, level);
+    public void BeginEntry(EntryRules rules) => (_seen, _previousBytes, _rules) = (records.Effects.Count, 0, rules);
 
     /// <summary>Called after a command that may have changed the topics.</summary>
     public void ReloadTopics() => _topics = null;
@@ -70,7 +71,7 @@ internal sealed class ChangeRecorder(UncommittedRecords records, SlotOwnership s
     {
         if (_changes.Count > 0)
         {
-            foreach (byte[] value in ChangeRecords.Encode(_changes, _level))
+            foreach (byte[] value in ChangeRecords.Encode(_changes, _rules))
             {
                 byte[] key = SystemKeys.Changes(++revision);
                 records.Put(key, records.Read(key), revision, 0, value);
@@ -87,7 +88,7 @@ internal sealed class ChangeRecorder(UncommittedRecords records, SlotOwnership s
         (ReadOnlyMemory<byte> key, StateRecord before, StateRecord after) = effect;
         if (before.Exists && after.Exists && before.Revision == after.Revision)
         {
-            if (_level >= FeatureLevels.ExpiryChanges && before.ExpiryMs != after.ExpiryMs)
+            if (_rules.RecordsNewExpiries && before.ExpiryMs != after.ExpiryMs)
             {
                 _changes.Add(StoredChange.NewExpiry(key, revision, after.Revision, after.ExpiryMs));
             }

@@ -1,9 +1,11 @@
 using System.Buffers.Binary;
 using Lattice.Core.Commands;
 using Lattice.Core.Storage;
+using Lattice.Core.Upgrade;
 using Lattice.Core.Wire;
 using Lattice.Grains.Requests;
 using Lattice.Protocol;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.State;
 
@@ -18,7 +20,7 @@ internal sealed class CommandExecutor(StateLimits limits, SlotOwnership slots, U
     private readonly ChangeRecorder _changes = new(records, slots);
 
     // Of the current entry. Locks and topics count at every level: a new leader may not know yet that the level was raised.
-    private int _level;
+    private EntryRules _entryRules;
 
     // Whether a node sent the current batch.
     private bool _isInternal;
@@ -56,9 +58,9 @@ internal sealed class CommandExecutor(StateLimits limits, SlotOwnership slots, U
     /// <summary>Advances the clock, and removes expired records.</summary>
     public void BeginEntry(EntryPayload entry)
     {
-        (_level, _rewritten) = (entry.Level, 0);
+        (_entryRules, _rewritten) = (entry.Rules, 0);
         ClockMs = Math.Max(ClockMs, entry.TimeMs);
-        _changes.BeginEntry(entry.Level);
+        _changes.BeginEntry(entry.Rules);
 
         // During a move, two groups have a record. Only its owner may remove it, or watchers would see its expiry twice or never.
         if (slots.Table?.Move is null)
@@ -81,7 +83,7 @@ internal sealed class CommandExecutor(StateLimits limits, SlotOwnership slots, U
     {
         (RefusalReason code, string message) = _isInternal
             ? CommandRules.CheckInternal(command, batch)
-            : _rules.Check(command, batch, _level);
+            : _rules.Check(command, batch, _entryRules);
         if (code != RefusalReason.None)
         {
             return Refuse(code, message);

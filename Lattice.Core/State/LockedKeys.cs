@@ -1,6 +1,7 @@
 using Lattice.Core.Commands;
 using Lattice.Core.Storage;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.State;
 
@@ -18,7 +19,12 @@ internal sealed class LockedKeys(Dictionary<byte[], UInt128> transactions)
 
     public int Count => transactions.Count;
 
-    public string MessageOf(ReadOnlySpan<byte> key) => LockMessage.Of(CommandRules.Show(key), HolderOf(key));
+    public string MessageOf(ReadOnlySpan<byte> key) => MessageOf(key, HolderOf(key));
+
+    /// <summary>A group does not know the shard map, so it names a slot.</summary>
+    public static string MessageOf(ReadOnlySpan<byte> key, UInt128 transaction) =>
+        $"A transaction over several groups has locked the key {CommandRules.Show(key)}. "
+        + $"It is decided by the group of slot {TransactionIds.SlotOf(transaction)}.";
 
     /// <summary>The transaction that has locked a key; 0: none.</summary>
     public UInt128 HolderOf(ReadOnlySpan<byte> key) =>

@@ -2,6 +2,7 @@ using Lattice.Core.Commands;
 using Lattice.Core.Divergences;
 using Lattice.Core.Storage;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.State;
 

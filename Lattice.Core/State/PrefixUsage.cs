@@ -1,6 +1,7 @@
 using Lattice.Core.Commands;
 using Lattice.Core.Storage;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.State;
 

@@ -1,6 +1,7 @@
 using Lattice.Core.Commands;
 using Lattice.Core.Storage;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.State;
 
@@ -30,7 +31,7 @@ internal sealed class RecordWriter(UncommittedRecords records, ExpiryIndex expir
             ReadOnlySpan<byte> key = batch[range];
             if (records.ReadIntent(key) is { Exists: true } intent && Intent.TransactionOf(intent.ValueStart) != command.Transaction)
             {
-                return LockMessage.Of(CommandRules.Show(key), Intent.TransactionOf(intent.ValueStart));
+                return LockedKeys.MessageOf(key, Intent.TransactionOf(intent.ValueStart));
             }
         }
 

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Lattice.Core.Commands;
 using Lattice.Core.Storage;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.State;
 

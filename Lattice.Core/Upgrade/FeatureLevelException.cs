@@ -1,6 +1,6 @@
 namespace Lattice.Core.Upgrade;
 
-/// <summary>Thrown when this binary does not support the feature level of the cluster.</summary>
+/// <summary>Thrown when this binary is older than the feature level of the cluster.</summary>
 public sealed class FeatureLevelException : Exception
 {
     private FeatureLevelException(string message, int level)
@@ -13,7 +13,7 @@ public sealed class FeatureLevelException : Exception
     /// <param name="level">Feature level of the cluster.</param>
     /// <param name="known">Feature levels that the binary supports.</param>
     /// <exception cref="FeatureLevelException">The binary does not support the level.</exception>
-    internal static void ThrowUnlessIn(int node, int level, LevelRange known)
+    internal static void ThrowIfNewer(int node, int level, LevelRange known)
     {
         if (level > known.Newest)
         {
@@ -22,17 +22,6 @@ public sealed class FeatureLevelException : Exception
                     + $"and this version knows levels up to {known.Newest}. "
                     + "An upgrade was finalized, which cannot be undone. Start the node with the version that the other nodes run "
                     + "('lattice status --verbose' shows it), or with a newer one. Its data is intact.",
-                level
-            );
-        }
-
-        if (level < known.Oldest)
-        {
-            throw new FeatureLevelException(
-                $"Node {node} cannot run this version of Lattice: the cluster works at feature level {level} "
-                    + $"and this version needs level {known.Oldest} at least. "
-                    + "A version was skipped. Start the node with the version in between, upgrade all nodes to it, "
-                    + "run 'lattice admin finalize-upgrade', and then upgrade to this version. Its data is intact.",
                 level
             );
         }

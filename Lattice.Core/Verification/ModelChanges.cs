@@ -2,6 +2,7 @@ using Lattice.Core.Commands;
 using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Changes;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.Verification;
 
@@ -12,9 +13,9 @@ internal sealed class ModelChanges(ModelRecords records, SlotOwnership slots)
     private TopicTable _topics = TopicTable.Empty;
     private int _next;
     private long _replacedBytes;
-    private int _level;
+    private EntryRules _rules;
 
-    public void Begin(int level) => (_next, _replacedBytes, _level) = (0, 0, level);
+    public void Begin(EntryRules rules) => (_next, _replacedBytes, _rules) = (0, 0, rules);
 
     public void ReadTopics() =>
         _topics = records.Whole(SystemKeys.Topics, records.Find(SystemKeys.Topics)) is { } table
@@ -43,7 +44,7 @@ internal sealed class ModelChanges(ModelRecords records, SlotOwnership slots)
 
             if (before?.Revision == after?.Revision)
             {
-                if (after is not null && after.ExpiryMs != before?.ExpiryMs && _level >= FeatureLevels.ExpiryChanges)
+                if (after is not null && after.ExpiryMs != before?.ExpiryMs && _rules.RecordsNewExpiries)
                 {
                     _changes.Add(StoredChange.NewExpiry(key, revision, after.Revision, after.ExpiryMs));
                 }
@@ -78,7 +79,7 @@ internal sealed class ModelChanges(ModelRecords records, SlotOwnership slots)
 
     public void End(ref ulong revision)
     {
-        foreach (byte[] value in _changes.Count == 0 ? [] : ChangeRecords.Encode(_changes, _level))
+        foreach (byte[] value in _changes.Count == 0 ? [] : ChangeRecords.Encode(_changes, _rules))
         {
             revision++;
             records.Put(SystemKeys.Changes(revision), revision, 0, value);

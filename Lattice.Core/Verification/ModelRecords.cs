@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 using Lattice.Core.Commands;
 using Lattice.Core.State;
 using Lattice.Core.Storage;
-using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.Verification;
 

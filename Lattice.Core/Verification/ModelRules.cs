@@ -2,14 +2,15 @@ using Lattice.Core.Commands;
 using Lattice.Core.Storage;
 using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.Verification;
 
 /// <summary>The reference model's implementation of <see cref="CommandRules"/>.</summary>
 internal sealed class ModelRules(StateLimits limits, SlotOwnership slots, ParsedCommand command)
 {
-    /// <summary>The feature level of the current entry.</summary>
-    public int Level { get; set; }
+    /// <summary>Those of the current entry.</summary>
+    public EntryRules Entry { get; set; }
 
     public RefusalReason WhyRefused(ReadOnlySpan<byte> batch, bool isInternal)
     {
@@ -73,7 +74,7 @@ internal sealed class ModelRules(StateLimits limits, SlotOwnership slots, Parsed
     {
         bool isStep = command.Phase != TransactionPhase.None;
         SystemKind kind = isStep ? SystemKeys.KindOf(key) : SystemKind.None;
-        bool isOfGroup = kind == SystemKind.Barrier || (kind == SystemKind.Pause && Level >= FeatureLevels.Pauses);
+        bool isOfGroup = kind == SystemKind.Barrier || (kind == SystemKind.Pause && Entry.HasPauses);
         if (isOfGroup && command.Phase == TransactionPhase.Execute)
         {
             return RefusalReason.None;
@@ -82,7 +83,7 @@ internal sealed class ModelRules(StateLimits limits, SlotOwnership slots, Parsed
         bool isExempt =
             kind == SystemKind.Lease
             || (kind == SystemKind.Transaction && command.Transaction == 0)
-            || (kind == SystemKind.Receipt && Level >= FeatureLevels.Receipts);
+            || (kind == SystemKind.Receipt && Entry.HasReceipts);
         ReadOnlySpan<byte> plain = kind == SystemKind.Attachment ? SystemKeys.AttachedKey(key) : key;
         if (key.Length == 0 || (!isExempt && IsReserved(plain)))
         {
@@ -112,10 +113,10 @@ internal sealed class ModelRules(StateLimits limits, SlotOwnership slots, Parsed
             compares |= SystemKeys.KindOf(batch[condition.Key]) == SystemKind.Receipt;
         }
 
-        return compares && Level >= FeatureLevels.Receipts;
+        return compares && Entry.HasReceipts;
     }
 
-    private bool IsReserved(ReadOnlySpan<byte> key) => Level >= FeatureLevels.SystemRecords && SystemKeys.IsSystem(key);
+    private bool IsReserved(ReadOnlySpan<byte> key) => Entry.HasSystemRecords && SystemKeys.IsSystem(key);
 
     private RefusalReason WhyRefusedInternally(ReadOnlySpan<byte> batch)
     {

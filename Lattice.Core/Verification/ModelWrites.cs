@@ -1,5 +1,6 @@
 using Lattice.Core.Commands;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.Verification;
 

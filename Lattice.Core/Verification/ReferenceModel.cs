@@ -2,9 +2,9 @@ using Lattice.Core.Commands;
 using Lattice.Core.Consensus;
 using Lattice.Core.State;
 using Lattice.Core.Storage;
-using Lattice.Core.Upgrade;
 using Lattice.Core.Wire;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.Verification;
 
@@ -86,8 +86,8 @@ internal sealed class ReferenceModel
         else if (entry.Kind == EntryKind.Command && EntryPayload.TryDecode(entry.Data, out EntryPayload? payload))
         {
             _clockMs = Math.Max(_clockMs, payload.TimeMs);
-            (_rules.Level, _rewrittenBytes) = (payload.Level, 0);
-            _changes.Begin(payload.Level);
+            (_rules.Entry, _rewrittenBytes) = (payload.Rules, 0);
+            _changes.Begin(payload.Rules);
             if (_slots.Table is not { Move: not null })
             {
                 _records.RemoveExpired(_clockMs);
@@ -97,7 +97,7 @@ internal sealed class ReferenceModel
             _difference += _sessions.RemoveIdle(payload.SilentSince, _clockMs);
             for (int i = 0; i < payload.Batches.Count; i++)
             {
-                results.Add(ExecuteBatch(payload.Batches[i], entry.Index, i, payload.Level));
+                results.Add(ExecuteBatch(payload.Batches[i], entry.Index, i));
             }
 
             _changes.End(ref _revision);
@@ -109,17 +109,17 @@ internal sealed class ReferenceModel
     /// <summary>The effects of the executed entries have been written to the state.</summary>
     public void Committed() => _records.Committed();
 
-    private List<ModelResult> ExecuteBatch(ReadOnlyMemory<byte> batch, ulong index, int number, int level)
+    private List<ModelResult> ExecuteBatch(ReadOnlyMemory<byte> batch, ulong index, int number)
     {
         (_answeredBytes, _repeatedBytes) = (0, 0);
         bool isSound = WriteBatchReader.TryOpen(batch.Span, _command, out WriteBatchReader reader, out int count);
-        if (reader.IsInternal && level < FeatureLevels.SlotMoves)
+        if (reader.IsInternal && !_rules.Entry.HasSystemRecords)
         {
             (isSound, count) = (false, 1);
         }
 
         var results = new List<ModelResult>(count);
-        if (!isSound || level < reader.NeededLevel)
+        if (!isSound || !reader.IsSupportedBy(_rules.Entry))
         {
             for (int i = 0; i < count; i++)
             {
@@ -131,7 +131,7 @@ internal sealed class ReferenceModel
 
         _isInternal = reader.IsInternal;
         UInt128 removed = default;
-        bool isOfLostHistory = level >= FeatureLevels.UniqueRevisions && reader.Began >= index;
+        bool isOfLostHistory = _rules.Entry.RejectsLostSessions && reader.Began >= index;
         ModelSession? session =
             reader.Client == UInt128.Zero || isOfLostHistory
                 ? null

@@ -19,15 +19,17 @@ internal sealed record EntryPayload(
     ulong TimeMs,
     IReadOnlyList<ReadOnlyMemory<byte>> Batches,
     ulong SilentSince = 0,
-    int Level = FeatureLevels.First
+    int Level = FeatureLevels.Oldest
 )
 {
     private const int HeaderSize = 1 + 8 + 4;
 
+    public EntryRules Rules => new(Level);
+
     public static byte[] Encode(
         ulong timeMs,
         IReadOnlyList<ReadOnlyMemory<byte>> batches,
-        int level = FeatureLevels.First,
+        int level = FeatureLevels.Oldest,
         ulong silentSince = 0
     )
     {

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
+using Lattice.Silo.Configuration;
 
-namespace Lattice.Silo.Configuration;
+namespace Lattice.Embedded.Configuration;
 
 /// <summary>Validates <c>[ai]</c> when the node starts, because the model is first called when the node stops.</summary>
 internal static partial class AiRules

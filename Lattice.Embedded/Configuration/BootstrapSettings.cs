@@ -1,7 +1,8 @@
-using System.Globalization;
 using Lattice.Core.Catalog;
+using Lattice.Node.Settings;
+using Lattice.Silo.Configuration;
 
-namespace Lattice.Silo.Configuration;
+namespace Lattice.Embedded.Configuration;
 
 /// <summary>Settings that only the bootstrap of a cluster reads. An existing cluster keeps its values.</summary>
 internal static class BootstrapSettings
@@ -18,8 +19,8 @@ internal static class BootstrapSettings
     ];
 
     /// <summary>The settings that the file contains. Defaults are omitted: they never conflict with the cluster.</summary>
-    public static IReadOnlyDictionary<string, long> Given(SettingsValues values, Func<string, string, object> get) =>
-        All.Where(s => values.LineOf($"{s.Section}.{s.Key}") > 0)
+    public static IReadOnlyDictionary<string, long> Given(GivenSettings values, Func<string, string, object> get) =>
+        All.Where(s => values.Contains($"{s.Section}.{s.Key}"))
             .ToDictionary(s => s.Key, s => (long)get(s.Section, s.Key), StringComparer.Ordinal);
 
     /// <summary>Returns the settings with which the node would refuse to start on its data.</summary>
@@ -36,15 +37,15 @@ internal static class BootstrapSettings
     /// <summary>Returns a warning for each setting that differs from the cluster's value.</summary>
     public static IEnumerable<string> Ineffective(NodeSettings settings, SystemCatalog catalog) =>
         All.Where(s => settings.Bootstrap.TryGetValue(s.Key, out long wanted) && wanted != s.InEffect(catalog))
-            .Select(s =>
-                s.Key == "replicas"
-                    ? $"[cluster] replicas = {settings.Bootstrap[s.Key]} has no effect: the cluster '{catalog.Name}' has "
-                        + $"replicas = {catalog.Replicas}. 'lattice admin rebalance --replicas N' changes that."
-                    : string.Create(
-                        CultureInfo.InvariantCulture,
-                        $"[{s.Section}] {s.Key} = {settings.Bootstrap[s.Key]} has no effect: "
-                            + $"the cluster '{catalog.Name}' was bootstrapped with {s.InEffect(catalog)} and keeps that. "
-                            + $"Write {s.Key} = {s.InEffect(catalog)}. For another value, bootstrap a new cluster and copy the records."
-                    )
-            );
+            .Select(s => DescribeIneffective(settings, catalog, $"{s.Section}.{s.Key}", settings.Bootstrap[s.Key], s.InEffect(catalog)));
+
+    private static string DescribeIneffective(NodeSettings settings, SystemCatalog catalog, string name, long given, long inEffect)
+    {
+        var names = SettingNames.Of(settings);
+        string problem = $"{names.InTable(name)} = {given} has no effect: the cluster '{catalog.Name}'";
+        return name == "cluster.replicas"
+            ? $"{problem} has replicas = {inEffect}. 'lattice admin rebalance --replicas N' changes that."
+            : $"{problem} was bootstrapped with {inEffect} and keeps that. Write {names.Key(name)} = {inEffect}. "
+                + "For another value, bootstrap a new cluster and copy the records.";
+    }
 }

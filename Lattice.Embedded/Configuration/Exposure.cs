@@ -1,6 +1,8 @@
 using System.Net;
+using Lattice.Node.Settings;
+using Lattice.Silo.Configuration;
 
-namespace Lattice.Silo.Configuration;
+namespace Lattice.Embedded.Configuration;
 
 /// <summary>The rule that a node which other machines can reach needs tokens, unless the operator has made it insecure.</summary>
 internal static class Exposure
@@ -18,9 +20,11 @@ internal static class Exposure
             return null;
         }
 
+        var names = SettingNames.Of(settings);
         return $"Node {settings.Node} does not start without tokens, because other machines can reach it at {reachable}. Either secure "
-            + "the cluster: 'lattice cert init' creates the files that [security] tokens_file and the other keys of that table name. "
-            + "Or set [security] insecure = true, which lets these machines read, change and delete everything.";
+            + $"the cluster: 'lattice cert init' creates the files that {names.InTable("security.tokens_file")} and the other keys of that "
+            + $"table name. Or set {names.InTable("security.insecure")} = true, which lets these machines read, "
+            + "change and delete everything.";
     }
 
     /// <summary>Returns the address at which the gateway listens.</summary>

@@ -1,7 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
+using Lattice.Node.Settings;
+using Lattice.Silo.Configuration;
 
-namespace Lattice.Silo.Configuration;
+namespace Lattice.Embedded.Configuration;
 
 /// <summary>
 /// Detects a node whose host name resolves to a loopback address on its own host. Debian and Ubuntu write such a line into

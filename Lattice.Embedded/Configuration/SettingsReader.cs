@@ -1,6 +1,8 @@
 using System.Globalization;
+using Lattice.Node.Settings;
+using Lattice.Silo.Configuration;
 
-namespace Lattice.Silo.Configuration;
+namespace Lattice.Embedded.Configuration;
 
 /// <summary>Returns what is wrong with the connection string of a membership database; null if nothing is known to be.</summary>
 internal delegate string? ConnectionCheck(MembershipSettings membership);
@@ -8,19 +10,15 @@ internal delegate string? ConnectionCheck(MembershipSettings membership);
 /// <summary>Validates the values of a configuration file or of options, and returns their settings. Reports all errors at once.</summary>
 internal static class SettingsReader
 {
-    public static SettingsResult Read(TomlDocument document, string path, int? node, LatticePaths paths, ConnectionCheck checkConnection)
+    public static SettingsResult Read(GivenSettings values, int? node, LatticePaths paths, ConnectionCheck checkConnection)
     {
-        var errors = new List<SettingsError>();
-        errors.AddRange(document.Mistakes.Select(m => new SettingsError(path, m.Line, "", m.Message)));
-        var values = new SettingsValues(path, document, errors);
-        IReadOnlyList<PeerSettings> peers = PeerReader.Read(path, document, errors);
-        int id = node ?? NodeOf(path) ?? (peers.Count > 0 ? peers[0].Id : 1);
-        NodeSettings settings = Build(path, id, peers, values, paths);
-        SettingsRules.Check(settings, values, paths, checkConnection, errors);
+        int id = node ?? NodeOf(values.Source) ?? (values.Peers is [var first, ..] ? first.Id : 1);
+        NodeSettings settings = Build(id, values, paths);
+        SettingsRules.Check(settings, values, paths, checkConnection);
+
         string written = (string)values.Get("storage", "data_dir", id, paths);
-        errors.Sort((a, b) => a.Line.CompareTo(b.Line));
-        return errors.Count > 0
-            ? new SettingsResult(null, errors)
+        return values.Errors.Count > 0
+            ? new SettingsResult(null, [.. values.Errors.OrderBy(error => error.Line)])
             : new SettingsResult(settings, [])
             {
                 Warnings =
@@ -52,20 +50,20 @@ internal static class SettingsReader
             : null;
     }
 
-    private static NodeSettings Build(string path, int node, IReadOnlyList<PeerSettings> peers, SettingsValues values, LatticePaths paths)
+    private static NodeSettings Build(int node, GivenSettings values, LatticePaths paths)
     {
         object Get(string section, string key) => values.Get(section, key, node, paths);
         NodeSettings bound = SettingBinding.Bind(setting => Get(setting.Section, setting.Key));
 
         // A file with a connection but without a provider dates from version 0.1, whose default was SQLite.
-        bool impliesSqlite = values.LineOf("membership.provider") == 0 && values.LineOf("membership.connection") > 0;
+        bool impliesSqlite = !values.Contains("membership.provider") && values.Contains("membership.connection");
         bool hasTls = bound.Security.Tls is { CertificateFile.Length: > 0, KeyFile.Length: > 0, AuthorityFile.Length: > 0 };
         long? splitBytes = values.Contains(ServerSettings.SplitKey) ? bound.Cluster.SplitBytes : null;
         NodeSettings settings = bound with
         {
             Node = node,
-            File = path,
-            Cluster = bound.Cluster with { Peers = peers },
+            File = values.Source,
+            Cluster = bound.Cluster with { Peers = values.Peers },
             Membership = impliesSqlite ? bound.Membership with { Provider = MembershipProvider.Sqlite } : bound.Membership,
             Storage = bound.Storage with { DataDirectory = Path.GetFullPath(bound.Storage.DataDirectory) },
             Security = hasTls ? bound.Security : bound.Security with { Tls = null },

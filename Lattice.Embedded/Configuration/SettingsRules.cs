@@ -3,8 +3,10 @@ using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using Lattice.Core.Catalog;
+using Lattice.Node.Settings;
+using Lattice.Silo.Configuration;
 
-namespace Lattice.Silo.Configuration;
+namespace Lattice.Embedded.Configuration;
 
 /// <summary>Validates combinations of settings.</summary>
 internal static partial class SettingsRules
@@ -23,7 +25,8 @@ internal static partial class SettingsRules
             error(
                 "cluster.shards",
                 $"{settings.Cluster.Shards} groups on each of {settings.Cluster.Peers.Count} nodes are more than "
-                    + $"{SystemCatalog.MaxFounders} replicas; use fewer groups, or set cluster.replicas."
+                    + $"{SystemCatalog.MaxFounders} replicas; use fewer groups, "
+                    + $"or set {SettingNames.Of(settings).Full("cluster.replicas")}."
             );
         }
 
@@ -33,15 +36,10 @@ internal static partial class SettingsRules
         }
     }
 
-    public static void Check(
-        NodeSettings settings,
-        SettingsValues values,
-        LatticePaths paths,
-        ConnectionCheck checkConnection,
-        List<SettingsError> errors
-    )
+    public static void Check(NodeSettings settings, GivenSettings values, LatticePaths paths, ConnectionCheck checkConnection)
     {
-        void Error(string name, string message) => errors.Add(new SettingsError(settings.File, values.LineOf(name), name, message));
+        var names = SettingNames.Of(settings);
+        void Error(string name, string message) => values.Reject(name, message);
 
         if (settings.Cluster.Peers.Count > 0 && settings.Cluster.Peers.All(p => p.Id != settings.Node))
         {
@@ -55,7 +53,10 @@ internal static partial class SettingsRules
 
         if (settings.Verification is { RebuildsOnDivergence: true, Enabled: false })
         {
-            Error("verification.on_divergence", "\"rebuild\" needs enabled = true, because only verified nodes can be known to agree.");
+            Error(
+                "verification.on_divergence",
+                $"\"rebuild\" needs {names.Key("verification.enabled")} = true, because only verified nodes can be known to agree."
+            );
         }
 
         if (!ClusterName().IsMatch(settings.Cluster.Name))
@@ -80,37 +81,37 @@ internal static partial class SettingsRules
             );
         }
 
+        // An embedded node has no status page.
+        string[] metrics = names.AreOptions ? [] : [settings.MetricsAddress];
         if (
-            settings.Cluster.Peers.FirstOrDefault(p =>
-                new[] { p.Address, p.Gateway }.Contains(settings.MetricsAddress, ServerSettings.AddressComparer)
-            ) is
+            settings.Cluster.Peers.FirstOrDefault(p => metrics.Intersect([p.Address, p.Gateway], ServerSettings.AddressComparer).Any()) is
             { } taken
         )
         {
             Error("metrics.address", $"{settings.MetricsAddress} is used by node {taken.Id} already; every address must be unique.");
         }
 
-        IEnumerable<string> others = settings.Cluster.Peers.SelectMany(p => new[] { p.Address, p.Gateway }).Append(settings.MetricsAddress);
+        IEnumerable<string> others = settings.Cluster.Peers.SelectMany(p => new[] { p.Address, p.Gateway }).Concat(metrics);
         if (settings.HealthAddress.Length > 0 && others.Contains(settings.HealthAddress, ServerSettings.AddressComparer))
         {
             Error("metrics.health_address", $"{settings.HealthAddress} is already in use; every address must be unique.");
         }
 
-        settings.Archive.Check(Error);
+        settings.Archive.Check(names, Error);
         settings.Standby.Check(settings.Archive, Error);
-        settings.Etcd.Check(settings.Limits, others.Append(settings.HealthAddress), Error);
+        settings.Etcd.Check(settings.Limits, others.Append(settings.HealthAddress), names, Error);
         settings.Http.Check([.. others, settings.HealthAddress, settings.Etcd.Address], Error);
         ProxyList.Check(settings.Proxies, Error);
         if (settings.Consensus.ElectionTimeout < HeartbeatsPerElectionTimeout * settings.Consensus.Heartbeat)
         {
             Error(
                 "consensus.election_timeout_ms",
-                $"{settings.Consensus.ElectionTimeout.TotalMilliseconds:0} is less than four times heartbeat_ms "
+                $"{settings.Consensus.ElectionTimeout.TotalMilliseconds:0} is less than four times {names.Key("consensus.heartbeat_ms")} "
                     + $"({settings.Consensus.Heartbeat.TotalMilliseconds:0}): one or two lost messages would start an election."
             );
         }
 
-        if (settings.Membership.Provider == MembershipProvider.PostgreSql && values.LineOf("membership.connection") == 0)
+        if (settings.Membership.Provider == MembershipProvider.PostgreSql && !values.Contains("membership.connection"))
         {
             Error(
                 "membership.connection",
@@ -122,7 +123,7 @@ internal static partial class SettingsRules
             Error("membership.connection", mistake);
         }
 
-        SecurityRules.Check(settings.Security, key => (string)values.Get("security", key, settings.Node, paths), Error);
+        SecurityRules.Check(settings.Security, names, key => (string)values.Get("security", key, settings.Node, paths), Error);
         if (
             values.Get("telemetry", "otlp_endpoint", settings.Node, paths) is string { Length: > 0 } collector
             && settings.Telemetry.Endpoint is not { Scheme: "http" or "https", UserInfo: "" }
@@ -147,7 +148,7 @@ internal static partial class SettingsRules
             Error(
                 "membership.provider",
                 $"\"sqlite\" is a file that only the nodes of one host can share, and node {remote.Id} ({remote.Address}) is "
-                    + "not on this host. Use provider = \"lattice\", which needs no database."
+                    + $"not on this host. Use {names.Key("membership.provider")} = \"lattice\", which needs no database."
             );
         }
 

@@ -1,4 +1,4 @@
-namespace Lattice.Silo.Connections;
+namespace Lattice.Embedded.Connections;
 
 internal enum NodePort
 {

@@ -3,7 +3,7 @@ using System.Net;
 using Lattice.Core.Telemetry;
 using Microsoft.Extensions.Logging;
 
-namespace Lattice.Silo.Connections;
+namespace Lattice.Embedded.Connections;
 
 /// <summary>Reason why a node rejected or closed a connection.</summary>
 internal enum RefusalReason

@@ -1,6 +1,6 @@
-using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
-namespace Lattice.Silo.Connections;
+namespace Lattice.Embedded.Connections;
 
 /// <summary>Feature of a connection that counts it for the first token or user that uses it, in any protocol. Thread-safe.</summary>
 /// <param name="shares">The connections of the port.</param>

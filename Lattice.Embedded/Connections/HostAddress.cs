@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
-using Lattice.Silo.Configuration;
+using Lattice.Embedded.Configuration;
 
-namespace Lattice.Silo.Connections;
+namespace Lattice.Embedded.Connections;
 
 /// <summary>Resolves the host names of a node's listen addresses.</summary>
 internal static class HostAddress

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Lattice.Silo.Connections;
+namespace Lattice.Embedded.Connections;
 
 /// <summary>Open-file limit of the process (<c>RLIMIT_NOFILE</c>).</summary>
 internal static partial class OpenFileLimit

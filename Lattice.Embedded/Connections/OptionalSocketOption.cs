@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 
-namespace Lattice.Silo.Connections;
+namespace Lattice.Embedded.Connections;
 
 /// <summary>Sets options without which a connection still works. Emulators, sandboxes and older systems lack some of them.</summary>
 internal static partial class OptionalSocketOption

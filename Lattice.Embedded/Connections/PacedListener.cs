@@ -2,7 +2,7 @@ using System.Net;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 
-namespace Lattice.Silo.Connections;
+namespace Lattice.Embedded.Connections;
 
 /// <summary>
 /// Accepts one connection at a time while the process has few file descriptors left. A <see cref="PortGuard"/> gets each connection

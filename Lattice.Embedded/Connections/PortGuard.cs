@@ -1,11 +1,11 @@
 using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
-using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 
-namespace Lattice.Silo.Connections;
+namespace Lattice.Embedded.Connections;
 
 /// <summary>
 /// Limits the connections of one listener, in total, per remote address and per token, and closes those that send nothing. It runs

@@ -1,9 +1,10 @@
+using Lattice.Node.Settings;
 using Lattice.Silo.Configuration;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Configuration;
 
-namespace Lattice.Silo.Connections;
+namespace Lattice.Embedded.Connections;
 
 /// <summary>Adds a <see cref="PortGuard"/> to each listener of a node.</summary>
 internal sealed class PortGuards(NodeSettings settings, ConnectionLog log)

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using Lattice.Protocol.Streams;
 
-namespace Lattice.Silo.Connections;
+namespace Lattice.Embedded.Connections;
 
 /// <summary>
 /// Sends Orleans' responses to a client. Orleans keeps all unread responses in memory. Therefore, no further requests are read

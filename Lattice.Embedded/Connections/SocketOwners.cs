@@ -5,7 +5,7 @@ using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
 
-namespace Lattice.Silo.Connections;
+namespace Lattice.Embedded.Connections;
 
 /// <summary>Asks Linux which user has a TCP socket of this machine, by <c>sock_diag(7)</c>. Any thread.</summary>
 [SupportedOSPlatform("linux")]

@@ -1,14 +1,14 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
-using Lattice.Grains.Connections;
+using Lattice.Grains.Abstractions.Connections;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Networking.Shared;
 
-namespace Lattice.Silo.Connections;
+namespace Lattice.Embedded.Connections;
 
 /// <summary>
 /// TCP transport for Orleans. It replaces Orleans' own transport, which reads 4 KiB at a time, polls for data before each read,

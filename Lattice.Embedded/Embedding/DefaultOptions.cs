@@ -1,7 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 
-namespace Lattice.Silo.Embedding;
+namespace Lattice.Embedded.Embedding;
 
 /// <summary>Configures options before all others, so that the application's values take precedence in any order of calls.</summary>
 internal static class DefaultOptions

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-namespace Lattice.Silo.Embedding;
+namespace Lattice.Embedded.Embedding;
 
 /// <summary>Warns of a node that keeps its data in the user's folder outside of development. A new container has an empty one.</summary>
 internal sealed partial class DevelopmentFolderWarning(

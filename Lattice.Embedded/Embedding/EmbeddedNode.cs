@@ -1,16 +1,17 @@
 using Lattice.Client;
+using Lattice.Embedded.Hosting;
+using Lattice.Embedded.Membership;
 using Lattice.Node.Hosting;
 using Lattice.Node.Routing;
+using Lattice.Silo;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Hosting;
-using Lattice.Silo.Membership;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Networking.Shared;
 
-namespace Lattice.Silo.Embedding;
+namespace Lattice.Embedded.Embedding;
 
 /// <summary>
 /// Adds a node to an application's silo and leaves the rest of the silo as the application configures it. What a node needs is set

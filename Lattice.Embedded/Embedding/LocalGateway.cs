@@ -1,9 +1,11 @@
 using System.Net;
 using Lattice.Client;
+using Lattice.Embedded.Configuration;
+using Lattice.Node.Settings;
 using Lattice.Silo.Configuration;
 using Microsoft.Extensions.Options;
 
-namespace Lattice.Silo.Embedding;
+namespace Lattice.Embedded.Embedding;
 
 /// <summary>Connects the application's <see cref="LatticeClient"/> to the node in the same process, unless it has other gateways.</summary>
 internal sealed class LocalGateway(NodeSettings settings) : IPostConfigureOptions<LatticeClientOptions>

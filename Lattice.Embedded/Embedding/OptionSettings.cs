@@ -1,17 +1,18 @@
 using System.Globalization;
 using System.Reflection;
+using Lattice.Embedded.Configuration;
+using Lattice.Embedded.Hosting;
+using Lattice.Node.Settings;
+using Lattice.Silo;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Hosting;
+using Lattice.Silo.Embedding;
 using Orleans.Configuration;
 
-namespace Lattice.Silo.Embedding;
+namespace Lattice.Embedded.Embedding;
 
 /// <summary>Converts options to the settings of a node. Defaults and validation are those of the configuration file.</summary>
 internal static class OptionSettings
 {
-    // Options have no lines. A setting counts as given if its line is not 0.
-    private const int Line = 1;
-
     /// <summary>Converts the options of a silo that is no node. The settings are those of one of the nodes.</summary>
     /// <exception cref="OrleansConfigurationException">An option is missing or invalid. The message lists all errors.</exception>
     public static NodeSettings ReadWithoutNode(LatticeOptions options)
@@ -49,44 +50,52 @@ internal static class OptionSettings
         string? data = options.DataDirectory ?? (options.Peers.Count == 0 ? DevelopmentDirectory(node) : null);
         if (string.IsNullOrWhiteSpace(data))
         {
+            data = null;
             errors.Add("DataDirectory: missing. Set a directory for the data of this node alone, such as /var/lib/shop/lattice.");
         }
 
-        SettingsResult read = SettingsReader.Read(
-            ToDocument(options, node, data),
-            OptionNames.Source,
-            node,
-            LatticePaths.FromEnvironment(),
-            membership => ServerFeatures.OfApplication.FindMistake(membership)
+        SettingsResult read = SettingsReader.Read(Collect(options, node, data), node, LatticePaths.FromEnvironment(), membership =>
+            ServerFeatures.OfApplication.FindMistake(membership)
         );
-        errors.AddRange(read.Errors.Select(e => OptionNames.Translate($"{e.Key}: {e.Message}")));
+        errors.AddRange(read.Errors.Select(e => $"{e.Key}: {e.Message}"));
         return errors.Count == 0 && read.Settings is { } settings
             ? settings
             : throw new OrleansConfigurationException(
-                $"The options of {OptionNames.Source} are invalid.{Environment.NewLine}{string.Join(Environment.NewLine, errors)}"
+                $"The options of AddLattice are invalid.{Environment.NewLine}{string.Join(Environment.NewLine, errors)}"
             );
     }
 
-    private static TomlDocument ToDocument(LatticeOptions options, int node, string? data)
+    private static GivenSettings Collect(LatticeOptions options, int node, string? data)
     {
-        List<TomlValue> values =
-        [
-            .. from setting in SettingsSchema.All
-            let given = setting.Name == "storage.data_dir" ? null : SettingBinding.Read(options, OptionNames.Of(setting))
-            where given is not null
-            select Value(setting.Section, setting.Key, given),
-        ];
-        if (!values.Exists(v => v.Section == "membership"))
+        var given = new GivenSettings(SettingNames.OptionsSource, SettingNames.OfOptions);
+
+        // A file's default depends on whether this host has a database of version 0.1.
+        if (options.Membership is { Provider: null, Connection: null })
         {
-            // The file's default depends on whether this host has a database of version 0.1.
-            values.Add(Value("membership", "provider", "lattice"));
+            given.Add(SettingsSchema.Find("membership", "provider")!, GivenValue.Of("lattice"));
         }
 
-        values.Add(Value("storage", "data_dir", string.IsNullOrWhiteSpace(data) ? "missing" : data));
+        foreach (SettingDefinition setting in SettingsSchema.All)
+        {
+            object? option =
+                setting.Name == "storage.data_dir" ? data : SettingBinding.Read(options, SettingNames.OfOptions.Full(setting.Name));
+            if (option is not null)
+            {
+                given.Add(setting, GivenValue.Of(option));
+            }
+        }
 
-        // An embedded node has no status page, so its default address may be in use.
-        values.Add(Value("metrics", "address", "localhost:1"));
-        return new TomlDocument(values, [.. PeersOf(options, node).Select(Element)], Sections: [], Mistakes: []);
+        foreach (LatticePeer peer in PeersOf(options, node))
+        {
+            given.AddPeer(
+                GivenValue.Of(peer.Id),
+                GivenValue.Of(peer.Address),
+                peer.Gateway is null ? null : GivenValue.Of(peer.Gateway),
+                line: 0
+            );
+        }
+
+        return given;
     }
 
     private static LatticePeers PeersOf(LatticeOptions options, int node)
@@ -100,20 +109,6 @@ internal static class OptionSettings
         alone.Add(node, $"127.0.0.1:{EndpointOptions.DEFAULT_SILO_PORT}", $"127.0.0.1:{EndpointOptions.DEFAULT_GATEWAY_PORT}");
         return alone;
     }
-
-    private static TomlElement Element(LatticePeer peer)
-    {
-        List<TomlValue> values = [Value(SettingsSchema.Peers, "id", peer.Id), Value(SettingsSchema.Peers, "address", peer.Address)];
-        if (peer.Gateway is { } gateway)
-        {
-            values.Add(Value(SettingsSchema.Peers, "gateway", gateway));
-        }
-
-        return new TomlElement(SettingsSchema.Peers, values, Line);
-    }
-
-    private static TomlValue Value(string section, string key, object value) =>
-        new(section, key, value is int number ? (long)number : value, SettingDefinition.Quote(value), Line);
 
     /// <summary>Returns a directory of the user for this application; null if the user has none.</summary>
     private static string? DevelopmentDirectory(int node) =>

@@ -1,11 +1,11 @@
 using Lattice.Client;
-using Lattice.Protocol.Applications;
+using Lattice.Client.Core.Applications;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 
-namespace Lattice.Silo.Embedding;
+namespace Lattice.Embedded.Embedding;
 
 /// <summary>
 /// A configuration file gives the silo the cluster's name as its service id. If the application has stored its states with the id that it

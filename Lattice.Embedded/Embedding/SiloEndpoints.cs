@@ -1,10 +1,13 @@
 using System.Net;
+using Lattice.Embedded.Connections;
+using Lattice.Node.Settings;
+using Lattice.Silo;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Connections;
+using Lattice.Silo.Embedding;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 
-namespace Lattice.Silo.Embedding;
+namespace Lattice.Embedded.Embedding;
 
 /// <summary>
 /// Reconciles the addresses in <see cref="LatticeOptions.Peers"/> with those that the application configures for its silo. The

@@ -1,18 +1,19 @@
+using Lattice.Embedded.Hosting;
+using Lattice.Embedded.Membership;
+using Lattice.Embedded.Peers;
+using Lattice.Embedded.Security;
 using Lattice.Grains;
 using Lattice.Node.Routing;
 using Lattice.Protocol.Streams;
+using Lattice.Silo;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Hosting;
-using Lattice.Silo.Membership;
-using Lattice.Silo.Peers;
-using Lattice.Silo.Security;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orleans.Configuration;
 
-namespace Lattice.Silo.Embedding;
+namespace Lattice.Embedded.Embedding;
 
 /// <summary>Lets a silo that is no node join the nodes: by their membership table, and with their secret and certificates.</summary>
 internal static class SiloWithoutNode

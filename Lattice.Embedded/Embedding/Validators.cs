@@ -1,12 +1,12 @@
+using Lattice.Embedded.Configuration;
+using Lattice.Embedded.Membership;
+using Lattice.Embedded.Security;
 using Lattice.Node.Hosting;
-using Lattice.Silo.Configuration;
-using Lattice.Silo.Membership;
-using Lattice.Silo.Security;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 
-namespace Lattice.Silo.Embedding;
+namespace Lattice.Embedded.Embedding;
 
 /// <summary>Reports two configurations of the clustering, of which one would be ignored.</summary>
 internal sealed class ClusteringValidator(IMembershipTable table) : IConfigurationValidator

@@ -1,11 +1,12 @@
 using Lattice.Core.Catalog;
 using Lattice.Core.Hosting;
 using Lattice.Core.Threading;
+using Lattice.Embedded.Configuration;
 using Lattice.Silo.Configuration;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-namespace Lattice.Silo.Hosting;
+namespace Lattice.Embedded.Hosting;
 
 /// <summary>
 /// Logs a warning at the start for each setting that has no effect because the cluster was bootstrapped with another value.
@@ -33,7 +34,7 @@ internal sealed partial class BootstrapSettingsCheck(
 
         foreach (string warning in BootstrapSettings.Ineffective(settings, host.Catalog))
         {
-            LogIneffective(settings.File, OptionNames.Translate(settings, warning));
+            LogIneffective(settings.File, warning);
         }
 
         // Of these settings, only the number of replicas changes later.

@@ -1,7 +1,7 @@
 using Lattice.Core.Catalog;
 using Lattice.Silo.Configuration;
 
-namespace Lattice.Silo.Hosting;
+namespace Lattice.Embedded.Hosting;
 
 /// <summary>
 /// Stores the last known cluster layout as <c>layout.json</c> in the data directory. <c>lattice config validate</c> compares the

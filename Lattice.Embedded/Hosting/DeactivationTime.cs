@@ -2,7 +2,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 
-namespace Lattice.Silo.Hosting;
+namespace Lattice.Embedded.Hosting;
 
 /// <summary>
 /// Gives the grains of a stopping silo the host's whole <see cref="HostOptions.ShutdownTimeout"/> for their last writes. Orleans would

@@ -1,4 +1,4 @@
-namespace Lattice.Silo.Hosting;
+namespace Lattice.Embedded.Hosting;
 
 /// <summary>Restarts a node within its process. Only <c>lattice start</c> does that.</summary>
 internal interface IRestartPolicy

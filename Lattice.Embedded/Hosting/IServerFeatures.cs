@@ -1,7 +1,8 @@
+using Lattice.Embedded.Configuration;
 using Lattice.Silo.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Lattice.Silo.Hosting;
+namespace Lattice.Embedded.Hosting;
 
 /// <summary>The parts of a node that need ASP.NET or the library of a database. The package LatticeKv.Hosting has them.</summary>
 internal interface IServerFeatures

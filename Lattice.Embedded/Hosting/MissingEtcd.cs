@@ -3,7 +3,7 @@ using Lattice.Node.Hosting;
 using Lattice.Protocol.Calls;
 using Microsoft.Extensions.Logging;
 
-namespace Lattice.Silo.Hosting;
+namespace Lattice.Embedded.Hosting;
 
 /// <summary>
 /// Stands in for etcd's layer on a node without the package LatticeKv.Hosting. Other nodes may have the endpoint. Their writes then fail

@@ -1,4 +1,4 @@
-namespace Lattice.Silo.Hosting;
+namespace Lattice.Embedded.Hosting;
 
 /// <summary>
 /// Wall-clock time that never goes back: the time at the start of the process plus the elapsed time. Orleans schedules the

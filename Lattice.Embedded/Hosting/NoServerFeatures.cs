@@ -3,7 +3,7 @@ using Lattice.Protocol.Calls;
 using Lattice.Silo.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Lattice.Silo.Hosting;
+namespace Lattice.Embedded.Hosting;
 
 /// <summary>Stands in for the package LatticeKv.Hosting, and refuses the settings that need it.</summary>
 internal sealed class NoServerFeatures : IServerFeatures

@@ -1,12 +1,12 @@
 using Lattice.Core.Disk;
 using Lattice.Core.Hosting;
+using Lattice.Embedded.Membership;
 using Lattice.Node.LifeCycle;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Membership;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 
-namespace Lattice.Silo.Hosting;
+namespace Lattice.Embedded.Hosting;
 
 /// <summary>
 /// Opens the node of a silo, once. <c>lattice start</c> awaits that. In an application, Orleans creates all its services before any

@@ -1,9 +1,9 @@
 using System.Net;
-using Lattice.Silo.Membership;
+using Lattice.Embedded.Membership;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 
-namespace Lattice.Silo.Hosting;
+namespace Lattice.Embedded.Hosting;
 
 /// <summary>
 /// Name and addresses of the silo, like Orleans' own implementation, but with a persistent generation

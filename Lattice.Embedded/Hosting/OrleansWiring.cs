@@ -1,19 +1,20 @@
 using System.Net;
 using System.Net.Sockets;
 using Lattice.Core.Threading;
+using Lattice.Embedded.Connections;
+using Lattice.Embedded.Membership;
 using Lattice.Grains;
 using Lattice.Node.Hosting;
 using Lattice.Node.Routing;
+using Lattice.Node.Settings;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Connections;
-using Lattice.Silo.Membership;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Orleans.Configuration;
 using Orleans.Networking.Shared;
 using Orleans.Storage;
 
-namespace Lattice.Silo.Hosting;
+namespace Lattice.Embedded.Hosting;
 
 /// <summary>Configures Orleans from the node's settings.</summary>
 internal static class OrleansWiring

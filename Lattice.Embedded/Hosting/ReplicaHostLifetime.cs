@@ -1,14 +1,14 @@
 using Lattice.Core.Histories;
+using Lattice.Embedded.Membership;
 using Lattice.Grains;
 using Lattice.Node.LifeCycle;
 using Lattice.Node.Peers;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Membership;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 
-namespace Lattice.Silo.Hosting;
+namespace Lattice.Embedded.Hosting;
 
 /// <summary>
 /// Starts Raft before the silo is active, and runs the steps of the <see cref="INodeStop"/> at the right stages of the silo.

@@ -3,7 +3,7 @@ using Lattice.Core.Startup;
 using Lattice.Node.LifeCycle;
 using Lattice.Silo.Configuration;
 
-namespace Lattice.Silo.Hosting;
+namespace Lattice.Embedded.Hosting;
 
 /// <summary>
 /// Notices an application that restores its node at every start, and so would set a cluster of one node back each time. A restore leaves

@@ -1,4 +1,4 @@
-namespace Lattice.Silo.Hosting;
+namespace Lattice.Embedded.Hosting;
 
 /// <summary>Aborts the start of a silo before it listens if its certificate, tokens file or cluster secret is invalid or missing.</summary>
 internal sealed class SecurityFilesStartCheck(IServiceProvider services) : ILifecycleParticipant<ISiloLifecycle>

@@ -1,14 +1,15 @@
+using Lattice.Embedded.Requests;
+using Lattice.Embedded.Security;
 using Lattice.Node.Admission;
 using Lattice.Node.Hosting;
 using Lattice.Node.LifeCycle;
+using Lattice.Node.Settings;
 using Lattice.Protocol.Tls;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Requests;
-using Lattice.Silo.Security;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Configuration;
 
-namespace Lattice.Silo.Hosting;
+namespace Lattice.Embedded.Hosting;
 
 /// <summary>Configures authentication and TLS of a silo from <c>[security]</c>.</summary>
 internal static class SecurityWiring

@@ -1,7 +1,7 @@
 using System.Reflection;
 using Orleans.Serialization.Internal;
 
-namespace Lattice.Silo.Hosting;
+namespace Lattice.Embedded.Hosting;
 
 /// <summary>Finds the server's features among the application's assemblies, as Orleans finds its providers.</summary>
 internal static class ServerFeatures

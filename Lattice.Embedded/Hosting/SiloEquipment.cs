@@ -5,15 +5,16 @@ using Lattice.Core.Startup;
 using Lattice.Core.Storage;
 using Lattice.Core.Telemetry;
 using Lattice.Core.Tracing;
+using Lattice.Embedded.Connections;
+using Lattice.Embedded.Peers;
 using Lattice.Node.LifeCycle;
 using Lattice.Node.Peers;
+using Lattice.Node.Settings;
 using Lattice.Protocol.Threading;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Connections;
-using Lattice.Silo.Peers;
 using Microsoft.Extensions.Logging;
 
-namespace Lattice.Silo.Hosting;
+namespace Lattice.Embedded.Hosting;
 
 /// <summary>Gives a node RocksDB, this machine's disk and clock, and the connections of its silo.</summary>
 internal sealed class SiloEquipment(

@@ -3,7 +3,7 @@ using Lattice.Core.Histories;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-namespace Lattice.Silo.Hosting;
+namespace Lattice.Embedded.Hosting;
 
 /// <summary>
 /// Handles fatal errors of Orleans. In most cases, the other silos declared this one dead while it was paused. By default,

@@ -3,7 +3,7 @@ using Lattice.Node.Peers;
 using Microsoft.Extensions.Hosting.Systemd;
 using Microsoft.Extensions.Logging;
 
-namespace Lattice.Silo.Hosting;
+namespace Lattice.Embedded.Hosting;
 
 /// <summary>Shows the progress of a long start, and keeps systemd from ending it while it advances.</summary>
 internal sealed partial class StartReporter(ILogger<StartReporter> logger, TimeProvider time, ISystemdNotifier? systemd = null)

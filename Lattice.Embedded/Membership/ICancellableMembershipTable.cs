@@ -1,4 +1,4 @@
-namespace Lattice.Silo.Membership;
+namespace Lattice.Embedded.Membership;
 
 /// <summary>
 /// A membership table that supports cancellation. Implements the overloads without cancellation, which Orleans no longer calls.

@@ -1,6 +1,6 @@
 using Lattice.Node.Hosting;
 
-namespace Lattice.Silo.Membership;
+namespace Lattice.Embedded.Membership;
 
 /// <summary>The membership table of a node with a database. It is there, or has been moved into the system group.</summary>
 internal interface IMovableMembershipTable : IMembershipDatabase

@@ -3,7 +3,7 @@ using Lattice.Node.Routing;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-namespace Lattice.Silo.Membership;
+namespace Lattice.Embedded.Membership;
 
 /// <summary>
 /// Refreshes Orleans' membership whenever the table in the system group has changed, so that all nodes see a change immediately.

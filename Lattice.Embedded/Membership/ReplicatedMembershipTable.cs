@@ -5,7 +5,7 @@ using Lattice.Protocol.Threading;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-namespace Lattice.Silo.Membership;
+namespace Lattice.Embedded.Membership;
 
 /// <summary>
 /// Orleans' membership table in the system group. It is replicated by Raft and needs no other component. Concurrent changes of

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Lattice.Core.Disk;
 
-namespace Lattice.Silo.Membership;
+namespace Lattice.Embedded.Membership;
 
 /// <summary>
 /// Persistent generation of this node's silo. Orleans distinguishes the instances of a silo by generation; the highest one is

@@ -6,7 +6,7 @@ using System.Text.Json.Serialization;
 using Lattice.Core.Catalog;
 using Lattice.Node.Hosting;
 
-namespace Lattice.Silo.Membership;
+namespace Lattice.Embedded.Membership;
 
 /// <summary>Orleans' membership table as one record of the system group, so that rows and version change atomically. Immutable.</summary>
 internal sealed record SiloRecord

@@ -4,7 +4,7 @@ using Lattice.Core.Catalog;
 using Lattice.Node.Routing;
 using Orleans.Storage;
 
-namespace Lattice.Silo.Membership;
+namespace Lattice.Embedded.Membership;
 
 /// <summary>
 /// Stores grain state in records of the system group, so that operations, audit log and incidents need no database. Each state is

@@ -1,11 +1,11 @@
 using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
-using Lattice.Grains.Connections;
+using Lattice.Embedded.Connections;
+using Lattice.Embedded.Security;
+using Lattice.Grains.Abstractions.Connections;
 using Lattice.Node.Peers;
 using Lattice.Protocol.Streams;
-using Lattice.Silo.Connections;
-using Lattice.Silo.Security;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -13,7 +13,7 @@ using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Networking.Shared;
 
-namespace Lattice.Silo.Peers;
+namespace Lattice.Embedded.Peers;
 
 /// <summary>
 /// Connects to the port of a peer's silo to send frames. The connection passes through the same middleware as silo connections:

@@ -1,11 +1,11 @@
 using System.IO.Pipelines;
-using Lattice.Grains.Connections;
+using Lattice.Grains.Abstractions.Connections;
 using Lattice.Node.Calls;
 using Lattice.Node.Peers;
 using Microsoft.AspNetCore.Connections;
 using Orleans.Runtime.Messaging;
 
-namespace Lattice.Silo.Peers;
+namespace Lattice.Embedded.Peers;
 
 /// <summary>Takes the connections of the peer channel from the silo's port. Earlier middleware has authenticated them.</summary>
 internal sealed class FrameReceiver(IPeerListener listener) : IConnectionMiddleware

@@ -2,7 +2,7 @@ using Lattice.Node.Hosting;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-namespace Lattice.Silo.Peers;
+namespace Lattice.Embedded.Peers;
 
 /// <summary>Logs when other nodes join and leave.</summary>
 internal sealed partial class PeerConnectionLog(NodeInfo node, IClusterMembershipService membership, ILogger<PeerConnectionLog> logger)

@@ -1,14 +1,14 @@
 using System.Collections.Concurrent;
 using System.Net;
 using Lattice.Core.Hosting;
-using Lattice.Grains.Connections;
+using Lattice.Grains.Abstractions.Connections;
 using Lattice.Node.Peers;
 using Lattice.Protocol.Peers;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
 using Orleans.Runtime.Messaging;
 
-namespace Lattice.Silo.Peers;
+namespace Lattice.Embedded.Peers;
 
 /// <summary>
 /// Detects immediately that a peer's process has terminated. The operating system then closes the process's connections and

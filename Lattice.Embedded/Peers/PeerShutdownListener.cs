@@ -1,11 +1,11 @@
 using Lattice.Core.Hosting;
-using Lattice.Grains.Connections;
+using Lattice.Grains.Abstractions.Connections;
 using Lattice.Node.Hosting;
 using Lattice.Node.Peers;
 using Lattice.Protocol.Peers;
 using Microsoft.Extensions.Hosting;
 
-namespace Lattice.Silo.Peers;
+namespace Lattice.Embedded.Peers;
 
 /// <summary>
 /// Notifies the replicas when a peer shuts down cleanly. The peer's replicas stop before its silo announces the shutdown. Leaders

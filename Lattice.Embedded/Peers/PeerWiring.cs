@@ -4,7 +4,7 @@ using Lattice.Protocol.Peers;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Configuration;
 
-namespace Lattice.Silo.Peers;
+namespace Lattice.Embedded.Peers;
 
 /// <summary>Connects a node to its peers through the silo's port and Orleans' membership.</summary>
 internal static class PeerWiring

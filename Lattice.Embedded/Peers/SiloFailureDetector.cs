@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Lattice.Grains.Connections;
+using Lattice.Grains.Abstractions.Connections;
 using Lattice.Node.Hosting;
 using Lattice.Node.Peers;
 using Lattice.Protocol.Peers;
@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 
-namespace Lattice.Silo.Peers;
+namespace Lattice.Embedded.Peers;
 
 /// <summary>Detects whether the process of a silo has terminated, from the view of this node and of a majority.</summary>
 internal sealed partial class SiloFailureDetector(

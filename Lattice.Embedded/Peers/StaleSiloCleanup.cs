@@ -1,7 +1,7 @@
-using Lattice.Grains.Connections;
+using Lattice.Grains.Abstractions.Connections;
 using Microsoft.Extensions.Logging;
 
-namespace Lattice.Silo.Peers;
+namespace Lattice.Embedded.Peers;
 
 /// <summary>
 /// Declares terminated silos dead that membership still lists as active, before this silo joins. Orleans requires a joining silo

@@ -1,16 +1,16 @@
 using System.IO.Pipelines;
 using Lattice.Core.Telemetry;
-using Lattice.Grains.Connections;
+using Lattice.Embedded.Connections;
+using Lattice.Embedded.Security;
+using Lattice.Grains.Abstractions.Connections;
 using Lattice.Node.Admission;
 using Lattice.Protocol.Streams;
-using Lattice.Silo.Connections;
-using Lattice.Silo.Security;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
 using Orleans.Runtime.Messaging;
-using RefusalReason = Lattice.Silo.Connections.RefusalReason;
+using RefusalReason = Lattice.Embedded.Connections.RefusalReason;
 
-namespace Lattice.Silo.Requests;
+namespace Lattice.Embedded.Requests;
 
 /// <summary>
 /// Serves the gateway connections that begin with the mark of a <see cref="RequestStream"/>, which carry clients' requests. All

@@ -1,8 +1,9 @@
 using Lattice.Grains;
+using Lattice.Grains.Abstractions.Access;
 using Lattice.Grains.Access;
 using Lattice.Node.Admission;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Embedded.Security;
 
 /// <summary>Authorizes every grain call from outside the cluster.</summary>
 internal sealed class AccessFilter(ITokenAuthorizer authorizer, IRequestGate gate, GatewayCallers callers) : IIncomingGrainCallFilter
@@ -13,10 +14,9 @@ internal sealed class AccessFilter(ITokenAuthorizer authorizer, IRequestGate gat
 
     private async Task CheckAsync(IIncomingGrainCallContext context, GrainId source)
     {
-        // The grain's own calls must not carry the token, and only this filter may set the caller's name.
+        // The grain's own calls must not carry the token.
         var client = new ClientIdentity(RequestContext.Get(CallerContext.Token) as string, Certificate: null, callers.Describe(source));
         RequestContext.Remove(CallerContext.Token);
-        RequestContext.Remove(CallerContext.Name);
         if (context is { Grain: IShardGrain shard, InterfaceMethod.DeclaringType: var type } && type == typeof(IShardGrain) && IsOwn(shard))
         {
             context.Result = await ServeAsync(client, shard, context).ConfigureAwait(true);
@@ -27,14 +27,9 @@ internal sealed class AccessFilter(ITokenAuthorizer authorizer, IRequestGate gat
             ? LatticeRole.None
             : RequiredRoles.Of(context.Request, context.Grain?.GetType());
         var demand = new Demand($"{context.InterfaceMethod.DeclaringType?.Name}.{context.MethodName}", required);
-        if (authorizer.Authorize(client, demand, out TokenRecord? bearer) is { } rejection)
+        if (authorizer.Authorize(client, demand, out _) is { } rejection)
         {
             throw rejection;
-        }
-
-        if (required == LatticeRole.Admin)
-        {
-            RequestContext.Set(CallerContext.Name, bearer!.Name);
         }
 
         await context.Invoke().ConfigureAwait(true);
@@ -52,7 +47,12 @@ internal sealed class AccessFilter(ITokenAuthorizer authorizer, IRequestGate gat
                 (uint)context.TargetId.GetIntegerKey(),
                 isWrite,
                 request,
-                isWrite ? shard.Write : shard.Query
+                context.MethodName switch
+                {
+                    nameof(IShardGrain.Write) => shard.Write,
+                    nameof(IShardGrain.QueryAll) => shard.QueryAll,
+                    _ => shard.Query,
+                }
             )
             .ConfigureAwait(true);
         return reply ?? throw rejection!;

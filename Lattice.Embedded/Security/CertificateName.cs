@@ -1,7 +1,7 @@
 using Lattice.Node.Admission;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Embedded.Security;
 
 /// <summary>Feature of a connection whose client has presented a valid certificate.</summary>
 /// <param name="Name">Common name of the certificate.</param>

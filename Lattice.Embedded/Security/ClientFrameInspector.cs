@@ -1,11 +1,11 @@
 using System.Buffers;
 using System.Net;
 using System.Text;
-using Lattice.Grains.Access;
+using Lattice.Grains.Abstractions.Access;
 using Orleans.Serialization;
 using Orleans.Serialization.Buffers;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Embedded.Security;
 
 /// <summary>
 /// Validates every message of a client before Orleans reads it. The sender must be the client that first used the connection, and

@@ -1,6 +1,6 @@
 using Lattice.Protocol.Streams;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Embedded.Security;
 
 /// <summary>
 /// Maximum size of a client's message to a grain. Without it, Orleans' own limit applies

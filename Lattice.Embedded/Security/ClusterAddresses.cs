@@ -1,7 +1,8 @@
 using System.Net;
+using Lattice.Node.Settings;
 using Lattice.Silo.Configuration;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Embedded.Security;
 
 /// <summary>
 /// Addresses at which the cluster's nodes listen for nodes and clients. Orleans forwards a client's message to any silo address

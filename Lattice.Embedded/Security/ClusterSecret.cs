@@ -3,10 +3,10 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Security.Cryptography;
 using System.Text;
-using Lattice.Silo.Configuration;
+using Lattice.Node.Settings;
 using Microsoft.AspNetCore.Connections;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Embedded.Security;
 
 /// <summary>
 /// Authenticates nodes to each other by a shared secret, before any Orleans traffic. Each node proves that it knows the secret

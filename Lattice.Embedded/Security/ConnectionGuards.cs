@@ -7,7 +7,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Orleans.Configuration;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Embedded.Security;
 
 /// <summary>Encrypts the connections of a silo and requires the cluster's secret, also on silos that are no nodes.</summary>
 internal static partial class ConnectionGuards

@@ -2,7 +2,7 @@ using System.Security.Cryptography.X509Certificates;
 using Lattice.Grains.Access;
 using Lattice.Protocol.Tls;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Embedded.Security;
 
 /// <summary>Determines when certificates and tokens expire.</summary>
 internal static class CredentialExpiry

@@ -1,4 +1,4 @@
-namespace Lattice.Silo.Security;
+namespace Lattice.Embedded.Security;
 
 /// <summary>Feature of an incoming connection that uses TLS.</summary>
 internal sealed class EncryptedConnection

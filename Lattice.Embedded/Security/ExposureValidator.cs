@@ -1,9 +1,11 @@
 using System.Net;
+using Lattice.Embedded.Configuration;
+using Lattice.Node.Settings;
 using Lattice.Silo.Configuration;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Embedded.Security;
 
 /// <summary>Applies <see cref="Exposure"/> to a silo, whose application may also tell Orleans to listen at other addresses.</summary>
 internal sealed class ExposureValidator(NodeSettings settings, IOptions<EndpointOptions> endpoints) : IConfigurationValidator
@@ -25,7 +27,7 @@ internal sealed class ExposureValidator(NodeSettings settings, IOptions<Endpoint
     {
         if ((Exposure.FindRefusal(settings) ?? Exposure.FindRefusal(settings, AddressesOf(endpoints.Value))) is { } refusal)
         {
-            throw new OrleansConfigurationException(OptionNames.Translate(settings, refusal));
+            throw new OrleansConfigurationException(refusal);
         }
     }
 }

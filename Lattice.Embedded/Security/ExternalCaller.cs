@@ -1,4 +1,4 @@
-namespace Lattice.Silo.Security;
+namespace Lattice.Embedded.Security;
 
 /// <summary>
 /// Distinguishes calls from outside the cluster, which arrive through a gateway, from calls inside it. External callers have the

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Embedded.Security;
 
 /// <summary>Remote addresses of the clients that are connected to this node's gateway, with one entry per connection.</summary>
 internal sealed class GatewayCallers

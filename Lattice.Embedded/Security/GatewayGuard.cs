@@ -1,9 +1,9 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using Lattice.Embedded.Connections;
 using Lattice.Grains;
 using Lattice.Node.Admission;
 using Lattice.Protocol.Streams;
-using Lattice.Silo.Connections;
 using Microsoft.AspNetCore.Connections;
 using Orleans.Metadata;
 using Orleans.Runtime.Messaging;
@@ -11,7 +11,7 @@ using Orleans.Serialization;
 using Orleans.Serialization.Buffers;
 using Orleans.Serialization.Session;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Embedded.Security;
 
 /// <summary>
 /// Validates the data of every client connection with a <see cref="ClientFrameInspector"/>, and closes connections whose client

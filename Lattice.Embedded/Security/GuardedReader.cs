@@ -1,7 +1,7 @@
 using System.IO.Pipelines;
-using Lattice.Silo.Connections;
+using Lattice.Embedded.Connections;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Embedded.Security;
 
 /// <summary>
 /// Validates received data with a <see cref="ClientFrameInspector"/> before any other component reads it. Copies nothing.

@@ -4,9 +4,9 @@ using System.Net.Sockets;
 using System.Runtime.Versioning;
 using Lattice.Core.Disk;
 using Lattice.Core.Startup;
-using Lattice.Silo.Connections;
+using Lattice.Embedded.Connections;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Embedded.Security;
 
 /// <summary>The users that a silo without tokens trusts: root, and its own.</summary>
 [SupportedOSPlatform("linux")]

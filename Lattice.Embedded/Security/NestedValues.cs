@@ -2,7 +2,7 @@ using System.Text;
 using Orleans.Serialization.Buffers;
 using Orleans.Serialization.WireProtocol;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Embedded.Security;
 
 /// <summary>
 /// Limits how deeply the values of a message are nested. Orleans reads nested values recursively, and a few thousand levels

@@ -3,10 +3,10 @@ using Lattice.Core.Telemetry;
 using Lattice.Grains.Access;
 using Lattice.Node.Admission;
 using Lattice.Node.Hosting;
+using Lattice.Node.Settings;
 using Lattice.Protocol.Tls;
-using Lattice.Silo.Configuration;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Embedded.Security;
 
 /// <summary>Certificates and tokens of this node, for its status and metrics. Any thread.</summary>
 internal sealed class NodeCredentials : INodeCredentials, IDisposable

@@ -4,7 +4,7 @@ using System.Net;
 using Orleans.Serialization.Buffers;
 using Orleans.Serialization.Codecs;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Embedded.Security;
 
 /// <summary>Reads the fields of Orleans' messages that <see cref="ClientFrameInspector"/> validates.</summary>
 internal static class OrleansFrame

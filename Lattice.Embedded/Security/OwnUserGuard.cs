@@ -1,10 +1,10 @@
 using System.Net;
+using Lattice.Embedded.Connections;
 using Lattice.Node.Admission;
-using Lattice.Silo.Connections;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Embedded.Security;
 
 /// <summary>
 /// Keeps other machines away from a silo without tokens, and on Linux other users too, as PostgreSQL's peer authentication does. Silos

@@ -5,7 +5,7 @@ using Lattice.Grains.Access;
 using Lattice.Protocol.Peers;
 using Orleans.Serialization.Invocation;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Embedded.Security;
 
 /// <summary>Determines the role that a client needs for a grain method.</summary>
 internal static class RequiredRoles
@@ -42,8 +42,7 @@ internal static class RequiredRoles
 
     /// <summary>Whether a client needs the method to reach the shard grains, so that a token with only grants may call it too.</summary>
     public static bool IsForEveryToken(MethodInfo method) =>
-        method.DeclaringType?.FullName == OfEveryClient[0]
-        || (method.DeclaringType == typeof(INodeGrain) && method.Name == nameof(INodeGrain.Topology));
+        method.DeclaringType?.FullName == OfEveryClient[0] || method.DeclaringType == typeof(INodeGrain);
 
     private static LatticeRole Find(MethodInfo method, Type? grain)
     {

@@ -3,7 +3,7 @@ using Lattice.Node.Admission;
 using Lattice.Protocol.Tls;
 using Lattice.Silo.Configuration;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Embedded.Security;
 
 /// <summary>Validates the files in <c>[security]</c> in the same way as the start of a node.</summary>
 internal static class SecurityFileCheck

@@ -1,11 +1,12 @@
 using Lattice.Core.Threading;
 using Lattice.Node.Admission;
 using Lattice.Node.Hosting;
+using Lattice.Node.Settings;
 using Lattice.Protocol.Tls;
 using Lattice.Silo.Configuration;
 using Microsoft.Extensions.Logging;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Embedded.Security;
 
 /// <summary>
 /// Checks the files of <c>[security]</c> while the node runs. It goes on with what it has loaded, so a damaged file would otherwise show

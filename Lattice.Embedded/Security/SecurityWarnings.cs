@@ -1,10 +1,12 @@
+using Lattice.Embedded.Configuration;
 using Lattice.Grains.Access;
 using Lattice.Node.Hosting;
+using Lattice.Protocol.Threading;
 using Lattice.Silo.Configuration;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Embedded.Security;
 
 /// <summary>Logs warnings about insecure settings at each start, and about expiring certificates and tokens once a day.</summary>
 internal sealed partial class SecurityWarnings(
@@ -17,27 +19,22 @@ internal sealed partial class SecurityWarnings(
     private static readonly TimeSpan Interval = TimeSpan.FromDays(1);
 
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override Task ExecuteAsync(CancellationToken stoppingToken)
     {
         foreach (string warning in SecurityRules.Warnings(settings))
         {
-            LogOpen(settings.File, OptionNames.Translate(settings, warning));
+            LogOpen(settings.File, warning);
         }
 
-        using var timer = new PeriodicTimer(Interval, time);
-        try
+        WarnOfExpiries();
+        return Repeat.EveryAsync(Interval, WarnOfExpiries, time, stoppingToken);
+    }
+
+    private void WarnOfExpiries()
+    {
+        foreach (ExpiringCredential credential in credentials.Expiring)
         {
-            do
-            {
-                foreach (ExpiringCredential credential in credentials.Expiring)
-                {
-                    LogExpiring(CredentialExpiry.Describe(credential, time.GetUtcNow()));
-                }
-            } while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false));
-        }
-        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
-        {
-            // The node stops.
+            LogExpiring(CredentialExpiry.Describe(credential, time.GetUtcNow()));
         }
     }
 

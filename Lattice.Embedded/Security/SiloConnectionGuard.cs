@@ -2,7 +2,7 @@ using Lattice.Node.Admission;
 using Microsoft.AspNetCore.Connections;
 using Orleans.Runtime.Messaging;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Embedded.Security;
 
 /// <summary>Requires a proof of the cluster secret from every peer that connects to the silo port.</summary>
 internal sealed class SiloConnectionGuard(ClusterSecret secret, ILocalSiloDetails self, AccessLog log) : IConnectionMiddleware

@@ -1,7 +1,7 @@
 using System.Net;
 using Lattice.Node.Admission;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Embedded.Security;
 
 /// <summary>Feature of a connection from a user or a machine that a node without tokens does not serve.</summary>
 /// <param name="who">Says who is at the other end.</param>

@@ -1,10 +1,10 @@
 using System.Net.Security;
-using Lattice.Grains.Connections;
+using Lattice.Grains.Abstractions.Connections;
 using Lattice.Node.Admission;
 using Lattice.Protocol.Tls;
 using Microsoft.AspNetCore.Connections;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Embedded.Security;
 
 /// <summary>Configures TLS on the ports of a node.</summary>
 internal sealed class TlsEndpoints(TlsFiles files, AccessLog log)

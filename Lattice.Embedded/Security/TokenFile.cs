@@ -2,11 +2,11 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Lattice.Core.Disk;
 using Lattice.Grains.Access;
-using Lattice.Grains.Requests;
 using Lattice.Node.Admission;
-using Lattice.Silo.Configuration;
+using Lattice.Node.Settings;
+using Lattice.Protocol.Requests;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Embedded.Security;
 
 /// <summary>
 /// A node's list of accepted tokens, as hashes. It contains the first token of a cluster, or all tokens if operators distribute
@@ -14,7 +14,7 @@ namespace Lattice.Silo.Security;
 /// </summary>
 public sealed class TokenFile(string path)
 {
-    // Version 0.3.0 reads only the first format, and would ignore grants and quotas.
+    // The first format has no grants or quotas. It is only read.
     private const int FirstFormat = 1;
     private const int ExtendedFormat = 2;
     private const int MaxTokens = 10_000;
@@ -205,11 +205,7 @@ public sealed class TokenFile(string path)
             {
                 stream.SetLength(0);
                 IReadOnlyList<TokenRecord> tokens = change(Read());
-                JsonSerializer.Serialize(
-                    stream,
-                    new Content(tokens.Any(t => t.IsExtended) ? ExtendedFormat : FirstFormat, tokens),
-                    Options
-                );
+                JsonSerializer.Serialize(stream, new Content(ExtendedFormat, tokens), Options);
                 if (stream.Length > MaxBytes)
                 {
                     throw new TokenFileException($"The tokens file {Path} would exceed {MaxBytes >> 20} MiB. Nothing was changed.");

@@ -2,7 +2,7 @@ using Lattice.Grains.Access;
 using Lattice.Node.Admission;
 using Lattice.Protocol.Tls;
 
-namespace Lattice.Silo.Security;
+namespace Lattice.Embedded.Security;
 
 /// <summary>A tokens file whose changes are noticed within a second.</summary>
 internal sealed class WatchedTokenFile(TokenFile file, TimeProvider time) : ITokenFile

@@ -8,6 +8,7 @@ using Lattice.Node.Operations;
 using Lattice.Node.Peers;
 using Lattice.Node.Withdrawals;
 using Lattice.Protocol.Peers;
+using Lattice.Protocol.Requests;
 using Lattice.Protocol.Threading;
 using Microsoft.AspNetCore.Http.Features;
 

@@ -40,8 +40,6 @@ internal sealed class EtcdGroup(
 
     public (int ValueBytes, int Operations) Limits => (host.Catalog.Limits.MaxValueBytes, host.Catalog.Limits.MaxTransactionOperations);
 
-    public bool? SupportsUsers => host.Status().ClusterLevel.Level is > 0 and var level ? level >= FeatureLevels.Permissions : null;
-
     public IEnumerable<ulong> Incarnations => IncarnationsOf(host.StatusOf(Group)?.Configuration ?? Members.Empty);
 
     public ulong History => host.HistoryId;

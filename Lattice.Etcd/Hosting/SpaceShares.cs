@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Etcd.Hosting;
 

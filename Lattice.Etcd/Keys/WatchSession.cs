@@ -1,5 +1,5 @@
 using Lattice.Etcd.Mvcc;
-using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Etcd.Keys;
 

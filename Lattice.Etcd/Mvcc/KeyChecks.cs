@@ -1,5 +1,5 @@
 using System.Text;
-using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Etcd.Mvcc;
 

@@ -2,8 +2,8 @@ using System.Buffers.Text;
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
-using Lattice.Grains.Requests;
 using Lattice.Node.Withdrawals;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Etcd.Mvcc;
 

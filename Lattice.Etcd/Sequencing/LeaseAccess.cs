@@ -1,5 +1,6 @@
 using Lattice.Etcd.Mvcc;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Etcd.Sequencing;
 

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Grpc.Core;
 using Lattice.Etcd.Keys;
 using Lattice.Etcd.Mvcc;
-using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Etcd.Services;
 

@@ -1,7 +1,7 @@
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Connections;
 
-namespace Lattice.Grains.Connections;
+namespace Lattice.Grains.Abstractions.Connections;
 
 internal static class ConnectionExtensions
 {

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Connections;
 
-namespace Lattice.Grains.Connections;
+namespace Lattice.Grains.Abstractions.Connections;
 
 /// <summary>Tells Lattice's own connections from those of Orleans on the same port, by their first bytes.</summary>
 internal static class ProtocolMark

@@ -1,6 +1,6 @@
 using Lattice.Protocol.Peers;
 
-namespace Lattice.Grains.Connections;
+namespace Lattice.Grains.Abstractions.Connections;
 
 /// <summary>Converts between the address of a silo and that of a node's process.</summary>
 internal static class SiloProcesses

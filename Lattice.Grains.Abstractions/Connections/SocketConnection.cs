@@ -3,7 +3,7 @@ using Lattice.Protocol.Streams;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 
-namespace Lattice.Grains.Connections;
+namespace Lattice.Grains.Abstractions.Connections;
 
 /// <summary>
 /// Connection over a socket without a transport thread. Callers read and write the socket on their own threads, in large pieces.

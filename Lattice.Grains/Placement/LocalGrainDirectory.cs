@@ -13,9 +13,6 @@ namespace Lattice.Grains.Placement;
 /// </summary>
 internal sealed class LocalGrainDirectory : IGrainDirectory
 {
-    /// <summary>Name of the directory in the manifests of nodes of version 0.2.0 or earlier.</summary>
-    public const string Name = "lattice-here";
-
     /// <inheritdoc/>
     public Task<GrainAddress?> Lookup(GrainId grainId) => Task.FromResult<GrainAddress?>(null);
 

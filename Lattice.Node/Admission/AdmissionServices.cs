@@ -1,8 +1,10 @@
 using Lattice.Core.Hosting;
 using Lattice.Node.Hosting;
+using Lattice.Node.Settings;
 using Lattice.Node.Tokens;
 using Lattice.Node.Withdrawals;
 using Lattice.Protocol.Streams;
+using Lattice.Protocol.Threading;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
@@ -15,6 +17,7 @@ public static class AdmissionServices
     {
         services.TryAddSingleton<AccessLog>();
         return services
+            .AddSingleton<TurnQueue>()
             .AddSingleton<PageAdmission>()
             .AddSingleton<RequestPipeline>()
             .AddSingleton(CreateConnectionMemory)
@@ -36,7 +39,7 @@ public static class AdmissionServices
             )
             .AddWithEntry<TokenAuthorizer, ITokenAuthorizer>()
             .AddSingleton<Quotas>()
-            .AddSingleton<FairQueue>()
+            .AddSingleton<TokenLanes>()
             .AddWithEntry<RequestGate, IRequestGate>();
 
     private static ConnectionMemory CreateConnectionMemory(IServiceProvider services)

@@ -1,6 +1,7 @@
 using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
 using Lattice.Protocol;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Node.Admission;
 

@@ -6,7 +6,7 @@ namespace Lattice.Node.Admission;
 /// <param name="Address">Its address, for the log.</param>
 public sealed record ClientIdentity(string? Token, string? Certificate, string Address)
 {
-    /// <summary>Why a node without tokens does not serve the client; null if nothing speaks against it.</summary>
+    /// <summary>Why the node does not serve the client, whatever its token; null if nothing speaks against it.</summary>
     public string? Refusal { get; init; }
 
     // The generated text would contain the token.

@@ -1,7 +1,10 @@
 using BitFaster.Caching;
 using BitFaster.Caching.Lru;
 using Lattice.Client;
+using Lattice.Node.Calls;
 using Lattice.Node.Hosting;
+using Lattice.Node.Routing;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Node.Admission;
 
@@ -20,6 +23,23 @@ internal sealed class LocalClients(RequestPipeline pipeline, NodeInfo node) : IL
         .WithCapacity(MaxClients)
         .WithExpireAfterWrite(Lifetime)
         .Build();
+
+    /// <summary>Creates a client that needs no token, for requests that the node makes itself or has authorized already.</summary>
+    /// <param name="node">The node's services.</param>
+    /// <param name="countsReads">Whether its reads show as load of clients.</param>
+    public static LatticeClient CreateOwn(IServiceProvider node, bool countsReads)
+    {
+        var open = new RequestPipeline(
+            node.GetRequiredService<ShardRouter>(),
+            node.GetRequiredService<CallDispatcher>(),
+            node.GetRequiredService<TopologySource>(),
+            node.GetRequiredService<PageAdmission>()
+        )
+        {
+            CountsReads = countsReads,
+        };
+        return new LocalClients(open, node.GetRequiredService<NodeInfo>()).Create(new ClientIdentity(null, null, "node"));
+    }
 
     public LatticeClient For(ClientIdentity identity) => _clients.GetOrAdd(identity, static (key, self) => self.Create(key), this);
 

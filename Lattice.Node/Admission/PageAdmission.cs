@@ -1,10 +1,11 @@
-using Lattice.Grains.Requests;
 using Lattice.Node.Telemetry;
+using Lattice.Protocol.Requests;
+using Lattice.Protocol.Threading;
 
 namespace Lattice.Node.Admission;
 
 /// <summary>Lets the large pages of all clients of this node take turns, and rejects those that would wait too long. Thread-safe.</summary>
-internal sealed class PageAdmission(RequestMetrics metrics, TimeProvider time)
+internal sealed class PageAdmission(RequestMetrics metrics, TurnQueue queue)
 {
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(10);
 
@@ -16,7 +17,7 @@ internal sealed class PageAdmission(RequestMetrics metrics, TimeProvider time)
             + "Repeat the request later, or read fewer or smaller pages at once.",
     };
 
-    private readonly PageQueue _queue = new(time);
+    private readonly PageLane _pages = new(queue);
 
     public async ValueTask<ShardReply> ReadAsync(
         ShardRequest page,
@@ -24,10 +25,11 @@ internal sealed class PageAdmission(RequestMetrics metrics, TimeProvider time)
         CancellationToken callerLeft
     )
     {
-        // The other half of the client's time is left for the page, so that the client does not send it again.
-        long arrivedAt = time.GetTimestamp();
-        var longestWait = TimeSpan.FromMilliseconds(Math.Min(page.TimeoutMs / 2, LongestWait.TotalMilliseconds));
-        if (await _queue.ReadAsync(page.Payload, ExecuteAsync, longestWait, callerLeft).ConfigureAwait(false) is { } reply)
+        var queued = new QueuedRequest(page, queue.Time);
+        if (
+            await _pages.ReadAsync(page.Payload, ExecuteAsync, queued.WaitAtMost(LongestWait), callerLeft).ConfigureAwait(false) is
+            { } reply
+        )
         {
             return reply;
         }
@@ -35,15 +37,6 @@ internal sealed class PageAdmission(RequestMetrics metrics, TimeProvider time)
         metrics.CountOverloaded(isWrite: false);
         return Overloaded;
 
-        Task<ShardReply> ExecuteAsync(ReadOnlyMemory<byte> batch)
-        {
-            var timed = new ShardRequest
-            {
-                Payload = batch,
-                Consistency = page.Consistency,
-                TimeoutMs = page.TimeoutMs - (int)time.GetElapsedTime(arrivedAt).TotalMilliseconds,
-            };
-            return execute(timed).AsTask();
-        }
+        Task<ShardReply> ExecuteAsync(ReadOnlyMemory<byte> batch) => execute(queued.WithTimeLeft(batch)).AsTask();
     }
 }

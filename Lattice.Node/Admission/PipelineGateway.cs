@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using Lattice.Client;
-using Lattice.Client.Gateways;
+using Lattice.Client.Core.Gateways;
 using Lattice.Protocol.Calls;
 using Lattice.Protocol.Streams;
 
@@ -12,7 +12,7 @@ namespace Lattice.Node.Admission;
 /// </summary>
 internal sealed class PipelineGateway(RequestPipeline pipeline, int node, ClientIdentity identity) : IGateway, IGatewayPool
 {
-    private readonly Requester _requester = new(identity, FollowsSlots: true);
+    private readonly Requester _requester = new(identity);
 
     public int Node => node;
 
@@ -31,11 +31,8 @@ internal sealed class PipelineGateway(RequestPipeline pipeline, int node, Client
     public Task<ShardReply> WriteAsync(uint group, ShardRequest request) =>
         SendAsync(RequestKind.Write, group, request.TimeoutMs, request.Payload);
 
-    public Task<ShardReply> QueryAsync(uint group, ShardRequest request)
-    {
-        RequestKind kind = request.Consistency == ReadConsistency.Local ? RequestKind.LocalQuery : RequestKind.LinearizableQuery;
-        return SendAsync(kind, group, request.TimeoutMs, request.Payload);
-    }
+    public Task<ShardReply> QueryAsync(uint group, ShardRequest request) =>
+        SendAsync(RequestStream.KindOfQuery(request), group, request.TimeoutMs, request.Payload);
 
     public Task<ClusterTopology> TopologyAsync() => NextTopologyAsync(knownMap: 0, waitMs: 0);
 
@@ -44,7 +41,7 @@ internal sealed class PipelineGateway(RequestPipeline pipeline, int node, Client
         byte[] payload = new byte[sizeof(ulong)];
         BinaryPrimitives.WriteUInt64LittleEndian(payload, knownMap);
         ShardReply reply = await SendAsync(RequestKind.Topology, group: 0, waitMs, payload).ConfigureAwait(false);
-        return NodeGreeting.Decode(reply.Payload)!.Topology;
+        return NodeGreeting.Decode(reply.Payload).Topology;
     }
 
     public Task<TResult> CallAsync<TArguments, TResult>(AdminCall<TArguments, TResult> call, TArguments arguments) =>

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Lattice.Client.Core.Applications;
 using Lattice.Core.Commands;
 using Lattice.Grains.Access;
 using Lattice.Node.Usage;
@@ -33,7 +34,11 @@ internal sealed class Quotas(LocalUsage usage)
         if (!isFree && token.QuotaRequests is { } quota && !meter.TryTake(requests, quota))
         {
             int[] limited = isWrite ? [.. BatchQuotas.FindLimited(batch, onlyGrowing: false)] : [.. Enumerable.Range(0, requests)];
-            List<int> membership = isWrite ? MembershipRequests.InWrites(batch) : MembershipRequests.InQueries(batch);
+
+            // Other silos would declare a silo dead whose quota rejects the requests for its membership table.
+            List<int> membership = isWrite
+                ? RecordSearch.FindReplacing(batch, ProviderRecords.IsMembership)
+                : RecordSearch.FindGets(batch, ProviderRecords.IsKeyOfMembership);
 
             // The client repeats the rest of a rejected batch, so membership takes from the quota only when it comes alone.
             int[] rejected = [.. limited.Except(membership)];
@@ -77,7 +82,12 @@ internal sealed class Quotas(LocalUsage usage)
 
         bool hasExceptions = usedBytes - quota < MaxExcessBytes;
         List<int> excepted = hasExceptions
-            ? [.. MembershipRequests.InWrites(batch), .. ProviderUpkeep.InWrites(batch), .. BatchQuotas.FindReceipts(batch)]
+            ?
+            [
+                .. RecordSearch.FindReplacing(batch, ProviderRecords.IsMembership),
+                .. RecordSearch.FindGrowingOnly(batch, ProviderRecords.IsOfUpkeep),
+                .. BatchQuotas.FindReceipts(batch),
+            ]
             : [];
         return [.. BatchQuotas.FindLimited(batch, onlyGrowing: true).Except(excepted)];
     }

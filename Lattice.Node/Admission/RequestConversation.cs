@@ -20,6 +20,10 @@ internal sealed class RequestConversation(IClientConnection connection, RequestP
     // Requests that wait for changes have a limit of their own, so that they hold up no other request.
     private const int MaxLongPolls = 4096;
 
+    private const string OlderClient =
+        "This client is older than version 0.6.0, which the node does not serve. Nothing was done. "
+        + "Update the application's packages LatticeKv.*, or the command 'lattice'.";
+
     private static readonly TimeSpan GreetingTimeout = TimeSpan.FromSeconds(5);
 
     private readonly PipeReader _input = connection.Transport.Input;
@@ -33,9 +37,8 @@ internal sealed class RequestConversation(IClientConnection connection, RequestP
     private Task _lastRepetition = Task.CompletedTask;
     private int _inFlight;
     private int _longPolls;
-    private bool _followsHistories;
     private ulong _greetedHistory;
-    private Requester _client = new(new ClientIdentity(null, null, ""), FollowsSlots: false);
+    private Requester _client = new(new ClientIdentity(null, null, ""));
 
     private int InFlightLimit => memory.IsScarce ? MaxInFlightIfScarce : MaxInFlight;
 
@@ -84,11 +87,14 @@ internal sealed class RequestConversation(IClientConnection connection, RequestP
             throw new InvalidDataException("it does not begin with a greeting");
         }
 
-        bool followsSlots = ((ClientFeatures)greeting.Group).HasFlag(ClientFeatures.FollowsSlots);
         string? token = greeting.Payload.IsEmpty ? null : Encoding.UTF8.GetString(greeting.Payload.Span);
         ClientIdentity identity = connection.Identify(token);
-        _client = new Requester(identity, followsSlots, connection.Closed);
-        _followsHistories = ((ClientFeatures)greeting.Group).HasFlag(ClientFeatures.FollowsHistories);
+        if (!((ClientFeatures)greeting.Group).HasFlag(ClientFeatures.Required))
+        {
+            identity = identity with { Refusal = OlderClient };
+        }
+
+        _client = new Requester(identity, connection.Closed);
         _greetedHistory = pipeline.HistoryId;
         ReplyFrame reply = pipeline.Greet(_client, greeting, out TokenRecord? bearer);
         bool isAuthorized = reply.Refusal is null;
@@ -225,7 +231,7 @@ internal sealed class RequestConversation(IClientConnection connection, RequestP
     private void GreetAgainInNewHistory()
     {
         ulong history = pipeline.HistoryId;
-        if (_followsHistories && history != Volatile.Read(ref _greetedHistory))
+        if (history != Volatile.Read(ref _greetedHistory))
         {
             _outbox.Send(pipeline.Greet(_client, RequestFrame.Greeting(token: null), out _));
             Volatile.Write(ref _greetedHistory, history);

@@ -1,8 +1,8 @@
 using System.Runtime.CompilerServices;
 using Lattice.Core.Commands;
 using Lattice.Grains.Access;
-using Lattice.Grains.Requests;
 using Lattice.Protocol.Changes;
+using Lattice.Protocol.Requests;
 using Lattice.Protocol.Threading;
 
 namespace Lattice.Node.Admission;
@@ -11,7 +11,7 @@ namespace Lattice.Node.Admission;
 /// Every read and write of a client with a token passes here, on the node that it has reached: permissions, quotas, shares, then its
 /// turn. Nodes trust what other nodes forward.
 /// </summary>
-internal sealed class RequestGate(TokenAuthorizer authorizer, Quotas quotas, FairQueue queue, SessionShares sessions, TimeProvider time)
+internal sealed class RequestGate(TokenAuthorizer authorizer, Quotas quotas, TokenLanes lanes, SessionShares sessions, TimeProvider time)
     : IRequestGate
 {
     private static readonly TimeSpan WatchCheckInterval = TimeSpan.FromMilliseconds(500);
@@ -43,7 +43,7 @@ internal sealed class RequestGate(TokenAuthorizer authorizer, Quotas quotas, Fai
         {
             if (!_longPolls.TryTake(bearer!.Name, group))
             {
-                return (FairQueue.Overloaded, null);
+                return (TokenLanes.Overloaded, null);
             }
 
             try
@@ -70,8 +70,7 @@ internal sealed class RequestGate(TokenAuthorizer authorizer, Quotas quotas, Fai
             );
         }
 
-        using FairQueue.Turn turn = await queue.EnterAsync(bearer!.Name, group, isWrite, requests, request).ConfigureAwait(false);
-        ShardReply reply = turn.Request is { } timed ? await execute(timed).ConfigureAwait(false) : FairQueue.Overloaded;
+        ShardReply reply = await lanes.RunAsync(bearer!.Name, group, isWrite, requests, request, execute).ConfigureAwait(false);
         bool needsFilter = !isWrite && bearer.Role == LatticeRole.None && AttachmentPage.IsPermitted(batch.Span, bearer);
         return (needsFilter ? AttachmentPage.Filter(reply, bearer) : reply, null);
     }

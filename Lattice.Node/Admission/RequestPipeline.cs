@@ -1,18 +1,16 @@
 using System.Buffers.Binary;
 using Lattice.Grains.Access;
-using Lattice.Grains.Requests;
 using Lattice.Node.Calls;
-using Lattice.Node.Compatibility;
 using Lattice.Node.Routing;
 using Lattice.Protocol.Calls;
+using Lattice.Protocol.Requests;
 using Lattice.Protocol.Streams;
 
 namespace Lattice.Node.Admission;
 
 /// <summary>The sender of a request.</summary>
-/// <param name="FollowsSlots">Whether it sends a request to the group that has the slot now, and not to its home group.</param>
 /// <param name="Left">Is cancelled when it can no longer get a reply.</param>
-internal sealed record Requester(ClientIdentity Identity, bool FollowsSlots, CancellationToken Left = default);
+internal sealed record Requester(ClientIdentity Identity, CancellationToken Left = default);
 
 /// <summary>
 /// Takes a client's request to its reply: authorizes it, admits it within the token's quotas, and passes it to its group or its
@@ -22,7 +20,6 @@ internal sealed record Requester(ClientIdentity Identity, bool FollowsSlots, Can
 /// <param name="gate">Null: clients need no token.</param>
 internal sealed class RequestPipeline(
     ShardRouter router,
-    HomeGroupRouter homes,
     CallDispatcher calls,
     TopologySource topology,
     PageAdmission pages,
@@ -48,7 +45,7 @@ internal sealed class RequestPipeline(
 
         return Authorize(client, new Demand("Greeting", LatticeRole.None), out bearer) is { } rejection
             ? Rejected(greeting, rejection)
-            : Topology(client, greeting, bearer);
+            : Topology(greeting, bearer);
     }
 
     public ValueTask<ReplyFrame> ServeAsync(Requester client, RequestFrame request) =>
@@ -110,13 +107,9 @@ internal sealed class RequestPipeline(
         pages.ReadAsync(page, admitted => SendAsync(client, request, admitted), client.Left);
 
     private ValueTask<ShardReply> SendAsync(Requester client, RequestFrame request, ShardRequest batch) =>
-        (IsWrite: request.Kind == RequestKind.Write, client.FollowsSlots) switch
-        {
-            (IsWrite: true, FollowsSlots: true) => router.WriteAsync(request.Group, batch, request.Caller, () => IsAdministrator(client)),
-            (IsWrite: false, FollowsSlots: true) => new(router.QueryAsync(request.Group, batch, request.Caller, CountsReads)),
-            (IsWrite: true, FollowsSlots: false) => homes.WriteAsync(request.Group, batch, request.Caller),
-            (IsWrite: false, FollowsSlots: false) => new(homes.QueryAsync(request.Group, batch, request.Caller)),
-        };
+        request.Kind == RequestKind.Write
+            ? router.WriteAsync(request.Group, batch, request.Caller, () => IsAdministrator(client))
+            : new(router.QueryAsync(request.Group, batch, request.Caller, CountsReads));
 
     private async ValueTask<ReplyFrame> ServeTopologyAsync(Requester client, RequestFrame request)
     {
@@ -132,14 +125,14 @@ internal sealed class RequestPipeline(
 
         ulong knownMap = BinaryPrimitives.ReadUInt64LittleEndian(request.Payload.Span);
         var timeout = TimeSpan.FromMilliseconds(request.TimeoutMs);
-        await topology.WaitForOtherMapAsync(knownMap, client.FollowsSlots, timeout).ConfigureAwait(false);
-        return Topology(client, request, bearer);
+        await topology.WaitForOtherMapAsync(knownMap, timeout).ConfigureAwait(false);
+        return Topology(request, bearer);
     }
 
-    private ReplyFrame Topology(Requester client, RequestFrame request, TokenRecord? bearer)
+    private ReplyFrame Topology(RequestFrame request, TokenRecord? bearer)
     {
         OwnerTag owner = bearer is null ? default : Permissions.Of(bearer).Owner;
-        var reply = new ShardReply { Status = ShardStatus.Ok, Payload = topology.Greeting(client.FollowsSlots, owner) };
+        var reply = new ShardReply { Status = ShardStatus.Ok, Payload = topology.Greeting(owner) };
         return new ReplyFrame(request.Id, reply);
     }
 

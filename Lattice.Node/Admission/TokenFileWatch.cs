@@ -2,9 +2,9 @@ using Lattice.Core.Catalog;
 using Lattice.Core.Hosting;
 using Lattice.Core.Threading;
 using Lattice.Grains.Access;
-using Lattice.Node.Hosting;
 using Lattice.Node.Routing;
 using Lattice.Node.Tokens;
+using Lattice.Protocol.Threading;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -27,37 +27,30 @@ internal sealed partial class TokenFileWatch(
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ChangeTimeout = TimeSpan.FromSeconds(5);
 
+    private bool _hasLooked;
+    private int _withoutRoom;
+
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        Repeat.EveryAsync(Interval, _ => LookAsync(), time, stoppingToken);
+
+    private async Task LookAsync()
     {
-        using PeriodicTimer timer = ServiceTimer.Start(Interval, time);
-        IReadOnlyList<TokenRecord> withoutRoom = [];
-        bool hasLooked = false;
-        try
+        if (host.LeaderOf(0) == 0 || !host.Catalog.IsBootstrapped)
         {
-            while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
-            {
-                if (host.LeaderOf(0) == 0 || !host.Catalog.IsBootstrapped)
-                {
-                    continue;
-                }
-
-                if (!hasLooked && tokens.Current.Count == 0)
-                {
-                    LogNoTokens(file.Path);
-                }
-
-                hasLooked = true;
-                IReadOnlyList<TokenRecord> revoked = tokens.RevokedInFileOnly;
-                if (revoked.Count > 0 && revoked.Count != withoutRoom.Count)
-                {
-                    withoutRoom = await TryRevokeAsync(revoked).ConfigureAwait(false) ? [] : revoked;
-                }
-            }
+            return;
         }
-        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
+
+        if (!_hasLooked && tokens.Current.Count == 0)
         {
-            // The node stops.
+            LogNoTokens(file.Path);
+        }
+
+        _hasLooked = true;
+        IReadOnlyList<TokenRecord> revoked = tokens.RevokedInFileOnly;
+        if (revoked.Count > 0 && revoked.Count != _withoutRoom)
+        {
+            _withoutRoom = await TryRevokeAsync(revoked).ConfigureAwait(false) ? 0 : revoked.Count;
         }
     }
 

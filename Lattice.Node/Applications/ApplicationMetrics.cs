@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Lattice.Client.Core.Applications;
 using Lattice.Core.Catalog;
 using Lattice.Core.Consensus;
 using Lattice.Core.Hosting;

@@ -1,6 +1,7 @@
 using Lattice.Core.Catalog;
 using Lattice.Grains.Requests;
 using Lattice.Node.Routing;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Node.Archiving;
 

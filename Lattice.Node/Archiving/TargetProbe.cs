@@ -2,6 +2,7 @@ using Lattice.Archive.Targets;
 using Lattice.Archive.Timelines;
 using Lattice.Node.Hosting;
 using Lattice.Node.Status;
+using Lattice.Protocol.Threading;
 using Microsoft.Extensions.Hosting;
 
 namespace Lattice.Node.Archiving;
@@ -23,22 +24,22 @@ internal sealed class TargetProbe(NodeInfo node, ArchivedCluster cluster, Archiv
     private bool IsDue => _passedAt is not { } last || cluster.Time.GetElapsedTime(last) >= Policy.CleanupInterval;
 
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        while (node.Archive is not null && !stoppingToken.IsCancellationRequested)
-        {
-            state.ReadKeys();
-            if (cluster.IsArchiver)
-            {
-                (_failures, state.ProbeFailure) = (0, null);
-            }
-            else if (CanProbe && IsDue)
-            {
-                Note(await FindFailureAsync(stoppingToken), stoppingToken);
-            }
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        node.Archive is null ? Task.CompletedTask : Repeat.WithPausesAsync(ProbeIfDueAsync, cluster.Time, stoppingToken);
 
-            await Task.Delay(Policy.Interval, cluster.Time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    private async Task<TimeSpan> ProbeIfDueAsync(CancellationToken stopping)
+    {
+        state.ReadKeys();
+        if (cluster.IsArchiver)
+        {
+            (_failures, state.ProbeFailure) = (0, null);
         }
+        else if (CanProbe && IsDue)
+        {
+            Note(await FindFailureAsync(stopping), stopping);
+        }
+
+        return Policy.Interval;
     }
 
     private void Note(string? failure, CancellationToken stopping)

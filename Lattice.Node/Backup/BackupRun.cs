@@ -2,7 +2,7 @@ using System.Globalization;
 using Lattice.Archive.Backups;
 using Lattice.Archive.Format;
 using Lattice.Client;
-using Lattice.Client.Groups;
+using Lattice.Client.Core.Groups;
 using Lattice.Core.State;
 using Lattice.Grains.Access;
 using Lattice.Node.Hosting;

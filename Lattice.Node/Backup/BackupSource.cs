@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using Lattice.Client;
-using Lattice.Client.Gateways;
+using Lattice.Client.Core.Gateways;
 
 namespace Lattice.Node.Backup;
 

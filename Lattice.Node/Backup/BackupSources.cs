@@ -1,11 +1,10 @@
 using System.Globalization;
 using Lattice.Archive.Backups;
 using Lattice.Client;
-using Lattice.Client.Groups;
+using Lattice.Client.Core.Groups;
 using Lattice.Core.Consensus;
 using Lattice.Core.Sharding;
 using Lattice.Core.Snapshots;
-using Lattice.Core.Upgrade;
 using Lattice.Node.Status;
 using Lattice.Protocol.Threading;
 
@@ -127,14 +126,6 @@ internal sealed class BackupSources(LatticeClient client, string who) : IAsyncDi
     /// </summary>
     internal static IEnumerable<IGrouping<int, uint>> Choose(ClusterStatus status)
     {
-        if (status.Nodes.FirstOrDefault(node => node.Reachable && node.NewestLevel < FeatureLevels.SlotMoves) is { } old)
-        {
-            throw new LatticeUnavailableException(
-                $"No backup was made: node {old.Node} runs version {old.Version}, which does not support --cluster. "
-                    + "In this cluster every node has all data, so use 'lattice backup N FILE'."
-            );
-        }
-
         return status
             .Nodes.Where(ReplicaStates.IsInformed)
             .SelectMany(node => node.Groups.Select(replica => (node.Node, Replica: replica)))

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Lattice.Core.Catalog;
 using Lattice.Core.Consensus;
-using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Node.Balancing;
 

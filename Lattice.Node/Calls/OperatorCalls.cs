@@ -159,12 +159,6 @@ internal sealed partial class OperatorCalls(
         );
     }
 
-    public ValueTask ForceElection(uint group)
-    {
-        host.Administration.ForceRecovery(group);
-        return ValueTask.CompletedTask;
-    }
-
     public ValueTask Leave(string who)
     {
         LogLeaves(Logger, who);

@@ -17,7 +17,6 @@ namespace Lattice.Node.Calls;
 /// <summary>Answers the calls of other nodes.</summary>
 internal sealed class ReplicaCalls(
     ReplicaHost host,
-    PeerListener frames,
     GroupRoutes shards,
     NodeInfo info,
     NodeStatusSource status,
@@ -40,14 +39,6 @@ internal sealed class ReplicaCalls(
     TimeProvider time
 ) : IReplicaCalls
 {
-    public ValueTask Deliver(ReadOnlyMemory<byte> frame)
-    {
-        frames.Take(frame);
-        return ValueTask.CompletedTask;
-    }
-
-    public ValueTask DeliverAnswered(ReadOnlyMemory<byte> frame) => Deliver(frame);
-
     public ValueTask<ShardReply> Write(uint group, ReadOnlyMemory<byte> batch) => new(shards.WriteAsync(group, batch));
 
     public async ValueTask<ShardReply> Query(uint group, ReadOnlyMemory<byte> batch, bool linearizable) =>

@@ -1,4 +1,5 @@
 using Lattice.Core.Threading;
+using Lattice.Protocol.Threading;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -13,21 +14,8 @@ public abstract partial class PeriodicService(TimeSpan interval, BackgroundTimeP
     protected abstract Task RunOnceAsync(CancellationToken stopping);
 
     /// <inheritdoc/>
-    protected sealed override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        using PeriodicTimer timer = ServiceTimer.Start(interval, time);
-        try
-        {
-            while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
-            {
-                await TryRunAsync(stoppingToken).ConfigureAwait(false);
-            }
-        }
-        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
-        {
-            // The node is shutting down.
-        }
-    }
+    protected sealed override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        Repeat.EveryAsync(interval, TryRunAsync, time, stoppingToken);
 
     private async Task TryRunAsync(CancellationToken stopping)
     {

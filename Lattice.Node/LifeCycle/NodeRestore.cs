@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
 using Lattice.Archive.Backups;
+using Lattice.Client.Core.Applications;
 using Lattice.Core.Catalog;
 using Lattice.Core.Disk;
 using Lattice.Core.Histories;
@@ -12,7 +13,6 @@ using Lattice.Grains.Access;
 using Lattice.Node.Divergences;
 using Lattice.Node.Hosting;
 using Lattice.Node.Withdrawals;
-using Lattice.Protocol.Applications;
 
 namespace Lattice.Node.LifeCycle;
 

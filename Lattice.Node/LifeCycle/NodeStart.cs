@@ -26,7 +26,7 @@ internal sealed class NodeStart(NodeLifeCycle lifeCycle, IServiceProvider servic
         Get<PeerTransport>().Connect(membership is null ? Get<PeerRoutes>().Route : membership.Route, Get<ReplicaHost>().PeerUnreachable);
 
     public AddressedRoute CreateRoute(int node, EndPoint address) =>
-        new(() => Get<IPeerConnector>().ConnectAsync(address, Get<PeerRoutes>().BeginningWithDatabase(node)));
+        new(() => Get<IPeerConnector>().ConnectAsync(address, Get<PeerRoutes>().BeginningFor(node)));
 
     public Task ServeAsync(Action<Exception> failed, CancellationToken stopping)
     {

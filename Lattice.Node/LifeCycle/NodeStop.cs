@@ -150,7 +150,7 @@ internal sealed partial class NodeStop(
         }
     }
 
-    /// <summary>Silos without a node, and nodes of earlier versions, show their stop only through Orleans.</summary>
+    /// <summary>Silos without a node show their stop only through Orleans.</summary>
     private async Task<string[]> FindWritingSilosAsync(CancellationToken cancellation)
     {
         Dictionary<int, bool> writes = await peers.AskAllAsync(PeerRequest.WritesStates).ConfigureAwait(false);

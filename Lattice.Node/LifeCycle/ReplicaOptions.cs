@@ -3,6 +3,7 @@ using Lattice.Core.Commands;
 using Lattice.Core.Log;
 using Lattice.Core.Replication;
 using Lattice.Core.Startup;
+using Lattice.Node.Settings;
 
 namespace Lattice.Node.LifeCycle;
 

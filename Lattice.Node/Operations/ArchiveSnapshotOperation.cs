@@ -28,9 +28,7 @@ internal sealed class ArchiveSnapshotOperation(OperationRequest request, PeerDir
         await peers.AskAsync(Archiver, static peer => peer.GetStatus(), CallTimeout) is { ArchiveTarget: null } status
             ? new OperationPlan
             {
-                Refusal =
-                    $"Node {status.Node} would write the archive, but it has no [archive] target, or runs a version before 0.5.0. "
-                    + "Nothing was done.",
+                Refusal = $"Node {status.Node} would write the archive, but it has no [archive] target. " + "Nothing was done.",
             }
             : OperationPlan.Go;
 

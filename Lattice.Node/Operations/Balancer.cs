@@ -90,7 +90,7 @@ internal sealed class Balancer(
     private async Task RunRoundAsync(int[] lost)
     {
         ClusterSnapshot snapshot = await observer.GetSnapshotAsync().ConfigureAwait(false);
-        if (snapshot.System.Leader != node.Node || snapshot.UpgradeRefusal is not null)
+        if (snapshot.System.Leader != node.Node)
         {
             return;
         }

@@ -6,7 +6,7 @@ using Lattice.Protocol.Threading;
 namespace Lattice.Node.Operations;
 
 /// <summary>Queries all nodes for their membership, and calls them.</summary>
-internal sealed class ClusterObserver(PeerDirectory peers, CatalogStore catalog, TimeProvider time)
+internal sealed class ClusterObserver(PeerDirectory peers, IShards shards, CatalogStore catalog, TimeProvider time)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(700);
     private static readonly TimeSpan BusyNodeTimeout = TimeSpan.FromSeconds(2);
@@ -122,19 +122,15 @@ internal sealed class ClusterObserver(PeerDirectory peers, CatalogStore catalog,
             cancellation
         );
 
-    /// <summary>Calls a node.</summary>
-    /// <returns>Whether it responded.</returns>
-    internal async Task<bool> CallAsync(int node, Func<IOperatorCalls, ValueTask> what)
-    {
-        if (peers.FindOperator(node) is not { } service)
-        {
-            return false;
-        }
+    /// <inheritdoc cref="PeerDirectory.CallOperatorAsync"/>
+    internal Task<bool> CallAsync(int node, Func<IOperatorCalls, ValueTask> what) => peers.CallOperatorAsync(node, what);
 
+    /// <summary>Asks the shard grain of a group for a change. Returns whether the group's leader has answered.</summary>
+    internal async Task<bool> CallShardAsync(uint group, Func<IGroupCalls, ValueTask<bool>> change)
+    {
         try
         {
-            await what(service);
-            return true;
+            return await change(shards.Of(group));
         }
         catch (Exception e) when (UnansweredCall.Is(e))
         {

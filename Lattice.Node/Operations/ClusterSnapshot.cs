@@ -3,7 +3,6 @@ using Lattice.Core.Catalog;
 using Lattice.Core.Consensus;
 using Lattice.Core.Maintenance;
 using Lattice.Core.Replication;
-using Lattice.Core.Upgrade;
 using Lattice.Node.Balancing;
 using Lattice.Protocol.Peers;
 
@@ -62,13 +61,6 @@ internal sealed class ClusterSnapshot
 
     /// <summary>Members that did not respond.</summary>
     public IReadOnlyList<int> SilentMembers => [.. System.Members.Voters.Concat(System.Members.Learners).Except(Nodes.Keys)];
-
-    /// <summary>Why groups and slots cannot move with the versions of these nodes; null if they can.</summary>
-    public string? UpgradeRefusal =>
-        Nodes.Values.Any(node => node.Level < FeatureLevels.SlotMoves)
-            ? "Some nodes run an earlier version, or the upgrade is not finalized. Upgrade all nodes, and run "
-                + "'lattice admin finalize-upgrade'. Nothing was done."
-            : null;
 
     /// <summary>Returns the input of the planners.</summary>
     /// <param name="catalog">The catalog to plan for; by default <see cref="Catalog"/>.</param>

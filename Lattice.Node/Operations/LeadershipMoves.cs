@@ -27,7 +27,7 @@ internal sealed class LeadershipMoves(ClusterObserver observer)
             group => wanted(group) is not 0 and var node && group.Leader != node,
             async (group, _) =>
                 group.Leader != 0
-                && await observer.CallAsync(group.Leader, leader => leader.TransferLeadership(group.Group, wanted(group))),
+                && await observer.CallShardAsync(group.Group, shard => shard.TransferLeadership(group.Leader, wanted(group))),
             (RetryInterval, within),
             progress,
             cancellation

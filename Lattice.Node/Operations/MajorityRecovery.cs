@@ -155,14 +155,7 @@ internal sealed class MajorityRecovery(
         int node = group.ForcedCandidate;
         byte[] id = new byte[sizeof(uint)];
         BinaryPrimitives.WriteUInt32LittleEndian(id, group.Group);
-        if (
-            (await AskAsync(node, PeerRequest.ForceElection, id).ConfigureAwait(false)).Kind != OutcomeKind.Done
-            && host.Level < FeatureLevels.SlotMoves
-        )
-        {
-            // Nodes up to version 0.2.0 know only this call.
-            await observer.CallAsync(node, former => former.ForceElection(group.Group)).ConfigureAwait(false);
-        }
+        await AskAsync(node, PeerRequest.ForceElection, id).ConfigureAwait(false);
     }
 
     /// <summary>Declares the silos of the lost nodes dead, for which the remaining ones may have too few votes.</summary>

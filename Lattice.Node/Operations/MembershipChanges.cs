@@ -13,13 +13,13 @@ internal sealed class MembershipChanges(ClusterObserver observer)
 
     /// <summary>Proposes a change to the leader of each group until all groups have the wanted membership.</summary>
     /// <param name="isWanted">Returns whether a group has the wanted membership.</param>
-    /// <param name="ask">Proposes the change to the leader.</param>
+    /// <param name="ask">Proposes the change, given the group's grain and its leader.</param>
     /// <param name="progress">Receives the progress.</param>
     /// <param name="cancellation">Cancels the changes.</param>
     /// <returns>Groups without the wanted membership.</returns>
     public Task<IReadOnlyList<uint>> ChangeAsync(
         Func<GroupObservation, bool> isWanted,
-        Func<GroupObservation, IOperatorCalls, ValueTask> ask,
+        Func<IGroupCalls, int, ValueTask<bool>> ask,
         StepProgress progress,
         CancellationToken cancellation
     ) =>
@@ -30,7 +30,7 @@ internal sealed class MembershipChanges(ClusterObserver observer)
                 group.Leader != 0
                 && !group.Members.IsJoint
                 && (group.Group != 0 || open.Count == 1)
-                && await observer.CallAsync(group.Leader, leader => ask(group, leader)),
+                && await observer.CallShardAsync(group.Group, shard => ask(shard, group.Leader)),
             (RetryInterval, Timeout),
             progress,
             cancellation
@@ -41,7 +41,7 @@ internal sealed class MembershipChanges(ClusterObserver observer)
     public Task<IReadOnlyList<uint>> ReadmitAsync(int node, StepProgress progress, CancellationToken cancellation) =>
         ChangeAsync(
             group => group.IsPlaced || !group.Members.Removed.Contains(node),
-            (group, service) => service.ChangeMembers(group.Group, MembershipStep.Readmit, node, 0),
+            (shard, leader) => shard.ChangeMembers(leader, MembershipStep.Readmit, node, 0),
             progress,
             cancellation
         );
@@ -51,7 +51,7 @@ internal sealed class MembershipChanges(ClusterObserver observer)
     public Task<IReadOnlyList<uint>> TakeInAsync(int node, ulong incarnation, StepProgress progress, CancellationToken cancellation) =>
         ChangeAsync(
             group => group.IsPlaced || group.Has(node),
-            (group, service) => service.ChangeMembers(group.Group, MembershipStep.Learn, node, incarnation),
+            (shard, leader) => shard.ChangeMembers(leader, MembershipStep.Learn, node, incarnation),
             progress,
             cancellation
         );

@@ -33,7 +33,7 @@ internal sealed class MoveGroupOperation(
             : !nodes.IsEmpty && !nodes.Contains(request.Node)
                 ? $"Group {request.Group} is not on node {request.Node}, but on the nodes {string.Join(", ", nodes)}."
             : PlacementChanges.Refusal(snapshot, request.Group, nodes.Add(request.ToNode));
-        return new OperationPlan { Refusal = snapshot.UpgradeRefusal ?? (why is null ? null : $"{why} Nothing was done.") };
+        return new OperationPlan { Refusal = why is null ? null : $"{why} Nothing was done." };
     }
 
     /// <inheritdoc/>

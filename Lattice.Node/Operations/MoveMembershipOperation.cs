@@ -1,5 +1,4 @@
 using System.Globalization;
-using Lattice.Core.Upgrade;
 
 namespace Lattice.Node.Operations;
 
@@ -23,7 +22,7 @@ internal sealed class MoveMembershipOperation(bool toDatabase, ClusterObserver o
     public async Task<OperationPlan> PlanAsync(bool isCorrection, CancellationToken cancellation)
     {
         ClusterSnapshot latest = await observer.WaitUntilAsync(
-            static s => s is { System.Leader: not 0, SilentMembers: [] } && Old(s).Count == 0,
+            static s => s is { System.Leader: not 0, SilentMembers: [] },
             NodesTimeout,
             cancellation
         );
@@ -40,14 +39,6 @@ internal sealed class MoveMembershipOperation(bool toDatabase, ClusterObserver o
             return Refused(
                 $"Node {List(silent)} does not respond, and all nodes have to follow the move. "
                     + "Start it, or remove it with 'lattice admin remove-node', and repeat the command."
-            );
-        }
-
-        if (Old(latest) is { Count: > 0 } old)
-        {
-            return Refused(
-                $"Node {List(old)} runs at a feature level that does not support this. "
-                    + "Upgrade all nodes, then run 'lattice admin finalize-upgrade' and repeat the command."
             );
         }
 
@@ -73,9 +64,6 @@ internal sealed class MoveMembershipOperation(bool toDatabase, ClusterObserver o
     }
 
     private static OperationPlan Refused(string why) => new() { Refusal = $"{why} Nothing was done." };
-
-    private static List<int> Old(ClusterSnapshot snapshot) =>
-        [.. snapshot.Nodes.Values.Where(n => n.Level < FeatureLevels.MembershipInCluster).Select(n => n.Node)];
 
     private static string List(IEnumerable<int> nodes) => string.Join(", ", nodes.Select(n => n.ToString(CultureInfo.InvariantCulture)));
 

@@ -5,7 +5,6 @@ using Lattice.Core.Consensus;
 using Lattice.Core.Hosting;
 using Lattice.Grains.Requests;
 using Lattice.Node.Balancing;
-using Lattice.Node.Compatibility;
 using Lattice.Protocol.Threading;
 
 namespace Lattice.Node.Operations;
@@ -18,7 +17,6 @@ internal sealed class MoveSlotsOperation(
     ClusterObserver observer,
     ReplicaHost host,
     CatalogStore store,
-    HomeSessions sessions,
     TimeProvider time
 ) : IOperation
 {
@@ -42,10 +40,6 @@ internal sealed class MoveSlotsOperation(
     public async Task<OperationPlan> PlanAsync(bool isCorrection, CancellationToken cancellation)
     {
         ClusterSnapshot snapshot = await observer.GetSnapshotAsync();
-        if (snapshot.UpgradeRefusal is { } refusal)
-        {
-            return Refused(refusal);
-        }
 
         if (
             request.Kind != OperationKind.SplitGroup
@@ -60,16 +54,8 @@ internal sealed class MoveSlotsOperation(
 
         try
         {
-            return
-                Change(Current(host.Catalog), snapshot) is { NextMove: { } move } next
-                && next.Returns(move)
-                && await IsForwardedToAsync(move)
-                ? Refused(
-                    $"Group {move.To} gave these slots up less than ten minutes ago, and clients of version 0.2 or earlier, or grains that "
-                        + "call shards directly, write to them. A repeated write could be executed twice. Repeat the command later. "
-                        + "Nothing was done."
-                )
-                : OperationPlan.Go;
+            Change(host.Catalog, snapshot);
+            return OperationPlan.Go;
         }
         catch (ShardPlanException e)
         {
@@ -120,13 +106,6 @@ internal sealed class MoveSlotsOperation(
         );
 
     private SystemCatalog Current(SystemCatalog catalog) => catalog.ForgetOldMoves((ulong)time.GetUtcNow().ToUnixTimeMilliseconds());
-
-    /// <summary>
-    /// Forwarded writes go to the former owners first (<see cref="HomeWrite"/>). One that owns the slot again would execute a repeated
-    /// write, although a later owner already has.
-    /// </summary>
-    private async Task<bool> IsForwardedToAsync(SlotMoveOrder move) =>
-        await sessions.IsInUseAsync(move.From, ReadTimeout) || await sessions.IsInUseAsync(move.To, ReadTimeout);
 
     private SystemCatalog? Change(SystemCatalog catalog, ClusterSnapshot snapshot) =>
         catalog.LastMove == _id || catalog.Moves.Any(move => move.Id == _id) ? null

@@ -1,5 +1,4 @@
 using Lattice.Core.Hosting;
-using Lattice.Node.Compatibility;
 using Lattice.Node.Peers;
 
 namespace Lattice.Node.Operations;
@@ -10,7 +9,6 @@ internal sealed class OperationCatalog(
     ClusterObserver observer,
     ReplicaHost host,
     CatalogStore catalog,
-    HomeSessions sessions,
     MajorityRecovery recovery,
     TimeProvider time
 )
@@ -48,18 +46,11 @@ internal sealed class OperationCatalog(
             OperationKind.FinalizeUpgrade => new FinalizeUpgradeOperation(observer),
             OperationKind.MoveMembership => new MoveMembershipOperation(toDatabase: false, observer),
             OperationKind.ReturnMembership => new MoveMembershipOperation(toDatabase: true, observer),
-            OperationKind.SplitGroup or OperationKind.MergeGroups => new MoveSlotsOperation(
-                request,
-                observer,
-                host,
-                catalog,
-                sessions,
-                time
-            ),
+            OperationKind.SplitGroup or OperationKind.MergeGroups => new MoveSlotsOperation(request, observer, host, catalog, time),
             OperationKind.MoveGroup => new MoveGroupOperation(request, observer, catalog, Placement),
             OperationKind.Rebalance => new RebalanceOperation(request, observer, catalog, Placement),
-            OperationKind.PauseBalancing => new PauseBalancingOperation(pause: true, observer, catalog),
-            OperationKind.ResumeBalancing => new PauseBalancingOperation(pause: false, observer, catalog),
+            OperationKind.PauseBalancing => new PauseBalancingOperation(pause: true, catalog),
+            OperationKind.ResumeBalancing => new PauseBalancingOperation(pause: false, catalog),
             OperationKind.AddNode => new AddNodeOperation(request, observer, _changes, Placement, Removal(request), time),
             OperationKind.ArchiveSnapshot => new ArchiveSnapshotOperation(request, peers, host, time),
             _ => null,

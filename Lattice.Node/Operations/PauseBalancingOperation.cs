@@ -1,7 +1,7 @@
 namespace Lattice.Node.Operations;
 
 /// <summary>Pauses or resumes the automatic splits, merges and moves of the <see cref="Balancer"/>.</summary>
-internal sealed class PauseBalancingOperation(bool pause, ClusterObserver observer, CatalogStore catalog) : IOperation
+internal sealed class PauseBalancingOperation(bool pause, CatalogStore catalog) : IOperation
 {
     /// <inheritdoc/>
     public IReadOnlyList<string> LockedResources => ["balancing"];
@@ -11,8 +11,7 @@ internal sealed class PauseBalancingOperation(bool pause, ClusterObserver observ
         [new(pause ? "pause balancing" : "resume balancing", (_, _) => catalog.ChangeAsync(now => now with { IsBalancing = !pause }))];
 
     /// <inheritdoc/>
-    public async Task<OperationPlan> PlanAsync(bool isCorrection, CancellationToken cancellation) =>
-        new() { Refusal = (await observer.GetSnapshotAsync()).UpgradeRefusal };
+    public Task<OperationPlan> PlanAsync(bool isCorrection, CancellationToken cancellation) => Task.FromResult(OperationPlan.Go);
 
     /// <inheritdoc/>
     public Task<string> RollBackAsync(StepProgress progress, CancellationToken cancellation) =>

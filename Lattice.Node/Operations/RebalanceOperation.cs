@@ -32,9 +32,9 @@ internal sealed class RebalanceOperation(
     public async Task<OperationPlan> PlanAsync(bool isCorrection, CancellationToken cancellation)
     {
         ClusterSnapshot snapshot = await observer.WaitForLeadersAsync(ElectionTimeout, cancellation);
-        if ((snapshot.UpgradeRefusal ?? (Objection(snapshot) is { } why ? $"{why} Nothing was done." : null)) is { } refusal)
+        if (Objection(snapshot) is { } why)
         {
-            return new OperationPlan { Refusal = refusal };
+            return new OperationPlan { Refusal = $"{why} Nothing was done." };
         }
 
         ClusterUsage usage = snapshot.Usage(WithReplicas(snapshot.Catalog, snapshot));

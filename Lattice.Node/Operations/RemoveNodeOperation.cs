@@ -192,7 +192,7 @@ internal sealed class RemoveNodeOperation(
 
         IReadOnlyList<uint> left = await changes.ChangeAsync(
             group => !group.Has(request.Node) && (group.IsPlaced || group.Members.Removed.Contains(request.Node)),
-            (group, service) => service.ChangeMembers(group.Group, MembershipStep.Remove, request.Node, 0),
+            (shard, leader) => shard.ChangeMembers(leader, MembershipStep.Remove, request.Node, 0),
             progress,
             cancellation
         );

@@ -33,6 +33,25 @@ internal sealed class PeerDirectory(IPeerProcesses processes, IServiceProvider s
     public Task<T?> AskOperatorAsync<T>(int node, Func<IOperatorCalls, ValueTask<T>> query, TimeSpan timeout) =>
         AskAsync(FindOperator(node), query, timeout);
 
+    /// <summary>Calls a node, and returns whether it has answered. Without an answer, the call may still have had its effect.</summary>
+    public async Task<bool> CallOperatorAsync(int node, Func<IOperatorCalls, ValueTask> call)
+    {
+        if (FindOperator(node) is not { } service)
+        {
+            return false;
+        }
+
+        try
+        {
+            await call(service);
+            return true;
+        }
+        catch (Exception e) when (UnansweredCall.Is(e))
+        {
+            return false;
+        }
+    }
+
     private async Task<T?> AskAsync<TCalls, T>(TCalls? calls, Func<TCalls, ValueTask<T>> query, TimeSpan timeout)
         where TCalls : class
     {

@@ -32,7 +32,7 @@ internal sealed record PeerGreeting(string Cluster, int From, int To, string Add
     private static readonly TimeSpan CommitTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// The protections that the sender's cluster requires (<see cref="Hosting.Protection"/>); null from earlier versions.
+    /// The protections that the sender's cluster requires (<see cref="Hosting.Protection"/>).
     /// </summary>
     public IReadOnlyList<string>? Requires { get; init; }
 

@@ -1,5 +1,6 @@
 using Lattice.Core.Threading;
 using Lattice.Node.Hosting;
+using Lattice.Protocol.Threading;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -24,37 +25,28 @@ internal sealed partial class PeerMonitor(
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(2);
 
-    /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        using PeriodicTimer timer = ServiceTimer.Start(Interval, time);
-        try
-        {
-            long last = time.GetTimestamp();
-            int passed = 0;
-            while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
-            {
-                TimeSpan late = time.GetElapsedTime(last) - Interval;
-                if (late > Pause)
-                {
-                    LogPaused(late.TotalSeconds);
-                }
+    private long _measuredAt;
+    private int _rounds;
 
-                bool asksAll = ++passed % IntervalsBetweenAnswers == 0;
-                await Task.WhenAll(
-                        members
-                            .Members()
-                            .Where(id => id != node.Node && (asksAll || !links.Of(id).Alive || peers.Find(id) is null))
-                            .Select(MeasureAsync)
-                    )
-                    .ConfigureAwait(false);
-                last = time.GetTimestamp();
-            }
-        }
-        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
+    /// <inheritdoc/>
+    protected override Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        _measuredAt = time.GetTimestamp();
+        return Repeat.EveryAsync(Interval, _ => MeasureAllAsync(), time, stoppingToken);
+    }
+
+    private async Task MeasureAllAsync()
+    {
+        TimeSpan late = time.GetElapsedTime(_measuredAt) - Interval;
+        if (late > Pause)
         {
-            // The node is shutting down.
+            LogPaused(late.TotalSeconds);
         }
+
+        bool asksAll = ++_rounds % IntervalsBetweenAnswers == 0;
+        IEnumerable<int> due = members.Members().Where(id => id != node.Node && (asksAll || !links.Of(id).Alive || peers.Find(id) is null));
+        await Task.WhenAll(due.Select(MeasureAsync)).ConfigureAwait(false);
+        _measuredAt = time.GetTimestamp();
     }
 
     private async Task MeasureAsync(int peer)

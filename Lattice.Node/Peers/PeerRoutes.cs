@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Net;
 using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
-using Lattice.Core.Upgrade;
 using Lattice.Node.Hosting;
 using Lattice.Protocol.Streams;
 
@@ -72,20 +71,14 @@ internal sealed class PeerRoutes(
     internal Task<Outcome> AskAsync(int node, PeerRequest kind, ReadOnlyMemory<byte> body) =>
         Greeting(node, asks: true).AskAsync(connector, AddressesOf(node), kind, body, time, CancellationToken.None);
 
-    /// <summary>
-    /// Returns the first bytes of a connection to an address from the membership database. Version 0.1.0 knows no greeting, so it is only
-    /// sent to name the protections that the receiver needs before it gets any records.
-    /// </summary>
-    internal ReadOnlyMemory<byte> BeginningWithDatabase(int node) =>
-        host.Level >= FeatureLevels.MembershipInCluster && !host.Protections.Value.IsEmpty
-            ? Greeting(node, asks: false).Encode()
-            : NodeProtocol.Mark;
+    /// <summary>Returns the first bytes of a connection for frames.</summary>
+    internal ReadOnlyMemory<byte> BeginningFor(int node) => Greeting(node, asks: false).Encode();
 
     private async Task<FrameConnection?> ConnectAsync(int node)
     {
         foreach (EndPoint address in AddressesOf(node))
         {
-            if (await connector.ConnectAsync(address, Greeting(node, asks: false).Encode()).ConfigureAwait(false) is { } connection)
+            if (await connector.ConnectAsync(address, BeginningFor(node)).ConfigureAwait(false) is { } connection)
             {
                 return connection;
             }

@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 using Lattice.Core.Consensus;
 using Lattice.Core.Replication;
 using Lattice.Core.Tracing;
-using Lattice.Core.Upgrade;
 using Lattice.Node.Hosting;
+using Lattice.Node.Settings;
 
 namespace Lattice.Node.Peers;
 
@@ -21,7 +21,6 @@ internal sealed class PeerTransport : IReplicaTransport
     private readonly TimeProvider _time;
     private volatile Func<int, IPeerRoute?>? _routes;
     private volatile Action<int>? _unreachable;
-    private volatile int _level;
     private ulong _clusterId;
     private ulong _historyId;
 
@@ -54,15 +53,12 @@ internal sealed class PeerTransport : IReplicaTransport
     public void FlushAll() => Flush(all: true);
 
     /// <inheritdoc/>
-    public void UseLevel(int level) => _level = level;
-
-    /// <inheritdoc/>
     public void UseCluster(ulong clusterId) => Volatile.Write(ref _clusterId, clusterId);
 
     /// <inheritdoc/>
     public void UseHistory(ulong historyId) => Volatile.Write(ref _historyId, historyId);
 
-    private ulong CalendarMs() => _level >= FeatureLevels.CalendarInFrames ? (ulong)_time.GetUtcNow().ToUnixTimeMilliseconds() : 0;
+    private ulong CalendarMs() => (ulong)_time.GetUtcNow().ToUnixTimeMilliseconds();
 
     private void Flush(bool all)
     {

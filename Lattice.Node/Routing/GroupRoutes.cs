@@ -4,6 +4,7 @@ using Lattice.Core.Replication;
 using Lattice.Grains.Requests;
 using Lattice.Node.Hosting;
 using Lattice.Node.Peers;
+using Lattice.Protocol.Requests;
 using Lattice.Protocol.Threading;
 
 namespace Lattice.Node.Routing;

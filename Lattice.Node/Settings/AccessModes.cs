@@ -1,4 +1,4 @@
-namespace Lattice.Silo.Configuration;
+namespace Lattice.Node.Settings;
 
 /// <summary>Whom a node without tokens serves.</summary>
 public static class AccessModes

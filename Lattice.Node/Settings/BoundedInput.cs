@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Lattice.Silo.Configuration;
+namespace Lattice.Node.Settings;
 
 /// <summary>Reads files and pipes up to a size limit. A pipe may never end, and a mistyped path may name a file of gigabytes.</summary>
 public static class BoundedInput
@@ -11,10 +11,9 @@ public static class BoundedInput
     internal const int TextLimit = 1 << 20;
 
     private const int PieceBytes = 64 << 10;
+    private const string NotText = $"the file is not UTF-8 text. {StrictText.Remedy}";
 
-    private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
-
-    /// <summary>Reads a text file in UTF-8, or in UTF-16 with a byte order mark.</summary>
+    /// <summary>Reads a file as <see cref="StrictText"/>.</summary>
     /// <exception cref="InputFileException">The file exceeds the limit or has another encoding.</exception>
     /// <exception cref="IOException">The file cannot be read.</exception>
     /// <exception cref="UnauthorizedAccessException">The user has no read permission.</exception>
@@ -25,7 +24,6 @@ public static class BoundedInput
         return Read(file, limit) is { } content
             ? Decode(content)
             : throw new InputFileException(
-                0,
                 $"the file is longer than {limit >> 20} MiB and was not read completely. Check that it is the right file."
             );
     }
@@ -62,68 +60,20 @@ public static class BoundedInput
         return line.Length == 0 && next < 0 ? null : line.ToString();
     }
 
-    private static string Decode(ReadOnlySpan<byte> content)
+    private static string Decode(byte[] content)
     {
-        if (content.StartsWith(Encoding.Unicode.Preamble))
-        {
-            return Encoding.Unicode.GetString(content[Encoding.Unicode.Preamble.Length..]);
-        }
-
-        if (content.StartsWith(Encoding.BigEndianUnicode.Preamble))
-        {
-            return Encoding.BigEndianUnicode.GetString(content[Encoding.BigEndianUnicode.Preamble.Length..]);
-        }
-
-        if (content.StartsWith(Encoding.UTF8.Preamble))
-        {
-            content = content[Encoding.UTF8.Preamble.Length..];
-        }
-
-        if (GuessUtf16(content) is { } encoding)
-        {
-            throw new InputFileException(
-                0,
-                $"the file looks like {encoding} without a byte-order mark. Save the file as UTF-8, "
-                    + $"or convert it with 'iconv -f {encoding} -t UTF-8 FILE > NEW_FILE'."
-            );
-        }
-
-        int wrong = content.IndexOf((byte)0);
         try
         {
-            string text = Utf8.GetString(content);
-            if (wrong < 0)
-            {
-                return text;
-            }
+            using StreamReader reader = StrictText.Open(new MemoryStream(content));
+            string text = reader.ReadToEnd();
+            return text.Contains('\0', StringComparison.Ordinal) ? throw new InputFileException(NotText) : text;
         }
-        catch (DecoderFallbackException e)
+        catch (DecoderFallbackException)
         {
-            wrong = wrong < 0 ? e.Index : Math.Min(wrong, e.Index);
+            throw new InputFileException(NotText);
         }
-
-        throw new InputFileException(
-            content[..wrong].Count((byte)'\n') + 1,
-            $"the byte 0x{content[wrong]:X2} is not UTF-8 text. Save the file as UTF-8. "
-                + "To convert a file in the usual encoding of Windows, use 'iconv -f WINDOWS-1252 -t UTF-8 FILE > NEW_FILE'."
-        );
     }
-
-    /// <summary>These files begin with ASCII characters, which have a zero byte each in UTF-16.</summary>
-    private static string? GuessUtf16(ReadOnlySpan<byte> content) =>
-        content switch
-        {
-            [> 0, 0, > 0, 0, ..] => "UTF-16LE",
-            [0, > 0, 0, > 0, ..] => "UTF-16BE",
-            _ => null,
-        };
 }
 
-/// <summary>An input file is invalid. The message has the reason, without the file's name.</summary>
-/// <param name="line">Line number, from 1; 0: the whole file.</param>
-/// <param name="message">The reason and the remedy.</param>
-public sealed class InputFileException(int line, string message) : IOException(message)
-{
-    /// <summary>Line number, from 1; 0: the whole file.</summary>
-    public int Line { get; } = line;
-}
+/// <summary>An input file is invalid. The message has the reason and the remedy, without the file's name.</summary>
+public sealed class InputFileException(string message) : IOException(message);

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Net;
 using Lattice.Protocol.Streams;
 
-namespace Lattice.Silo.Configuration;
+namespace Lattice.Node.Settings;
 
 /// <summary>Parses and formats addresses of the form <c>host:port</c>. IPv6 hosts are in brackets.</summary>
 public static class HostPort

@@ -1,6 +1,6 @@
 using Lattice.Archive.Format;
 
-namespace Lattice.Silo.Configuration;
+namespace Lattice.Node.Settings;
 
 /// <summary>Checks the <c>key_file</c> of a table.</summary>
 internal static class KeyFiles

@@ -1,6 +1,6 @@
 using Lattice.Core.Storage;
 
-namespace Lattice.Silo.Configuration;
+namespace Lattice.Node.Settings;
 
 /// <summary>Divides <c>memory_mb</c> among the caches, write buffers and queues. The rest is for the runtime.</summary>
 /// <param name="Bytes">Memory of the node.</param>

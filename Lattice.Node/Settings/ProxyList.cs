@@ -1,6 +1,6 @@
 using System.Net;
 
-namespace Lattice.Silo.Configuration;
+namespace Lattice.Node.Settings;
 
 /// <summary><c>[network] proxies</c>: addresses and networks, separated by commas.</summary>
 public static class ProxyList

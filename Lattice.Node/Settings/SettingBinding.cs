@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 
-namespace Lattice.Silo.Configuration;
+namespace Lattice.Node.Settings;
 
 /// <summary>
 /// Moves values between the keys of the file and the properties of <see cref="NodeSettings"/>. The end of a key names its unit: the

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Lattice.Silo.Configuration;
+namespace Lattice.Node.Settings;
 
 /// <summary>Type of a setting's value.</summary>
 public enum SettingKind

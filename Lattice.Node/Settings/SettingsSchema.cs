@@ -1,4 +1,4 @@
-namespace Lattice.Silo.Configuration;
+namespace Lattice.Node.Settings;
 
 /// <summary>All keys of the configuration file, in its order. Each is defined beside the property that gets its value.</summary>
 public static class SettingsSchema

@@ -1,8 +1,12 @@
-namespace Lattice.Silo.Configuration;
+namespace Lattice.Node.Settings;
 
 /// <summary>Suggests the intended word for a misspelled one.</summary>
 public static class SpellingSuggestion
 {
+    /// <summary>Returns a sentence to append to an error; empty if no candidate is similar.</summary>
+    public static string Ask(string word, IEnumerable<string> candidates) =>
+        Of(word, candidates) is { } nearest ? $" Did you mean '{nearest}'?" : "";
+
     /// <summary>Returns the candidate with the smallest edit distance; null if none is close enough to be a typo.</summary>
     public static string? Of(string word, IEnumerable<string> candidates)
     {

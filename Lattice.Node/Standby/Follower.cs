@@ -1,5 +1,6 @@
 using Lattice.Archive.Format;
 using Lattice.Archive.Timelines;
+using Lattice.Client.Core.Applications;
 using Lattice.Core.Histories;
 using Lattice.Core.Replay;
 using Lattice.Protocol.Threading;
@@ -20,7 +21,7 @@ internal sealed class Follower : IDisposable
         (_directory, State) = (directory, state);
         (NextSegment, UntilMs, MatchedMs) = directory.File.Checkpoint;
         _completeMs = UntilMs;
-        state.MembershipAdded = NoteMembership;
+        state.Writing = NoteMembership;
     }
 
     public FollowedState State { get; }
@@ -112,8 +113,14 @@ internal sealed class Follower : IDisposable
         MatchedMs = State.IsProven ? UntilMs : MatchedMs;
     }
 
-    private void NoteMembership(byte[] key)
+    private void NoteMembership(ReadOnlySpan<byte> written, ReadOnlySpan<byte> value)
     {
+        if (!ProviderRecords.IsMembership(written, value))
+        {
+            return;
+        }
+
+        byte[] key = written.ToArray();
         if (!Array.Exists(Loaded.Memberships, known => known.AsSpan().SequenceEqual(key)))
         {
             _directory.Save(_directory.File with { State = Loaded with { Memberships = [.. Loaded.Memberships, key] } });

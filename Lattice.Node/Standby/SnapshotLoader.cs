@@ -1,6 +1,7 @@
 using Lattice.Archive.Format;
 using Lattice.Archive.Replay;
 using Lattice.Archive.Timelines;
+using Lattice.Client.Core.Applications;
 using Lattice.Core.Disk;
 using Lattice.Core.Replay;
 using Lattice.Core.Snapshots;
@@ -103,7 +104,8 @@ internal sealed class SnapshotLoader(StandbyDirectory directory, StandbyDevices 
         FollowedState state = Install(path, number);
         try
         {
-            var description = new LoadedState(number, timeline.Header, name.TakenMs, [.. state.FindMemberships(_disposed.Token)]);
+            List<byte[]> memberships = state.FindKeys(ProviderRecords.IsKeyOfMembership, ProviderRecords.IsMembership, _disposed.Token);
+            var description = new LoadedState(number, timeline.Header, name.TakenMs, [.. memberships]);
             state.Flush();
             return new LoadedSnapshot(state, description, new Checkpoint(name.FirstSegment, completeMs, completeMs));
         }

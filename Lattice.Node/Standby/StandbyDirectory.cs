@@ -1,4 +1,5 @@
 using System.Globalization;
+using Lattice.Client.Core.Applications;
 using Lattice.Core.Consensus;
 using Lattice.Core.Disk;
 using Lattice.Core.Histories;
@@ -117,7 +118,7 @@ internal sealed class StandbyDirectory(StandbyDevices devices)
             using (FollowedState state = OpenState())
             {
                 // Silos may go on after a planned switch. After any other, their grains may remember writes that are lost.
-                takeover.Apply(state, File.Seal.Promotion.IsComplete ? [] : File.State.Memberships);
+                takeover.Apply(state, File.Seal.Promotion.IsComplete ? [] : File.State.Memberships, LostSilos.DeclareDead);
             }
 
             Disk.Directories.Move(followed, devices.Options.StateDirectory);

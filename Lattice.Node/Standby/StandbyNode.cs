@@ -10,6 +10,7 @@ using Lattice.Core.Replication;
 using Lattice.Core.Storage;
 using Lattice.Node.Hosting;
 using Lattice.Node.Peers;
+using Lattice.Node.Settings;
 using Lattice.Node.Tokens;
 using Lattice.Node.Withdrawals;
 using Microsoft.Extensions.Logging;
@@ -316,8 +317,9 @@ public sealed class StandbyNode : IAsyncDisposable
         ulong reachedMs = _directory.File.State!.ReachedMs;
         return follower switch
         {
-            { History: null } => "The primary works at the feature level of an earlier version, and would not notice a promotion. "
-                + "Update its nodes, and run 'lattice admin finalize-upgrade' there.",
+            { History: null } =>
+                "The primary runs a version before 0.6.0, or has not finalized that upgrade, so it would not notice a promotion. "
+                    + "Upgrade it first.",
             _ when missing.Length > 0 => $"The primary requires {string.Join(" and ", missing)} in [security], so node {_node.Node} would "
                 + "not start after a promotion. Add that to its configuration, and restart it.",
             _ when request?.AtMs < reachedMs => $"Node {_node.Node} has replayed the writes until {Moment.Text(reachedMs)} already.",

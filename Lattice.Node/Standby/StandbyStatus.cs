@@ -3,6 +3,7 @@ using System.Text.Json.Serialization;
 using Lattice.Archive.Format;
 using Lattice.Core.Consensus;
 using Lattice.Core.Histories;
+using Lattice.Node.Settings;
 
 namespace Lattice.Node.Standby;
 

@@ -5,6 +5,7 @@ using Lattice.Core.Divergences;
 using Lattice.Core.Hosting;
 using Lattice.Core.Startup;
 using Lattice.Node.Hosting;
+using Lattice.Node.Settings;
 using Lattice.Protocol;
 
 namespace Lattice.Node.Status;

@@ -63,6 +63,11 @@ internal sealed class NodeProblems(
                 + "Move that folder to another volume, or delete it if you no longer need it.";
         }
 
+        foreach (string problem in status.OlderPeers)
+        {
+            yield return problem;
+        }
+
         foreach (int stranger in status.Strangers.Intersect(members.Members()))
         {
             yield return $"Node {stranger} has the data of another cluster, and maybe its only copy. If the other nodes have lost their "

@@ -110,7 +110,7 @@ internal sealed partial class OtherHistories : PeriodicService
 
     private static string Describe(HistoryReport node, History? rival)
     {
-        string name = $"The history of node {node.Sender.Node} ({node.Own?.ToString() ?? "of an earlier feature level"})";
+        string name = $"The history of node {node.Sender.Node} ({node.Own?.ToString() ?? "the first one"})";
         if (node.Own?.Beyond(rival) is not [var branch, ..])
         {
             return $"{name} has {CountEntries(node, since: null)} log entries in its data groups.";
@@ -128,7 +128,7 @@ internal sealed partial class OtherHistories : PeriodicService
 
     /// <summary>Whether the node leaves its history by itself when it hears of this one.</summary>
     private bool IsOnItsWay(HistoryReport other) =>
-        other.Successor is not null || other.IsEmpty || (_host.History.Own is { } own && other.IsEndedBy(own));
+        other.Successor is not null || other.IsEmpty || (_host.History.Own is { } own && other.IsEndedBy(own, _host.Catalog.ClusterId));
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "{Problem}")]
     private partial void LogOtherHistory(string problem);

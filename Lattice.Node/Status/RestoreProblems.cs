@@ -69,10 +69,8 @@ public static class RestoreProblems
         static bool IsAhead(GroupStatus replica, GroupStatus leader) =>
             replica.Term > leader.Term ? StaysInLaterTerm(replica, leader) : replica.EarlierCommit > leader.LastIndex;
 
-        // A leader enters the later term of a member that it accepts, even if that member does not know yet that it is one. The
-        // exception is a learner with the term of a forced election.
+        // A leader enters the later term of a member that it accepts, even if that member does not know yet that it is one.
         static bool StaysInLaterTerm(GroupStatus replica, GroupStatus leader) =>
-            replica.Leader == 0
-            && (!leader.AcceptedIncarnations.Contains(replica.Incarnation) || ForcedTerms.IsMissed(replica.Term, leader.Term));
+            replica.Leader == 0 && !leader.AcceptedIncarnations.Contains(replica.Incarnation);
     }
 }

@@ -1,5 +1,5 @@
 using Lattice.Core.Telemetry;
-using Lattice.Node.Hosting;
+using Lattice.Protocol.Threading;
 using Microsoft.Extensions.Hosting;
 
 namespace Lattice.Node.Telemetry;
@@ -10,22 +10,14 @@ internal sealed class LoadSampler(LoadHistory history, TimeProvider time) : Back
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        try
+        // Aligned to the interval, so that all nodes take their samples at about the same time.
+        long step = (long)LoadHistory.Interval.TotalMilliseconds;
+        var untilFirst = TimeSpan.FromMilliseconds(step - (time.GetUtcNow().ToUnixTimeMilliseconds() % step));
+        await Task.Delay(untilFirst, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!stoppingToken.IsCancellationRequested)
         {
-            // Aligned to the interval, so that all nodes take their samples at about the same time.
-            long step = (long)LoadHistory.Interval.TotalMilliseconds;
-            await Task.Delay(TimeSpan.FromMilliseconds(step - (time.GetUtcNow().ToUnixTimeMilliseconds() % step)), time, stoppingToken)
-                .ConfigureAwait(false);
             history.Sample();
-            using PeriodicTimer timer = ServiceTimer.Start(LoadHistory.Interval, time);
-            while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
-            {
-                history.Sample();
-            }
-        }
-        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
-        {
-            // The node is shutting down.
+            await Repeat.EveryAsync(LoadHistory.Interval, history.Sample, time, stoppingToken).ConfigureAwait(false);
         }
     }
 }

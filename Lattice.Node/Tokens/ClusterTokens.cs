@@ -14,7 +14,7 @@ internal sealed record ClusterTokens
     /// <summary>Size up to which a record with grants may grow. The rest is left for revocations.</summary>
     public const int MaxBytesWithGrants = 700 << 10;
 
-    // Version 0.3.0 reads only the first format, and would ignore grants and quotas.
+    // The first format has no grants or quotas. It is only read.
     private const int FirstFormat = 1;
     private const int ExtendedFormat = 2;
 
@@ -65,8 +65,7 @@ internal sealed record ClusterTokens
         throw Unreadable(inner: null);
     }
 
-    public byte[] Encode() =>
-        JsonSerializer.SerializeToUtf8Bytes(this with { Version = All.Any(t => t.IsExtended) ? ExtendedFormat : FirstFormat }, Options);
+    public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this with { Version = ExtendedFormat }, Options);
 
     /// <summary>Changes all secrets of a token that are not revoked.</summary>
     /// <returns>The new tokens; null if the record is full.</returns>
@@ -167,7 +166,7 @@ internal sealed record ClusterTokens
         return [.. ofFile.UnionBy(successors, t => t.Hash)];
     }
 
-    /// <summary>Without grants and quotas, a revocation fits into the record, and can be written at every feature level.</summary>
+    /// <summary>Without grants and quotas, a revocation fits into the record.</summary>
     private static TokenRecord Revoked(TokenRecord token, DateTimeOffset at) =>
         new(token.Name, token.Role, token.Hash, token.CreatedAt, token.ExpiresAt, at);
 

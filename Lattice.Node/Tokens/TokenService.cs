@@ -1,13 +1,12 @@
 using Lattice.Core.Catalog;
 using Lattice.Core.Hosting;
-using Lattice.Core.Upgrade;
 using Lattice.Grains.Access;
-using Lattice.Grains.Requests;
 using Lattice.Node.Hosting;
 using Lattice.Node.Operations;
 using Lattice.Node.Peers;
 using Lattice.Node.Routing;
 using Lattice.Node.Withdrawals;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Node.Tokens;
 
@@ -27,9 +26,6 @@ internal sealed class TokenService(
     TimeProvider time
 )
 {
-    // Below this level the cluster may contain nodes of 0.1.0, which support only tokens files. Level 0 is a new cluster.
-    private const int FirstLevel = 2;
-
     private static readonly TimeSpan ChangeTimeout = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan AppliedTimeout = TimeSpan.FromSeconds(2);
 
@@ -37,7 +33,7 @@ internal sealed class TokenService(
 
     public async Task<TokenReply> CreateAsync(TokenRecord token, string who)
     {
-        if (GetUnsupportedReply(token.IsExtended) is { } obstacle)
+        if (GetUnsupportedReply() is { } obstacle)
         {
             return obstacle;
         }
@@ -60,7 +56,7 @@ internal sealed class TokenService(
 
     public async Task<TokenReply> UpdateAsync(TokenChange change, string who)
     {
-        if (GetUnsupportedReply(isExtended: true) is { } obstacle)
+        if (GetUnsupportedReply() is { } obstacle)
         {
             return obstacle;
         }
@@ -101,7 +97,7 @@ internal sealed class TokenService(
         DateTimeOffset now = time.GetUtcNow();
         TokenRecord[] all = await ListAllAsync();
         TokenRecord? former = rotation.FindFormer(all);
-        if (GetUnsupportedReply(former is { IsExtended: true }) is { } obstacle)
+        if (GetUnsupportedReply() is { } obstacle)
         {
             return obstacle;
         }
@@ -159,30 +155,15 @@ internal sealed class TokenService(
 
     private async Task<TokenRecord[]> ListAllAsync() => [.. (await collector.AskAsync()).Select(listed => listed.Token)];
 
-    /// <summary>Returns why the cluster does not replicate such tokens; null if it does.</summary>
-    private TokenReply? GetUnsupportedReply(bool isExtended = false) =>
+    /// <summary>Returns why the cluster has no tokens; null if it has.</summary>
+    private TokenReply? GetUnsupportedReply() =>
         credentials.Tokens is null
             ? new TokenReply
             {
                 Outcome = TokenOutcome.NotSupported,
                 Message = "authentication is off on the node that responded ([security] tokens_file is not set)",
             }
-        : isExtended && host.Status().ClusterLevel.Level is var level && level < FeatureLevels.Permissions
-            ? Refused(
-                level == 0
-                    ? "The cluster is starting. Repeat the command in a moment. Nothing was changed."
-                    : $"Grants, quotas, certificates and changes of tokens need feature level {FeatureLevels.Permissions}, and the cluster "
-                        + $"has {level}. Upgrade all nodes, then run 'lattice admin finalize-upgrade'. Nothing was changed."
-            )
-        : host.Status().ClusterLevel.Level is > 0 and < FirstLevel
-            ? new TokenReply
-            {
-                Outcome = TokenOutcome.NotSupported,
-                Message =
-                    "the cluster's upgrade is not finalized ('lattice admin finalize-upgrade'), "
-                    + "and the earlier version supports only tokens files",
-            }
-        : null;
+            : null;
 
     /// <summary>Changes the cluster's record of tokens.</summary>
     /// <param name="what">Description of the change for the audit trail.</param>

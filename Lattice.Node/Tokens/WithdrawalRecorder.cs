@@ -11,7 +11,7 @@ namespace Lattice.Node.Tokens;
 
 /// <summary>
 /// Writes the withdrawals that a recovery has carried over into the cluster's tokens. This node obeys them anyway. The record brings them
-/// to backups, standbys and nodes of earlier versions.
+/// to backups, standbys and nodes of version 0.6.0.
 /// </summary>
 internal sealed partial class WithdrawalRecorder(
     ReplicaHost host,

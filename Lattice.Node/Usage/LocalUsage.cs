@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 using Lattice.Core.Hosting;
 using Lattice.Core.State;
 using Lattice.Grains.Access;
-using Lattice.Grains.Requests;
 using Lattice.Node.Hosting;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Node.Usage;
 

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Lattice.Core.Telemetry;
 using Lattice.Node.Hosting;
+using Lattice.Protocol.Threading;
 using Microsoft.Extensions.Hosting;
 
 namespace Lattice.Node.Usage;
@@ -41,17 +42,13 @@ internal sealed class UsageTracker(
             AddMetrics();
         }
 
-        Task[] loops = [RepeatAsync(CountAsync, stoppingToken), RepeatAsync(AskPeersAsync, stoppingToken), RepeatAsync(Sum, stoppingToken)];
+        Task[] loops =
+        [
+            Repeat.WithPausesAsync(CountAsync, time, stoppingToken),
+            Repeat.WithPausesAsync(AskPeersAsync, time, stoppingToken),
+            Repeat.WithPausesAsync(Sum, time, stoppingToken),
+        ];
         await await Task.WhenAny(loops).ConfigureAwait(false);
-    }
-
-    /// <summary>Runs a step, which returns the time until the next one.</summary>
-    private async Task RepeatAsync(Func<CancellationToken, Task<TimeSpan>> step, CancellationToken stop)
-    {
-        while (!stop.IsCancellationRequested)
-        {
-            await Task.Delay(await step(stop).ConfigureAwait(false), time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
     }
 
     private async Task<TimeSpan> CountAsync(CancellationToken stop)

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Lattice.Protocol.Peers;
 using Microsoft.Extensions.Logging;
 
 namespace Lattice.Node.Verifiers;
@@ -8,7 +9,7 @@ namespace Lattice.Node.Verifiers;
 /// a grain elsewhere only after membership has declared its node dead, which requires the membership table. The comparison itself
 /// needs neither.
 /// </summary>
-internal sealed class FallbackVerifiers(IVerifiers hosted, SampleCollector samples, TimeProvider time, ILogger<FallbackVerifiers> logger)
+internal sealed class FallbackVerifiers(IVerifiers hosted, IGroupHandlers handlers, TimeProvider time, ILogger<FallbackVerifiers> logger)
     : IDisposable
 {
     private readonly ConcurrentDictionary<uint, GroupVerifier> _verifiers = new();
@@ -37,5 +38,5 @@ internal sealed class FallbackVerifiers(IVerifiers hosted, SampleCollector sampl
         }
     }
 
-    private GroupVerifier Create(uint group) => new(group, index => samples.AskAsync(group, index), hosted.OpenStore(group), time, logger);
+    private GroupVerifier Create(uint group) => new(group, handlers.Of(group), hosted.OpenStore(group), time, logger);
 }

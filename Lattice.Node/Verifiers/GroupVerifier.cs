@@ -16,7 +16,7 @@ public sealed partial class GroupVerifier : IDisposable
     internal static readonly TimeSpan Interval = TimeSpan.FromSeconds(1.5);
 
     private readonly uint _group;
-    private readonly Func<ulong, Task<IReadOnlyList<ReplicaSample>>> _ask;
+    private readonly IGroupCalls _shard;
     private readonly IStateStore<IncidentContent> _store;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
@@ -28,20 +28,15 @@ public sealed partial class GroupVerifier : IDisposable
     private long _agreedAt;
     private ulong _agreedIndex;
 
-    internal GroupVerifier(
-        uint group,
-        Func<ulong, Task<IReadOnlyList<ReplicaSample>>> ask,
-        IStateStore<IncidentContent> store,
-        TimeProvider time,
-        ILogger logger
-    ) => (_group, _ask, _store, _time, _logger, _recorder) = (group, ask, store, time, logger, new IncidentRecorder(group));
+    internal GroupVerifier(uint group, IGroupCalls shard, IStateStore<IncidentContent> store, TimeProvider time, ILogger logger) =>
+        (_group, _shard, _store, _time, _logger, _recorder) = (group, shard, store, time, logger, new IncidentRecorder(group));
 
     /// <summary>Creates the verifier of a group on a node. Its host has to keep one for each group in the whole cluster.</summary>
     public static GroupVerifier Create(IServiceProvider node, uint group, ILogger logger)
     {
-        SampleCollector samples = node.GetRequiredService<SampleCollector>();
+        IGroupCalls shard = node.GetRequiredService<IShards>().Of(group);
         IStateStore<IncidentContent> store = node.GetRequiredService<IVerifiers>().OpenStore(group);
-        return new GroupVerifier(group, index => samples.AskAsync(group, index), store, node.GetRequiredService<TimeProvider>(), logger);
+        return new GroupVerifier(group, shard, store, node.GetRequiredService<TimeProvider>(), logger);
     }
 
     /// <summary>
@@ -78,7 +73,7 @@ public sealed partial class GroupVerifier : IDisposable
     private async Task CompareAsync()
     {
         await RestoreAsync();
-        VerifierRound round = await VerifierRound.RunAsync(_ask, guess: _latest?.Verdict.Index ?? 0);
+        VerifierRound round = await VerifierRound.RunAsync(_shard, guess: _latest?.Verdict.Index ?? 0);
         (_latest, _comparedAt) = (round, _time.GetTimestamp());
         if (round.Verdict.Agreement == DigestAgreement.Agree)
         {

@@ -11,13 +11,13 @@ namespace Lattice.Node.Verifiers;
 internal sealed record VerifierRound(Configuration Members, IReadOnlyList<ReplicaSample> Samples, DigestVerdict Verdict)
 {
     /// <summary>Compares the replicas: determines an entry that all have applied, and compares their digests after it.</summary>
-    /// <param name="ask">Requests the digests after an entry from all replicas.</param>
+    /// <param name="shard">The group's grain.</param>
     /// <param name="guess">
     /// The common entry of the previous comparison; 0 if none. For an idle group, it saves the second request.
     /// </param>
-    public static async Task<VerifierRound> RunAsync(Func<ulong, Task<IReadOnlyList<ReplicaSample>>> ask, ulong guess)
+    public static async Task<VerifierRound> RunAsync(IGroupCalls shard, ulong guess)
     {
-        IReadOnlyList<ReplicaSample> answers = await ask(guess);
+        IReadOnlyList<ReplicaSample> answers = await (guess == 0 ? shard.GetStatus() : shard.GetDigests(guess));
         List<DigestSample> samples = [.. answers.Select(a => a.ToSample())];
         Configuration members = DigestComparison.MembersOf(samples);
         IReadOnlyList<DigestSample> participants = DigestComparison.Participants(samples, members);
@@ -26,7 +26,9 @@ internal sealed record VerifierRound(Configuration Members, IReadOnlyList<Replic
         if (index > 0)
         {
             IReadOnlyList<DigestSample> there =
-                index == guess ? participants : DigestComparison.Participants([.. (await ask(index)).Select(a => a.ToSample())], members);
+                index == guess
+                    ? participants
+                    : DigestComparison.Participants([.. (await shard.GetDigests(index)).Select(a => a.ToSample())], members);
             foreach (DigestSample sample in there)
             {
                 if (sample.Digest is { } digest)

@@ -1,4 +1,5 @@
 using Lattice.Node.Hosting;
+using Lattice.Protocol.Peers;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Node.Verifiers;
@@ -11,7 +12,7 @@ internal static class VerifierServices
             .AddSingleton<RebuildNotice>()
             .AddSingleton<IRebuildParticipant>(static provided => provided.GetRequiredService<RebuildNotice>())
             .AddSingleton<SampleSource>()
-            .AddSingleton<SampleCollector>()
+            .AddSingleton<IGroupHandlers, GroupHandlers>()
             .AddSingleton<IncidentCollector>()
             .AddSingleton<VerifierReports>()
             .AddSingleton<FallbackVerifiers>()

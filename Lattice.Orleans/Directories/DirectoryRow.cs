@@ -1,13 +1,15 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
-using Lattice.Protocol.Applications;
 
 namespace Lattice.Orleans.Directories;
 
 /// <summary>Value of an activation's record, as JSON.</summary>
 internal sealed record DirectoryRow(string Grain, string Activation, string? Silo, long Membership, int Format = RecordFormat.Current)
 {
+    public string Record { get; } = RecordTag.Activation.Name;
+
     public static byte[] Encode(GrainAddress address) =>
         JsonSerializer.SerializeToUtf8Bytes(
             new DirectoryRow(

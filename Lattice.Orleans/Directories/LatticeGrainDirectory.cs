@@ -1,9 +1,9 @@
 using System.Text;
 using Lattice.Client;
+using Lattice.Client.Core.Applications;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.Connections;
-using Lattice.Protocol.Applications;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;

@@ -1,5 +1,5 @@
 using Lattice.Orleans.States;
-using Lattice.Protocol.Applications;
+using Lattice.Protocol;
 using Orleans.Metadata;
 
 namespace Lattice.Orleans.Indexes;

@@ -1,8 +1,8 @@
 using System.Runtime.CompilerServices;
 using Lattice.Client;
+using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.States;
-using Lattice.Protocol.Applications;
 
 namespace Lattice.Orleans.Indexes;
 

@@ -1,5 +1,5 @@
+using Lattice.Client.Core.Applications;
 using Lattice.Orleans.States;
-using Lattice.Protocol.Applications;
 
 namespace Lattice.Orleans.Indexes;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
+using Lattice.Client.Core.Applications;
 using Lattice.Orleans.Layouts;
 using Lattice.Orleans.States;
-using Lattice.Protocol.Applications;
 using Microsoft.Extensions.Logging;
 
 namespace Lattice.Orleans.Indexes;

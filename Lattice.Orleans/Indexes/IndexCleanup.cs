@@ -1,9 +1,8 @@
 using System.Diagnostics;
 using Lattice.Client;
-using Lattice.Client.Applications;
+using Lattice.Client.Core.Applications;
 using Lattice.Orleans.Layouts;
 using Lattice.Orleans.States;
-using Lattice.Protocol.Applications;
 using Microsoft.Extensions.Logging;
 
 namespace Lattice.Orleans.Indexes;
@@ -36,7 +35,7 @@ internal sealed partial class IndexCleanup(StorageLayout layout, StateRecords st
     private async Task ExamineAllAsync(CancellationToken cancellation)
     {
         await layout.RequireAnnouncedAsync(cancellation).ConfigureAwait(false);
-        foreach (IndexLayout index in layout.IsExempt ? [] : await layout.ReadAsync(cancellation).ConfigureAwait(false))
+        foreach (IndexLayout index in await layout.ReadAsync(cancellation).ConfigureAwait(false))
         {
             if (layout.Breaks(index) && await IsRemovedAsync(index, cancellation).ConfigureAwait(false))
             {

@@ -1,6 +1,6 @@
+using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.States;
-using Lattice.Protocol.Applications;
 
 namespace Lattice.Orleans.Indexes;
 
@@ -143,7 +143,6 @@ internal sealed class IndexMonitor
         // Orleans forgets the classes of a silo when it ends, so the record has to say that it hosted none of the grains.
         return progress with
         {
-            Function = survey.HasUnknownFunction ? null : progress.Function,
             Outlived = unknown is [] ? progress.Outlived : [.. strangers.Select(silo => silo.SiloAddress.ToParsableString())],
         };
     }
@@ -192,8 +191,7 @@ internal sealed class IndexMonitor
             return Index.LocalKinds is [] ? Blocked(OtherFunction) : await RejectBuildAsync(index, stored, survey).ConfigureAwait(false);
         }
 
-        // A complete index of an unknown function is checked when all silos name theirs.
-        bool builds = survey.Builder == Silos.Self && !(progress.IsComplete && survey.HasUnknownFunction);
+        bool builds = survey.Builder == Silos.Self;
         bool isSettled = progress.IsComplete && !Array.Exists(survey.Strangers, IndexSilos.IsJoining);
         return new IndexView(progress, stored, builds) { IsSettled = isSettled };
     }

@@ -1,7 +1,6 @@
 using Lattice.Client;
-using Lattice.Client.Applications;
+using Lattice.Client.Core.Applications;
 using Lattice.Orleans.States;
-using Lattice.Protocol.Applications;
 using Orleans.Metadata;
 
 namespace Lattice.Orleans.Indexes;
@@ -11,16 +10,15 @@ namespace Lattice.Orleans.Indexes;
 /// <param name="IsWanted">Whether a running silo has it.</param>
 /// <param name="Builder">The address of the silo of this Orleans cluster that builds it; null if none can.</param>
 /// <param name="Strangers">The members of this Orleans cluster that do not have it, also the dead ones.</param>
-/// <param name="HasUnknownFunction">Whether a silo of version 0.4.0 maintains it.</param>
-internal sealed record IndexSurvey(string? Obstacle, bool IsWanted, string? Builder, ClusterMember[] Strangers, bool HasUnknownFunction);
+internal sealed record IndexSurvey(string? Obstacle, bool IsWanted, string? Builder, ClusterMember[] Strangers);
 
 /// <summary>
 /// Finds out which silos have acknowledged an index, and which write its states. For a member of this Orleans cluster without an
-/// announcement, such as a silo of a former version, its mark and its grain classes tell that.
+/// announcement, such as a dead one, its mark and its grain classes tell that.
 /// </summary>
 internal sealed class IndexSilos(
     StateRecords states,
-    FormerSilos former,
+    IndexMarks stored,
     ILocalSiloDetails self,
     IClusterMembershipService membership,
     IClusterManifestProvider manifests
@@ -47,7 +45,7 @@ internal sealed class IndexSilos(
         ClusterMember[] members = [.. membership.CurrentSnapshot.Members.Values.OrderBy(silo => silo.SiloAddress)];
         ILatticeClient lattice = await states.ConnectAsync().ConfigureAwait(false);
         AnnouncedSilo[] announced = await ReadRunningAsync(lattice, cancellation).ConfigureAwait(false);
-        Dictionary<SiloAddress, IndexMark> marks = await former
+        Dictionary<SiloAddress, IndexMark> marks = await stored
             .ReadMarksAsync(lattice, IndexKeys.Of(states.Service, index.Id), cancellation)
             .ConfigureAwait(false);
         ClusterMember[] strangers = Array.FindAll(members, silo => !Has(silo));
@@ -61,8 +59,7 @@ internal sealed class IndexSilos(
             obstacle,
             IsWanted: running.Length > 0 || Array.Exists(announced, silo => Find(index, silo) is not null),
             builder?.SiloAddress.ToParsableString(),
-            strangers,
-            HasUnknownFunction: Array.Exists(running, silo => marks.GetValueOrDefault(silo.SiloAddress) is { Function: null })
+            strangers
         );
 
         AnnouncedSilo? AnnouncementOf(ClusterMember silo) =>

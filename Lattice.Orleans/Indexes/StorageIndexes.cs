@@ -1,7 +1,7 @@
 using Lattice.Orleans.Connections;
 using Lattice.Orleans.Layouts;
 using Lattice.Orleans.States;
-using Lattice.Protocol.Applications;
+using Lattice.Protocol;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -38,9 +38,9 @@ internal sealed class StorageIndexes : ILifecycleParticipant<ISiloLifecycle>, ID
         ILogger logger = services.GetRequiredService<ILogger<IndexBuild>>();
         Uncovered = new UncoveredStates(indexes, services.GetRequiredService<SiloWarnings>());
         Uncovered.CheckDeclared(storage, services.GetRequiredService<IOptions<GrainTypeOptions>>().Value.Classes);
-        FormerSilos former = ActivatorUtilities.CreateInstance<FormerSilos>(services, storage, states);
-        IndexSilos silos = ActivatorUtilities.CreateInstance<IndexSilos>(services, states, former);
-        Layout = new StorageLayout(storage, states, indexes, former, new Announcer($"storage-{storage}", services), logger);
+        IndexMarks marks = ActivatorUtilities.CreateInstance<IndexMarks>(services);
+        IndexSilos silos = ActivatorUtilities.CreateInstance<IndexSilos>(services, states, marks);
+        Layout = new StorageLayout(storage, states, indexes, marks, new Announcer($"storage-{storage}", services), logger);
         _monitors = [.. indexes.Select(index => new IndexMonitor(index, Layout, silos, isMoving))];
         _claims = _monitors.ToDictionary(monitor => monitor.Index, monitor => monitor.Claims);
         _announcesBeforeJoining = indexes.Length > 0 && services.GetService<NodeInProcess>() is null;

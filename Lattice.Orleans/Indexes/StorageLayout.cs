@@ -1,9 +1,8 @@
 using System.Diagnostics;
 using Lattice.Client;
-using Lattice.Client.Applications;
+using Lattice.Client.Core.Applications;
 using Lattice.Orleans.Layouts;
 using Lattice.Orleans.States;
-using Lattice.Protocol.Applications;
 using Microsoft.Extensions.Logging;
 
 namespace Lattice.Orleans.Indexes;
@@ -12,11 +11,11 @@ namespace Lattice.Orleans.Indexes;
 /// Follows the layout for one storage. Before the silo writes a state, it has announced its indexes, and has made all other indexes of its
 /// states incomplete. It does that again if its announcement may have expired.
 /// </summary>
-internal sealed partial class StorageLayout(
+internal sealed class StorageLayout(
     string storage,
     StateRecords states,
     StateIndex[] declared,
-    FormerSilos former,
+    IndexMarks marks,
     Announcer announcer,
     ILogger logger
 ) : Upkeep($"the grain storage '{storage}'", logger)
@@ -24,21 +23,16 @@ internal sealed partial class StorageLayout(
     // The rest of an announcement's life is left for the writes that are under way.
     private static readonly TimeSpan Lease = SiloAnnouncement.TimeToLive * 2 / 3;
 
-    private readonly ILogger _logger = logger;
     private readonly Lock _gate = new();
     private Task _refresh = Task.CompletedTask;
     private long _announcedAt;
-    private volatile bool _isExempt;
-
-    /// <summary>Whether the storage has no indexes, and cannot use the layout.</summary>
-    public bool IsExempt => _isExempt;
 
     /// <summary>Whether <see cref="RequireAnnouncedAsync"/> has nothing to do.</summary>
     public bool AllowsWrites => IsAnnounced || !HasWork;
 
     private bool IsAnnounced => Volatile.Read(ref _announcedAt) is not 0 and var at && Stopwatch.GetElapsedTime(at) < Lease;
 
-    private bool HasWork => !_isExempt && (declared.Length > 0 || states.Kinds.Any());
+    private bool HasWork => declared.Length > 0 || states.Kinds.Any();
 
     /// <summary>Call it before each write of a state.</summary>
     public ValueTask RequireAnnouncedAsync(CancellationToken cancellation) =>
@@ -53,7 +47,7 @@ internal sealed partial class StorageLayout(
     {
         lock (_gate)
         {
-            _refresh = _refresh.IsCompleted ? Task.Run(TryRefreshAsync, CancellationToken.None) : _refresh;
+            _refresh = _refresh.IsCompleted ? Task.Run(RefreshNowAsync, CancellationToken.None) : _refresh;
             return _refresh.WaitAsync(cancellation);
         }
     }
@@ -81,35 +75,24 @@ internal sealed partial class StorageLayout(
         return Announcer.Interval;
     }
 
-    /// <summary>A former silo may have built an index since the last refresh.</summary>
+    /// <inheritdoc/>
     protected override async Task WithdrawAsync(CancellationToken cancellation)
     {
         if (HasWork)
         {
-            await RefreshAsync(cancellation).ConfigureAwait(false);
             await announcer.WithdrawAsync(await states.ConnectAsync().ConfigureAwait(false), cancellation).ConfigureAwait(false);
         }
     }
 
-    private async Task TryRefreshAsync()
+    private async Task RefreshNowAsync()
     {
-        try
-        {
-            await RefreshNowAsync(await states.ConnectAsync().ConfigureAwait(false)).ConfigureAwait(false);
-        }
-        catch (Exception e) when (declared.Length == 0 && e is LatticeAccessException or InvalidDataException)
-        {
-            // An application without indexes needs no grant beyond its states.
-            _isExempt = true;
-            LogExempt(storage, e.Message);
-        }
-    }
-
-    private async Task RefreshNowAsync(ILatticeClient lattice)
-    {
+        ILatticeClient lattice = await states.ConnectAsync().ConfigureAwait(false);
         long began = Stopwatch.GetTimestamp();
         string?[] followed = [.. declared.Select(index => index.Layout?.Id)];
-        List<IndexLayout> found = await former.FindIndexesAsync(lattice, CancellationToken.None).ConfigureAwait(false);
+        bool isFirst = Volatile.Read(ref _announcedAt) == 0;
+        List<IndexLayout> found = isFirst
+            ? await StoredIndexes.FindAsync(lattice, states, storage, CancellationToken.None).ConfigureAwait(false)
+            : [];
         await BindAsync(found).ConfigureAwait(false);
         await AnnounceAsync(lattice).ConfigureAwait(false);
 
@@ -129,7 +112,7 @@ internal sealed partial class StorageLayout(
         Layout Bind(Layout layout)
         {
             binding = new IndexBinding(
-                FormerSilos.Adopt(layout.Indexes, found),
+                layout.Indexes.UnionBy(found, index => index.Id),
                 declared,
                 layout.States.Where(state => state.Storage == storage)
             );
@@ -145,7 +128,7 @@ internal sealed partial class StorageLayout(
             [.. followed.Select(index => new AnnouncedIndex(index.Keys.Id, index.DisagreesWith))]
         );
         await announcer.AnnounceAsync(lattice, announcer.Plain with { Storage = own }, CancellationToken.None).ConfigureAwait(false);
-        await Task.WhenAll(followed.Select(index => former.MarkAsync(lattice, index, CancellationToken.None))).ConfigureAwait(false);
+        await Task.WhenAll(followed.Select(index => marks.MarkAsync(lattice, index, CancellationToken.None))).ConfigureAwait(false);
     }
 
     /// <param name="lattice">The client.</param>
@@ -160,7 +143,6 @@ internal sealed partial class StorageLayout(
             string[] own = [.. declared.Where(one => one.Layout?.Id == index.Id).SelectMany(one => one.LocalKinds).Select(k => $"{k}")];
             if (Breaks(index))
             {
-                await former.SuspendForOtherClustersAsync(lattice, record.Keys, CancellationToken.None).ConfigureAwait(false);
                 hasStoppedClaims |= await record.ResetAsync(index, progress => wasUnseen || progress.HasAdvanced).ConfigureAwait(false);
             }
             else if (wasUnseen && own.Length > 0)
@@ -174,10 +156,4 @@ internal sealed partial class StorageLayout(
             await Task.Delay(UniqueClaims.Lease).ConfigureAwait(false);
         }
     }
-
-    [LoggerMessage(
-        Level = LogLevel.Information,
-        Message = "The grain storage '{Storage}' cannot use the layout of the application, so it notices no index of other silos. {Reason}"
-    )]
-    private partial void LogExempt(string storage, string reason);
 }

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Lattice.Protocol.Applications;
+using Lattice.Client.Core.Applications;
 
 namespace Lattice.Orleans.Indexes;
 

@@ -1,5 +1,5 @@
+using Lattice.Client.Core.Applications;
 using Lattice.Orleans.Serializers;
-using Lattice.Protocol.Applications;
 using Lattice.Protocol.Threading;
 using Microsoft.Extensions.Logging;
 using Orleans.EventSourcing;

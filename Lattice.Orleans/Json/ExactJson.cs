@@ -23,7 +23,7 @@ internal sealed class ExactJson(JsonSerializerSettings settings, TypeConverter t
 
     private readonly TypeShapes _shapes = new(settings, new TypeNames(settings.SerializationBinder!, types), warnings);
 
-    /// <summary>Whether the bytes have this format. They may be indented, and <see cref="Wrap"/> may have wrapped them.</summary>
+    /// <summary>Whether the bytes have this format. They may be indented, and version 0.6.0 may have wrapped them in an array.</summary>
     public static bool IsExact(ReadOnlySpan<byte> bytes)
     {
         ReadOnlySpan<byte> spaces = " \t\r\n"u8;
@@ -37,9 +37,6 @@ internal sealed class ExactJson(JsonSerializerSettings settings, TypeConverter t
         rest = rest[1..].TrimStart(spaces);
         return rest.StartsWith(id) && rest[id.Length..].TrimStart(spaces).StartsWith("\"exact"u8);
     }
-
-    /// <summary>Wraps JSON in an array, so that other serializers fail instead of misreading it.</summary>
-    public static BinaryData Wrap(BinaryData json) => new((byte[])[(byte)'[', .. json.ToMemory().Span, (byte)']']);
 
     /// <param name="state">The state.</param>
     /// <param name="isDoubtful">Whether only reading the JSON can show that it has all of the state.</param>

@@ -7,21 +7,17 @@ namespace Lattice.Orleans.Json;
 
 /// <summary>Writes one state as <see cref="ExactJson"/>.</summary>
 /// <param name="shapes">The shapes of the types.</param>
-/// <param name="embedded">
-/// Set for Orleans' own data. That gets no types and ids that it can do without, so other JSON serializers can read it too.
-/// </param>
+/// <param name="embedded">Set for Orleans' own data. That gets no types and ids that it can do without.</param>
 internal sealed class ExactWriter(TypeShapes shapes, EmbeddedStates? embedded)
 {
     private static readonly string NameOfBytes = TypeNames.Format(typeof(byte[]));
 
     private readonly ExactNotes _notes = new() { HasEmbeddedStates = embedded is not null };
-    private readonly Dictionary<object, Written> _written = new(ReferenceEqualityComparer.Instance);
+    private readonly Dictionary<object, string> _written = new(ReferenceEqualityComparer.Instance);
     private readonly List<(string? Name, int Index)> _path = [];
     private JsonWriter _json = null!;
     private JsonSerializer? _orleans;
     private int _lastId;
-    private bool _isHidden;
-    private bool _isRootReferenced;
 
     /// <summary>Whether only reading the JSON can show that it has all of the state.</summary>
     public bool IsDoubtful { get; private set; }
@@ -36,24 +32,13 @@ internal sealed class ExactWriter(TypeShapes shapes, EmbeddedStates? embedded)
             return json;
         }
 
-        if (root is CollectionShape collection)
+        if (root is CollectionShape)
         {
-            return $"{{{IdOfRoot(collection)},{json.AsSpan(1)}";
+            string id = JsonConvert.ToString(Metadata.RootId + (_notes.IsEmpty ? "" : _notes.Encode()));
+            return $"{{\"{Metadata.IdName}\":{id},{json.AsSpan(1)}";
         }
 
         return _notes.IsEmpty ? json : $"{json.AsSpan(0, json.Length - 1)},\"{ExactNotes.Name}\":{_notes.Encode()}}}";
-    }
-
-    /// <summary>Of two ids, Orleans' JSON serializer uses the second.</summary>
-    private string IdOfRoot(CollectionShape root)
-    {
-        string id = $"\"{Metadata.IdName}\":{JsonConvert.ToString(Metadata.RootId + (_notes.IsEmpty ? "" : _notes.Encode()))}";
-        if (!root.HasId)
-        {
-            return $"{id},\"{Metadata.IdName}\":null";
-        }
-
-        return _isRootReferenced && !_notes.IsEmpty ? $"{id},\"{Metadata.IdName}\":\"{Metadata.RootId}\"" : id;
     }
 
     private string Capture(Action write)
@@ -99,9 +84,9 @@ internal sealed class ExactWriter(TypeShapes shapes, EmbeddedStates? embedded)
         {
             WriteWhole(value, shape, position);
         }
-        else if (_written.TryGetValue(value, out Written earlier) && (earlier.IsVisible || _isHidden))
+        else if (_written.TryGetValue(value, out string? id))
         {
-            WriteReference(earlier.Id);
+            WriteReference(id);
         }
         else if (shape is ObjectShape members)
         {
@@ -165,7 +150,6 @@ internal sealed class ExactWriter(TypeShapes shapes, EmbeddedStates? embedded)
 
     private void WriteReference(string id)
     {
-        _isRootReferenced |= id == Metadata.RootId;
         _json.WriteStartObject();
         WriteMetadata(Metadata.ReferenceName, id);
         _json.WriteEndObject();
@@ -193,16 +177,7 @@ internal sealed class ExactWriter(TypeShapes shapes, EmbeddedStates? embedded)
         ObjectShape.Notify(shape.Contract?.OnSerializedCallbacks, value);
     }
 
-    /// <summary>
-    /// Orleans' JSON serializer skips hidden members, so it cannot follow a reference into one. Such an object is written again where that
-    /// serializer sees it, with the same id.
-    /// </summary>
-    private string Register(object value)
-    {
-        string id = _written.TryGetValue(value, out Written hidden) ? hidden.Id : NewId();
-        _written[value] = new Written(id, IsVisible: !_isHidden);
-        return id;
-    }
+    private string Register(object value) => _written[value] = NewId();
 
     private string NewId() =>
         _path.Count == 0 && _written.Count == 0 ? Metadata.RootId : (++_lastId).ToString(CultureInfo.InvariantCulture);
@@ -230,7 +205,6 @@ internal sealed class ExactWriter(TypeShapes shapes, EmbeddedStates? embedded)
 
     private void WriteMembers(object owner, ObjectShape shape)
     {
-        bool isWithinHidden = _isHidden;
         List<JsonMember>? skipped = null;
         foreach (JsonMember member in shape.Members)
         {
@@ -249,12 +223,10 @@ internal sealed class ExactWriter(TypeShapes shapes, EmbeddedStates? embedded)
                 continue;
             }
 
-            _isHidden = isWithinHidden || member.IsHidden;
             _json.WritePropertyName(member.Name);
             WriteBelow(member.Name, 0, value, member.Position);
         }
 
-        _isHidden = isWithinHidden;
         if (shape.Ids.Length > 0 && embedded is null)
         {
             WriteMetadata(MemberIds.Name, skipped is null ? shape.Ids : MemberIds.Encode(shape.Members.Except(skipped)));
@@ -436,10 +408,6 @@ internal sealed class ExactWriter(TypeShapes shapes, EmbeddedStates? embedded)
 
     private string Path() =>
         _path.Aggregate("", (path, step) => (step.Name is null ? ExactNotes.Below(path, step.Index) : ExactNotes.Below(path, step.Name))!);
-
-    /// <param name="Id">Id of the object.</param>
-    /// <param name="IsVisible">Whether it was written outside of hidden members.</param>
-    private readonly record struct Written(string Id, bool IsVisible);
 
     /// <summary>Numbers the objects within one <see cref="ValueShape"/>. It refers to nothing outside, so it can be read alone.</summary>
     private sealed class OwnReferences(ExactWriter writer) : IReferenceResolver

@@ -1,3 +1,4 @@
+using Lattice.Protocol.Threading;
 using Microsoft.Extensions.Logging;
 
 namespace Lattice.Orleans.Layouts;
@@ -20,6 +21,7 @@ internal abstract partial class Upkeep(string subject, ILogger logger) : ILifecy
 
     private readonly CancellationTokenSource _stop = new();
     private Task? _running;
+    private bool _hasFailed;
 
     protected virtual int StartStage => Stage;
 
@@ -41,32 +43,27 @@ internal abstract partial class Upkeep(string subject, ILogger logger) : ILifecy
 
     private Task Start(CancellationToken cancellation)
     {
-        _running = Task.Run(RunAsync, CancellationToken.None);
+        _running = Task.Run(() => Repeat.WithPausesAsync(TryStepAsync, TimeProvider.System, _stop.Token), CancellationToken.None);
         return Task.CompletedTask;
     }
 
-    private async Task RunAsync()
+    private async Task<TimeSpan> TryStepAsync(CancellationToken stop)
     {
-        bool hasFailed = false;
-        while (!_stop.IsCancellationRequested)
+        try
         {
-            TimeSpan pause = RetryPause;
-            try
+            TimeSpan pause = await StepAsync(stop).ConfigureAwait(false);
+            _hasFailed = false;
+            return pause;
+        }
+        catch (Exception e)
+        {
+            if (!_hasFailed && !stop.IsCancellationRequested)
             {
-                pause = await StepAsync(_stop.Token).ConfigureAwait(false);
-                hasFailed = false;
-            }
-            catch (Exception e)
-            {
-                if (!hasFailed && !_stop.IsCancellationRequested)
-                {
-                    LogFailed(subject, e.Message);
-                }
-
-                hasFailed = true;
+                LogFailed(subject, e.Message);
             }
 
-            await Task.Delay(pause, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _hasFailed = true;
+            return RetryPause;
         }
     }
 

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Lattice.Protocol.Applications;
+using Lattice.Client.Core.Applications;
 
 namespace Lattice.Orleans.Membership;
 
@@ -24,6 +24,9 @@ internal sealed record SiloTable
     public int Version { get; init; }
 
     public ImmutableArray<SiloRow> Silos { get; init; } = [];
+
+    // Nodes of version 0.6.0 expect the format first.
+    public string Record { get; } = RecordTag.Membership.Name;
 
     public static SiloTable Decode(ReadOnlySpan<byte> value)
     {

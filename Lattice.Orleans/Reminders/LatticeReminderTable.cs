@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text;
 using Lattice.Client;
+using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.Connections;
-using Lattice.Protocol.Applications;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 

@@ -1,8 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.Connections;
-using Lattice.Protocol.Applications;
 
 namespace Lattice.Orleans.Reminders;
 

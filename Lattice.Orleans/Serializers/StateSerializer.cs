@@ -15,7 +15,6 @@ internal sealed class StateSerializer : IGrainStorageSerializer
 {
     private readonly IGrainStorageSerializer _configured;
     private readonly ExactJson _exact;
-    private readonly OrleansData _orleansData;
     private readonly bool _isDefault;
     private readonly bool _allowsLoss;
     private readonly SiloWarnings _warnings;
@@ -30,7 +29,6 @@ internal sealed class StateSerializer : IGrainStorageSerializer
         DefaultSerializer standard = services.GetRequiredService<DefaultSerializer>();
         (_configured, _allowsLoss) = (configured, allowsLoss);
         (_exact, _isDefault) = (standard.Exact, standard.Replaces(configured));
-        _orleansData = new OrleansData(_exact, configured);
         _warnings = services.GetRequiredService<SiloWarnings>();
     }
 
@@ -194,7 +192,7 @@ internal sealed class StateSerializer : IGrainStorageSerializer
             return _exact.Serialize(state, out isDoubtful);
         }
 
-        return OrleansData.Includes<T>() ? _orleansData.Serialize(state) : _configured.Serialize(state);
+        return OrleansData.Includes<T>() ? _exact.SerializeAround(state, _configured) : _configured.Serialize(state);
     }
 
     private CheckSchedule ScheduleOf<T>() => _schedules.GetOrAdd(typeof(T), static _ => new CheckSchedule());

@@ -1,7 +1,7 @@
 using System.Globalization;
+using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.Connections;
-using Lattice.Protocol.Applications;
 
 namespace Lattice.Orleans.States;
 

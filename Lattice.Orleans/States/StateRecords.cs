@@ -1,11 +1,10 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 using Lattice.Client;
-using Lattice.Client.Applications;
+using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.Connections;
 using Lattice.Orleans.Serializers;
-using Lattice.Protocol.Applications;
 
 namespace Lattice.Orleans.States;
 

@@ -4,10 +4,10 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Lattice.Client;
+using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.Connections;
 using Lattice.Orleans.States;
-using Lattice.Protocol.Applications;
 
 namespace Lattice.Orleans.Storage;
 

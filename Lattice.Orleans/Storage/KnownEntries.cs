@@ -1,7 +1,7 @@
 using Lattice.Client;
+using Lattice.Client.Core.Applications;
 using Lattice.Orleans.Indexes;
 using Lattice.Orleans.States;
-using Lattice.Protocol.Applications;
 
 namespace Lattice.Orleans.Storage;
 

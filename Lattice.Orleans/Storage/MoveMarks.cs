@@ -1,4 +1,4 @@
-using Lattice.Protocol.Applications;
+using Lattice.Client.Core.Applications;
 
 namespace Lattice.Orleans.Storage;
 

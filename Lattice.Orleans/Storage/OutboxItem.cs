@@ -1,6 +1,6 @@
+using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.Streams;
-using Lattice.Protocol.Applications;
 
 namespace Lattice.Orleans.Storage;
 

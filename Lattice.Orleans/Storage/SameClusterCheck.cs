@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Text;
 using Lattice.Client;
+using Lattice.Client.Core.Applications;
 using Lattice.Orleans.Connections;
-using Lattice.Protocol.Applications;
 
 namespace Lattice.Orleans.Storage;
 

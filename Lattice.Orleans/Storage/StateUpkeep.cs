@@ -1,9 +1,8 @@
 using Lattice.Client;
-using Lattice.Client.Applications;
+using Lattice.Client.Core.Applications;
 using Lattice.Orleans.Connections;
 using Lattice.Orleans.Layouts;
 using Lattice.Orleans.States;
-using Lattice.Protocol.Applications;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;

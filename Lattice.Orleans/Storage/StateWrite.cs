@@ -1,4 +1,4 @@
-using Lattice.Client.Applications;
+using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.Indexes;
 using Lattice.Orleans.States;

@@ -1,9 +1,9 @@
 using System.Runtime.CompilerServices;
 using Lattice.Client;
+using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.Indexes;
 using Lattice.Orleans.States;
-using Lattice.Protocol.Applications;
 using Microsoft.Extensions.Logging;
 using Orleans.Storage;
 

@@ -1,9 +1,9 @@
 using System.Text;
 using Lattice.Client;
+using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.Connections;
 using Lattice.Orleans.States;
-using Lattice.Protocol.Applications;
 using Microsoft.Extensions.Logging;
 using Orleans.EventSourcing.LogStorage;
 using Orleans.EventSourcing.StateStorage;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Lattice.Client;
+using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
-using Lattice.Protocol.Applications;
 using Orleans.Storage;
 
 namespace Lattice.Orleans.Storage;

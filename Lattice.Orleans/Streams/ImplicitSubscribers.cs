@@ -1,4 +1,4 @@
-using Lattice.Protocol.Applications;
+using Lattice.Client.Core.Applications;
 using Microsoft.Extensions.Logging;
 using Orleans.Metadata;
 using Orleans.Streams;

@@ -1,7 +1,7 @@
 using System.Text;
 using Lattice.Client;
+using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
-using Lattice.Protocol.Applications;
 using Microsoft.Extensions.Logging;
 
 namespace Lattice.Orleans.Streams;

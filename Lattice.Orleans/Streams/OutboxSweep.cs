@@ -5,7 +5,7 @@ namespace Lattice.Orleans.Streams;
 
 /// <summary>
 /// Finds the saved events of a queue that no silo moves, because theirs has failed or never learned that its write was applied. The
-/// queue's owner does this whatever the plan is: a silo of version 0.5.0 follows its own options.
+/// queue's owner does this whatever the plan is: a silo may have written it under a former plan.
 /// </summary>
 internal sealed partial class OutboxSweep(OutboxRelay relay, ILogger logger, CancellationToken stopped)
 {

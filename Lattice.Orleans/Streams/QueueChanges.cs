@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Lattice.Client;
-using Lattice.Client.Applications;
-using Lattice.Protocol.Applications;
+using Lattice.Client.Core.Applications;
 using Microsoft.Extensions.Logging;
 
 namespace Lattice.Orleans.Streams;
@@ -24,7 +23,7 @@ internal sealed partial class QueueChanges(QueueLayout layout, bool isFixed, ILo
     private string _lastAwaited = "";
 
     /// <param name="before">The layout as it was read before the silos.</param>
-    /// <param name="silos">For each live silo its announcement; null if it has none, as in version 0.5.0.</param>
+    /// <param name="silos">For each live silo its announcement; null if it has none.</param>
     /// <param name="absent">The subscriber classes that no running silo has.</param>
     /// <param name="cancellation">Ends the step.</param>
     public async Task StepAsync(StreamLayout before, SiloAnnouncement?[] silos, string[] absent, CancellationToken cancellation)

@@ -1,8 +1,7 @@
 using System.Diagnostics;
 using Lattice.Client;
-using Lattice.Client.Applications;
+using Lattice.Client.Core.Applications;
 using Lattice.Orleans.Connections;
-using Lattice.Protocol.Applications;
 using Microsoft.Extensions.Logging;
 
 namespace Lattice.Orleans.Streams;

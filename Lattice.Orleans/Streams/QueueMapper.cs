@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Lattice.Protocol.Applications;
+using Lattice.Client.Core.Applications;
 using Orleans.Configuration;
 using Orleans.Streams;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Lattice.Client;
-using Lattice.Protocol.Applications;
+using Lattice.Client.Core.Applications;
 
 namespace Lattice.Orleans.Streams;
 

@@ -1,5 +1,5 @@
 using System.Buffers;
-using Lattice.Protocol.Applications;
+using Lattice.Client.Core.Applications;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Providers.Streams.Common;
 using Orleans.Serialization;

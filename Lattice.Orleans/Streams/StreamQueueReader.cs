@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using Lattice.Client;
+using Lattice.Client.Core.Applications;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
-using Lattice.Protocol.Applications;
 using Microsoft.Extensions.Logging;
 using Orleans.Providers.Streams.Common;
 using Orleans.Streams;

@@ -1,6 +1,6 @@
 using Lattice.Client;
+using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
-using Lattice.Protocol.Applications;
 using Microsoft.Extensions.Logging;
 
 namespace Lattice.Orleans.Streams;

@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.Text;
 using Lattice.Client;
+using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.Connections;
 using Lattice.Orleans.Serializers;
-using Lattice.Protocol.Applications;
 using Lattice.Protocol.Threading;
 using Orleans.Storage;
 using Orleans.Transactions.Abstractions;

@@ -1,6 +1,6 @@
+using Lattice.Client.Core.Applications;
 using Lattice.Orleans.Connections;
 using Lattice.Orleans.Serializers;
-using Lattice.Protocol.Applications;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Transactions.Abstractions;

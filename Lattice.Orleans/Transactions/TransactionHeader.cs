@@ -1,4 +1,4 @@
-using Lattice.Protocol.Applications;
+using Lattice.Client.Core.Applications;
 using Orleans.Transactions.Abstractions;
 
 namespace Lattice.Orleans.Transactions;

@@ -30,7 +30,7 @@ internal static class AdminCalls
     public static readonly AdminCall<NoArguments, TokenReply> Tokens = new("ITokenGrain.List");
     public static readonly AdminCall<CreateTokenArguments, TokenReply> CreateToken = new("ITokenGrain.Create");
 
-    // Nodes of earlier versions would ignore the additional properties of the token, but they reject this name.
+    // Clients of version 0.6.0 use this name for a token with grants or quotas.
     public static readonly AdminCall<CreateTokenArguments, TokenReply> CreateExtendedToken = new("ITokenGrain.CreateExtended");
     public static readonly AdminCall<UpdateTokenArguments, TokenReply> UpdateToken = new("ITokenGrain.Update");
     public static readonly AdminCall<RotateTokenArguments, TokenReply> RotateToken = new("ITokenGrain.Rotate");

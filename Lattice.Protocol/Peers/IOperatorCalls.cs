@@ -86,11 +86,6 @@ internal interface IOperatorCalls
     [ResponseTimeout("00:00:02")]
     ValueTask ChangeMembers(uint group, MembershipStep change, int node, ulong incarnation);
 
-    /// <summary>Forces the recovery of a group without a majority, from the local replica and those that respond.</summary>
-    [Alias("force-election")]
-    [ResponseTimeout("00:00:02")]
-    ValueTask ForceElection(uint group);
-
     /// <summary>Shuts this node down after its removal from the cluster.</summary>
     [Alias("leave")]
     [ResponseTimeout("00:00:02")]

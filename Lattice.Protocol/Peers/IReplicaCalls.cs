@@ -9,15 +9,6 @@ namespace Lattice.Protocol.Peers;
 [Alias("lattice.replica-service")]
 internal interface IReplicaCalls
 {
-    /// <summary>Delivers a frame of Raft messages. Only nodes up to version 0.3.0 call this, while they have no connection.</summary>
-    [Alias("deliver")]
-    ValueTask Deliver(ReadOnlyMemory<byte> frame);
-
-    /// <inheritdoc cref="Deliver"/>
-    [Alias("deliver-answered")]
-    [ResponseTimeout("00:00:02")]
-    ValueTask DeliverAnswered(ReadOnlyMemory<byte> frame);
-
     /// <summary>Writes to a group that this node presumably leads. The write is not forwarded again.</summary>
     [Alias("write")]
     [ResponseTimeout("00:00:30")]

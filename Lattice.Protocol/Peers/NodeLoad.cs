@@ -43,7 +43,7 @@ internal sealed record NodeLoad
     [Id(9)]
     public bool DiskFull { get; init; }
 
-    /// <summary>The node's clock, which timestamps the samples, in Unix milliseconds; 0 from earlier versions.</summary>
+    /// <summary>The node's clock, which timestamps the samples, in Unix milliseconds.</summary>
     [Id(10)]
     public long ClockMs { get; init; }
 }

@@ -2,7 +2,7 @@ using System.Net;
 
 namespace Lattice.Protocol.Peers;
 
-/// <summary>One start of a node. Serialized like Orleans' <c>SiloAddress</c>, which nodes up to version 0.3.0 send in its place.</summary>
+/// <summary>One start of a node. Serialized like Orleans' <c>SiloAddress</c>, as nodes of version 0.6.0 expect.</summary>
 /// <param name="Address">Address for other nodes.</param>
 /// <param name="Port">Port for other nodes.</param>
 /// <param name="Generation">Increases with each start.</param>

@@ -2,7 +2,7 @@ using System.Buffers.Text;
 using System.Globalization;
 using System.Text;
 
-namespace Lattice.Grains.Requests;
+namespace Lattice.Protocol.Requests;
 
 /// <summary>The value of a counter: a signed 64-bit integer in decimal digits.</summary>
 internal static class CounterValue

@@ -1,4 +1,4 @@
-namespace Lattice.Grains.Requests;
+namespace Lattice.Protocol.Requests;
 
 internal static class Counts
 {

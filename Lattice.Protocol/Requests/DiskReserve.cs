@@ -1,4 +1,6 @@
-namespace Lattice.Grains.Requests;
+using Lattice.Grains.Requests;
+
+namespace Lattice.Protocol.Requests;
 
 /// <summary>Says what a group still accepts while its disk has less free space than the reserve, down to half of it.</summary>
 internal static class DiskReserve

@@ -1,4 +1,4 @@
-namespace Lattice.Grains.Requests;
+namespace Lattice.Protocol.Requests;
 
 /// <summary>
 /// Divides a bounded resource among tokens. Each may have nine times as much as is still free. So one alone gets nine tenths, and

@@ -1,4 +1,4 @@
-namespace Lattice.Grains.Requests;
+namespace Lattice.Protocol.Requests;
 
 /// <summary>A set of keys, as ordered and disjoint ranges. An empty end stands for no end. Immutable.</summary>
 internal sealed class KeyRanges

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.IO.Hashing;
 using System.Text;
 
-namespace Lattice.Grains.Requests;
+namespace Lattice.Protocol.Requests;
 
 /// <summary>
 /// The upper 24 bits of the ids of leases and transactions. They are a hash of the token's name, so a node knows the owner without

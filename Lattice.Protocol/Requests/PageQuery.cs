@@ -1,9 +1,9 @@
 using System.Buffers.Binary;
-using Lattice.Protocol;
+using Lattice.Grains.Requests;
 
-namespace Lattice.Grains.Requests;
+namespace Lattice.Protocol.Requests;
 
-/// <summary>A query batch with one page of a scan, and its small form for the <see cref="PageQueue"/>.</summary>
+/// <summary>A query batch with one page of a scan, and its small form for the <see cref="PageLane"/>.</summary>
 internal static class PageQuery
 {
     /// <summary>With this limit of bytes, a page also ends before a first record that exceeds it.</summary>

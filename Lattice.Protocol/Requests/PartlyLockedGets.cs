@@ -1,10 +1,10 @@
-using Lattice.Protocol;
+using Lattice.Grains.Requests;
 
-namespace Lattice.Grains.Requests;
+namespace Lattice.Protocol.Requests;
 
 /// <summary>
-/// The result of gets of which some keys are locked. It begins as a rejection of the batch, which is all that clients of version 0.5.0
-/// read. The numbers of the locked gets follow, and then a result in which their records are absent.
+/// The result of gets of which some keys are locked. It begins as a rejection of the batch.
+/// The numbers of the locked gets follow, and then a result in which their records are absent.
 /// </summary>
 internal static class PartlyLockedGets
 {

@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using Lattice.Grains.Access;
 
-namespace Lattice.Grains.Requests;
+namespace Lattice.Protocol.Requests;
 
 /// <summary>The keys that a token may read and write, including those of its own leases and receipts. Immutable.</summary>
 internal sealed class Permissions

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
-using Lattice.Protocol;
+using Lattice.Grains.Requests;
 
-namespace Lattice.Grains.Requests;
+namespace Lattice.Protocol.Requests;
 
 /// <summary>A set of slots. Immutable.</summary>
 internal sealed class SlotSet : IEquatable<SlotSet>

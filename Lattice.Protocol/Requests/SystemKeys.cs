@@ -2,8 +2,9 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Globalization;
 using System.Text;
+using Lattice.Grains.Requests;
 
-namespace Lattice.Grains.Requests;
+namespace Lattice.Protocol.Requests;
 
 /// <summary>Kind of a system record: the byte after <see cref="SystemKeys.Prefix"/>.</summary>
 internal enum SystemKind : byte

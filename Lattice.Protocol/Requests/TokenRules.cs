@@ -1,6 +1,6 @@
 using Lattice.Grains.Access;
 
-namespace Lattice.Grains.Requests;
+namespace Lattice.Protocol.Requests;
 
 /// <summary>Checks a new or changed token, for the cluster and for a tokens file.</summary>
 internal static class TokenRules

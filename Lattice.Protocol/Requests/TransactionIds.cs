@@ -1,4 +1,6 @@
-namespace Lattice.Grains.Requests;
+using Lattice.Grains.Requests;
+
+namespace Lattice.Protocol.Requests;
 
 /// <summary>
 /// The id of a transaction over groups has, from its lowest bit on: the slot of its record (14 bits), its number among the transactions

@@ -1,6 +1,6 @@
-using Lattice.Protocol;
+using Lattice.Grains.Requests;
 
-namespace Lattice.Grains.Requests;
+namespace Lattice.Protocol.Requests;
 
 /// <summary>Role of a command in a transaction. The numbers are part of the wire format.</summary>
 internal enum TransactionPhase : byte

@@ -1,70 +1,34 @@
 using System.Text;
-using Lattice.Protocol;
+using Lattice.Grains.Requests;
 
-namespace Lattice.Grains.Requests;
+namespace Lattice.Protocol.Requests;
 
-/// <summary>The encoded commands of a write batch, which can be sent to different groups.</summary>
-internal sealed class WriteBatchParts
+/// <summary>Takes write batches apart, and puts their results together, for nodes that answer a batch command by command.</summary>
+internal static class WriteBatchParts
 {
-    private readonly List<Part> _commands = [];
-
-    private WriteBatchParts(Guid session, ulong lowest) => (Session, Lowest) = (session, lowest);
-
-    /// <summary>A command.</summary>
-    /// <param name="Key">Its first key; empty if it has none.</param>
-    /// <param name="Bytes">The encoded command.</param>
-    public readonly record struct Part(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Bytes);
-
-    /// <summary>Id of the session; empty for none.</summary>
-    public Guid Session { get; }
-
-    /// <summary>Lowest sequence whose result the client still needs.</summary>
-    public ulong Lowest { get; }
-
-    public IReadOnlyList<Part> Commands => _commands;
-
-    /// <summary>Reads a batch.</summary>
-    /// <returns>The parts; null if the batch is malformed.</returns>
-    public static WriteBatchParts? Read(ReadOnlyMemory<byte> batch)
+    /// <summary>Returns the commands of an application's batch; null if it is malformed.</summary>
+    public static List<Command>? ReadCommands(ReadOnlyMemory<byte> batch, out bool hasSession)
     {
+        hasSession = false;
         try
         {
             var reader = new FieldReader(batch);
             reader.Version(WriteBatch.Version);
-            var parts = new WriteBatchParts(new Guid(reader.Raw(16).Span), reader.U64());
+            hasSession = reader.Raw(16).Span.ContainsAnyExcept((byte)0);
+            _ = reader.U64();
+            var commands = new List<Command>();
             for (uint left = reader.U32(); left > 0; left--)
             {
-                ReadOnlyMemory<byte> rest = reader.Rest;
-                ReadOnlyMemory<byte> key = ReadCommand(ref reader);
-                parts._commands.Add(new Part(key, rest[..^reader.Remaining]));
+                commands.Add(ReadCommand(ref reader));
             }
 
             reader.End();
-            return parts;
+            return commands;
         }
         catch (WireFormatException)
         {
             return null;
         }
-    }
-
-    /// <summary>Encodes a batch with some of the commands.</summary>
-    /// <param name="session">Id of the session in the group that gets the batch.</param>
-    /// <param name="commands">Numbers of the commands.</param>
-    public byte[] Encode(Guid session, IReadOnlyCollection<int> commands)
-    {
-        byte[] batch = new byte[WriteBatch.HeaderBytes + commands.Sum(i => _commands[i].Bytes.Length)];
-        var writer = new FieldWriter(batch);
-        writer.U8(WriteBatch.Version);
-        writer.Raw(session.ToByteArray());
-        writer.U64(Lowest);
-        writer.U32((uint)commands.Count);
-        foreach (int i in commands)
-        {
-            writer.Raw(_commands[i].Bytes.Span);
-        }
-
-        return batch;
     }
 
     /// <summary>Reads the results of a batch.</summary>
@@ -99,6 +63,9 @@ internal sealed class WriteBatchParts
         return bytes;
     }
 
+    /// <inheritdoc cref="EncodeResults(IReadOnlyCollection{ReadOnlyMemory{byte}})"/>
+    public static byte[] EncodeResults(CommandResult[] results) => EncodeResults([.. results.Select(EncodeResult)]);
+
     /// <summary>Encodes the result of a rejected command.</summary>
     public static byte[] EncodeRefusal(RefusalReason reason, string message)
     {
@@ -112,38 +79,72 @@ internal sealed class WriteBatchParts
         return bytes;
     }
 
-    /// <summary>Reads a command; returns its first key.</summary>
-    private static ReadOnlyMemory<byte> ReadCommand(ref FieldReader reader)
+    private static ReadOnlyMemory<byte> EncodeResult(CommandResult result)
+    {
+        if (result.Status == CommandStatus.Refused)
+        {
+            return EncodeRefusal(result.Reason, result.Message);
+        }
+
+        var writer = new WireWriter();
+        writer.U8((byte)result.Status);
+        writer.U64(result.Revision);
+        writer.U8((byte)result.Records.Count);
+        for (int i = 0; i < result.Records.Count; i++)
+        {
+            if (result.Status == CommandStatus.ConditionFailed)
+            {
+                writer.U8(result.Held[i] ? (byte)1 : (byte)0);
+            }
+
+            LatticeRecord.Write(writer, result.Records[i]);
+        }
+
+        return writer.ToArray();
+    }
+
+    private static Command ReadCommand(ref FieldReader reader)
     {
         _ = reader.U64();
-        ReadOnlyMemory<byte> first = default;
-        for (int left = reader.U8(); left > 0; left--)
+        var conditions = new Condition[reader.U8()];
+        for (int i = 0; i < conditions.Length; i++)
         {
-            var kind = (ConditionKind)reader.U8();
-            ReadOnlyMemory<byte> key = reader.Bytes16();
-            first = first.IsEmpty ? key : first;
-            if (kind == ConditionKind.RevisionEquals)
-            {
-                _ = reader.U64();
-            }
-            else if (kind == ConditionKind.ValueEquals)
-            {
-                _ = reader.Bytes32();
-            }
+            conditions[i] = ReadCondition(ref reader);
         }
 
-        for (int left = reader.U8(); left > 0; left--)
+        var operations = new Operation[reader.U8()];
+        for (int i = 0; i < operations.Length; i++)
         {
-            var kind = (OperationKind)reader.U8();
-            ReadOnlyMemory<byte> key = reader.Bytes16();
-            first = first.IsEmpty ? key : first;
-            if (kind is OperationKind.Put or OperationKind.Increment or OperationKind.Expire)
-            {
-                _ = reader.Bytes32();
-                _ = reader.U64();
-            }
+            operations[i] = ReadOperation(ref reader);
         }
 
-        return first;
+        return conditions.Length + operations.Length > 0 ? new Command(conditions, operations) : throw Malformed();
     }
+
+    private static Condition ReadCondition(ref FieldReader reader) =>
+        (ConditionKind)reader.U8() switch
+        {
+            ConditionKind.RevisionEquals => Condition.HasRevision(reader.Bytes16(), reader.U64()),
+            ConditionKind.Absent => Condition.IsAbsent(reader.Bytes16()),
+            ConditionKind.ValueEquals => Condition.HasValue(reader.Bytes16(), reader.Bytes32()),
+            ConditionKind.Exists => Condition.Exists(reader.Bytes16()),
+            _ => throw Malformed(),
+        };
+
+    private static Operation ReadOperation(ref FieldReader reader)
+    {
+        var kind = (OperationKind)reader.U8();
+        ReadOnlyMemory<byte> key = reader.Bytes16();
+        if (kind is OperationKind.Delete or OperationKind.Get)
+        {
+            return new Operation(kind, key, default, 0);
+        }
+
+        var write = new Operation(kind, key, reader.Bytes32(), reader.U64());
+        return (kind, write.Value.Length) is (OperationKind.Put, _) or (OperationKind.Increment, sizeof(long)) or (OperationKind.Expire, 0)
+            ? write
+            : throw Malformed();
+    }
+
+    private static WireFormatException Malformed() => new("A command is empty, or has an unknown part.");
 }

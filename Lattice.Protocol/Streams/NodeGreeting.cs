@@ -10,17 +10,13 @@ internal enum NodeFeatures : uint
 {
     None = 0,
 
-    /// <summary>The node accepts <see cref="RequestKind.Call"/>.</summary>
     Calls = 1,
-
-    /// <summary>All nodes of the cluster accept <see cref="QueryKind.CheckSlots"/>, and slots can move to other groups.</summary>
     SlotChecks = 2,
-
-    /// <summary>The node accepts <see cref="RequestKind.Topology"/>.</summary>
     TopologyRequests = 4,
-
-    /// <summary>All nodes of the cluster accept <see cref="TransactionPhase.Decide"/>, and their recovery respects tickets.</summary>
     Decisions = 8,
+
+    /// <summary>Those of every node. Clients of version 0.6.0 look for them.</summary>
+    Basic = Calls | SlotChecks | TopologyRequests | Decisions,
 
     /// <summary>The cluster has an archive, so a standby may have taken its place without its knowledge.</summary>
     Archive = 16,
@@ -77,16 +73,14 @@ internal sealed record NodeGreeting(int Node, ClusterTopology Topology, NodeFeat
         return bytes;
     }
 
-    /// <summary>Decodes a greeting; null if it is empty or of an unknown version.</summary>
-    /// <exception cref="WireFormatException">The greeting is truncated.</exception>
-    public static NodeGreeting? Decode(ReadOnlyMemory<byte> bytes)
+    /// <summary>Decodes a greeting.</summary>
+    /// <exception cref="WireFormatException">
+    /// The greeting is truncated, as those of versions before 0.4.0 are, or has another format.
+    /// </exception>
+    public static NodeGreeting Decode(ReadOnlyMemory<byte> bytes)
     {
-        if (bytes.IsEmpty || bytes.Span[0] != Version)
-        {
-            return null;
-        }
-
-        var reader = new FieldReader(bytes[1..]);
+        var reader = new FieldReader(bytes);
+        reader.Version(Version);
         int node = (int)reader.U32();
         ulong cluster = reader.U64();
         string name = reader.Text16();
@@ -102,8 +96,8 @@ internal sealed record NodeGreeting(int Node, ClusterTopology Topology, NodeFeat
             gateways.Add(new MemberGateway((int)reader.U32(), reader.Text16()));
         }
 
-        // Nodes up to version 0.2.0 end here. Their clients ignore what follows, so new fields can be added at the end.
-        NodeFeatures features = reader.Rest.IsEmpty ? NodeFeatures.None : (NodeFeatures)reader.U32();
+        // Clients ignore what follows the fields that they know, so new fields can be added at the end.
+        var features = (NodeFeatures)reader.U32();
         return new NodeGreeting(
             node,
             new ClusterTopology
@@ -112,10 +106,8 @@ internal sealed record NodeGreeting(int Node, ClusterTopology Topology, NodeFeat
                 ClusterId = cluster,
                 Slots = slots,
                 Gateways = gateways,
-                HasSlotChecks = features.HasFlag(NodeFeatures.SlotChecks),
-                HasDecisions = features.HasFlag(NodeFeatures.Decisions),
                 HasExpiryChanges = features.HasFlag(NodeFeatures.ExpiryChanges),
-                Owner = reader.Rest.IsEmpty ? 0 : reader.U32(),
+                Owner = reader.U32(),
             },
             features
         )

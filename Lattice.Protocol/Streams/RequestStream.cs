@@ -34,6 +34,9 @@ internal static class RequestStream
     /// <summary>Magic number at the start of a connection.</summary>
     public static ReadOnlyMemory<byte> Mark { get; } = "LATTICEC"u8.ToArray();
 
+    public static RequestKind KindOfQuery(ShardRequest query) =>
+        query.Consistency == ReadConsistency.Local ? RequestKind.LocalQuery : RequestKind.LinearizableQuery;
+
     /// <summary>Writes the checksum of a frame into its first 8 bytes.</summary>
     public static void Seal(Span<byte> frame) => BinaryPrimitives.WriteUInt64LittleEndian(frame, XxHash3.HashToUInt64(frame[CheckBytes..]));
 
@@ -51,14 +54,14 @@ internal enum ClientFeatures : uint
 {
     None = 0,
 
-    /// <summary>
-    /// The client uses the current shard map, and fetches it again when a group rejects a request with
-    /// <see cref="RefusalReason.WrongGroup"/>.
-    /// </summary>
+    /// <summary>It fetches the shard map again after <see cref="RefusalReason.WrongGroup"/>.</summary>
     FollowsSlots = 1,
 
-    /// <summary>The client accepts a further reply to its greeting, which the node sends when its history has changed.</summary>
+    /// <summary>It accepts a further reply to its greeting when the node's history has changed.</summary>
     FollowsHistories = 2,
+
+    /// <summary>Those of every client since version 0.6.0.</summary>
+    Required = FollowsSlots | FollowsHistories,
 }
 
 /// <summary>Type of a request.</summary>
@@ -76,12 +79,12 @@ internal enum RequestKind : byte
     /// <summary>A query batch that the gateway's own replica executes.</summary>
     LocalQuery = 3,
 
-    /// <summary>A <see cref="Calls.CallRequest"/>. Only for nodes whose greeting has <see cref="NodeFeatures.Calls"/>.</summary>
+    /// <summary>A <see cref="Calls.CallRequest"/>.</summary>
     Call = 4,
 
     /// <summary>
     /// Asks for the current <see cref="NodeGreeting"/>. The node waits while its shard map has the <see cref="ShardMapHash"/> of the
-    /// payload. Only for nodes whose greeting has <see cref="NodeFeatures.TopologyRequests"/>.
+    /// payload.
     /// </summary>
     Topology = 5,
 }
@@ -112,14 +115,7 @@ internal readonly record struct RequestFrame(
 
     /// <summary>Creates the first request of a connection.</summary>
     public static RequestFrame Greeting(string? token) =>
-        new(
-            0,
-            RequestKind.Greeting,
-            (uint)(ClientFeatures.FollowsSlots | ClientFeatures.FollowsHistories),
-            0,
-            default,
-            Encoding.UTF8.GetBytes(token ?? "")
-        );
+        new(0, RequestKind.Greeting, (uint)ClientFeatures.Required, 0, default, Encoding.UTF8.GetBytes(token ?? ""));
 
     /// <inheritdoc/>
     public void WriteTo(Span<byte> target)

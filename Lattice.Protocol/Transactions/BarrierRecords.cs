@@ -1,4 +1,5 @@
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Protocol.Transactions;
 
@@ -29,9 +30,7 @@ internal sealed class BarrierRecords(IReadOnlyList<uint> groups, ulong id, Func<
     /// <summary>Returns false if the barrier may have expired in a group meanwhile.</summary>
     public Task<bool> LowerAsync() => AllAsync(_hasFirstGroup ? groups : groups.Take(1), LowerAsync);
 
-    // Below the feature level, there are no transactions over groups.
-    private static bool HasSucceeded(CommandResult? result) =>
-        result is { Status: CommandStatus.Done } or { Reason: RefusalReason.FeatureLevel or RefusalReason.Malformed };
+    private static bool HasSucceeded(CommandResult? result) => result?.Status == CommandStatus.Done;
 
     private static async Task<bool> AllAsync(IEnumerable<uint> groups, Func<uint, Task<bool>> step) =>
         !(await Task.WhenAll(groups.Select(step)).ConfigureAwait(false)).Contains(false);

@@ -1,4 +1,5 @@
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Protocol.Transactions;
 

@@ -1,10 +1,10 @@
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Protocol.Transactions;
 
 /// <summary>
-/// Commits a transaction by locking the keys of all its groups. Nodes use it to release leases, and clients below the feature level of
-/// <see cref="TransactionPhase.Decide"/>.
+/// Commits a transaction by locking the keys of all its groups. Nodes and clients use it to release leases.
 /// <list type="number">
 /// <item>Create the transaction's record, with a time to live. Without the record, the transaction counts as aborted.</item>
 /// <item>Each group checks its conditions, and locks its keys with intents.</item>

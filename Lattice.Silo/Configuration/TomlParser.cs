@@ -19,7 +19,7 @@ internal static class TomlParser
         catch (TomlException)
         {
             // The parser throws when nesting exceeds its limit, and reports all other errors as diagnostics.
-            return new TomlDocument([], [], [], [(DeepestLine(text), "the value is nested too deeply; each setting is a single value.")]);
+            return new TomlDocument([], [], [], [(0, "a value is nested too deeply; each setting is a single value.")]);
         }
 
         var values = new List<TomlValue>();
@@ -82,22 +82,6 @@ internal static class TomlParser
     {
         string whole = text?.Trim() ?? "";
         return whole.Length > LongestShown ? $"{whole[..LongestShown]}…" : whole;
-    }
-
-    private static int DeepestLine(string text)
-    {
-        (int line, int depth, int deepest, int found) = (1, 0, 0, 0);
-        foreach (char c in text)
-        {
-            line += c == '\n' ? 1 : 0;
-            depth +=
-                c is '[' or '{' ? 1
-                : c is ']' or '}' ? -1
-                : 0;
-            (deepest, found) = depth > deepest ? (depth, line) : (deepest, found);
-        }
-
-        return found;
     }
 
     private static int LineOf(SyntaxNode node) => node.Span.Start.Line + 1;

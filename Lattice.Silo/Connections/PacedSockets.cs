@@ -1,4 +1,5 @@
 using System.Net;
+using Lattice.Embedded.Connections;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;

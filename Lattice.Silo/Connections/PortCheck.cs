@@ -1,6 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using Lattice.Core.Startup;
+using Lattice.Embedded.Connections;
+using Lattice.Node.Settings;
 using Lattice.Silo.Configuration;
 
 namespace Lattice.Silo.Connections;

@@ -1,8 +1,10 @@
 using System.Net;
 using Lattice.Core.Groups;
 using Lattice.Core.Hosting;
+using Lattice.Embedded.Configuration;
 using Lattice.Grains.Access;
 using Lattice.Node.Hosting;
+using Lattice.Node.Settings;
 using Lattice.Protocol.Calls;
 using Lattice.Silo.Configuration;
 using Microsoft.Extensions.Hosting;

@@ -1,4 +1,6 @@
 using System.Net.Security;
+using Lattice.Embedded.Connections;
+using Lattice.Embedded.Security;
 using Lattice.Etcd.Hosting;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Connections;

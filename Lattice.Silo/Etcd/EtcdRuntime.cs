@@ -1,10 +1,11 @@
 using System.Net;
 using System.Runtime.CompilerServices;
+using Lattice.Embedded.Connections;
 using Lattice.Etcd.Hosting;
 using Lattice.Grains.Access;
+using Lattice.Node.Settings;
 using Lattice.Protocol.Calls;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 

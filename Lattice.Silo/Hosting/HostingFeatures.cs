@@ -1,3 +1,4 @@
+using Lattice.Embedded.Hosting;
 using Lattice.Node.Hosting;
 using Lattice.Protocol.Calls;
 using Lattice.Silo.Configuration;

@@ -8,12 +8,12 @@ using Lattice.Core.State;
 using Lattice.Core.Storage;
 using Lattice.Core.Upgrade;
 using Lattice.Core.Wire;
+using Lattice.Embedded.Security;
 using Lattice.Grains.Access;
 using Lattice.Node.Admission;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Connections;
 using Lattice.Silo.Membership;
-using Lattice.Silo.Security;
 using Microsoft.AspNetCore.Connections;
 
 namespace Lattice.Silo.Hosting;

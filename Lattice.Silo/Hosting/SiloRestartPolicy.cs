@@ -1,3 +1,5 @@
+using Lattice.Embedded.Hosting;
+
 namespace Lattice.Silo.Hosting;
 
 /// <summary>
@@ -57,6 +59,6 @@ internal sealed class SiloRestartPolicy(TimeProvider time) : IRestartPolicy
         }
 
         Pause = Pause == TimeSpan.Zero ? FirstPause : TimeSpan.FromTicks(Math.Min(2 * Pause.Ticks, LongestPause.Ticks));
-        return Interlocked.Exchange(ref _retriesRebuild, false) || (_hasRestarted && exitCode == LatticeServer.CannotStart);
+        return Interlocked.Exchange(ref _retriesRebuild, false) || (_hasRestarted && exitCode == ExitCodes.CannotStart);
     }
 }

@@ -4,7 +4,7 @@ using System.Text.Json;
 using Lattice.Client;
 using Lattice.Core.Commands;
 using Lattice.Grains.Access;
-using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 using Lattice.Protocol.Streams;
 using Lattice.Silo.Records;
 using Microsoft.AspNetCore.Connections;
@@ -21,8 +21,7 @@ internal sealed record ApiCall(
     LatticeClient Client,
     TokenRecord? Token,
     StateLimits Limits,
-    int FeatureLevel,
-    ListQueue Lists,
+    ListLane Lists,
     ConnectionMemory.Account Memory,
     UnreadLimit Unread,
     CancellationToken Stopping

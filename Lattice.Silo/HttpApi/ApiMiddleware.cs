@@ -3,17 +3,16 @@ using System.Globalization;
 using System.Reflection;
 using Lattice.Core.Hosting;
 using Lattice.Core.Telemetry;
-using Lattice.Core.Upgrade;
+using Lattice.Embedded.Connections;
+using Lattice.Embedded.Security;
 using Lattice.Grains.Access;
 using Lattice.Node.Admission;
 using Lattice.Node.Telemetry;
 using Lattice.Protocol.Streams;
 using Lattice.Protocol.Threading;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Connections;
 using Lattice.Silo.Monitoring;
 using Lattice.Silo.Records;
-using Lattice.Silo.Security;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -32,7 +31,7 @@ internal sealed partial class ApiMiddleware(
     ConnectionMemory connectionMemory,
     ConnectionLog connections,
     RequestMetrics metrics,
-    TimeProvider time,
+    TurnQueue queue,
     ILogger<HttpApiHost> logger,
     CancellationToken stopping,
     ITokenAuthorizer? authorizer = null
@@ -40,12 +39,10 @@ internal sealed partial class ApiMiddleware(
 {
     private const string Bearer = "Bearer ";
 
-    private static readonly TimeSpan FirstLevelTimeout = TimeSpan.FromSeconds(5);
-
     private static readonly ClientIdentity Anonymous = new(Token: null, Certificate: null, "the HTTP API");
 
     private readonly BrowserGuard _browsers = new(settings);
-    private readonly ListQueue _lists = new(metrics, time);
+    private readonly ListLane _lists = new(metrics, queue);
 
     /// <summary>Runs before the routing. Gives it the original path, and turns each failure into a problem.</summary>
     public async Task AnswerFailuresAsync(HttpContext http, RequestDelegate next)
@@ -101,17 +98,11 @@ internal sealed partial class ApiMiddleware(
         ClientIdentity identity = Identify(http, route, out TokenRecord? bearer);
         CheckParameters(http.Request, route);
         using Activity? activity = StartActivity(http.Request, route);
-        if (host.Level < FeatureLevels.Receipts && http.Request.Headers.ContainsKey(IdempotencyKey.Header))
-        {
-            await WaitForFirstLevelAsync(http.RequestAborted).ConfigureAwait(false);
-        }
 
         ConnectionContext connection = http.Features.GetRequiredFeature<ConnectionContext>();
         using ConnectionMemory.Account memory = connectionMemory.Open(() => Close(connection, RefusalReason.Memory));
         var unread = new UnreadLimit(UnreadLimit.OfClients, () => Close(connection, RefusalReason.Unread));
-        http.Features.Set(
-            new ApiCall(http, clients.For(identity), bearer, host.Catalog.Limits, host.Level, _lists, memory, unread, stopping)
-        );
+        http.Features.Set(new ApiCall(http, clients.For(identity), bearer, host.Catalog.Limits, _lists, memory, unread, stopping));
         await next(http).ConfigureAwait(false);
     }
 
@@ -225,16 +216,6 @@ internal sealed partial class ApiMiddleware(
         }
 
         return identity;
-    }
-
-    /// <summary>A new cluster records its feature level a moment after its bootstrap. Until then it seems outdated.</summary>
-    private async Task WaitForFirstLevelAsync(CancellationToken cancellation)
-    {
-        var retry = new RetryTimer(time, FirstLevelTimeout, cancellation);
-        while (host.Status().ClusterLevel.Level is var recorded && (recorded == 0 || recorded > host.Level) && !retry.IsOver)
-        {
-            await retry.NextAsync().ConfigureAwait(false);
-        }
     }
 
     private void Close(ConnectionContext connection, RefusalReason reason)

@@ -1,3 +1,5 @@
+using System.Buffers;
+using System.Net.ServerSentEvents;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
@@ -20,52 +22,76 @@ internal sealed class EventStream(ApiCall call)
     // The web server copies each piece for its connection.
     private const int PieceBytes = 32 << 10;
 
-    private static readonly byte[] End = "\n\n"u8.ToArray();
-
     // The watchers of one client get the same record, if they get the change at the same time.
-    private static readonly ConditionalWeakTable<LatticeRecord, ConnectionMemory.Shared> Encoded = [];
+    private static readonly ConditionalWeakTable<LatticeRecord, Task<ConnectionMemory.Shared>> Encoded = [];
 
-    /// <summary>A change has no event name, so that it reaches 'onmessage'.</summary>
-    public Task SendAsync(Change change)
+    public async Task SendAsync(Change change)
     {
-        string fields = $"{(change.Kind == ChangeKind.Progress ? "event: progress\n" : "")}id: {change.Token}\n";
-        return change.Record is { Value.Length: >= SharedFromBytes } record
-            ? SendAsync(fields, Encoded.GetOrAdd(record, static (_, shared) => new ConnectionMemory.Shared(Encode(shared)), change))
-            : SendAsync(fields, Encode(change));
+        // Each watcher has a position of its own, so the id stands before the lines that they share.
+        byte[] id = Encoding.ASCII.GetBytes($"id: {change.Token}\n");
+        Begin();
+        if (change.Record is { Value.Length: >= SharedFromBytes } record)
+        {
+            Task<ConnectionMemory.Shared> encoding = Encoded.GetOrAdd(record, static (_, shared) => ShareAsync(shared), change);
+            await SendAsync(id, await encoding.ConfigureAwait(false)).ConfigureAwait(false);
+        }
+        else
+        {
+            byte[] lines = await FormatAsync(change).ConfigureAwait(false);
+            await call.WriteAsync((byte[])[.. id, .. lines]).ConfigureAwait(false);
+        }
     }
 
     /// <summary>A watch that cannot begin gets an error status.</summary>
-    public Task SendAsync(ProblemReport problem) =>
-        call.Http.Response.HasStarted
-            ? SendAsync("event: problem\n", JsonSerializer.SerializeToUtf8Bytes(problem, RecordJson.ForHttp.ProblemReport))
-            : ApiCall.SendAsync(call.Http, problem);
-
-    // JSON escapes line breaks, so the data is one line.
-    private static byte[] Encode(Change change) =>
-        JsonSerializer.SerializeToUtf8Bytes(ChangeReport.Of(change with { Token = null }), RecordJson.ForHttp.ChangeReport);
-
-    private Task SendAsync(string fields, byte[] data) => call.WriteAsync((byte[])[.. Begin(fields), .. data, .. End]);
-
-    private async Task SendAsync(string fields, ConnectionMemory.Shared data)
+    public async Task SendAsync(ProblemReport problem)
     {
-        call.Memory.Hold(data);
+        if (!call.Http.Response.HasStarted)
+        {
+            await ApiCall.SendAsync(call.Http, problem).ConfigureAwait(false);
+            return;
+        }
+
+        byte[] data = JsonSerializer.SerializeToUtf8Bytes(problem, RecordJson.ForHttp.ProblemReport);
+        await call.WriteAsync(await FormatAsync("problem", data).ConfigureAwait(false)).ConfigureAwait(false);
+    }
+
+    private static async Task<ConnectionMemory.Shared> ShareAsync(Change change) => new(await FormatAsync(change).ConfigureAwait(false));
+
+    /// <summary>A change has no event name, so that it reaches 'onmessage'.</summary>
+    private static Task<byte[]> FormatAsync(Change change) =>
+        FormatAsync(
+            change.Kind == ChangeKind.Progress ? "progress" : null,
+            JsonSerializer.SerializeToUtf8Bytes(ChangeReport.Of(change with { Token = null }), RecordJson.ForHttp.ChangeReport)
+        );
+
+    private static async Task<byte[]> FormatAsync(string? name, byte[] data)
+    {
+        using var lines = new MemoryStream();
+        SseItem<byte[]>[] events = [new(data, name)];
+        await SseFormatter
+            .WriteAsync(events.ToAsyncEnumerable(), lines, static (item, writer) => writer.Write(item.Data))
+            .ConfigureAwait(false);
+        return lines.ToArray();
+    }
+
+    private async Task SendAsync(byte[] id, ConnectionMemory.Shared lines)
+    {
+        call.Memory.Hold(lines);
         try
         {
-            await call.WriteAsync(Begin(fields)).ConfigureAwait(false);
-            for (int at = 0; at < data.Bytes.Length; at += PieceBytes)
+            await call.WriteAsync(id).ConfigureAwait(false);
+            for (int at = 0; at < lines.Bytes.Length; at += PieceBytes)
             {
-                await call.WriteAsync(data.Bytes.AsMemory(at, Math.Min(PieceBytes, data.Bytes.Length - at))).ConfigureAwait(false);
+                await call.WriteAsync(lines.Bytes.AsMemory(at, Math.Min(PieceBytes, lines.Bytes.Length - at))).ConfigureAwait(false);
             }
-
-            await call.WriteAsync(End).ConfigureAwait(false);
         }
         finally
         {
-            call.Memory.Release(data);
+            call.Memory.Release(lines);
         }
     }
 
-    private byte[] Begin(string fields)
+    private void Begin()
     {
         HttpResponse response = call.Http.Response;
         if (!response.HasStarted)
@@ -75,7 +101,5 @@ internal sealed class EventStream(ApiCall call)
             // Asks nginx to pass each event on at once.
             response.Headers["X-Accel-Buffering"] = "no";
         }
-
-        return Encoding.ASCII.GetBytes($"{fields}data: ");
     }
 }

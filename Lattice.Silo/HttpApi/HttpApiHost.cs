@@ -1,8 +1,10 @@
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using Lattice.Embedded.Connections;
 using Lattice.Node.Admission;
 using Lattice.Node.Hosting;
+using Lattice.Node.Settings;
 using Lattice.Node.Status;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Connections;

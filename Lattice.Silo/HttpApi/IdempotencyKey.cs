@@ -1,8 +1,7 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
-using Lattice.Core.Upgrade;
-using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 using Microsoft.AspNetCore.Http;
 
 namespace Lattice.Silo.HttpApi;
@@ -33,16 +32,6 @@ internal sealed record IdempotencyKey(byte[] Record, UInt128 Request)
         if (text.Length is 0 or > MaxLength)
         {
             throw new FormatException($"Send one {Header} of 1 to {MaxLength} characters, such as a random UUID.");
-        }
-
-        if (call.FeatureLevel < FeatureLevels.Receipts)
-        {
-            throw new ProblemException(
-                StatusCodes.Status503ServiceUnavailable,
-                "unavailable",
-                $"{Header} needs feature level {FeatureLevels.Receipts}, and the cluster has {call.FeatureLevel}. Nothing was done. "
-                    + "Start or upgrade all nodes, then run 'lattice admin finalize-upgrade'."
-            );
         }
 
         OwnerTag owner = call.Token is null ? default : OwnerTag.Of(call.Token.Name);

@@ -1,6 +1,7 @@
 using Lattice.Client;
 using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 using Lattice.Silo.Records;
 using Microsoft.AspNetCore.Http;
 using RecordOperation = Lattice.Grains.Requests.OperationKind;

@@ -1,4 +1,5 @@
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 using Microsoft.AspNetCore.Http;
 
 namespace Lattice.Silo.HttpApi;

@@ -1,3 +1,4 @@
+using Lattice.Embedded.Membership;
 using Lattice.Grains;
 using Lattice.Silo.Configuration;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,5 +1,6 @@
 using Lattice.Core.Telemetry;
 using Lattice.Core.Threading;
+using Lattice.Protocol.Threading;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -38,24 +39,8 @@ internal sealed partial class MembershipDatabaseWatch : BackgroundService
     }
 
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        using var timer = new PeriodicTimer(Interval, _time);
-        try
-        {
-            while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false))
-            {
-                if (!_table.IsReachable)
-                {
-                    await TryAsync(stoppingToken).ConfigureAwait(false);
-                }
-            }
-        }
-        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
-        {
-            // The node stops.
-        }
-    }
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        Repeat.EveryAsync(Interval, stopping => _table.IsReachable ? Task.CompletedTask : TryAsync(stopping), _time, stoppingToken);
 
     private async Task TryAsync(CancellationToken stopping)
     {

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Lattice.Embedded.Membership;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Storage;

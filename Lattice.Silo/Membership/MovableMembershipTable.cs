@@ -1,3 +1,4 @@
+using Lattice.Embedded.Membership;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 

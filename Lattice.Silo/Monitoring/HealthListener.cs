@@ -1,7 +1,8 @@
 using System.Net;
+using Lattice.Embedded.Connections;
+using Lattice.Node.Settings;
 using Lattice.Node.Status;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Connections;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;

@@ -1,4 +1,8 @@
 using System.Net;
+using Lattice.Embedded.Configuration;
+using Lattice.Embedded.Connections;
+using Lattice.Embedded.Security;
+using Lattice.Node.Settings;
 using Lattice.Protocol.Tls;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Connections;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
-using Lattice.Silo.Connections;
+using Lattice.Embedded.Connections;
 
 namespace Lattice.Silo.Monitoring;
 

@@ -1,8 +1,7 @@
+using Lattice.Client.Core.Applications;
 using Lattice.Grains.Access;
-using Lattice.Grains.Requests;
 using Lattice.Node.Admission;
-using Lattice.Node.Applications;
-using Lattice.Protocol.Applications;
+using Lattice.Protocol.Requests;
 using Lattice.Silo.Configuration;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,6 +1,6 @@
 using System.Net;
+using Lattice.Embedded.Security;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Security;
 using Microsoft.AspNetCore.Http;
 
 namespace Lattice.Silo.Page;

@@ -3,6 +3,7 @@ using Lattice.Client;
 using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
 using Lattice.Node.Admission;
+using Lattice.Protocol.Requests;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Security;
 using Microsoft.AspNetCore.Builder;

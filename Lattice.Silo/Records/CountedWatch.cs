@@ -1,5 +1,5 @@
 using Lattice.Client;
-using Lattice.Client.Watches;
+using Lattice.Client.Core.Watches;
 
 namespace Lattice.Silo.Records;
 

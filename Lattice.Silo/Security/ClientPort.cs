@@ -1,6 +1,7 @@
 using System.Net.Security;
+using Lattice.Embedded.Connections;
+using Lattice.Embedded.Security;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Connections;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.DependencyInjection;
 

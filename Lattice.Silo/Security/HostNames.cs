@@ -1,4 +1,6 @@
 using System.Net;
+using Lattice.Embedded.Security;
+using Lattice.Node.Settings;
 using Lattice.Silo.Configuration;
 using Microsoft.AspNetCore.Http;
 

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text;
+using Lattice.Embedded.Security;
 using Lattice.Grains.Access;
 using Lattice.Node.Admission;
 using Lattice.Silo.Configuration;

@@ -1,6 +1,8 @@
 using Lattice.Core.Catalog;
+using Lattice.Embedded.Configuration;
+using Lattice.Embedded.Hosting;
+using Lattice.Embedded.Security;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Hosting;
 
 namespace Lattice.Silo.Security;
 

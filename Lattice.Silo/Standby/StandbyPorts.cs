@@ -1,11 +1,14 @@
 using System.Net;
 using System.Net.Security;
+using Lattice.Embedded.Connections;
+using Lattice.Embedded.Requests;
+using Lattice.Embedded.Security;
 using Lattice.Node.Hosting;
+using Lattice.Node.Settings;
 using Lattice.Node.Standby;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Connections;
 using Lattice.Silo.HttpApi;
-using Lattice.Silo.Requests;
 using Lattice.Silo.Security;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;

@@ -1,5 +1,4 @@
 using Lattice.Grains;
-using Lattice.Node.Hosting;
 
 namespace Lattice.Silo.Status;
 
@@ -17,15 +16,12 @@ internal static class SecurityReport
 
     private static IEnumerable<string> FindMissing(NodeStatus node, string[] strictest)
     {
-        IEnumerable<string> comparable = node.Protections is null ? strictest.Where(name => name == Protection.Tokens) : strictest;
-        string[] missing = [.. comparable.Except(ProtectionsOf(node))];
+        string[] missing = [.. strictest.Except(ProtectionsOf(node))];
         if (missing.Length > 0)
         {
             yield return $"Node {node.Node} is less strict than others: it lacks {string.Join(" and ", missing)} in [security].";
         }
     }
 
-    // Earlier versions show only whether they require tokens.
-    private static IReadOnlyList<string> ProtectionsOf(NodeStatus node) =>
-        node.Protections ?? (node.TokensFingerprint.Length > 0 ? [Protection.Tokens] : []);
+    private static IReadOnlyList<string> ProtectionsOf(NodeStatus node) => node.Protections ?? [];
 }

@@ -11,7 +11,7 @@ public sealed record StatusReport
 
     public required string ClusterId { get; init; }
 
-    /// <summary>Null below feature level 6.</summary>
+    /// <summary>Null while the node has none yet.</summary>
     public string? HistoryId { get; init; }
 
     public required string Health { get; init; }

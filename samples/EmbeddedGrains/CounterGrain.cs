@@ -21,56 +21,20 @@ public interface ICounterGrain : IGrainWithStringKey
 /// </summary>
 internal sealed class CounterGrain(IGrainFactory grains) : Grain, ICounterGrain
 {
-    private static readonly TimeSpan BootstrapPause = TimeSpan.FromMilliseconds(100);
-
     private IShardGrain? _shard;
 
     public async Task<long> AddAsync(long amount)
     {
-        byte[] key = Encoding.UTF8.GetBytes($"counter/{this.GetPrimaryKeyString()}");
-        _shard ??= await ShardOfAsync(key);
+        string key = $"counter/{this.GetPrimaryKeyString()}";
+        _shard ??= await grains.GetShardAsync(key);
         while (true)
         {
-            LatticeRecord? before = QueryBatch.DecodeGets(
-                Payload(await _shard.Query(new ShardRequest { Payload = QueryBatch.EncodeGets([key]) }))
-            )[0];
+            LatticeRecord? before = await _shard.GetAsync(key);
             long value = amount + (before is null ? 0 : long.Parse(before.Text, CultureInfo.InvariantCulture));
-            Condition unchanged = before is null ? Condition.IsAbsent(key) : Condition.HasRevision(key, before.Revision);
-            var command = new Command(
-                [unchanged],
-                [Operation.Put(key, Encoding.UTF8.GetBytes(value.ToString(CultureInfo.InvariantCulture)))]
-            );
-            CommandResult result = WriteBatch.DecodeResults(
-                Payload(await _shard.Write(new ShardRequest { Payload = WriteBatch.Encode([command]) }))
-            )[0];
-            switch (result.Status)
+            if (await _shard.CompareAndSetAsync(key, before, Encoding.UTF8.GetBytes(value.ToString(CultureInfo.InvariantCulture))))
             {
-                case CommandStatus.Done:
-                    return value;
-                case CommandStatus.Refused:
-                    throw new InvalidOperationException(result.Message);
+                return value;
             }
         }
     }
-
-    /// <summary>Returns the shard grain of the group that has the key's slot.</summary>
-    private async Task<IShardGrain> ShardOfAsync(byte[] key)
-    {
-        int slot = SlotHash.SlotOf(key);
-        while (true)
-        {
-            ClusterTopology topology = await grains.GetGrain<INodeGrain>(0).Topology();
-            if (topology.Slots.Count > 0)
-            {
-                return grains.GetGrain<IShardGrain>(topology.Slots.Where(run => run.First <= slot).MaxBy(run => run.First).Group);
-            }
-
-            // The cluster is not bootstrapped yet.
-            await Task.Delay(BootstrapPause);
-        }
-    }
-
-    // A write without a session must not be retried if its outcome is unknown. The caller gets the error.
-    private static ReadOnlyMemory<byte> Payload(ShardReply reply) =>
-        reply.Status == ShardStatus.Ok ? reply.Payload : throw new InvalidOperationException($"{reply.Status}: {reply.Message}");
 }

@@ -1,5 +1,4 @@
 using System.Net;
-using Lattice.Client;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

@@ -1,4 +1,5 @@
 using System.Text;
+using Lattice.Node.Settings;
 using Lattice.Silo.Configuration;
 
 namespace Lattice.Cli.Tests;
@@ -49,18 +50,17 @@ public sealed class BoundedInputTests : IDisposable
 
         SettingsError error = Assert.Single(Errors());
 
-        Assert.Equal(2, error.Line);
         Assert.Contains("Save the file as UTF-8", error.Message, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData(false, "UTF-16LE")]
-    [InlineData(true, "UTF-16BE")]
-    public void UTF_16_without_a_byte_order_mark_is_refused_with_the_command_that_converts_it(bool bigEndian, string name)
+    [InlineData(false)]
+    [InlineData(true)]
+    public void UTF_16_without_a_byte_order_mark_is_refused_with_the_encoding_to_use(bool bigEndian)
     {
         File.WriteAllText(_file, "[cluster]\n", new UnicodeEncoding(bigEndian, byteOrderMark: false));
 
-        Assert.Contains($"'iconv -f {name} -t UTF-8", Assert.Single(Errors()).Message, StringComparison.Ordinal);
+        Assert.Contains("Save the file as UTF-8", Assert.Single(Errors()).Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class BoundedInputTests : IDisposable
         Assert.Contains("longer than 1 MiB", Assert.Single(Errors()).Message, StringComparison.Ordinal);
 
         File.WriteAllText(_file, $"[cluster]\nname = {new string('[', 1000)}{new string(']', 1000)}\n");
-        Assert.Contains(Errors(), e => e.Line == 2 && e.Message.Contains("nested", StringComparison.Ordinal));
+        Assert.Contains(Errors(), e => e.Message.Contains("nested", StringComparison.Ordinal));
     }
 
     private IReadOnlyList<SettingsError> Errors() => SettingsFile.Load(_file, 1, new LatticePaths("/")).Errors;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Lattice.Node.Settings;
 using Lattice.Silo.Configuration;
 
 namespace Lattice.Cli.Tests;

@@ -1,4 +1,4 @@
-using Lattice.Silo.Configuration;
+using Lattice.Node.Settings;
 
 namespace Lattice.Cli.Tests;
 

@@ -1,9 +1,9 @@
 using System.Security.Cryptography.X509Certificates;
 using Lattice.Cli.Certificates;
+using Lattice.Embedded.Security;
 using Lattice.Node.Admission;
 using Lattice.Protocol.Tls;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Security;
 
 namespace Lattice.Cli.Tests;
 

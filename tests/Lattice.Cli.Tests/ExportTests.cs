@@ -4,6 +4,7 @@ using Lattice.Cli.Export;
 using Lattice.Client;
 using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Cli.Tests;
 

@@ -9,10 +9,6 @@ namespace Lattice.Cli.Tests;
 public sealed class ReleaseTests
 {
     [Theory]
-    [InlineData("0.1.0")]
-    [InlineData("0.3.0")]
-    [InlineData("0.4.0")]
-    [InlineData("0.5.0")]
     [InlineData("0.6.0")]
     public void All_commands_and_options_of_a_release_still_exist(string version)
     {
@@ -31,10 +27,6 @@ public sealed class ReleaseTests
     }
 
     [Theory]
-    [InlineData("0.1.0")]
-    [InlineData("0.3.0")]
-    [InlineData("0.4.0")]
-    [InlineData("0.5.0")]
     [InlineData("0.6.0")]
     public void All_settings_of_a_release_are_still_read(string version)
     {
@@ -46,10 +38,6 @@ public sealed class ReleaseTests
 
     /// <summary>docs/metrics.md lists a node's metrics; the end-to-end tests compare the two.</summary>
     [Theory]
-    [InlineData("0.1.0")]
-    [InlineData("0.3.0")]
-    [InlineData("0.4.0")]
-    [InlineData("0.5.0")]
     [InlineData("0.6.0")]
     public void All_metrics_of_a_release_still_exist(string version)
     {
@@ -60,7 +48,6 @@ public sealed class ReleaseTests
 
     /// <summary><c>OpenApiTests</c> compare the present description with the routes.</summary>
     [Theory]
-    [InlineData("0.5.0")]
     [InlineData("0.6.0")]
     public void All_routes_parameters_and_fields_of_a_release_still_exist(string version)
     {

@@ -143,17 +143,6 @@ public sealed class StatusTextTests
         Assert.Equal(problems, ClusterView.Of(status).Problems.Count);
     }
 
-    [Fact]
-    public void An_accepted_learner_in_the_term_of_an_abandoned_forced_election_cannot_join()
-    {
-        ClusterStatus status = Statuses
-            .Healthy()
-            .With(1, data => data with { Incarnation = 11, AcceptedIncarnations = [11, 22, 33] })
-            .With(3, data => data with { Role = "Recovering", Leader = 0, Term = 2_000_009, Incarnation = 33 });
-
-        Assert.StartsWith("Node 3 cannot join", Assert.Single(ClusterView.Of(status).Problems), StringComparison.Ordinal);
-    }
-
     [Theory]
     [InlineData(0, 0)]
     [InlineData(25, 1)]

@@ -1,7 +1,9 @@
-using Lattice.Client.Gateways;
-using Lattice.Client.Groups;
+using Lattice.Client.Core.Gateways;
+using Lattice.Client.Core.Groups;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
+using Lattice.Protocol.Threading;
 using Lattice.Simulation.Library;
 using Lattice.Simulation.Runtime;
 
@@ -39,7 +41,7 @@ public class DeadlineTests
         });
 
         Exception? failure = Run(() =>
-            new GroupReader(3, ReadConsistency.Linearizable, router, new PageQueue(_options.Runtime.Time), _options).GetAsync(
+            new GroupReader(3, ReadConsistency.Linearizable, router, new PageLane(new TurnQueue(_options.Runtime.Time)), _options).GetAsync(
                 "a"u8.ToArray(),
                 known: null,
                 default

@@ -1,4 +1,4 @@
-using Lattice.Client.Gateways;
+using Lattice.Client.Core.Gateways;
 using Lattice.Grains;
 
 namespace Lattice.Client.Tests;

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Lattice.Client.Gateways;
+using Lattice.Client.Core.Gateways;
 
 namespace Lattice.Client.Tests;
 

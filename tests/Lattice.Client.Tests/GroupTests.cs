@@ -1,6 +1,6 @@
 using System.Text;
-using Lattice.Client.Gateways;
-using Lattice.Client.Groups;
+using Lattice.Client.Core.Gateways;
+using Lattice.Client.Core.Groups;
 using Lattice.Core.Commands;
 using Lattice.Core.Consensus;
 using Lattice.Core.State;
@@ -9,6 +9,8 @@ using Lattice.Core.Wire;
 using Lattice.Grains;
 using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
+using Lattice.Protocol.Threading;
 
 namespace Lattice.Client.Tests;
 
@@ -394,7 +396,7 @@ public class GroupTests
 
         var gateway = new FakeGateway(1, (group, query) => Task.FromResult(groups.Answer(group, query)));
         GroupReader[] readers = [.. Enumerable.Range(0, Groups).Select(g => Reader((uint)g, gateway, Options()))];
-        var topology = new Topology(new ClusterTopology { Name = "", Slots = [new(0, 0), new(100, 1), new(200, 2)] });
+        Topology topology = groups.Topology;
         Assert.Equal(keys, await ScanAsync(new MergedScan(topology, group => readers[group], new(default, default, 0, false))));
         Assert.True(gateway.Calls.Count > 2 * Groups, "Pages are small here, so there have to be many.");
         Assert.Equal(
@@ -411,17 +413,19 @@ public class GroupTests
         string[] keys = [.. Enumerable.Range(0, 32).Select(i => $"key-{i:00}")];
         Array.ForEach(keys, key => groups.Put(3, key, "value"));
         var gateway = new FakeGateway(1, (group, query) => Task.FromResult(groups.Answer(group, query)));
-        SlotRun[] slots = [.. Enumerable.Range(0, Groups).Select(group => new SlotRun(100 * group, (uint)group))];
-        var topology = new Topology(new ClusterTopology { Name = "", Slots = slots });
+        Topology topology = groups.Topology;
 
         Assert.Equal(
             keys,
             await ScanAsync(new MergedScan(topology, group => Reader(group, gateway, Options()), new(default, default, 32, false)))
         );
 
-        uint[] limits = [.. gateway.Calls.Select(query => QueryBatchParts.ReadPage(query)!.Limit)];
+        uint[] limits = [.. gateway.Calls.Select(LimitOf)];
         Assert.All(limits[..Groups], limit => Assert.InRange(limit, 3U, 8U));
         Assert.Equal(32U, limits[Groups]);
+
+        // A scan ends with its limit of records, its limit of bytes, and a flag.
+        static uint LimitOf(byte[] scan) => System.Buffers.Binary.BinaryPrimitives.ReadUInt32LittleEndian(scan.AsSpan()[^9..]);
     }
 
     private static async Task<List<string>> ScanAsync(MergedScan scan)
@@ -450,7 +454,7 @@ public class GroupTests
             group,
             ReadConsistency.Linearizable,
             new GroupRouter((_, _) => (IGateway)gateway, options),
-            new PageQueue(TimeProvider.System),
+            new PageLane(new TurnQueue(TimeProvider.System)),
             options
         );
 
@@ -460,20 +464,25 @@ public class GroupTests
         private readonly TestFolder _folder = new();
         private readonly RocksDbEngine _engine;
         private readonly StateMachine[] _machines;
+        private readonly uint[] _owners;
 
         public ServerGroups(int count)
         {
             _engine = RocksDbEngine.Open(_folder.Path, new RocksDbOptions());
-            _machines =
-            [
-                .. Enumerable
-                    .Range(0, count)
-                    .Select(g => new StateMachine(_engine, (uint)g, new StateLimits { MaxScanRecords = 7 }, new RecordCache(10))),
-            ];
+            _owners = [.. Enumerable.Range(0, SlotHash.Slots).Select(slot => (uint)(slot * count / SlotHash.Slots))];
+            _machines = [.. Enumerable.Range(0, count).Select(group => Create((uint)group))];
+
+            StateMachine Create(uint group) =>
+                new(_engine, group, new StateLimits { MaxScanRecords = 7 }, new RecordCache(10), slot => _owners[slot] == group);
         }
 
+        public Topology Topology =>
+            new(new ClusterTopology { Name = "", Slots = [.. _owners.Select((group, slot) => new SlotRun(slot, group))] });
+
+        /// <summary>Gives the key's slot to the group, and stores the record there.</summary>
         public void Put(uint group, string key, string value)
         {
+            _owners[SlotHash.SlotOf(B(key))] = group;
             StateMachine machine = _machines[group];
             byte[] batch = WriteBatch.Encode([new Command([], [Operation.Put(B(key), B(value))])]);
             machine.Apply([new Entry(machine.Applied.Index + 1, 1, EntryKind.Command, EntryPayload.Encode(1, [batch]))]);

@@ -1,3 +1,4 @@
+using Lattice.Client.Core.Gateways;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -31,7 +32,7 @@ public class LifetimeTests
     {
         var options = new LatticeClientOptions();
         options.Gateways.Add("127.0.0.1:1");
-        var pool = new Gateways.GatewayPool(options);
+        var pool = new GatewayPool(options);
         await pool.DisposeAsync();
         await pool.DisposeAsync();
     }
@@ -41,7 +42,7 @@ public class LifetimeTests
     {
         var options = new LatticeClientOptions();
         options.Gateways.Add("127.0.0.1:1");
-        var gateway = new Gateways.NodeGateway("127.0.0.1:1", options, new Gateways.SeenHistories());
+        var gateway = new NodeGateway("127.0.0.1:1", options, new SeenHistories());
         Task connected = gateway.ConnectAsync();
         await gateway.DisposeAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => connected.WaitAsync(TimeSpan.FromSeconds(10)));

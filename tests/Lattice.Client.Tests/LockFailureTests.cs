@@ -1,5 +1,5 @@
 using System.Reflection;
-using Lattice.Client.Coordination;
+using Lattice.Client.Core.Coordination;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Lattice.Client.Tests;

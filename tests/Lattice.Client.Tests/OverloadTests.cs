@@ -1,7 +1,8 @@
-using Lattice.Client.Groups;
+using Lattice.Client.Core.Groups;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
 using Lattice.Protocol;
+using Lattice.Protocol.Requests;
 using Lattice.Protocol.Threading;
 using Lattice.Simulation.Library;
 using Lattice.Simulation.Runtime;
@@ -50,7 +51,13 @@ public sealed class OverloadTests
     [Fact]
     public void Large_pages_beyond_the_capacity_are_rejected_and_none_is_read_twice()
     {
-        var reader = new GroupReader(1, ReadConsistency.Linearizable, _router, new PageQueue(_options.Runtime.Time), _options);
+        var reader = new GroupReader(
+            1,
+            ReadConsistency.Linearizable,
+            _router,
+            new PageLane(new TurnQueue(_options.Runtime.Time)),
+            _options
+        );
 
         List<Task> pages = Offer(perMillisecond: 1, () => reader.ScanAsync(Large, slots: null, default));
 
@@ -61,7 +68,7 @@ public sealed class OverloadTests
     [Fact]
     public void Under_overload_hardly_a_page_is_read_for_a_scan_whose_other_group_rejects_it()
     {
-        var pages = new PageQueue(_clock);
+        var pages = new PageLane(new TurnQueue(_clock));
         var topology = new Topology(new ClusterTopology { Name = "", Slots = [new SlotRun(0, 1), new SlotRun(SlotHash.Slots / 2, 2)] });
         GroupReader[] readers = [.. topology.Groups.Select(group => new GroupReader(group, default, _router, pages, _options))];
 
@@ -73,7 +80,13 @@ public sealed class OverloadTests
     [Fact]
     public void A_small_page_passes_the_large_ones()
     {
-        var reader = new GroupReader(1, ReadConsistency.Linearizable, _router, new PageQueue(_options.Runtime.Time), _options);
+        var reader = new GroupReader(
+            1,
+            ReadConsistency.Linearizable,
+            _router,
+            new PageLane(new TurnQueue(_options.Runtime.Time)),
+            _options
+        );
         Task[] large = [];
         Task small = null!;
 
@@ -112,19 +125,25 @@ public sealed class OverloadTests
     [Fact]
     public void A_turn_is_refused_at_once_when_the_queue_moves_too_slowly_and_not_before_that_is_known()
     {
-        var queue = new TurnQueue(turns: 1, _clock);
-        Task<bool>[] burst = [.. Enumerable.Range(0, 1000).Select(_ => queue.EnterAsync(TimeSpan.FromSeconds(5), default).AsTask())];
+        var queue = new TurnQueue(_clock);
+        var lane = Lane.Of("tests", capacity: 1);
+        Task<bool>[] burst =
+        [
+            .. Enumerable.Range(0, 1000).Select(_ => queue.EnterAsync(lane, 1, TimeSpan.FromSeconds(5), default).AsTask()),
+        ];
         Assert.Equal(1, burst.Count(turn => turn.IsCompleted));
         for (int turn = 0; turn < 150; turn++)
         {
-            _clock.After(turn * CallMs * VirtualClock.Millisecond, queue.Leave);
+            _clock.After(turn * CallMs * VirtualClock.Millisecond, () => queue.Leave(lane, 1));
         }
 
         _clock.RunUntil(_clock.Now + (2 * VirtualClock.Second));
 
         // 850 wait, and 100 pass in a second.
-        Assert.True(queue.EnterAsync(TimeSpan.FromSeconds(8), default).AsTask() is { IsCompletedSuccessfully: true, Result: false });
-        Assert.False(queue.EnterAsync(TimeSpan.FromSeconds(9), default).AsTask().IsCompleted);
+        Assert.True(
+            queue.EnterAsync(lane, 1, TimeSpan.FromSeconds(8), default).AsTask() is { IsCompletedSuccessfully: true, Result: false }
+        );
+        Assert.False(queue.EnterAsync(lane, 1, TimeSpan.FromSeconds(9), default).AsTask().IsCompleted);
     }
 
     private static void AssertOnlySurplusIsLost(List<Task> requests, int capacity)

@@ -4,6 +4,7 @@ using System.IO.Pipelines;
 using CsCheck;
 using Lattice.Grains;
 using Lattice.Grains.Access;
+using Lattice.Grains.Requests;
 using Lattice.Protocol.Streams;
 
 namespace Lattice.Client.Tests;
@@ -85,18 +86,15 @@ public sealed class RequestStreamTests
             Gateways = [new MemberGateway(3, "node3.example:30001")],
         };
 
-        byte[] bytes = new NodeGreeting(3, topology, NodeFeatures.Calls).Encode();
-        NodeGreeting read = NodeGreeting.Decode(bytes)!;
+        byte[] bytes = new NodeGreeting(3, topology, NodeFeatures.Basic).Encode();
+        NodeGreeting read = NodeGreeting.Decode(bytes);
 
         Assert.Equal((3, "größe", 7UL), (read.Node, read.Topology.Name, read.Topology.ClusterId));
         Assert.Equal(topology.Slots, read.Topology.Slots);
         Assert.Equal(topology.Gateways, read.Topology.Gateways);
-        Assert.Equal(NodeFeatures.Calls, read.Features);
+        Assert.Equal(NodeFeatures.Basic, read.Features);
 
-        // Version 0.2.0 has no features, and 0.3.0 no owner; 0.1.0 has no greeting.
-        Assert.Equal(NodeFeatures.None, NodeGreeting.Decode(bytes.AsMemory(0, bytes.Length - 8))!.Features);
-        Assert.Equal(NodeFeatures.Calls, NodeGreeting.Decode(bytes.AsMemory(0, bytes.Length - 4))!.Features);
-        Assert.Null(NodeGreeting.Decode(default));
+        Assert.Throws<WireFormatException>(() => NodeGreeting.Decode(bytes.AsMemory(0, bytes.Length - 4)));
     }
 
     [Fact]

@@ -1,6 +1,7 @@
-using Lattice.Client.Watches;
+using Lattice.Client.Core.Watches;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Changes;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Client.Tests;
 
@@ -22,10 +23,6 @@ public sealed class WatchTokenTests
         Assert.InRange(token.ToString().Length, 1, 3999);
         AssertSame(token, WatchToken.Parse(token.ToString()));
     }
-
-    [Fact]
-    public void A_short_position_has_the_form_that_version_0_5_reads() =>
-        Assert.Equal(1, System.Buffers.Text.Base64Url.DecodeFromChars(TokenOf([.. Enumerable.Range(1, 64)], _ => new(7)).ToString())[0]);
 
     [Fact]
     public void Any_cursors_come_back_from_the_compact_form()

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
 using CsCheck;
-using Lattice.Client.Groups;
+using Lattice.Client.Core.Groups;
 using Lattice.Core.Commands;
 using Lattice.Core.Consensus;
 using Lattice.Core.State;
@@ -84,14 +84,7 @@ public class WireFormatTests
     public void Scans_name_the_slots_of_their_group_as_documented()
     {
         // Group 1 has the slots 0 to 99 and from 300 on.
-        var topology = new Topology(
-            new ClusterTopology
-            {
-                Name = "",
-                Slots = [new(0, 1), new(100, 2), new(300, 1)],
-                HasSlotChecks = true,
-            }
-        );
+        var topology = new Topology(new ClusterTopology { Name = "", Slots = [new(0, 1), new(100, 2), new(300, 1)] });
         ulong slots = Documented.WireFormat.HashOf(slot => slot is < 100 or >= 300);
         byte[] scan = Documented.WireFormat.Write([new Documented.Query("a", "b", 7)], slots);
 

@@ -31,26 +31,25 @@ public sealed class ArchitectureTests
         ["Lattice.AppHost"] = ["Lattice.Aspire.Hosting"],
     };
 
-    // The folders of each project, lowest first: each may use only those before it. Files in a project's root are its public face.
+    // The folders of each project, lowest first: each may use only those before it. Api and the root may use all of them.
     private static readonly Dictionary<string, string> Layers = new(StringComparer.Ordinal)
     {
-        ["Lattice.Protocol"] = "Threading Access Administration Requests Changes Transactions Calls Peers Streams Tls Applications",
+        ["Lattice.Protocol"] = "Threading Requests Changes Transactions Calls Peers Streams Tls",
         ["Lattice.Core"] =
             "Disk Threading Telemetry Upgrade Wire Consensus Tracing Divergences Log Storage Commands State Snapshots Verification "
             + "Reports Catalog Replication Startup Histories Sharding Groups Maintenance Monitoring Hosting Investigation Replay",
         ["Lattice.Archive"] = "Targets Format Timelines Replay Backups",
         ["Lattice.Node"] =
-            "Balancing Settings Hosting Peers Withdrawals Telemetry Routing Compatibility Verifiers Status Operations Backup Archiving "
-            + "Tokens Usage Calls Admission Applications Divergences Standby LifeCycle",
-        ["Lattice.Grains.Abstractions"] = "Access Connections Compatibility",
+            "Balancing Settings Hosting Peers Withdrawals Telemetry Routing Verifiers Status Operations Backup Archiving "
+            + "Tokens Usage Calls Admission Shards Applications Divergences Standby LifeCycle",
+        ["Lattice.Grains.Abstractions"] = "Access Connections",
         ["Lattice.Grains"] = "Placement",
-        ["Lattice.Etcd"] = "Mvcc Snapshots Storage Keys Sequencing Services Transport Hosting",
+        ["Lattice.Etcd"] = "Protos Mvcc Snapshots Storage Keys Sequencing Services Transport Hosting",
         ["Lattice.Embedded"] = "Configuration Connections Security Peers Requests Membership Hosting Embedding",
         ["Lattice.Silo"] =
             "Configuration Connections Security Membership Analysis Logging Records Status Page Monitoring Etcd HttpApi Hosting "
-            + "Standby Compatibility",
+            + "Standby Server",
         ["Lattice.Client.Core"] = "Gateways Commits Groups Watches Recipes Coordination InMemory Applications",
-        ["Lattice.Client"] = "Compatibility",
         ["Lattice.Orleans"] =
             "Connections Json Serializers Layouts Membership Directories Streams Reminders States Indexes Storage Journals Transactions "
             + "Moves Hosting",
@@ -67,7 +66,10 @@ public sealed class ArchitectureTests
     public void Folders_use_only_the_folders_below(string project)
     {
         string[] layers = Layers.GetValueOrDefault(project, "").Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        SourceFile[] files = [.. Sources(project).Select(file => SourceFile.Read(project, file)).Where(file => file.Folder.Length > 0)];
+        SourceFile[] files =
+        [
+            .. Sources(project).Select(file => SourceFile.Read(project, file)).Where(file => file.Folder is not ("" or "Api")),
+        ];
 
         Assert.Equal(layers.Order(), files.Select(file => file.Folder).Distinct().Order());
         IEnumerable<string> upwards =
@@ -77,6 +79,49 @@ public sealed class ArchitectureTests
             from type in file.UsesOf(other)
             select $"{file.Path} uses {type} of {other.Folder}";
         Assert.True(!upwards.Any(), string.Join('\n', upwards));
+    }
+
+    [Theory]
+    [MemberData(nameof(Projects))]
+    public void Outside_of_Api_a_namespace_is_the_project_and_the_folder(string project)
+    {
+        IEnumerable<string> misplaced =
+            from file in Sources(project).Select(file => SourceFile.Read(project, file))
+            where file.Folder != "Api" && file.Namespace.Length > 0
+            where file.Namespace != Path.GetDirectoryName(file.Path)!.Replace(Path.DirectorySeparatorChar, '.')
+            select $"{file.Path} has the namespace {file.Namespace}";
+
+        Assert.Empty(misplaced);
+    }
+
+    [Theory]
+    [MemberData(nameof(Projects))]
+    public void Api_has_only_public_types(string project) =>
+        Assert.DoesNotContain(Sources(project).Where(file => SourceFile.Read(project, file).Folder == "Api"), file =>
+            File.ReadLines(file).Any(line => line.StartsWith("internal ", StringComparison.Ordinal))
+        );
+
+    /// <summary>Their home is Lattice.Client.Core/Applications, which these projects cannot reference.</summary>
+    [Theory]
+    [InlineData("Lattice.Protocol")]
+    [InlineData("Lattice.Core")]
+    [InlineData("Lattice.Archive")]
+    public void The_lower_projects_know_no_key_or_record_of_the_Orleans_providers(string project)
+    {
+        const string Home = "Lattice.Client.Core";
+        string[] types =
+        [
+            .. Sources(Home)
+                .Select(file => SourceFile.Read(Home, file))
+                .Where(file => file.Folder == "Applications")
+                .SelectMany(file => file.Types),
+        ];
+        string[] keys = ["/members/", "/layout\"u8", "/silos/", "/streams/", "/states/", "PubSubRendezvous"];
+
+        Assert.Contains("ProviderRecords", types);
+        Assert.DoesNotContain(Sources(project), file =>
+            Array.Exists(keys, key => File.ReadAllText(file).Contains(key, StringComparison.Ordinal))
+        );
     }
 
     [Fact]

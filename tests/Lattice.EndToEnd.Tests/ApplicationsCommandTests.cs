@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Text.Json;
 using Lattice.Client;
+using Lattice.Client.Core.Applications;
 using Lattice.EndToEnd.Tests.Harness;
-using Lattice.Protocol.Applications;
 
 namespace Lattice.EndToEnd.Tests;
 

@@ -60,17 +60,6 @@ public sealed class EmbeddingPackageTests : IDisposable
         Assert.Equal("hello\n", Run(Path.Combine(Build(application), "api"), arguments));
     }
 
-    [Fact]
-    public void An_application_that_was_compiled_for_version_0_5_runs_with_these_assemblies()
-    {
-        string released = Path.Combine(Path.GetDirectoryName(LatticeBinary.Build("0.5.0"))!, "..", "embedded", "EmbeddedGrains.dll");
-        string output = Build(_user.NewSample("EmbeddedGrains", "LatticeKv.Hosting"));
-
-        File.Copy(released, Path.Combine(output, "EmbeddedGrains.dll"), overwrite: true);
-
-        Assert.Contains(CountedToTen, Run(Path.Combine(output, "EmbeddedGrains")), StringComparison.Ordinal);
-    }
-
     private static string[] PackagesOf(string application)
     {
         using var assets = JsonDocument.Parse(File.ReadAllText(Path.Combine(application, "obj", "project.assets.json")));

@@ -1,10 +1,8 @@
-using Lattice.Client;
 using Lattice.Core.Upgrade;
 using Lattice.EndToEnd.Tests.Applications;
 using Lattice.EndToEnd.Tests.Archives;
 using Lattice.EndToEnd.Tests.Harness;
 using Lattice.EndToEnd.Tests.Released;
-using Lattice.Grains.Requests;
 using Xunit.Abstractions;
 
 namespace Lattice.EndToEnd.Tests;
@@ -20,56 +18,27 @@ public sealed class UpgradeTests(ITestOutputHelper output)
     public Task The_last_release_is_upgraded_while_its_clients_and_applications_work() =>
         UpgradeAsync(new FormerRelease("0.6.0"), level: 6);
 
-    [Theory]
-    [InlineData("0.1.0", 1)]
-    [InlineData("0.2.0", 2)]
-    [InlineData("0.3.0", 3)]
-    [InlineData("0.4.0", 4)]
-    [InlineData("0.5.0", 5)]
-    public Task An_earlier_release_is_upgraded_while_its_clients_work(string version, int level) =>
-        UpgradeAsync(new FormerRelease(version), level);
-
     [Fact]
-    public async Task Transfers_between_groups_stay_whole_while_an_upgrade_changes_their_commit_protocol()
-    {
-        var release = new FormerRelease("0.4.0");
-        using var cluster = new TestCluster(shards: 2);
-        cluster.StartAll(release.Binary);
-        cluster.WaitUntilHealthy();
-
-        // In a new cluster, one group has the lower half of the slots, and the other one the upper half.
-        Assert.Equal(2, SharedAccounts.Keys.DistinctBy(key => SlotHash.SlotOf(key) < SlotHash.Slots / 2).Count());
-        LatticeClientOptions options = cluster.ClientOptions();
-        options.RequestTimeout = Timeout;
-        await using LatticeClient client = await LatticeClient.ConnectAsync(options);
-        var accounts = new SharedAccounts(cluster, client, release);
-
-        new RollingUpgrade(cluster, release.Binary, LatticeBinary.Path, output).Run(4, FeatureLevels.Newest, accounts.WaitForEach);
-
-        // The present client has now learned of the new level, and commits in another way than the former one.
-        cluster.Run("admin", "split", "1").AssertSucceeded();
-        accounts.WaitForEach();
-        await accounts.StopAndVerifyAsync();
-        output.WriteLine($"{accounts}");
-        await cluster.AssertStatesAreEqualAsync();
-    }
-
-    [Fact]
-    public async Task A_cluster_gets_its_history_without_a_gap_in_its_archive()
+    public void An_older_cluster_names_the_remedy_and_is_raised_after_a_stop_without_a_gap_in_its_archive()
     {
         var release = new FormerRelease("0.5.0");
         using var folder = new TestFolder();
         string target = Directory.CreateDirectory(folder.File("archive")).FullName;
         using var cluster = new TestCluster(extra: ArchiveCommands.Settings(target, ArchiveCommands.WriteKey(folder.File("key"))));
-        var upgrade = new RollingUpgrade(cluster, release.Binary, LatticeBinary.Path, output);
         cluster.StartAll(release.Binary);
         cluster.WaitUntilHealthy();
         cluster.WaitForArchive(DateTimeOffset.UtcNow);
 
-        await UnderLoadAsync(cluster, works => upgrade.Run(5, FeatureLevels.Newest, works));
+        cluster[1].Terminate();
+        NodeProcess upgraded = cluster.Start(1);
+        Eventually.Holds(() => upgraded.Output, log => log.Contains("Stop all nodes, install this", StringComparison.Ordinal), Timeout);
+        cluster.RunBinary(release.Binary, [], "put", "key", "of the older nodes", "--endpoints", cluster.GatewayOf(2)).AssertSucceeded();
+        cluster.Nodes.ToList().ForEach(node => cluster[node].Terminate());
+        cluster.StartAll();
 
-        cluster.WaitForArchive(DateTimeOffset.UtcNow);
         Assert.Matches("History: [0-9a-f]{16}", cluster.WaitUntilHealthy(Timeout, "--verbose").Output);
+        Assert.Equal("of the older nodes", cluster.Succeed("get", "key"));
+        cluster.WaitForArchive(DateTimeOffset.UtcNow);
         Assert.Matches(@"^Timeline.*\n1 .* yes +first\n$", cluster.Succeed("archive", "list"));
         cluster.Succeed("archive", "verify");
     }

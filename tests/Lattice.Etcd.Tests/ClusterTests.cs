@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using Etcdserverpb;
 using Grpc.Core;
+using Lattice.Embedded.Hosting;
 using Lattice.Grains;
 using Lattice.Node.Hosting;
-using Lattice.Silo.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Etcd.Tests;

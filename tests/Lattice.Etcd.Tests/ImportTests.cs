@@ -1,11 +1,11 @@
 using Etcdserverpb;
 using Google.Protobuf;
+using Lattice.Embedded.Security;
 using Lattice.Etcd.Snapshots;
 using Lattice.Grains;
 using Lattice.Grains.Access;
 using Lattice.Node.Withdrawals;
 using Lattice.Protocol.Calls;
-using Lattice.Silo.Security;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Etcd.Tests;

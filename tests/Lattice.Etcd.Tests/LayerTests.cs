@@ -9,7 +9,9 @@ using Lattice.Etcd.Services;
 using Lattice.Etcd.Storage;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
+using Lattice.Node.Routing;
 using Lattice.Protocol.Calls;
+using Lattice.Protocol.Requests;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -230,8 +232,8 @@ public sealed class LayerTests : IAsyncLifetime
         Assert.Equal(["an ordinary key"], await _client.ScanAsync().Select(found => found.Record.Text).ToListAsync());
         await Assert.ThrowsAsync<LatticeRequestException>(() => _client.DeleteAsync("{etcd}/head"));
 
-        // As a client of version 0.3.0, which does not check.
-        IShardGrain group = _cluster.Nodes[1].Services.GetRequiredService<IGrainFactory>().GetGrain<IShardGrain>(_cluster.Group);
+        // As a client that does not check.
+        ShardRouter router = _cluster.Nodes[1].Services.GetRequiredService<ShardRouter>();
         Command[] commands =
         [
             new([], [Operation.Delete("{etcd}/head"u8.ToArray())]),
@@ -239,7 +241,10 @@ public sealed class LayerTests : IAsyncLifetime
         ];
         foreach (Command command in commands)
         {
-            ShardReply reply = await group.Write(new ShardRequest { Payload = WriteBatch.Encode([command]), TimeoutMs = 10_000 });
+            ShardReply reply = await router.WriteAsync(
+                _cluster.Group,
+                new ShardRequest { Payload = WriteBatch.Encode([command]), TimeoutMs = 10_000 }
+            );
             Assert.Contains("is reserved", reply.Message, StringComparison.Ordinal);
         }
     }

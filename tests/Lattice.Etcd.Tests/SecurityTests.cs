@@ -1,9 +1,9 @@
 using System.Security.Cryptography.X509Certificates;
 using Etcdserverpb;
 using Grpc.Core;
+using Lattice.Embedded.Security;
 using Lattice.Grains.Access;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Security;
 
 namespace Lattice.Etcd.Tests;
 

@@ -5,11 +5,11 @@ using Authpb;
 using Etcdserverpb;
 using Grpc.Core;
 using Lattice.Client;
+using Lattice.Embedded.Security;
 using Lattice.Etcd.Keys;
 using Lattice.Grains;
 using Lattice.Grains.Access;
 using Lattice.Node.Admission;
-using Lattice.Silo.Security;
 using Lattice.Silo.Status;
 
 namespace Lattice.Etcd.Tests;

@@ -77,7 +77,9 @@ internal sealed class NodeRun
 
         // The applications need transactions over groups and etcd's keys.
         _upgrade =
-            triesArchive && options.Seed % 6 == 2 ? new UpgradeOperator(_cluster, _random.Fork(), FeatureLevels.SystemRecords) : null;
+            triesArchive && options.Seed % 6 == 2
+                ? new UpgradeOperator(_cluster, _random.Fork(), level: options.Seed % 12 == 2 ? FeatureLevels.Oldest : 5)
+                : null;
     }
 
     /// <summary>Executes the run; never throws because of a failure of the system under test.</summary>

@@ -1,6 +1,5 @@
 using Lattice.Client;
 using Lattice.Core.Hosting;
-using Lattice.Silo;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Placement;

@@ -5,6 +5,7 @@ using Lattice.Grains;
 using Lattice.Grains.Requests;
 using Lattice.Silo;
 using Lattice.Silo.Configuration;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Core.Internal;
 using StackExchange.Redis;
@@ -158,6 +159,14 @@ public sealed partial class ManualExamples
                 options.Security.TlsCa = "/etc/lattice/ca.crt";
             })
         );
+    }
+
+    internal static async Task<bool> TypedShardAsync(IGrainFactory grains)
+    {
+        IShardGrain shard = await grains.GetShardAsync("counter/visits");
+        LatticeRecord? record = await shard.GetAsync("counter/visits");
+        bool isWritten = await shard.CompareAndSetAsync("counter/visits", record, "1"u8.ToArray());
+        return isWritten;
     }
 
     internal static async Task<LatticeRecord?> ShardAsync(IGrainFactory grains)

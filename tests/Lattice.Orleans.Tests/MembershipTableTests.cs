@@ -1,6 +1,6 @@
 using System.Net;
+using Lattice.Client.Core.Applications;
 using Lattice.Orleans.Membership;
-using Lattice.Protocol.Applications;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;

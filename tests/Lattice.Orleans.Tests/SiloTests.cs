@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Lattice.Client;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Streams;
 using Orleans.TestingHost;

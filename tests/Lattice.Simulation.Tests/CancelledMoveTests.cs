@@ -3,6 +3,7 @@ using Lattice.Core.Commands;
 using Lattice.Core.Replication;
 using Lattice.Grains.Requests;
 using Lattice.Node.Balancing;
+using Lattice.Protocol.Requests;
 using Lattice.Simulation.Breaks;
 using Lattice.Simulation.Cluster;
 using Lattice.Simulation.Runtime;

@@ -2,7 +2,6 @@ using System.Text;
 using Lattice.Client;
 using Lattice.Core.Catalog;
 using Lattice.Core.Replication;
-using Lattice.Core.Upgrade;
 using Lattice.Node.Balancing;
 using Lattice.Simulation.Breaks;
 using Lattice.Simulation.Clients;
@@ -22,7 +21,7 @@ public sealed class ClientLibraryTests
     public ClientLibraryTests()
     {
         _cluster = QuietCluster.Start(1, _clock, profile => profile with { Shards = 2 }, rule: _requests);
-        Until(() => _cluster.Catalog.IsBootstrapped && _cluster.Machines.All(m => m.Process!.Core.Level >= FeatureLevels.SlotMoves));
+        Until(() => _cluster.Catalog.IsBootstrapped);
         Merge(2, into: 1);
     }
 

@@ -2,7 +2,6 @@ using System.Text;
 using Lattice.Core.Catalog;
 using Lattice.Core.Consensus;
 using Lattice.Core.Replication;
-using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
 using Lattice.Simulation.Clients;
 using Lattice.Simulation.Cluster;
@@ -40,16 +39,6 @@ public sealed class HibernationTests
         }
 
         Assert.Equal<object>(before, DataReplicas.Where(r => r.Group != Group).Select(r => r.Status), ReferenceEqualityComparer.Instance);
-    }
-
-    [Fact]
-    public void Groups_stay_awake_while_a_node_of_the_previous_version_may_return()
-    {
-        _cluster = QuietCluster.Start(1, _clock, coverage: _coverage, levels: new LevelRange(1, FeatureLevels.Hibernation - 1));
-        Put();
-        Pass(ms: 20_000);
-
-        Assert.Equal(0, _coverage["message: NodeHeartbeat"]);
     }
 
     [Fact]

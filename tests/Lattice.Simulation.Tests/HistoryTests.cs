@@ -3,6 +3,7 @@ using Lattice.Core.Consensus;
 using Lattice.Core.Histories;
 using Lattice.Core.Replication;
 using Lattice.Core.Startup;
+using Lattice.Core.Upgrade;
 using Lattice.Simulation.Clients;
 using Lattice.Simulation.Cluster;
 using Lattice.Simulation.Runtime;
@@ -186,6 +187,74 @@ public sealed class HistoryTests
         _cluster[1].Disk.Delete(Path.Combine(_cluster[1].DataDirectory, HistoryFile.Name));
 
         Assert.IsType<NodeIdentityException>(Assert.Throws<SimulationFailure>(() => Start(1)).InnerException);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    [InlineData(5)]
+    public void Old_data_is_raised_without_an_absent_node_and_that_one_follows_later(int level)
+    {
+        BeginWithOldData(level);
+        Stop(3);
+        Write("missed by one");
+        StopAndUpgrade();
+
+        Start(1, 2);
+        Await("they have a history", () => HistoryOf(1) is { Branches: [] } && HistoryOf(2) is not null);
+        Start(3);
+
+        AwaitVoters("missed by one", 1, 2, 3);
+        Await("it has that history", () => HistoryOf(3)?.Id == HistoryOf(1)!.Id);
+        Assert.All(_cluster.Machines, machine => Assert.Equal(FeatureLevels.Oldest, machine.Process!.Core.Identity.Level));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(5)]
+    public void A_forced_election_on_old_data_ends_the_history_of_the_absent_nodes(int level)
+    {
+        BeginWithOldData(level);
+        Stop(3);
+        Write("abandoned");
+        StopAndUpgrade();
+
+        Assert.Single(Force(3, "new").Branches);
+        Start(1, 2);
+
+        Await("both stop", () => _cluster[1].IsAbandoned && _cluster[2].IsAbandoned);
+        AwaitVoters("new", 3);
+    }
+
+    [Fact]
+    public void An_upgraded_node_ignores_and_names_its_older_peers_and_they_go_on()
+    {
+        BeginWithOldData(level: 5);
+        Stop(1);
+        _cluster[1].FormerVersion = null;
+
+        Start(1);
+        Write("without it");
+
+        Await("it names them", () => _cluster[1].Process!.Core.OlderPeers.All is [2, 3]);
+        Assert.NotEqual("without it", ValueOn(1));
+    }
+
+    private void BeginWithOldData(int level)
+    {
+        var former = new LevelRange(level, level);
+        _cluster = QuietCluster.Start(level, _clock, levels: former);
+        Write("held by all");
+        _clock.RunUntil(_clock.Now + Timeout);
+        _cluster.Levels = FeatureLevels.OfThisBinary;
+        _cluster.Machines.ToList().ForEach(machine => machine.FormerVersion = former);
+        Assert.Null(HistoryOf(1));
+    }
+
+    private void StopAndUpgrade()
+    {
+        Stop(1, 2);
+        _cluster.Machines.ToList().ForEach(machine => machine.FormerVersion = null);
     }
 
     private ClusterHistory? HistoryOf(int node) => _cluster[node].Process?.Core.History.Own;

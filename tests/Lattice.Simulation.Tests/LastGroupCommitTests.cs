@@ -1,6 +1,4 @@
 using Lattice.Client;
-using Lattice.Core.State;
-using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
 using Lattice.Simulation.Library;
 using Lattice.Simulation.Runtime;
@@ -230,21 +228,6 @@ public sealed class LastGroupCommitTests
             Assert.False(HasTransactions);
             Assert.Empty(await _s.Client.ScanAsync().ToArrayAsync());
         });
-
-    [Fact]
-    public void Below_its_feature_level_the_client_locks_all_groups()
-    {
-        var s = new ClientScenario(levels: new LevelRange(FeatureLevels.First, FeatureLevels.Decisions - 1));
-        s.Run(() => s.DelayAsync(20_000));
-        (StateMachine low, StateMachine high) = (s.StateOf(1), s.StateOf(2));
-        Task? commit = null;
-
-        s.Clock.After(0, () => commit = s.Client.Transaction().Put(s.KeysOf(1).First(), "1").Put(s.KeysOf(2).First(), "1").CommitAsync());
-
-        s.Until(() => (low.SystemRecords.Locked.Count, high.SystemRecords.Locked.Count) == (1, 1));
-        s.Until(() => commit!.IsCompletedSuccessfully);
-        Assert.Equal((0, 0), (low.SystemRecords.Locked.Count, high.SystemRecords.Locked.Count));
-    }
 
     /// <summary>Lets the leaders settle, and makes a write take much longer than a message.</summary>
     private async Task SlowDisksAsync()

@@ -1,5 +1,6 @@
 using Lattice.Client;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 using Lattice.Simulation.Runtime;
 
 namespace Lattice.Simulation.Tests;

@@ -129,7 +129,7 @@ public sealed class LockWaitTests
             {
                 string error = (await Assert.ThrowsAsync<LatticeUnavailableException>(() => call)).Message;
                 Assert.Contains($"'{locked}'", error, StringComparison.Ordinal);
-                Assert.Contains("Group 2 decides that transaction, and does not answer", error, StringComparison.Ordinal);
+                Assert.Contains("Group 2 does not answer", error, StringComparison.Ordinal);
             }
         });
     }

@@ -1,5 +1,5 @@
 using Lattice.Client;
-using Lattice.Client.Groups;
+using Lattice.Client.Core.Groups;
 using Lattice.Grains.Requests;
 using Lattice.Node.Balancing;
 using Lattice.Simulation.Cluster;

@@ -22,10 +22,10 @@ public sealed class RevisionTests
     [InlineData(3, FeatureLevels.Newest)]
     [InlineData(4, FeatureLevels.First)]
     [InlineData(5, FeatureLevels.First)]
-    [InlineData(6, FeatureLevels.Permissions)]
-    public void No_revision_is_reused_when_a_backup_is_restored_twice_and_its_level_stays(int seed, int levelOfBackup)
+    [InlineData(6, 4)]
+    public void No_revision_is_reused_when_a_backup_is_restored_twice_and_only_an_old_level_is_raised(int seed, int levelOfBackup)
     {
-        SimulatedCluster cluster = QuietCluster.Start(seed, _clock, levels: new LevelRange(FeatureLevels.First, levelOfBackup));
+        SimulatedCluster cluster = QuietCluster.Start(seed, _clock, levels: new LevelRange(levelOfBackup, levelOfBackup));
         Write(cluster, "in the backup");
         _clock.RunUntil(_clock.Now + Timeout);
         NodeBackup[] backups = [.. cluster.Machines.Select(m => NodeBackup.Take(m.Process!))];
@@ -41,7 +41,7 @@ public sealed class RevisionTests
         }
 
         _clock.RunUntil(_clock.Now + Timeout);
-        Assert.All(cluster.Machines, m => Assert.Equal(Math.Max(levelOfBackup, FeatureLevels.UniqueRevisions), m.Process!.Core.Level));
+        Assert.All(cluster.Machines, m => Assert.Equal(Math.Max(levelOfBackup, FeatureLevels.Oldest), m.Process!.Core.Level));
     }
 
     [Theory]

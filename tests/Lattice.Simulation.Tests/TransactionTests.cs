@@ -1,8 +1,8 @@
 using Lattice.Client;
-using Lattice.Client.Groups;
+using Lattice.Client.Core.Groups;
 using Lattice.Core.Consensus;
-using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 using Lattice.Simulation.Library;
 using Lattice.Simulation.Runtime;
 
@@ -18,7 +18,7 @@ public sealed class TransactionTests
 
     private readonly ClientScenario _s = new();
 
-    // The calls: begin, prepare, decide, resolve, delete the record. A client of version 0.4.0 prepares and resolves twice.
+    // The calls: begin, prepare, decide, resolve, delete the record. One that locks all groups prepares and resolves twice.
     [Theory]
     [InlineData(false, 1, "1")]
     [InlineData(false, 2, "1")]
@@ -30,17 +30,17 @@ public sealed class TransactionTests
     [InlineData(true, 4, "2")]
     [InlineData(true, 5, "2")]
     [InlineData(true, 6, "2")]
-    public void The_nodes_finish_the_transaction_of_a_client_that_dies(bool isFormer, int calls, string expected)
+    public void The_nodes_finish_the_transaction_of_a_client_that_dies(bool locksAll, int calls, string expected)
     {
         _s.Run(async () =>
         {
             await _s.DelayAsync(20_000);
-            await using SimulatedGatewayPool pool = NewPool(isFormer);
+            await using SimulatedGatewayPool pool = NewPool();
             LatticeClient dying = pool.CreateClient(null);
             await dying.ExecuteAsync(IncrementAll);
             await _s.DelayAsync(TicketUseMs);
             pool.CutAfter(calls);
-            _ = dying.ExecuteAsync(IncrementAll);
+            _ = locksAll ? new DyingCoordinator(_s, calls).ExecuteAsync(IncrementAll) : dying.ExecuteAsync(IncrementAll);
             await _s.DelayAsync(300);
 
             Assert.Equal(Enumerable.Repeat(expected, 8), await _s.Client.ScanAsync().Select(found => found.Record.Text).ToArrayAsync());
@@ -57,12 +57,9 @@ public sealed class TransactionTests
             await _s.DelayAsync(20_000);
             (ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> other) = (KeyOf(3 - lost), KeyOf(lost));
             var both = new Command([], [Operation.Increment(key), Operation.Increment(other)]);
-            await using SimulatedGatewayPool pool = NewPool(isFormer: true);
-            LatticeClient dying = pool.CreateClient(null);
-            await dying.ExecuteAsync(both);
+            await _s.Client.ExecuteAsync(both);
             await _s.DelayAsync(100);
-            pool.CutAfter(4);
-            _ = dying.ExecuteAsync(both);
+            _ = new DyingCoordinator(_s, calls: 4).ExecuteAsync(both);
             await _s.DelayAsync(100);
 
             _s.Unavailable = lost;
@@ -91,19 +88,20 @@ public sealed class TransactionTests
     [Theory]
     [InlineData(false, 2)]
     [InlineData(true, 4)]
-    public void A_record_does_not_expire_while_a_transaction_extends_its_time_to_live(bool isFormer, int callsToCommit) =>
+    public void A_record_does_not_expire_while_a_transaction_extends_its_time_to_live(bool locksAll, int callsToCommit) =>
         _s.Run(async () =>
         {
             ReadOnlyMemory<byte>[] keys = ClientScenario.Keys(8);
             await _s.DelayAsync(20_000);
-            await using SimulatedGatewayPool pool = NewPool(isFormer);
+            await using SimulatedGatewayPool pool = NewPool();
             LatticeClient dying = pool.CreateClient(null);
             await dying.ExecuteAsync(new Command([], [.. keys.Select(key => Operation.Put(key, key, TimeSpan.FromMilliseconds(400)))]));
             WatchToken start = await _s.Client.GetWatchTokenAsync(KeyRange.All);
             await _s.DelayAsync(100);
             pool.CutAfter(callsToCommit);
+            var extend = new Command([], [.. keys.Select(key => Operation.Expire(key, null))]);
 
-            await dying.ExecuteAsync(new Command([], [.. keys.Select(key => Operation.Expire(key, null))]));
+            await (locksAll ? new DyingCoordinator(_s, callsToCommit).ExecuteAsync(extend) : dying.ExecuteAsync(extend));
 
             Assert.Equal(8, await _s.Client.ScanAsync().CountAsync());
             Assert.Equal(
@@ -182,12 +180,10 @@ public sealed class TransactionTests
         {
             await _s.DelayAsync(20_000);
             string other = _s.KeysOf(3 - _s.GroupOf("{t}")).First();
-            await using SimulatedGatewayPool pool = NewPool(isFormer: true);
-            LatticeClient dying = pool.CreateClient(null);
-            await dying.Transaction().Put("{t}/a", "1").Put("{t}/b", "1").Put(other, "1").CommitAsync();
+            await _s.Client.Transaction().Put("{t}/a", "1").Put("{t}/b", "1").Put(other, "1").CommitAsync();
             await _s.DelayAsync(100);
-            pool.CutAfter(3);
-            _ = dying.Transaction().Put("{t}/b", "never").Put(other, "never").CommitAsync();
+            Operation[] deletes = [Operation.Delete(LibraryTypes.Bytes("{t}/b")), Operation.Delete(LibraryTypes.Bytes(other))];
+            _ = new DyingCoordinator(_s, calls: 3).ExecuteAsync(new Command([], deletes));
             await _s.DelayAsync(100);
             Assert.Equal(1, _s.StateOf(_s.GroupOf("{t}")).SystemRecords.Locked.Count);
 
@@ -257,16 +253,6 @@ public sealed class TransactionTests
             await _s.DelayAsync(6_000);
             Assert.Null(await _s.Client.GetAsync("key"));
         });
-
-    [Fact]
-    public void A_cluster_that_could_not_renew_a_lock_does_not_grant_it()
-    {
-        var s = new ClientScenario(levels: new LevelRange(FeatureLevels.First, FeatureLevels.SystemRecords - 1));
-
-        var failure = Assert.Throws<LatticeUnavailableException>(() => s.Run(() => s.Client.LockAsync("job")));
-
-        Assert.Contains("finalize-upgrade", failure.Message, StringComparison.Ordinal);
-    }
 
     [Fact]
     public void No_transaction_over_groups_commits_while_a_backup_takes_its_snapshots() =>
@@ -366,8 +352,7 @@ public sealed class TransactionTests
             Assert.Equal(doubts, await _s.Client.CreateBarrier().RunAsync(() => Task.FromResult(taken), TimeSpan.Zero, default));
         });
 
-    private SimulatedGatewayPool NewPool(bool isFormer) =>
-        new(_s.Cluster, new SeededRandom(2)) { Connect = node => new SimulatedGateway(_s.Cluster, node) { IsOfFormerClient = isFormer } };
+    private SimulatedGatewayPool NewPool() => new(_s.Cluster, new SeededRandom(2));
 
     private bool HasBarrier() => _s.Cluster.Machines.Any(m => m.Process!.Core.Find(1)!.Loop.State.Records.Read(SystemKeys.Barrier).Exists);
 

@@ -1,10 +1,11 @@
 using Lattice.Client;
-using Lattice.Client.Watches;
+using Lattice.Client.Core.Watches;
 using Lattice.Core.Catalog;
 using Lattice.Core.State;
 using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
 using Lattice.Node.Balancing;
+using Lattice.Protocol.Requests;
 using Lattice.Simulation.Cluster;
 
 namespace Lattice.Simulation.Tests;
@@ -35,11 +36,11 @@ public sealed class WatchTests
     }
 
     [Theory]
-    [InlineData(FeatureLevels.ExpiryChanges - 1, 0)]
-    [InlineData(FeatureLevels.ExpiryChanges, 1)]
+    [InlineData(6, 0)]
+    [InlineData(7, 1)]
     public void Only_the_watch_of_an_export_gets_a_new_expiry(int level, int expected)
     {
-        var s = new ClientScenario(levels: new LevelRange(1, level));
+        var s = new ClientScenario(levels: new LevelRange(FeatureLevels.Oldest, level));
         s.Run(async () =>
         {
             ulong revision = await s.Client.PutAsync("k/1", "value");
@@ -162,13 +163,11 @@ public sealed class WatchTests
         });
     }
 
-    [Theory]
-    [InlineData(FeatureLevels.Permissions, false)]
-    [InlineData(FeatureLevels.HistoryShares, true)]
-    public void A_watcher_can_be_away_while_another_prefix_floods_the_history(int level, bool isKept)
+    [Fact]
+    public void A_watcher_can_be_away_while_another_prefix_floods_the_history()
     {
         const int HistoryBytes = 200_000;
-        var s = new ClientScenario(settings => settings with { KeepChangesBytes = HistoryBytes }, new LevelRange(1, level));
+        var s = new ClientScenario(settings => settings with { KeepChangesBytes = HistoryBytes });
 
         var tokens = new Dictionary<string, WatchToken>();
         var written = new List<ulong>();
@@ -202,7 +201,7 @@ public sealed class WatchTests
         {
             foreach (string prefix in tokens.Keys)
             {
-                if (isKept && prefix.StartsWith('b'))
+                if (prefix.StartsWith('b'))
                 {
                     s.Run(async () => Assert.Equal(written, await ReadAsync(prefix)));
                 }

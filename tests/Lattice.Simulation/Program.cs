@@ -14,6 +14,7 @@ Option<string?> breakRule = new("--break")
         + string.Join("; ", DeliberateBreak.All.Select(b => $"{b.Name} ({b.What})")),
 };
 breakRule.AcceptOnlyFromAmong([.. DeliberateBreak.All.Select(b => b.Name)]);
+Option<bool> oldData = new("--old-data") { Description = "Begins at a feature level from 1 to 5, which the upgrade raises." };
 Option<bool> corrupt = new("--corrupt") { Description = "Corrupts memory and disks, and checks that the nodes detect it." };
 Option<string?> only = new("--only") { Description = "With --corrupt: the only kind of corruption, named as in the summary." };
 only.AcceptOnlyFromAmong([.. CorruptionFaults.All.Select(fault => fault.Name)]);
@@ -33,6 +34,7 @@ RootCommand root = new("Runs one simulated cluster per seed and checks the resul
     operations,
     nodes,
     breakRule,
+    oldData,
     corrupt,
     only,
     without,
@@ -54,6 +56,7 @@ root.SetAction(result =>
                 Operations = result.GetValue(operations),
                 Nodes = result.GetValue(nodes),
                 Break = result.GetValue(breakRule),
+                HasOldData = result.GetValue(oldData),
                 Corrupts = result.GetValue(corrupt),
                 OnlyCorruption = result.GetValue(only),
                 Without = result.GetValue(without) ?? [],

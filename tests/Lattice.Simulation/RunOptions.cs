@@ -16,6 +16,9 @@ internal sealed record RunOptions
     /// <summary>Name of a rule to break on purpose.</summary>
     public string? Break { get; init; }
 
+    /// <summary>Whether the cluster begins at a feature level that the present version raises.</summary>
+    public bool HasOldData { get; init; }
+
     /// <summary>Whether to corrupt memory and disks.</summary>
     public bool Corrupts { get; init; }
 

@@ -1,6 +1,7 @@
 using Lattice.Core.Commands;
 using Lattice.Core.Replication;
 using Lattice.Core.Tracing;
+using Lattice.Core.Upgrade;
 using Lattice.Simulation.Application;
 using Lattice.Simulation.Breaks;
 using Lattice.Simulation.Clients;
@@ -89,8 +90,10 @@ internal sealed class SimulationRun
         );
         _check = new ConvergenceCheck(_cluster);
         _corruptions = new CorruptionCheck(_cluster);
-        UpgradeOperator upgrade = new(_cluster, _random.Fork());
-        _upgrade = _random.Chance(0.2) && _filter.Allows(FaultFilter.Upgrade) ? upgrade : null;
+        bool hasOldData = options.HasOldData || options.Seed % 3 == 0;
+        int formerLevel = hasOldData ? 1 + (int)(options.Seed % 5) : FeatureLevels.Oldest;
+        UpgradeOperator upgrade = new(_cluster, _random.Fork(), formerLevel);
+        _upgrade = (_random.Chance(0.2) || options.HasOldData) && _filter.Allows(FaultFilter.Upgrade) ? upgrade : null;
         _hasLastingFailure = _random.Chance(0.5);
         _applications = options.Seed % 2 == 1 ? new Applications(_cluster, new SeededRandom(~options.Seed)) : null;
     }

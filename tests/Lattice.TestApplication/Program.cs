@@ -1,5 +1,4 @@
 using System.Net;
-using Lattice.Client;
 using Lattice.Orleans;
 using Lattice.TestApplication;
 using Microsoft.Extensions.Configuration;

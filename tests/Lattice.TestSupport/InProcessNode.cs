@@ -1,5 +1,4 @@
 using Lattice.Core.Hosting;
-using Lattice.Silo;
 using Lattice.Silo.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

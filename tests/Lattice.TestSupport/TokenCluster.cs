@@ -1,9 +1,8 @@
 using Lattice.Client;
-using Lattice.Core.Upgrade;
+using Lattice.Embedded.Security;
 using Lattice.Grains.Access;
 using Lattice.Node.Admission;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Security;
 
 namespace Lattice.TestSupport;
 
@@ -36,11 +35,6 @@ public sealed class TokenCluster : IAsyncDisposable
         var cluster = new TokenCluster(nodes, configure ?? (static settings => settings));
         await cluster.Nodes.StartAsync();
         await cluster.Nodes.WaitUntilLedAsync();
-        await Eventually.HoldsAsync(
-            () => cluster.Nodes.Nodes.All(node => cluster.Nodes[node].Host.Status().ClusterLevel.Level >= FeatureLevels.Permissions),
-            Timeout,
-            "the cluster has its feature level"
-        );
         cluster.Operator = await cluster.ConnectAsync(cluster.OperatorToken);
         return cluster;
     }

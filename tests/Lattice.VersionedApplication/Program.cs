@@ -1,6 +1,5 @@
 using System.Net;
 using System.Reflection;
-using Lattice.Client;
 using Lattice.Orleans;
 using Lattice.VersionedApplication;
 using Orleans.Configuration;

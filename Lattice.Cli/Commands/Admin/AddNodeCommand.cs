@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Lattice.Cli.Operations;
 using Lattice.Grains;
-using Lattice.Silo.Configuration;
+using Lattice.Node.Settings;
 
 namespace Lattice.Cli.Commands.Admin;
 

@@ -4,6 +4,7 @@ using Lattice.Core.Disk;
 using Lattice.Core.Reports;
 using Lattice.Node.Divergences;
 using Lattice.Node.LifeCycle;
+using Lattice.Node.Settings;
 using Lattice.Silo.Configuration;
 
 namespace Lattice.Cli.Commands.Admin;

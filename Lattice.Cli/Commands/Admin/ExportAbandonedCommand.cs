@@ -16,6 +16,7 @@ using Lattice.Core.Startup;
 using Lattice.Core.Storage;
 using Lattice.Core.Wire;
 using Lattice.Node.LifeCycle;
+using Lattice.Node.Settings;
 using Lattice.Node.Standby;
 using Lattice.Silo.Configuration;
 using Command = System.CommandLine.Command;

@@ -79,7 +79,12 @@ public sealed class ImportSourceTests
             { "byte order mark", [0xEF, 0xBB, 0xBF, .. Encoding.UTF8.GetBytes(Table)] },
             { "UTF-16, little endian", [0xFF, 0xFE, .. Encoding.Unicode.GetBytes(Table)] },
             { "UTF-16, big endian", [0xFE, 0xFF, .. Encoding.BigEndianUnicode.GetBytes(Table)] },
-            { "UTF-16 without a mark", Encoding.Unicode.GetBytes(Table) },
+            { "a title", Encoding.UTF8.GetBytes($"Customers\n\n{Table}") },
+            {
+                "a title in a cell, and semicolons",
+                "Customers of 2026;;\r\n;;\r\nkey;value;ttl\r\na;1;\r\nb;\"x, \"\"y\"\"\r\nz\";60,00\r\nü;;\r\n"u8.ToArray()
+            },
+            { "a title, and tabs", "Customers\nkey\tvalue\tttl\na\t1\t\nb\t\"x, \"\"y\"\"\r\nz\"\t60.0\nü\t\t\n"u8.ToArray() },
             { "no line break at the end", Encoding.UTF8.GetBytes(Table.TrimEnd('\n')) },
             { "semicolons", "key;value;ttl\r\na;1;\r\nb;\"x, \"\"y\"\"\r\nz\";60\r\nü;;\r\n"u8.ToArray() },
             { "semicolons and a hint", "sep=;\r\nkey;value;ttl\r\na;1;\r\nb;\"x, \"\"y\"\"\r\nz\";60\r\nü;;\r\n"u8.ToArray() },
@@ -129,7 +134,9 @@ public sealed class ImportSourceTests
     [InlineData("key,value,ttl\na,\"b\nb\",\nc,d,soon\n", 4, null, "'soon'")]
     [InlineData("key;value;ttl\na;1;3.600\n", 2, null, "'3.600'")]
     [InlineData("key, value\na, 1\n", 1, null, "space")]
-    [InlineData("Customers,\nkey,value\n", 1, null, "Remove lines above the header")]
+    [InlineData("a,1\nkey,value\n", 1, null, "lines above the header")]
+    [InlineData("a\nb\n", 2, null, "names of the columns")]
+    [InlineData("key;value;ttl\na;1;3.000\n", 2, null, "'3.000'")]
     [InlineData("key,value\na,5\" pipe\nb,6\" pipe\n", 2, null, "quote")]
     public async Task An_invalid_line_is_reported_with_a_correct_example(string file, long line, int? column, string hint)
     {
@@ -166,19 +173,19 @@ public sealed class ImportSourceTests
         );
 
         Assert.Contains("UTF-8", refused.Message, StringComparison.Ordinal);
-        Assert.Equal(start.Split('\n')[^1].Length + 1, refused.Column);
     }
 
     [Theory]
     [InlineData("key,value\na,1\nb,")]
     [InlineData("{\"key\":\"a\",\"value\":\"1\"}\n{\"key")]
-    public async Task A_UTF_16_file_that_ends_within_a_character_is_refused(string text)
+    public async Task UTF_16_without_a_mark_is_refused_with_the_encoding_to_use(string text)
     {
-        byte[] cut = Encoding.Unicode.GetBytes(text);
+        foreach (Encoding encoding in (Encoding[])[Encoding.Unicode, Encoding.BigEndianUnicode])
+        {
+            ImportLineException refused = await Assert.ThrowsAsync<ImportLineException>(() => ReadAsync(encoding.GetBytes(text)));
 
-        ImportLineException refused = await Assert.ThrowsAsync<ImportLineException>(() => ReadAsync(cut[..^1]));
-
-        Assert.Contains("damaged or incomplete", refused.Message, StringComparison.Ordinal);
+            Assert.Contains("Save the file as UTF-8", refused.Message, StringComparison.Ordinal);
+        }
     }
 
     [Theory]

@@ -1,6 +1,5 @@
 using Lattice.Archive.Format;
 using Lattice.Archive.Timelines;
-using Lattice.Client;
 using Lattice.Core.Maintenance;
 using Lattice.Grains.Requests;
 using Microsoft.Extensions.DependencyInjection;

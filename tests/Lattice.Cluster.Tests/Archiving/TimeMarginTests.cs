@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using Lattice.Archive.Format;
 using Lattice.Core.Consensus;
 using Lattice.Core.Replay;
-using Lattice.Core.Upgrade;
 using Lattice.Core.Wire;
 using Lattice.Node.Standby;
 
@@ -37,16 +36,6 @@ public sealed class TimeMarginTests
             LoggedBytes = 0,
             Incarnations = [],
             Ends = ImmutableSortedDictionary<uint, LogPosition>.Empty,
-            Entries =
-            [
-                new ArchivedEntry(
-                    1,
-                    default,
-                    EntryKind.Command,
-                    EntryPayload.Encode(timeMs + aheadMs, [], FeatureLevels.SlotMoves),
-                    timeMs,
-                    null
-                ),
-            ],
+            Entries = [new ArchivedEntry(1, default, EntryKind.Command, EntryPayload.Encode(timeMs + aheadMs, [], 3), timeMs, null)],
         };
 }

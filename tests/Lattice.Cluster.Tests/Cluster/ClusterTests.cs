@@ -5,10 +5,10 @@ using Lattice.Core.Disk;
 using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
 using Lattice.Core.Startup;
+using Lattice.Embedded.Requests;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
 using Lattice.Node.Routing;
-using Lattice.Silo.Requests;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Cluster.Tests.Cluster;

@@ -110,9 +110,7 @@ public sealed class PlacementTests
         ShardReply before = await shard.Query(query);
         Assert.Equal(ShardStatus.Ok, before.Status);
 
-        // The group may change its leader just now. Only a write with a session is then repeated by the node.
-        Guid session = WriteBatch.NewSession(QueryBatch.AppliedIndexOf(before.Payload));
-        byte[] write = WriteBatch.Encode(session, lowest: 1, [(1, SystemRecordBatch.Change(key, [7]))]);
+        byte[] write = WriteBatch.Encode([SystemRecordBatch.Change(key, [7])]);
         ShardReply written = await shard.Write(new ShardRequest { Payload = write, TimeoutMs = 20_000 });
         ShardReply read = await shard.Query(query);
         Assert.Equal((ShardStatus.Ok, ShardStatus.Ok), (written.Status, read.Status));

@@ -1,11 +1,11 @@
 using System.Text;
 using Lattice.Client;
 using Lattice.Core.Catalog;
+using Lattice.Embedded.Hosting;
 using Lattice.Node.Balancing;
 using Lattice.Node.Peers;
 using Lattice.Node.Routing;
 using Lattice.Node.Status;
-using Lattice.Silo.Hosting;
 using Lattice.Silo.Status;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -4,9 +4,10 @@ using System.Net;
 using System.Net.Sockets;
 using Lattice.Client;
 using Lattice.Cluster.Tests.Membership;
-using Lattice.Silo;
+using Lattice.Node.Settings;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Connections;
+using Lattice.Silo.Server;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 

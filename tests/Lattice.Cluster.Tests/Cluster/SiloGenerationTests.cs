@@ -1,7 +1,7 @@
 using System.Reflection;
 using Lattice.Client;
 using Lattice.Core.Disk;
-using Lattice.Silo.Membership;
+using Lattice.Embedded.Membership;
 
 namespace Lattice.Cluster.Tests.Cluster;
 

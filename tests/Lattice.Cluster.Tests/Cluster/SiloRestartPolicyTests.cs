@@ -1,5 +1,5 @@
-using Lattice.Silo;
 using Lattice.Silo.Hosting;
+using Lattice.Silo.Server;
 
 namespace Lattice.Cluster.Tests.Cluster;
 

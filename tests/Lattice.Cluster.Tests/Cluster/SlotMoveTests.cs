@@ -6,6 +6,7 @@ using Lattice.Core.Upgrade;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
 using Lattice.Node.Routing;
+using Lattice.Protocol.Requests;
 using Lattice.Protocol.Streams;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
@@ -35,55 +36,19 @@ public sealed class SlotMoveTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Clients_of_earlier_versions_write_and_scan_while_a_group_is_split_and_merged()
-    {
-        await using var cluster = new InProcessCluster();
-        await cluster.StartAsync();
-        await cluster.WaitUntilLedAsync();
-        using GreetingLink link = GreetingLink.FromEarlierClient(cluster.Settings(1).Self.Gateway);
-        await using LatticeClient client = await LatticeClient.ConnectAsync(
-            new LatticeClientOptions { ClusterName = "test", Gateways = { link.Address } }
-        );
-        await SplitAndMergeAsync(cluster, client);
-    }
-
-    [Fact]
     public async Task A_node_without_clients_moves_slots_of_the_groups_that_it_leads()
     {
         await using var cluster = new InProcessCluster();
         await cluster.StartAsync();
         await cluster.WaitUntilLedAsync();
         int leader = await cluster.LeaderOfAsync(1);
-        using GreetingLink link = GreetingLink.FromEarlierClient(cluster.Settings((leader % 3) + 1).Self.Gateway);
+        using GreetingLink link = GreetingLink.ToOneNode(cluster.Settings((leader % 3) + 1).Self.Gateway);
         await using LatticeClient client = await LatticeClient.ConnectAsync(
             new LatticeClientOptions { ClusterName = "test", Gateways = { link.Address } }
         );
         await WaitForNewestFeaturesAsync(cluster);
 
         await RunAsync(client, OperationKind.SplitGroup, group: 1);
-    }
-
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_client_opens_connections_for_the_new_map_only_if_the_node_has_no_request_for_it(bool hasRequest)
-    {
-        await using var cluster = new InProcessCluster(nodes: 1) { Configure = c => c with { Shards = 1 } };
-        await cluster.StartAsync();
-        await cluster.WaitUntilLedAsync();
-        await WaitForNewestFeaturesAsync(cluster);
-        NodeFeatures features =
-            NodeFeatures.Calls | NodeFeatures.SlotChecks | (hasRequest ? NodeFeatures.TopologyRequests : NodeFeatures.None);
-        using GreetingLink link = GreetingLink.WithFeatures(cluster.Settings(1).Self.Gateway, features);
-        await using LatticeClient client = await LatticeClient.ConnectAsync(
-            new LatticeClientOptions { ClusterName = "test", Gateways = { link.Address } }
-        );
-        await Task.WhenAll(Keys.Select(key => client.PutAsync(key, "0")));
-
-        await RunAsync(client, OperationKind.SplitGroup, group: 1);
-
-        Assert.Equal(Keys, await AllKeysAsync(client));
-        Assert.Equal(hasRequest, link.FirstBytes.Count == 1);
     }
 
     [Fact]
@@ -95,7 +60,7 @@ public sealed class SlotMoveTests(ITestOutputHelper output)
         await WaitForNewestFeaturesAsync(cluster);
         await using LatticeClient client = await cluster.ConnectAsync();
         var topology = ActivatorUtilities.CreateInstance<TopologySource>(cluster[1].Services, new FakeTimeProvider());
-        Task wait = topology.WaitForOtherMapAsync(ShardMapHash.Of(topology.Get(isCurrent: true)), isCurrent: true, Timeout);
+        Task wait = topology.WaitForOtherMapAsync(ShardMapHash.Of(topology.With(cluster[1].Host.Catalog.Map)), Timeout);
 
         await RunAsync(client, OperationKind.PauseBalancing, group: 0);
         Assert.False(wait.IsCompleted);

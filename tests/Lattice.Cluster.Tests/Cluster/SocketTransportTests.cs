@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Net;
-using Lattice.Silo.Connections;
+using Lattice.Embedded.Connections;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;

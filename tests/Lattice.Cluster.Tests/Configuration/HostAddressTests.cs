@@ -1,5 +1,5 @@
 using System.Net;
-using Lattice.Silo.Connections;
+using Lattice.Embedded.Connections;
 
 namespace Lattice.Cluster.Tests.Configuration;
 

@@ -1,5 +1,5 @@
 using Lattice.Core.Storage;
-using Lattice.Silo.Configuration;
+using Lattice.Node.Settings;
 
 namespace Lattice.Cluster.Tests.Configuration;
 

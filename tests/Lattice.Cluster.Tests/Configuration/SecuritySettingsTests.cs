@@ -1,3 +1,4 @@
+using Lattice.Embedded.Configuration;
 using Lattice.Silo.Analysis;
 using Lattice.Silo.Configuration;
 

@@ -1,5 +1,7 @@
 using Lattice.Core.Catalog;
 using Lattice.Core.Commands;
+using Lattice.Embedded.Configuration;
+using Lattice.Node.Settings;
 using Lattice.Silo.Configuration;
 
 namespace Lattice.Cluster.Tests.Configuration;

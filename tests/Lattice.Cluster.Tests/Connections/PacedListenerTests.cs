@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Lattice.Silo.Connections;
+using Lattice.Embedded.Connections;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 

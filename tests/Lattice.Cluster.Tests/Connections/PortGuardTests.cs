@@ -1,7 +1,7 @@
 using System.IO.Pipelines;
 using System.Net;
 using Lattice.Core.Telemetry;
-using Lattice.Silo.Connections;
+using Lattice.Embedded.Connections;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,6 +1,6 @@
 using System.IO.Pipelines;
+using Lattice.Embedded.Connections;
 using Lattice.Protocol.Streams;
-using Lattice.Silo.Connections;
 
 namespace Lattice.Cluster.Tests.Connections;
 

@@ -3,7 +3,6 @@ using System.Net;
 using Lattice.Client;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
-using Lattice.Silo;
 using Lattice.Silo.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

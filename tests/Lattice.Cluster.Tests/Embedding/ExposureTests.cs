@@ -1,5 +1,4 @@
 using System.Net;
-using Lattice.Silo;
 
 namespace Lattice.Cluster.Tests.Embedding;
 

@@ -1,6 +1,5 @@
 using Lattice.Client;
-using Lattice.Silo;
-using Lattice.Silo.Embedding;
+using Lattice.Embedded.Embedding;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

@@ -1,12 +1,10 @@
 using System.Net;
 using Lattice.Archive.Timelines;
-using Lattice.Client;
 using Lattice.Cluster.Tests.Archiving;
 using Lattice.Node.Hosting;
 using Lattice.Node.LifeCycle;
 using Lattice.Node.Peers;
 using Lattice.Node.Status;
-using Lattice.Silo;
 using Lattice.Silo.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

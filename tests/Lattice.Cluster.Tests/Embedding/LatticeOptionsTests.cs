@@ -1,9 +1,9 @@
+using Lattice.Embedded.Embedding;
 using Lattice.Grains;
 using Lattice.Grains.Placement;
 using Lattice.Node.Status;
 using Lattice.Silo;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Embedding;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
@@ -12,26 +12,6 @@ namespace Lattice.Cluster.Tests.Embedding;
 
 public sealed class LatticeOptionsTests
 {
-    // Settings of 'lattice start' and of commands.
-    private static readonly string[] WithoutOption = ["security.operator_token_file", "security.http"];
-
-    [Fact]
-    public void Every_setting_of_a_node_has_an_option()
-    {
-        IEnumerable<string> settings = SettingsSchema
-            .All.Where(s => s.Section is not ("metrics" or "telemetry" or "standby") && !WithoutOption.Contains(s.Name))
-            .Select(OptionNames.Of);
-        IEnumerable<string> options = typeof(LatticeOptions)
-            .GetProperties()
-            .SelectMany(property =>
-                property.PropertyType.IsSubclassOf(typeof(OptionsSection))
-                    ? property.PropertyType.GetProperties().Select(p => $"{property.Name}.{p.Name}")
-                    : [property.Name]
-            );
-
-        Assert.Equal(settings.Order(), options.Except(["Node", "Peers"]).Order());
-    }
-
     [Fact]
     public void Options_become_the_same_settings_as_a_file()
     {

@@ -1,9 +1,10 @@
 using System.Net;
 using Lattice.Client;
+using Lattice.Embedded.Embedding;
+using Lattice.Embedded.Hosting;
 using Lattice.Grains;
 using Lattice.Node.Hosting;
 using Lattice.Silo;
-using Lattice.Silo.Embedding;
 using Lattice.Silo.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 

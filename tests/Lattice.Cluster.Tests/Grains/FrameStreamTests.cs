@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using Lattice.Grains.Connections;
+using Lattice.Grains.Abstractions.Connections;
 using Lattice.Protocol.Streams;
 
 namespace Lattice.Cluster.Tests.Grains;

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
-using Lattice.Grains.Connections;
+using Lattice.Grains.Abstractions.Connections;
 using Lattice.Node.Peers;
 using Lattice.Protocol.Streams;
 

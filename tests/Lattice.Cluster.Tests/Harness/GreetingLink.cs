@@ -1,9 +1,7 @@
 using System.Buffers;
-using System.Collections.Concurrent;
 using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
-using System.Text;
 using Lattice.Grains;
 using Lattice.Protocol.Streams;
 
@@ -32,36 +30,22 @@ internal sealed class GreetingLink : IDisposable
 
     public string Address => _listener.LocalEndpoint.ToString()!;
 
-    /// <summary>The first eight bytes that the client sent on each connection.</summary>
-    public ConcurrentBag<string> FirstBytes { get; } = [];
+    /// <summary>The node's greeting ends before its features, as that of version 0.2.0.</summary>
+    public static GreetingLink ToOlderNode(string node) =>
+        new(node, static greeting => greeting, static greeting => Alone(greeting).AsMemory(..^FeaturesAndOwnerBytes));
 
-    /// <summary>
-    /// The node looks like one of an earlier version. The greeting of version 0.2.0 ends before the supported features; that of version
-    /// 0.1.0 is empty.
-    /// </summary>
-    public static GreetingLink ToEarlierNode(string node, string version) =>
-        new(
-            node,
-            static greeting => greeting,
-            greeting => version == "0.1.0" ? default : WithoutHistory(greeting).AsMemory(..^FeaturesAndOwnerBytes)
-        );
+    /// <summary>Clients look like those of version 0.5.0, which follow slots but no histories.</summary>
+    public static GreetingLink FromOlderClient(string node) =>
+        new(node, static greeting => greeting with { Group = 1 }, static reply => reply);
 
-    /// <summary>Clients look like those of version 0.2.0, which name no features. They learn of no other gateways.</summary>
-    public static GreetingLink FromEarlierClient(string node) =>
-        new(node, static greeting => greeting with { Group = 0 }, static greeting => Alone(greeting, NodeFeatures.Calls));
-
-    /// <summary>The node's greeting names only these features, and no other gateways.</summary>
-    public static GreetingLink WithFeatures(string node, NodeFeatures features) =>
-        new(node, static greeting => greeting, greeting => Alone(greeting, features));
+    /// <summary>Clients learn of no other gateways.</summary>
+    public static GreetingLink ToOneNode(string node) => new(node, static greeting => greeting, static greeting => Alone(greeting));
 
     public void Dispose() => _listener.Dispose();
 
-    private static byte[] WithoutHistory(ReadOnlyMemory<byte> greeting) =>
-        (NodeGreeting.Decode(greeting)! with { History = HistoryIds.None }).Encode();
-
-    private static byte[] Alone(ReadOnlyMemory<byte> greeting, NodeFeatures features)
+    private static byte[] Alone(ReadOnlyMemory<byte> greeting)
     {
-        NodeGreeting read = NodeGreeting.Decode(greeting)!;
+        NodeGreeting read = NodeGreeting.Decode(greeting);
         var alone = new ClusterTopology
         {
             Name = read.Topology.Name,
@@ -69,7 +53,7 @@ internal sealed class GreetingLink : IDisposable
             Slots = read.Topology.Slots,
             Gateways = [],
         };
-        return new NodeGreeting(read.Node, alone, features).Encode();
+        return new NodeGreeting(read.Node, alone, read.Features).Encode();
     }
 
     private async Task AcceptAsync()
@@ -88,7 +72,6 @@ internal sealed class GreetingLink : IDisposable
             client.NoDelay = true;
             byte[] opening = new byte[RequestStream.Mark.Length];
             await client.GetStream().ReadExactlyAsync(opening);
-            FirstBytes.Add(Encoding.Latin1.GetString(opening));
             await server.ConnectAsync(_node);
             await server.GetStream().WriteAsync(opening);
             var requests = PipeReader.Create(client.GetStream());
@@ -97,8 +80,13 @@ internal sealed class GreetingLink : IDisposable
             {
                 await SendAsync(server.GetStream(), _ofClient(RequestFrame.Read(await TakeAsync(requests))));
                 ReplyFrame greeting = ReplyFrame.Read(await TakeAsync(replies));
-                var changed = new ShardReply { Status = greeting.Reply.Status, Payload = _ofNode(greeting.Reply.Payload) };
-                await SendAsync(client.GetStream(), new ReplyFrame(greeting.Id, changed));
+                var changed = new ShardReply
+                {
+                    Status = greeting.Reply.Status,
+                    Message = greeting.Reply.Message,
+                    Payload = _ofNode(greeting.Reply.Payload),
+                };
+                await SendAsync(client.GetStream(), greeting with { Reply = changed });
             }
 
             await Task.WhenAny(requests.CopyToAsync(server.GetStream()), replies.CopyToAsync(client.GetStream()));

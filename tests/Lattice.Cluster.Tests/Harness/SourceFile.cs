@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Lattice.Cluster.Tests.Harness;
 
-/// <summary>The types that a C# file declares and names. Released types keep their namespace, so that does not tell the folder.</summary>
+/// <summary>The types that a C# file declares and names.</summary>
 internal sealed record SourceFile(string Path, string Folder, string Namespace, string[] Types, string[] Usings, HashSet<string> Names)
 {
     public static SourceFile Read(string project, string file)

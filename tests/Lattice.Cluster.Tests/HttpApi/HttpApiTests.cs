@@ -6,8 +6,8 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Lattice.Client;
 using Lattice.Grains.Requests;
+using Lattice.Node.Settings;
 using Lattice.Protocol.Streams;
-using Lattice.Silo.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Cluster.Tests.HttpApi;

@@ -1,5 +1,6 @@
 using Lattice.Client;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 using Lattice.Silo.HttpApi;
 
 namespace Lattice.Cluster.Tests.HttpApi;

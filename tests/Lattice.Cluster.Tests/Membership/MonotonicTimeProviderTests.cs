@@ -1,4 +1,4 @@
-using Lattice.Silo.Hosting;
+using Lattice.Embedded.Hosting;
 
 namespace Lattice.Cluster.Tests.Membership;
 

@@ -1,6 +1,7 @@
 using Lattice.Client;
 using Lattice.Cluster.Tests.Harness;
 using Lattice.Core.Upgrade;
+using Lattice.Embedded.Membership;
 using Lattice.Grains;
 using Lattice.Node.Hosting;
 using Lattice.Silo.Configuration;

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net;
+using Lattice.Node.Settings;
 using Lattice.Silo.Configuration;
 using Lattice.Silo.Membership;
 using Orleans.Configuration;

@@ -1,10 +1,10 @@
 using Lattice.Client;
 using Lattice.Cluster.Tests.Harness;
+using Lattice.Embedded.Security;
 using Lattice.Grains;
 using Lattice.Grains.Access;
 using Lattice.Protocol.Calls;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Security;
 
 namespace Lattice.Cluster.Tests.Requests;
 
@@ -43,23 +43,20 @@ public sealed class CallTests(SharedNode shared) : IClassFixture<SharedNode>
     }
 
     [Theory]
-    [InlineData("0.1.0")]
-    [InlineData("0.2.0")]
-    public async Task A_node_of_an_earlier_version_is_called_over_an_Orleans_connection(string version)
+    [InlineData(true, "Update the application's packages")]
+    [InlineData(false, "Upgrade the cluster first")]
+    public async Task A_client_and_a_node_of_distant_versions_say_which_one_to_upgrade(bool isClientOlder, string remedy)
     {
-        InProcessCluster cluster = shared.Cluster;
-        using var link = GreetingLink.ToEarlierNode(cluster.Settings(1).Self.Gateway, version);
-        await using LatticeClient client = await ConnectAsync(link.Address);
+        string node = shared.Cluster.Settings(1).Self.Gateway;
+        using GreetingLink link = isClientOlder ? GreetingLink.FromOlderClient(node) : GreetingLink.ToOlderNode(node);
 
-        await client.PutAsync("key", "value");
-        Assert.Equal("value", (await client.GetAsync("key"))!.Text);
-        Assert.Equal(1, (await client.Administration.StatusAsync()).AnsweredBy);
+        LatticeAccessException refused = await Assert.ThrowsAsync<LatticeAccessException>(() => ConnectAsync(link.Address));
 
-        Assert.Contains(link.FirstBytes, beginning => beginning != "LATTICEC");
+        Assert.Contains(remedy, refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Each_call_needs_the_role_of_its_grain_method()
+    public async Task Each_call_needs_its_role()
     {
         using var folder = new TestFolder();
         var file = new TokenFile(folder.File("tokens.json"));

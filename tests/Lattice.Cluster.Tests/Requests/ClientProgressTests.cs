@@ -1,8 +1,8 @@
 using System.Net;
 using Lattice.Client;
-using Lattice.Client.Coordination;
-using Lattice.Client.Gateways;
-using Lattice.Client.Groups;
+using Lattice.Client.Core.Coordination;
+using Lattice.Client.Core.Gateways;
+using Lattice.Client.Core.Groups;
 using Lattice.Cluster.Tests.Harness;
 
 namespace Lattice.Cluster.Tests.Requests;

@@ -1,6 +1,5 @@
 using Lattice.Client;
 using Lattice.Cluster.Tests.Harness;
-using Lattice.Silo;
 using Lattice.Silo.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

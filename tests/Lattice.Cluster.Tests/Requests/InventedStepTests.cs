@@ -5,6 +5,7 @@ using Lattice.Cluster.Tests.Archiving;
 using Lattice.Grains;
 using Lattice.Grains.Requests;
 using Lattice.Node.Routing;
+using Lattice.Protocol.Requests;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Cluster.Tests.Requests;

@@ -1,12 +1,12 @@
 using System.Net;
 using System.Reflection;
+using Lattice.Embedded.Security;
 using Lattice.Grains;
+using Lattice.Grains.Abstractions.Connections;
 using Lattice.Grains.Access;
-using Lattice.Grains.Connections;
 using Lattice.Node.Calls;
 using Lattice.Protocol.Calls;
 using Lattice.Protocol.Peers;
-using Lattice.Silo.Security;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Serialization;
 using Orleans.Serialization.Invocation;
@@ -30,20 +30,6 @@ public sealed class NodeProtocolTests
             Calls.Select(call => call.Name).Order(),
             new CallHandlers(null!, null!, null!, null!, null!, null!, null!, null!, null!, null!, null!).CreateDispatcher().Names.Order()
         );
-
-    [Theory]
-    [InlineData(typeof(INodeGrain))]
-    [InlineData(typeof(IAdminGrain))]
-    [InlineData(typeof(ITokenGrain))]
-    public void A_call_needs_the_same_role_as_the_method_of_its_grain(Type grain)
-    {
-        var methods = grain.GetMethods().Join(Calls, m => $"{grain.Name}.{m.Name}", c => c.Name, (method, call) => (method, call)).ToList();
-
-        Assert.NotEmpty(methods);
-        Assert.All(methods, m =>
-            Assert.Equal(m.method.GetCustomAttribute<RequiresRoleAttribute>()?.Role ?? LatticeRole.Admin, m.call.Role)
-        );
-    }
 
     [Fact]
     public void A_client_needs_the_highest_role_for_the_calls_between_nodes()

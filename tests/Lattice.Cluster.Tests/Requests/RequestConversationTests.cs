@@ -4,6 +4,8 @@ using Lattice.Client;
 using Lattice.Cluster.Tests.Harness;
 using Lattice.Core.Catalog;
 using Lattice.Core.Telemetry;
+using Lattice.Embedded.Requests;
+using Lattice.Embedded.Security;
 using Lattice.Grains;
 using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
@@ -11,8 +13,6 @@ using Lattice.Node.Admission;
 using Lattice.Protocol.Calls;
 using Lattice.Protocol.Streams;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Requests;
-using Lattice.Silo.Security;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Cluster.Tests.Requests;

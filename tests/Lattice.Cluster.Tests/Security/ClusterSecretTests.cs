@@ -1,6 +1,6 @@
 using System.IO.Pipelines;
 using System.Net;
-using Lattice.Silo.Security;
+using Lattice.Embedded.Security;
 using Microsoft.AspNetCore.Connections;
 
 namespace Lattice.Cluster.Tests.Security;

@@ -1,8 +1,8 @@
 using Lattice.Client;
+using Lattice.Embedded.Security;
 using Lattice.Grains.Access;
 using Lattice.Node.Admission;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Security;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Cluster.Tests.Security;

@@ -1,12 +1,12 @@
 using System.IO.Pipelines;
 using Lattice.Client;
+using Lattice.Embedded.Security;
 using Lattice.Grains;
 using Lattice.Grains.Access;
 using Lattice.Protocol.Streams;
 using Lattice.Protocol.Tls;
-using Lattice.Silo;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Security;
+using Lattice.Silo.Server;
 
 namespace Lattice.Cluster.Tests.Security;
 

@@ -10,6 +10,7 @@ using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Calls;
 using Lattice.Protocol.Changes;
+using Lattice.Protocol.Requests;
 using Lattice.Protocol.Streams;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

@@ -1,7 +1,7 @@
 using Lattice.Client;
+using Lattice.Embedded.Security;
 using Lattice.Grains.Access;
 using Lattice.Silo.Configuration;
-using Lattice.Silo.Security;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;

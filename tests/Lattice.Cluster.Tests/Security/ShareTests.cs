@@ -2,13 +2,13 @@ using System.Net;
 using System.Text;
 using Lattice.Client;
 using Lattice.Cluster.Tests.Harness;
+using Lattice.Embedded.Connections;
 using Lattice.Grains;
 using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
 using Lattice.Node.Admission;
 using Lattice.Protocol.Changes;
 using Lattice.Protocol.Streams;
-using Lattice.Silo.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;
@@ -153,7 +153,7 @@ public sealed class ShareTests : IAsyncLifetime
     private async Task AssertOrleansClientIsClosedAsync(string token)
     {
         ConnectionLog log = _cluster.Nodes[1].Services.GetRequiredService<ConnectionLog>();
-        long Closed() => log.CountRefused(NodePort.Clients, Silo.Connections.RefusalReason.Token);
+        long Closed() => log.CountRefused(NodePort.Clients, Embedded.Connections.RefusalReason.Token);
         long before = Closed();
         using IHost client = CreateOrleansClient(token);
         Task starting = client.StartAsync();

@@ -1,6 +1,6 @@
+using Lattice.Embedded.Security;
 using Lattice.Grains.Access;
 using Lattice.Node.Admission;
-using Lattice.Silo.Security;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Lattice.Cluster.Tests.Security;

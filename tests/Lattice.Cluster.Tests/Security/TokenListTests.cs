@@ -1,8 +1,8 @@
 using Lattice.Core.Catalog;
+using Lattice.Embedded.Security;
 using Lattice.Grains.Access;
 using Lattice.Node.Admission;
 using Lattice.Node.Tokens;
-using Lattice.Silo.Security;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Lattice.Cluster.Tests.Security;

@@ -1,10 +1,10 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Lattice.Embedded.Security;
 using Lattice.Grains.Access;
 using Lattice.Node.Admission;
 using Lattice.Protocol.Tls;
-using Lattice.Silo.Security;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Lattice.Cluster.Tests.Security;

@@ -1,6 +1,5 @@
 using Lattice.Grains;
 using Lattice.Node.Verifiers;
-using Lattice.Protocol.Peers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -12,7 +11,6 @@ public sealed class GroupVerifierTests : IDisposable
     private readonly ManualTime _time = new() { Now = ReplicaSamples.Start.AddMinutes(1) };
     private readonly ServiceProvider _withoutStorage = new ServiceCollection().BuildServiceProvider();
     private readonly GroupVerifier _verifier;
-    private int _questions;
 
     public GroupVerifierTests()
     {
@@ -24,7 +22,7 @@ public sealed class GroupVerifierTests : IDisposable
             _time,
             NullLogger.Instance
         );
-        _verifier = new GroupVerifier(1, AskAsync, store, _time, NullLogger.Instance);
+        _verifier = new GroupVerifier(1, _replicas, store, _time, NullLogger.Instance);
     }
 
     public void Dispose()
@@ -54,11 +52,11 @@ public sealed class GroupVerifierTests : IDisposable
         await _verifier.CompareIfDueAsync();
 
         // One request for the applied indexes and one for the digests.
-        Assert.Equal(2, _questions);
+        Assert.Equal(2, _replicas.Questions);
         await VerifyAsync();
 
         // The indexes are unchanged, so one request is enough.
-        Assert.Equal(3, _questions);
+        Assert.Equal(3, _replicas.Questions);
     }
 
     [Fact]
@@ -173,7 +171,7 @@ public sealed class GroupVerifierTests : IDisposable
         _replicas.IsDown(1);
         _replicas.IsDown(2);
 
-        Assert.Empty(new IncidentRecorder(1).Take(await VerifierRound.RunAsync(AskAsync, guess: 0), _time.Now, knowsHistory: false));
+        Assert.Empty(new IncidentRecorder(1).Take(await VerifierRound.RunAsync(_replicas, guess: 0), _time.Now, knowsHistory: false));
     }
 
     [Fact]
@@ -225,11 +223,5 @@ public sealed class GroupVerifierTests : IDisposable
     {
         _time.Now += GroupVerifier.Interval;
         return await _verifier.CompareIfDueAsync();
-    }
-
-    private Task<IReadOnlyList<ReplicaSample>> AskAsync(ulong index)
-    {
-        _questions++;
-        return _replicas.AskAsync(index);
     }
 }

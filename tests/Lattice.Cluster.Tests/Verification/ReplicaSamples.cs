@@ -6,7 +6,7 @@ using Lattice.Protocol.Peers;
 namespace Lattice.Cluster.Tests.Verification;
 
 /// <summary>Three replicas as a verifier sees them; a letter stands for a state.</summary>
-internal sealed class ReplicaSamples
+internal sealed class ReplicaSamples : IGroupCalls
 {
     private readonly Dictionary<int, ReplicaSample> _replicas = [];
     private readonly Dictionary<int, char> _letters = [];
@@ -49,9 +49,24 @@ internal sealed class ReplicaSamples
     /// <summary>Stops a node's replies.</summary>
     public void IsDown(int node) => _replicas.Remove(node);
 
-    /// <summary>The replies to a verifier's request.</summary>
-    public Task<IReadOnlyList<ReplicaSample>> AskAsync(ulong index) =>
-        Task.FromResult<IReadOnlyList<ReplicaSample>>([
+    /// <summary>The number of a verifier's requests.</summary>
+    public int Questions { get; set; }
+
+    public ValueTask<IReadOnlyList<ReplicaSample>> GetStatus() => GetDigests(index: 0);
+
+    public ValueTask<IReadOnlyList<ReplicaSample>> GetDigests(ulong index)
+    {
+        Questions++;
+        return new(SamplesAt(index));
+    }
+
+    public ValueTask<bool> TransferLeadership(int leader, int to) => throw new NotSupportedException();
+
+    public ValueTask<bool> ChangeMembers(int leader, MembershipStep change, int node, ulong incarnation) =>
+        throw new NotSupportedException();
+
+    private ReplicaSample[] SamplesAt(ulong index) =>
+        [
             .. _replicas.Values.Select(r =>
                 r with
                 {
@@ -62,7 +77,7 @@ internal sealed class ReplicaSamples
                     Digest = index == 0 ? "" : $"{(int)_letters[r.Node]:x32}",
                 }
             ),
-        ]);
+        ];
 
     /// <summary>The incident that a halting node reports.</summary>
     public static Incident Halt(int node, DateTimeOffset? processStartedAt = null) =>

@@ -272,6 +272,7 @@ public sealed class RaftNodeTests
     {
         var options = new RaftOptions
         {
+            RecoveryGate = new TestHistories().GateOf(default),
             Node = 1,
             Incarnation = 1,
             Random = new FixedTimeouts(1),

@@ -4,6 +4,7 @@ using Lattice.Core.State;
 using Lattice.Core.Storage;
 using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.Tests.State;
 
@@ -12,8 +13,8 @@ public sealed class CopyDigestTests : IDisposable
 {
     private static readonly SlotSet Moving = SlotSet.Of(slot => slot != SlotHash.SlotOf("kept"u8));
 
-    private readonly StateFixture _source = new() { Level = FeatureLevels.SlotMoves };
-    private readonly StateFixture _target = new() { Level = FeatureLevels.SlotMoves };
+    private readonly StateFixture _source = new() { Level = FeatureLevels.Oldest };
+    private readonly StateFixture _target = new() { Level = FeatureLevels.Oldest };
     private readonly MoveJournal _journal = new(Moving);
 
     public CopyDigestTests()

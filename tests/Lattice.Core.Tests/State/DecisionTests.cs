@@ -1,6 +1,7 @@
 using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
 using Lattice.Protocol;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.Tests.State;
 
@@ -11,7 +12,7 @@ public sealed class DecisionTests : IDisposable
     private static readonly UInt128 Id = TransactionIds.Numbered(Ticket, 1);
     private static readonly byte[] Other = StateFixture.B("in another group");
 
-    private readonly StateFixture _group = new() { Level = FeatureLevels.Decisions };
+    private readonly StateFixture _group = new() { Level = FeatureLevels.Oldest };
 
     public DecisionTests() => Execute(Operation.Put(SystemKeys.Transaction(Ticket), default, TimeSpan.FromSeconds(5)));
 
@@ -55,7 +56,7 @@ public sealed class DecisionTests : IDisposable
     [Fact]
     public void A_decision_is_rejected_while_nodes_may_not_know_it()
     {
-        _group.Level = FeatureLevels.Decisions - 1;
+        _group.Level = 4;
 
         Assert.Equal(RefusalReason.FeatureLevel, Decide(lowest: 1).Reason);
         AssertNothingWasDone();

@@ -2,6 +2,7 @@ using System.Text;
 using Lattice.Core.Commands;
 using Lattice.Core.State;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.Tests.State;
 

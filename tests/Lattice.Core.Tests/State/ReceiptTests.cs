@@ -1,5 +1,5 @@
-using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.Tests.State;
 
@@ -14,9 +14,9 @@ public sealed class ReceiptTests : IDisposable
 
     // Version 0.5.0 rejects the key as reserved, so every replica has to do that while one of that version may run.
     [Theory]
-    [InlineData(FeatureLevels.Receipts - 1, 1, RefusalReason.Malformed)]
-    [InlineData(FeatureLevels.Receipts, 1, RefusalReason.None)]
-    [InlineData(FeatureLevels.Receipts, (1 << 20) + 1, RefusalReason.ValueTooLarge)]
+    [InlineData(5, 1, RefusalReason.Malformed)]
+    [InlineData(6, 1, RefusalReason.None)]
+    [InlineData(6, (1 << 20) + 1, RefusalReason.ValueTooLarge)]
     public void A_receipt_needs_its_feature_level_and_has_the_limit_of_a_value(int level, int bytes, RefusalReason expected)
     {
         _group.Level = level;

@@ -52,7 +52,7 @@ public class RecoveryTests
 
     [Theory]
     [InlineData(FeatureLevels.First, RefusalReason.None)]
-    [InlineData(FeatureLevels.UniqueRevisions, RefusalReason.SessionForgotten)]
+    [InlineData(2, RefusalReason.SessionForgotten)]
     public void A_session_from_an_abandoned_history_is_refused(int level, RefusalReason expected)
     {
         using var f = new StateFixture();

@@ -9,6 +9,7 @@ using Lattice.Core.Snapshots;
 using Lattice.Core.State;
 using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.Tests.State;
 
@@ -19,8 +20,8 @@ public sealed class SlotCoverageTests : IDisposable
     private static readonly SlotSet All = SlotSet.Range(0, SlotHash.Slots);
 
     private readonly StateFixture _system = new(group: 0);
-    private readonly StateFixture _source = new(group: 1) { Level = FeatureLevels.SlotMoves };
-    private readonly StateFixture _target = new(group: 2, ownsSlot: static _ => false) { Level = FeatureLevels.SlotMoves };
+    private readonly StateFixture _source = new(group: 1) { Level = FeatureLevels.Oldest };
+    private readonly StateFixture _target = new(group: 2, ownsSlot: static _ => false) { Level = FeatureLevels.Oldest };
     private readonly SystemCatalog _moving;
 
     public SlotCoverageTests()

@@ -2,6 +2,7 @@ using Lattice.Core.Commands;
 using Lattice.Core.State;
 using Lattice.Core.Upgrade;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 using static Lattice.Core.Tests.State.StateFixture;
 
 namespace Lattice.Core.Tests.State;
@@ -12,7 +13,7 @@ public sealed class SlotTableTests : IDisposable
     private static readonly int Moved = SlotHash.SlotOf("moved"u8);
     private static readonly SlotSet Kept = SlotSet.Of(slot => slot != Moved);
 
-    private readonly StateFixture _f = new() { Level = FeatureLevels.SlotMoves };
+    private readonly StateFixture _f = new() { Level = FeatureLevels.Oldest };
 
     public void Dispose() => _f.Dispose();
 
@@ -112,7 +113,7 @@ public sealed class SlotTableTests : IDisposable
     [Fact]
     public void Until_all_nodes_know_the_format_the_commands_of_nodes_are_rejected_as_by_earlier_versions()
     {
-        _f.Level = FeatureLevels.SlotMoves - 1;
+        _f.Level = 2;
 
         Assert.Equal(RefusalReason.Malformed, Use(new SlotTable { Owned = Kept }).Reason);
 

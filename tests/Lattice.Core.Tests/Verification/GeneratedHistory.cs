@@ -3,6 +3,7 @@ using System.Text;
 using CsCheck;
 using Lattice.Core.Commands;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.Tests.Verification;
 

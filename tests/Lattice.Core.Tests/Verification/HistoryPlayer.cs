@@ -11,6 +11,7 @@ using Lattice.Core.Upgrade;
 using Lattice.Core.Verification;
 using Lattice.Core.Wire;
 using Lattice.Grains.Requests;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Core.Tests.Verification;
 
@@ -287,9 +288,9 @@ internal sealed class HistoryPlayer : IDisposable
     // The cluster runs two versions until its feature level is raised.
     private static int LevelOf(ulong index) =>
         index < 8 ? FeatureLevels.First
-        : index < 12 ? FeatureLevels.UniqueRevisions
-        : index < 15 ? FeatureLevels.SlotMoves
-        : FeatureLevels.Decisions;
+        : index < 12 ? 2
+        : index < 15 ? 3
+        : 5;
 
     private static ulong SilentSince(GeneratedEntry entry, ulong index) => entry.Silence == 0 ? 0 : Before(index, (ulong)entry.Silence);
 
@@ -315,7 +316,7 @@ internal sealed class HistoryPlayer : IDisposable
         );
 
         // Clients begin to send newer commands one entry before the level allows them.
-        bool isExtended = !generated.IsInternal && LevelOf(index + 1) >= FeatureLevels.SystemRecords;
+        bool isExtended = !generated.IsInternal && LevelOf(index + 1) >= 3;
         foreach (GeneratedCommand command in generated.Commands)
         {
             TransactionStep? step = isExtended ? StepOf(command) : null;

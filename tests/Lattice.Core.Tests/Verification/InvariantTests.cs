@@ -273,6 +273,7 @@ public sealed class InvariantTests
     {
         var options = new RaftOptions
         {
+            RecoveryGate = new TestHistories().GateOf(default),
             Node = 1,
             Incarnation = 1,
             Random = new FixedTimeouts(1),

@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 
 namespace Lattice.EndToEnd.Tests.Applications;
 
-/// <summary>An application is rolled from the providers of version 0.5.0 to these, and back, under load.</summary>
+/// <summary>An application is rolled from the providers of version 0.6.0 to these, and back, under load.</summary>
 [Full(Part.Applications)]
 public sealed class FormerProvidersTests(ITestOutputHelper output)
 {
@@ -16,7 +16,7 @@ public sealed class FormerProvidersTests(ITestOutputHelper output)
     [InlineData(true)]
     public async Task States_events_and_indexes_stay_right_without_a_new_build(bool isLocal)
     {
-        string former = new FormerRelease("0.5.0").Application!;
+        string former = new FormerRelease("0.6.0").Application!;
         using var cluster = new TestCluster(nodes: 1, shards: 2);
         cluster.StartAll();
         cluster.WaitUntilHealthy();

@@ -1,6 +1,7 @@
 using System.Text;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Changes;
+using Lattice.Protocol.Requests;
 using Lattice.Protocol.Transactions;
 
 namespace Lattice.Fuzzing.Targets;

@@ -1,7 +1,9 @@
+using Lattice.Client.Core.Applications;
 using Lattice.Core.Commands;
 using Lattice.Grains.Access;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Changes;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Fuzzing.Targets;
 
@@ -64,10 +66,10 @@ internal sealed class BatchTarget : IFuzzTarget
     {
         // A node also reads the batch for these purposes, before it knows that the batch is valid.
         BatchQuotas.FindLimited(batch.Span, onlyGrowing: false);
-        MembershipRequests.InWrites(batch.Span);
-        ProviderUpkeep.InWrites(batch.Span);
+        RecordSearch.FindReplacing(batch.Span, ProviderRecords.IsMembership);
+        RecordSearch.FindGrowingOnly(batch.Span, ProviderRecords.IsOfUpkeep);
         RetrySafety.IsSafe(batch.Span);
-        WriteBatchParts.Read(batch);
+        WriteBatchParts.ReadCommands(batch, out _);
         long estimate = new ResultSizeEstimate(group.State.Limits).Of(batch.Span);
 
         bool isRejected =
@@ -93,7 +95,7 @@ internal sealed class BatchTarget : IFuzzTarget
     /// <summary>Returns null if the batch is rejected.</summary>
     private static ReadOnlyMemory<byte>? ServeQuery(VerifiedGroup group, ReadOnlyMemory<byte> batch, TokenRecord token)
     {
-        MembershipRequests.InQueries(batch.Span);
+        RecordSearch.FindGets(batch.Span, ProviderRecords.IsKeyOfMembership);
         QueryBatchParts.ReadKeys(batch);
         QueryBatchParts.ReadPage(batch);
         if (BatchPermissions.CheckQueries(batch, token) is not null)

@@ -1,6 +1,6 @@
 using System.Text;
 using Lattice.Client;
-using Lattice.Client.Gateways;
+using Lattice.Client.Core.Gateways;
 using Lattice.Core.Catalog;
 using Lattice.Core.Disk;
 using Lattice.Etcd.Hosting;
@@ -92,7 +92,7 @@ internal sealed class ClientConnection(Silos silos, int node, string? token) : I
 
     private async Task<ShardReply> SendAsync(RequestKind kind, uint group, int timeoutMs, ReadOnlyMemory<byte> payload)
     {
-        var client = new Requester(new ClientIdentity(token, Certificate: null, "a simulated client"), FollowsSlots: true);
+        var client = new Requester(new ClientIdentity(token, Certificate: null, "a simulated client"));
         var request = new RequestFrame(Id: 1, kind, group, timeoutMs, Caller: default, payload);
         ReplyFrame reply = await silos.CallAsync(
             from: null,

@@ -5,8 +5,7 @@ using Microsoft.Extensions.Logging;
 namespace Lattice.NodeSimulation.Nodes;
 
 /// <summary>The verifier grains. Each stays on the node that asks it.</summary>
-internal sealed class LocalVerifiers(IServiceProvider services, SampleCollector samples, TimeProvider time, ILogger<LocalVerifiers> logger)
-    : IVerifiers
+internal sealed class LocalVerifiers(IServiceProvider services, ILogger<LocalVerifiers> logger) : IVerifiers
 {
     private readonly Dictionary<uint, GroupVerifier> _verifiers = [];
 
@@ -17,6 +16,5 @@ internal sealed class LocalVerifiers(IServiceProvider services, SampleCollector 
     public IStateStore<IncidentContent> OpenStore(uint group) => RecordStorage.Open<IncidentContent>(services, $"incidents/{group}");
 
     private GroupVerifier Of(uint group) =>
-        _verifiers.GetValueOrDefault(group)
-        ?? (_verifiers[group] = new(group, index => samples.AskAsync(group, index), OpenStore(group), time, logger));
+        _verifiers.GetValueOrDefault(group) ?? (_verifiers[group] = GroupVerifier.Create(services, group, logger));
 }

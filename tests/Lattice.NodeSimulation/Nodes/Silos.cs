@@ -1,6 +1,7 @@
 using Lattice.Core.Divergences;
 using Lattice.Core.Startup;
 using Lattice.Node.Hosting;
+using Lattice.Node.Settings;
 
 namespace Lattice.NodeSimulation.Nodes;
 

@@ -131,6 +131,7 @@ internal sealed class SimulatedNode : IHostApplicationLifetime, IFailureDetector
             .AddSingleton<IPeerConnector, SimulatedConnector>()
             .AddSingleton<AdminActivation>()
             .AddSingleton<IOperations, SimulatedAdminGrain>()
+            .AddSingleton<IShards, LocalShards>()
             .AddSingleton<IVerifiers, LocalVerifiers>()
             .AddSingleton<SimulatedEtcdHost>()
             .AddSingleton<IEtcdHost>(_ => Get<SimulatedEtcdHost>())

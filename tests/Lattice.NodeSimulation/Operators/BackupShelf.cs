@@ -1,6 +1,6 @@
 using Lattice.Archive.Backups;
 using Lattice.Client;
-using Lattice.Client.Groups;
+using Lattice.Client.Core.Groups;
 using Lattice.Core.Catalog;
 using Lattice.Core.Consensus;
 using Lattice.Node.Backup;

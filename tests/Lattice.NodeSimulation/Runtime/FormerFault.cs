@@ -1,6 +1,5 @@
 using Lattice.Core.Consensus;
-using Lattice.Core.Startup;
-using Lattice.Core.Upgrade;
+using Lattice.Core.Histories;
 using Lattice.NodeSimulation.Standbys;
 using Lattice.Simulation.Breaks;
 
@@ -17,14 +16,15 @@ internal sealed class FormerFault(string? name) : DeliberateBreak
     /// <summary>Whether a backup of the cluster takes the groups as one node has them, without the barrier.</summary>
     public bool SkipsBarrier => name == "skip-barrier";
 
-    /// <summary>Without histories, a node has the rules of version 0.5.0.</summary>
-    public override NodeCoreOptions Change(NodeCoreOptions options) =>
-        name is "no-histories" or "unnamed-frames"
-            ? options with
-            {
-                Levels = options.Levels with { Newest = Math.Min(options.Levels.Newest, FeatureLevels.Histories - 1) },
-            }
-            : options;
+    /// <inheritdoc/>
+    public override bool NamesHistory => name is not ("no-histories" or "unnamed-frames");
+
+    /// <summary>Without histories, only the nodes of a recovery learn of it.</summary>
+    public override bool Drops(uint group, Message message) =>
+        !NamesHistory
+        && message.Kind is MessageKind.History or MessageKind.HistoryReply
+        && HistoryReport.Decode(message.Data.Span).Own?.Branches is [.., var last]
+        && !Array.Exists(last.Participants, participant => participant.Node == message.To);
 
     /// <summary>Nor did voters say that they are intact, which also keeps such a node from recovering their group.</summary>
     public override Message? Rewrite(Message message) =>

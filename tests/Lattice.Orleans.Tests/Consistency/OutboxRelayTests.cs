@@ -1,6 +1,6 @@
 using Lattice.Client;
+using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
-using Lattice.Node.Applications;
 using Orleans.TestingHost;
 
 namespace Lattice.Orleans.Tests.Consistency;

@@ -1,7 +1,7 @@
+using Lattice.Client.Core.Applications;
 using Lattice.Orleans.Connections;
 using Lattice.Orleans.Indexes;
 using Lattice.Orleans.States;
-using Lattice.Protocol.Applications;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Lattice.Orleans.Tests.Indexes;

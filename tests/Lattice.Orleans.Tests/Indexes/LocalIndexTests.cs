@@ -1,8 +1,8 @@
 using System.Text;
 using Lattice.Client;
+using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
 using Lattice.Orleans.Connections;
-using Lattice.Protocol.Applications;
 using static Lattice.Orleans.Tests.OrderApplication;
 
 namespace Lattice.Orleans.Tests.Indexes;

@@ -1,5 +1,4 @@
-using Lattice.Client.Applications;
-using Lattice.Protocol.Applications;
+using Lattice.Client.Core.Applications;
 using Orleans.TestingHost;
 
 namespace Lattice.Orleans.Tests.Layouts;

@@ -1,6 +1,6 @@
 using Lattice.Client;
+using Lattice.Client.Core.Applications;
 using Lattice.Grains.Requests;
-using Lattice.Protocol.Applications;
 using Orleans.Streams;
 using Orleans.Streams.Core;
 using Orleans.TestingHost;

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
+using Lattice.Client.Core.Applications;
 using Lattice.Grains;
-using Lattice.Protocol.Applications;
 using Orleans.TestingHost;
 using Xunit.Abstractions;
 

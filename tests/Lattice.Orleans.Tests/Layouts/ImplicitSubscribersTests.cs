@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
+using Lattice.Client.Core.Applications;
 using Lattice.Orleans.Streams;
-using Lattice.Protocol.Applications;
 using Microsoft.Extensions.Logging.Abstractions;
 using Orleans.Metadata;
 using Orleans.Streams;

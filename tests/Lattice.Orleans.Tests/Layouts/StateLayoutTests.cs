@@ -1,6 +1,5 @@
 using Lattice.Client;
-using Lattice.Client.Applications;
-using Lattice.Protocol.Applications;
+using Lattice.Client.Core.Applications;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Configuration;

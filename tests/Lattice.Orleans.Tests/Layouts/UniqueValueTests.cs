@@ -1,5 +1,5 @@
 using Lattice.Client;
-using Lattice.Protocol.Applications;
+using Lattice.Client.Core.Applications;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Configuration;
 using Orleans.TestingHost;

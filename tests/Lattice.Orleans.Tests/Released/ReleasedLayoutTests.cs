@@ -1,7 +1,6 @@
 using Lattice.Client;
-using Lattice.Client.Applications;
+using Lattice.Client.Core.Applications;
 using Lattice.Orleans.Tests.Layouts;
-using Lattice.Protocol.Applications;
 
 namespace Lattice.Orleans.Tests.Released;
 

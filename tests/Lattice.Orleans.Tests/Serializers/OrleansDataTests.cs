@@ -11,7 +11,7 @@ using Orleans.Transactions.Abstractions;
 
 namespace Lattice.Orleans.Tests.Serializers;
 
-/// <summary>Subscriptions and records of transactions stay whole with any serializer, and version 0.5.0 does not misread them.</summary>
+/// <summary>Subscriptions and records of transactions stay whole with any serializer.</summary>
 public sealed class OrleansDataTests
 {
     private const string SystemTextJson = "System.Text.Json";
@@ -32,9 +32,6 @@ public sealed class OrleansDataTests
         PendingTransactionState<Cart> read = silo.CreateSerializer().Deserialize<PendingTransactionState<Cart>>(stored);
         Assert.Equal(written.TransactionManager, read.TransactionManager);
         Assert.Equal("milk", read.State.Item);
-        AssertFormerVersionReads<PendingTransactionState<Cart>>(silo, name, stored, former =>
-            former is { SequenceId: 3, State.Item: "milk" }
-        );
     }
 
     [Theory]
@@ -49,7 +46,6 @@ public sealed class OrleansDataTests
 
         TransactionHeader read = silo.CreateSerializer().Deserialize<TransactionHeader>(stored);
         Assert.Equal([Manager(silo)], read.Metadata.CommitRecords.Single().Value.WriteParticipants);
-        AssertFormerVersionReads<TransactionHeader>(silo, name, stored, former => former is { Committed: 3, States: [3] });
     }
 
     [Theory]
@@ -64,7 +60,6 @@ public sealed class OrleansDataTests
 
         TransactionalStateRecord<Cart> read = silo.CreateSerializer().Deserialize<TransactionalStateRecord<Cart>>(stored);
         Assert.Equal((Manager(silo), "tea"), (read.PendingStates.Single().TransactionManager, read.CommittedState.Item));
-        AssertFormerVersionReads<TransactionalStateRecord<Cart>>(silo, name, stored, former => former.CommittedState.Item == "tea");
     }
 
     [Theory]
@@ -94,19 +89,6 @@ public sealed class OrleansDataTests
         BinaryData stored = silo.CreateSerializer().SerializeChecked(Prepared(silo), SerializerSilo.Grain);
 
         Assert.DoesNotContain("milk", stored.ToString(), StringComparison.Ordinal);
-    }
-
-    /// <summary>Version 0.5.0 passes the whole record to the configured serializer.</summary>
-    private static void AssertFormerVersionReads<T>(SerializerSilo silo, string name, BinaryData stored, Predicate<T> isRight)
-    {
-        if (name is CamelCase or OnlyCarts)
-        {
-            Assert.ThrowsAny<Exception>(() => silo.Configured.Deserialize<T>(stored));
-        }
-        else
-        {
-            Assert.True(isRight(silo.Configured.Deserialize<T>(stored)!), stored.ToString());
-        }
     }
 
     private static void AssertSubscriptionsComeBack(IGrainStorageSerializer writer, IGrainStorageSerializer reader)

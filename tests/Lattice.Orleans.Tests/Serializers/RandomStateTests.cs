@@ -32,16 +32,6 @@ public sealed class RandomStateTests : IDisposable
         Assert.DoesNotContain(_silo.Log.Entries, entry => entry.Contains("has no such member", StringComparison.Ordinal));
     }
 
-    [Fact]
-    public void Version_0_5_0_reads_a_new_record_at_least_as_well_as_its_own()
-    {
-        var property = new IsReadByFormerVersion(_silo.CreateSerializer(), _silo.Configured);
-
-        ForAllStates(property);
-
-        Assert.InRange(property.Equal, Classes, Classes * (ValuesPerClass - 1));
-    }
-
     [Theory]
     [InlineData("Orleans' JSON")]
     [InlineData("System.Text.Json")]
@@ -109,31 +99,6 @@ public sealed class RandomStateTests : IDisposable
             JsonDocument.Parse(stored).Dispose();
             string read = RandomStates.Describe(serializer.Deserialize<T>(stored));
             Assert.True(description == read, $"{description}\nis read as\n{read}\nfrom {stored}");
-        }
-    }
-
-    private sealed class IsReadByFormerVersion(StateSerializer serializer, IGrainStorageSerializer former) : IProperty
-    {
-        public int Equal { get; private set; }
-
-        public void Check<T>(T state, string description)
-        {
-            // Orleans' serializer fills the initial values, so it would change the static ones for all later states.
-            if (typeof(T).ToString().Contains("StaticInitial", StringComparison.Ordinal))
-            {
-                return;
-            }
-
-            BinaryData stored = serializer.Serialize(state);
-            string? ofOwn = TryDescribe(() => former.Deserialize<T>(former.Serialize(state)));
-            if (ofOwn is null)
-            {
-                return;
-            }
-
-            string ofNew = RandomStates.Describe(former.Deserialize<T>(stored));
-            Assert.True(ofOwn != description || ofNew == description, $"{description}\nis read as\n{ofNew}\nfrom {stored}");
-            Equal += ofNew == description ? 1 : 0;
         }
     }
 

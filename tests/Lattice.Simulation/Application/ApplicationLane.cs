@@ -21,12 +21,7 @@ internal sealed class ApplicationLane(Applications all, SimulatedCluster cluster
     {
         if (_pool is null or { IsCut: true })
         {
-            bool isFormer = random.Chance(0.25);
-            cluster.Coverage.Count($"transactions: clients of {(isFormer ? "version 0.4.0" : "this version")}");
-            var pool = new SimulatedGatewayPool(cluster, random.Fork())
-            {
-                Connect = node => new SimulatedGateway(cluster, node) { IsOfFormerClient = isFormer },
-            };
+            var pool = new SimulatedGatewayPool(cluster, random.Fork());
             _pool = pool;
             _client = _pool.CreateClient(options =>
                 (options.RequestTimeout, options.AttemptTimeout) = (TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(0.3))

@@ -42,7 +42,8 @@ internal sealed class Applications(SimulatedCluster cluster, SeededRandom random
     public void Start() =>
         Run(async () =>
         {
-            while (!cluster.Machines.Any(machine => machine.Process?.Core.Level >= FeatureLevels.SystemRecords))
+            // The client commits only with decisions.
+            while (cluster.Machines.Any(machine => machine.FormerVersion is { } former && !new EntryRules(former.Newest).HasDecisions))
             {
                 await DelayAsync(200);
             }

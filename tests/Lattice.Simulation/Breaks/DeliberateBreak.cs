@@ -68,6 +68,9 @@ internal class DeliberateBreak
     /// <summary>The outcome of a query batch that the client gets instead of the replica's.</summary>
     public virtual Outcome RewriteAnswer(Replica replica, ReadOnlyMemory<byte> query, Outcome outcome) => outcome;
 
+    /// <summary>False: a frame seems to be of its receiver's history.</summary>
+    public virtual bool NamesHistory => true;
+
     /// <summary>The feature levels that a node reports to its peers.</summary>
     public virtual LevelRange Announce(LevelRange supported) => supported;
 

@@ -1,6 +1,7 @@
 using Lattice.Core.Replication;
 using Lattice.Grains.Requests;
 using Lattice.Protocol.Changes;
+using Lattice.Protocol.Requests;
 
 namespace Lattice.Simulation.Breaks;
 

@@ -68,13 +68,13 @@ internal sealed class ClusterRequests(SimulatedCluster cluster)
     }
 
     /// <summary>Asks a node for the catalog that it has applied. The reply may be lost.</summary>
-    public void AskForCatalog(int node, Action<SystemCatalog, int> reply) => cluster.Network.Send(0, node, 0, mayDuplicate: false, () =>
+    public void AskForCatalog(int node, Action<SystemCatalog> reply) => cluster.Network.Send(0, node, 0, mayDuplicate: false, () =>
         {
             NodeProcess? process = cluster[node].Process;
             process?.Enter(() =>
             {
-                (SystemCatalog catalog, int level) = (process.Core.Catalog, process.Core.Level);
-                cluster.Network.Send(node, 0, 0, mayDuplicate: false, () => reply(catalog, level));
+                SystemCatalog catalog = process.Core.Catalog;
+                cluster.Network.Send(node, 0, 0, mayDuplicate: false, () => reply(catalog));
             });
         });
 

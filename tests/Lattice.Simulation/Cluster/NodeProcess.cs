@@ -30,7 +30,6 @@ internal sealed class NodeProcess : IReplicaDriver, INodeScheduler, IReplicaTran
     private readonly SimulatedCluster _cluster;
     private readonly LevelRange _levels;
     private readonly LevelRange? _formerVersion;
-    private int _level;
     private ulong _clusterId;
     private ulong _historyId;
     private readonly Machine _machine;
@@ -344,13 +343,13 @@ internal sealed class NodeProcess : IReplicaDriver, INodeScheduler, IReplicaTran
         }
     }
 
-    void IReplicaTransport.UseLevel(int level) => _level = level;
-
     // Earlier versions name no cluster in their frames.
     void IReplicaTransport.UseCluster(ulong clusterId) =>
         _clusterId = _formerVersion is null && _cluster.Break.NamesCluster ? clusterId : 0;
 
     void IReplicaTransport.UseHistory(ulong historyId) => _historyId = historyId;
+
+    private ulong HistoryOf(int node) => _cluster.Machines.FirstOrDefault(machine => machine.Id == node)?.Process?._historyId ?? 0;
 
     private void SendNow(List<(uint Group, Message Message)> messages)
     {
@@ -368,9 +367,9 @@ internal sealed class NodeProcess : IReplicaDriver, INodeScheduler, IReplicaTran
                 _machine.Id,
                 Lamport,
                 _levels,
-                _level >= FeatureLevels.CalendarInFrames ? (ulong)_machine.Clock.GetUtcNow().ToUnixTimeMilliseconds() : 0,
+                (ulong)_machine.Clock.GetUtcNow().ToUnixTimeMilliseconds(),
                 _clusterId,
-                _historyId
+                _cluster.Break.NamesHistory ? _historyId : HistoryOf(message.To)
             )
             .ToArray();
         _cluster.Trace.Mix(XxHash3.HashToUInt64(frame), (ulong)_machine.Id);

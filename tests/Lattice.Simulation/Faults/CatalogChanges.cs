@@ -18,7 +18,7 @@ internal static class CatalogChanges
         if (
             cluster.LeaderOf(SystemCatalog.Group, out int leader) is not { Configuration: { IsJoint: false } members }
             || !catalog.IsBootstrapped
-            || cluster[leader].Process!.Core.Level < FeatureLevels.SlotMoves
+            || cluster.Machines.Any(machine => machine.FormerVersion is { } former && !new EntryRules(former.Newest).HasSystemRecords)
             || change(catalog, members) is not { } next
         )
         {

@@ -1,6 +1,5 @@
 using System.Text;
 using Lattice.Core.Catalog;
-using Lattice.Core.Upgrade;
 using Lattice.Simulation.Cluster;
 using Lattice.Simulation.Runtime;
 
@@ -89,9 +88,6 @@ internal static class LeadershipFaults
 
     /// <summary>A leader needs the clocks of two other voters, both correct, to detect that its own is wrong.</summary>
     private static bool OneMayBeFarOff(SimulatedCluster cluster) =>
-        cluster.Machines.All(m =>
-            m.Clock.Skew < TimeSpan.FromHours(1)
-            && m.Process is { Alive: true } process
-            && process.Core.Level >= FeatureLevels.CalendarInFrames
-        ) && cluster.Groups.All(group => cluster.LeaderOf(group, out _) is { } leader && leader.Configuration.Voters.Count >= 3);
+        cluster.Machines.All(m => m.Clock.Skew < TimeSpan.FromHours(1) && m.Process is { Alive: true })
+        && cluster.Groups.All(group => cluster.LeaderOf(group, out _) is { } leader && leader.Configuration.Voters.Count >= 3);
 }

@@ -1,6 +1,5 @@
 using Lattice.Core.Catalog;
 using Lattice.Core.Consensus;
-using Lattice.Core.Upgrade;
 using Lattice.Simulation.Cluster;
 using Lattice.Simulation.Runtime;
 
@@ -14,7 +13,7 @@ internal static class SlotFaults
     /// <summary>Moves a unit of slots, unless another one is moving.</summary>
     public static void Move(SimulatedCluster cluster, SeededRandom random)
     {
-        if (cluster.Machines.All(m => m.Process is { Alive: true, Core.Level: >= FeatureLevels.SlotMoves }))
+        if (cluster.Machines.All(m => m.Process is { Alive: true }))
         {
             CatalogChanges.Propose(cluster, (catalog, members) =>
                 catalog.NextMove is null ? Order(cluster, random, catalog, members) : null

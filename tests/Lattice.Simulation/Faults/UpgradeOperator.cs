@@ -8,13 +8,16 @@ namespace Lattice.Simulation.Faults;
 
 /// <summary>
 /// A rolling upgrade during the other faults. The operator upgrades nodes, rolls some back, and asks for the finalization at any time.
-/// The former version is the present code, limited to a lower feature level.
+/// The former version is the present code, limited to a lower feature level. If the new version cannot work at that level, it raises the
+/// data. The operator then still goes node by node, instead of stopping all, and never rolls back.
 /// </summary>
-internal sealed class UpgradeOperator(SimulatedCluster cluster, SeededRandom random, int lowestLevel = FeatureLevels.Oldest)
+internal sealed class UpgradeOperator(SimulatedCluster cluster, SeededRandom random, int level)
 {
-    private readonly LevelRange _former = new(FeatureLevels.Oldest, random.Between(lowestLevel, FeatureLevels.Newest - 1));
+    private readonly LevelRange _former = new(level, level);
     private readonly long _pause = random.Pick([500L, 2_000L]) * VirtualClock.Millisecond;
     private bool _stopped;
+
+    private bool HasOldData => level < FeatureLevels.Oldest;
 
     public bool IsFinalized => cluster.Machines.All(m => m.Process is { Alive: true, Core.Level: FeatureLevels.Newest });
 
@@ -26,7 +29,7 @@ internal sealed class UpgradeOperator(SimulatedCluster cluster, SeededRandom ran
             // A corruption may have changed the sender's entry since it was sent.
             if (entry.Kind == EntryKind.Command && EntryPayload.TryReadTime(entry.Data.Span, out _))
             {
-                FeatureLevelException.ThrowUnlessIn(message.To, entry.Data.Span[0], known);
+                FeatureLevelException.ThrowIfNewer(message.To, entry.Data.Span[0], known);
             }
         }
     }
@@ -49,27 +52,40 @@ internal sealed class UpgradeOperator(SimulatedCluster cluster, SeededRandom ran
     {
         foreach (Machine machine in cluster.Machines)
         {
-            (machine.FormerVersion, machine.BlocksUpgrade) = (_former, true);
+            (machine.FormerVersion, machine.BlocksUpgrade) = (_former, !HasOldData);
         }
     }
 
     public void Start() => cluster.Clock.After(random.Between(0L, 4L) * VirtualClock.Second, Next);
 
-    /// <summary>Leaves the nodes at their versions.</summary>
-    public void Stop() => _stopped = true;
+    /// <summary>Leaves the nodes at their versions, if these can work together.</summary>
+    public void Stop()
+    {
+        _stopped = true;
+        if (HasOldData)
+        {
+            cluster.Coverage.Count($"upgrade: data of level {level} raised");
+            InstallOnRemainingNodes();
+        }
+    }
 
     /// <summary>Upgrades the remaining nodes, and asks for the finalization until it is done.</summary>
     public void Complete()
     {
-        foreach (Machine machine in cluster.Machines.Where(m => m.FormerVersion is not null))
-        {
-            Install(machine, null);
-        }
+        InstallOnRemainingNodes();
 
         if (!IsFinalized)
         {
             AskToFinalize();
             cluster.Clock.After(VirtualClock.Second, Complete);
+        }
+    }
+
+    private void InstallOnRemainingNodes()
+    {
+        foreach (Machine machine in cluster.Machines.Where(m => m.FormerVersion is not null))
+        {
+            Install(machine, null);
         }
     }
 
@@ -89,7 +105,7 @@ internal sealed class UpgradeOperator(SimulatedCluster cluster, SeededRandom ran
 
         cluster.Clock.After(random.Exponential(_pause), Next);
         List<Machine> former = [.. cluster.Machines.Where(m => m.FormerVersion is not null)];
-        if (random.Chance(0.1))
+        if (random.Chance(0.1) && !HasOldData)
         {
             Install(random.Pick(cluster.Machines), _former);
         }

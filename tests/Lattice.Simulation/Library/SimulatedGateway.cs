@@ -1,5 +1,4 @@
-using Lattice.Client.Gateways;
-using Lattice.Core.Upgrade;
+using Lattice.Client.Core.Gateways;
 using Lattice.Grains;
 using Lattice.Protocol.Calls;
 using Lattice.Simulation.Clients;
@@ -11,9 +10,6 @@ namespace Lattice.Simulation.Library;
 internal sealed class SimulatedGateway(SimulatedCluster cluster, int node) : IGateway
 {
     public int Node => node;
-
-    /// <summary>Whether the client commits transactions as version 0.4.0 does, at every feature level.</summary>
-    public bool IsOfFormerClient { get; init; }
 
     public bool IsConnected => true;
 
@@ -42,14 +38,12 @@ internal sealed class SimulatedGateway(SimulatedCluster cluster, int node) : IGa
     {
         TaskCompletionSource<ClusterTopology> done = new();
         cluster.Coverage.Count(coverage);
-        cluster.Requests.AskForCatalog(node, (catalog, level) => done.SetResult(
+        cluster.Requests.AskForCatalog(node, catalog => done.SetResult(
                 new ClusterTopology
                 {
                     Name = catalog.Name,
                     ClusterId = catalog.ClusterId,
                     Slots = [.. catalog.Map.Select(range => new SlotRun(range.First, range.Group))],
-                    HasSlotChecks = true,
-                    HasDecisions = !IsOfFormerClient && level >= FeatureLevels.Decisions,
                 }
             ));
         return done.Task;

@@ -1,5 +1,5 @@
 using Lattice.Client;
-using Lattice.Client.Gateways;
+using Lattice.Client.Core.Gateways;
 using Lattice.Simulation.Cluster;
 using Lattice.Simulation.Runtime;
 

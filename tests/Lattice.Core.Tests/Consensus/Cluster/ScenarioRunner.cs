@@ -158,6 +158,7 @@ internal sealed class ScenarioRunner
         int[] voters = [.. (split < 0 ? words : words[..split]).Where(word => word is not "founders").Select(word => (int)Number(word))];
         int[] learners = split < 0 ? [] : [.. words[(split + 1)..].Select(word => (int)Number(word))];
         _peers = [.. voters, .. learners];
+        _cluster.ForgetHistories();
         var configuration = new Configuration
         {
             ClusterId = 7,

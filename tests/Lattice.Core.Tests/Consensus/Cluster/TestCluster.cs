@@ -6,6 +6,7 @@ namespace Lattice.Core.Tests.Consensus.Cluster;
 internal sealed class InProcessCluster
 {
     private readonly Dictionary<ulong, SnapshotMetadata> _streams = [];
+    private TestHistories _histories = new();
     private ulong _lastStream;
 
     public SortedDictionary<int, TestReplica> Replicas { get; } = [];
@@ -15,9 +16,13 @@ internal sealed class InProcessCluster
     /// <summary>Pairs of nodes that cannot communicate.</summary>
     public HashSet<(int, int)> Cuts { get; } = [];
 
+    /// <summary>Precedes the replicas of another cluster.</summary>
+    public void ForgetHistories() => _histories = new TestHistories();
+
     public TestReplica Add(TestReplica replica)
     {
         Replicas[replica.Node] = replica;
+        replica.Histories = _histories;
         replica.Send = message => Post(replica, message);
         return replica;
     }
@@ -31,6 +36,14 @@ internal sealed class InProcessCluster
     {
         if (IsCut(message.From, message.To) || !Replicas.TryGetValue(message.To, out TestReplica? replica) || !replica.IsUp)
         {
+            return;
+        }
+
+        var sender = new Member(message.From, message.FromIncarnation);
+        if (!_histories.Admit(sender, replica.Member, message.Kind))
+        {
+            StopIfEnded(replica, by: sender);
+            StopIfEnded(Replicas[message.From], by: replica.Member);
             return;
         }
 
@@ -48,8 +61,22 @@ internal sealed class InProcessCluster
         }
     }
 
+    private void StopIfEnded(TestReplica replica, Member by)
+    {
+        if (replica.IsUp && _histories.IsEndedBy(replica.Member, by))
+        {
+            replica.Report($"{replica.Node} stops, because its history has ended");
+            replica.Crash();
+        }
+    }
+
     private void Post(TestReplica from, Message message)
     {
+        if (from.Raft.Role == RaftRole.Leader)
+        {
+            _histories.Found(from.Member);
+        }
+
         if (message.Kind != MessageKind.Snapshot)
         {
             InFlight.Add(message);

@@ -15,6 +15,10 @@ internal sealed class TestReplica(int node, ulong incarnation, Func<RaftOptions,
 
     public ulong Incarnation { get; private set; } = incarnation;
 
+    public Member Member => new(Node, Incarnation);
+
+    public TestHistories Histories { get; set; } = new();
+
     public MemoryLog Log { get; private set; } = new();
 
     public RaftNode Raft => _raft ?? throw new InvalidOperationException($"Node {Node} is down.");
@@ -76,6 +80,7 @@ internal sealed class TestReplica(int node, ulong incarnation, Func<RaftOptions,
                 Node = Node,
                 Incarnation = Incarnation,
                 Random = Random.Shared,
+                RecoveryGate = Histories.GateOf(Member),
             }
         );
         options = options with

@@ -1,0 +1,151 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Lattice.Client.Core.Recipes;
+using Lattice.Grains.Requests;
+
+namespace Lattice.Client;
+
+/// <summary>A record of <see cref="LatticeValues{T}"/>.</summary>
+/// <typeparam name="T">Type of the value.</typeparam>
+/// <param name="Key">The key, without the prefix.</param>
+/// <param name="Value">The value.</param>
+/// <param name="Revision">Revision for <see cref="Expected.Revision"/>.</param>
+/// <param name="ExpiresAt">Time of expiry; null if the record never expires.</param>
+public sealed record LatticeValue<T>(string Key, T Value, ulong Revision, DateTimeOffset? ExpiresAt);
+
+/// <summary>A <see cref="Change"/> of <see cref="LatticeValues{T}"/>.</summary>
+/// <typeparam name="T">Type of the value.</typeparam>
+/// <param name="Kind">Kind of the change.</param>
+/// <param name="Key">The key, without the prefix.</param>
+/// <param name="Record">The new record of a put.</param>
+/// <param name="Previous">The record before, with <see cref="WatchOptions.IncludePrevious"/>.</param>
+/// <param name="Token">Resumes a watch after this change. Null only while a snapshot is delivered.</param>
+public sealed record ValueChange<T>(ChangeKind Kind, string Key, LatticeValue<T>? Record, LatticeValue<T>? Previous, WatchToken? Token);
+
+/// <summary>
+/// Values of one type under a prefix, as JSON unless the application has another serializer. Thread-safe. A value that is not such JSON
+/// causes a <see cref="JsonException"/>.
+/// </summary>
+/// <typeparam name="T">Type of the values.</typeparam>
+/// <param name="client">The client.</param>
+/// <param name="prefix">Prefix of the keys, such as <c>users/</c>.</param>
+/// <param name="serialize">Encodes a value.</param>
+/// <param name="deserialize">Decodes a value.</param>
+public sealed class LatticeValues<T>(
+    ILatticeClient client,
+    string prefix,
+    Func<T, byte[]> serialize,
+    Func<ReadOnlyMemory<byte>, T> deserialize
+)
+{
+    private const int MaxAttempts = 1000;
+    private const string NeedsReflection = "Pass a JsonTypeInfo from a source-generated context.";
+
+    private readonly ILatticeClient _client = client.WithPrefix(prefix);
+    private readonly ExpiryKeeper _expiry = ExpiryKeeper.Of(client);
+
+    /// <summary>Stores JSON with the default options, by reflection.</summary>
+    [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
+    public LatticeValues(ILatticeClient client, string prefix)
+        : this(client, prefix, (JsonTypeInfo<T>)JsonSerializerOptions.Default.GetTypeInfo(typeof(T))) { }
+
+    /// <summary>Stores JSON with a given serializer, usually from a source-generated context.</summary>
+    public LatticeValues(ILatticeClient client, string prefix, JsonTypeInfo<T> json)
+        : this(
+            client,
+            prefix,
+            value => JsonSerializer.SerializeToUtf8Bytes(value, json),
+            bytes => JsonSerializer.Deserialize(bytes.Span, json)!
+        ) { }
+
+    /// <summary>Reads a record. Returns null if it does not exist.</summary>
+    public async Task<LatticeValue<T>?> GetAsync(string key, CancellationToken cancellation = default) =>
+        Decode(key, await _client.GetAsync(key, cancellation: cancellation).ConfigureAwait(false));
+
+    /// <summary>Sets a record, and returns its new revision.</summary>
+    public Task<ulong> PutAsync(string key, T value, TimeSpan? timeToLive = null, CancellationToken cancellation = default) =>
+        _client.PutAsync(key, serialize(value), timeToLive, cancellation);
+
+    /// <summary>Sets a record if it is in the expected state.</summary>
+    public Task<CompareAndSetResult> CompareAndSetAsync(
+        string key,
+        Expected expected,
+        T value,
+        TimeSpan? timeToLive = null,
+        CancellationToken cancellation = default
+    ) => _client.CompareAndSetAsync(key, expected, serialize(value), timeToLive, cancellation);
+
+    /// <summary>Replaces a value atomically, and returns the new one.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="update">Gets the value, or the type's default if there is none. Runs again after a concurrent write.</param>
+    /// <param name="timeToLive">
+    /// Time to live of the new value; <see cref="TimeSpan.MaxValue"/>: it never expires. Null: the record keeps its expiry, rounded to a
+    /// whole second.
+    /// </param>
+    /// <param name="cancellation">Stops waiting. The write may still be applied.</param>
+    /// <exception cref="LatticeOverloadedException">Other writers were first in 1,000 attempts.</exception>
+    public async Task<T> UpdateAsync(string key, Func<T?, T> update, TimeSpan? timeToLive = null, CancellationToken cancellation = default)
+    {
+        LatticeValue<T>? present = await GetAsync(key, cancellation).ConfigureAwait(false);
+        for (int attempt = 0; attempt < MaxAttempts; attempt++)
+        {
+            T value = update(present is null ? default : present.Value);
+            Expected expected = present is null ? Expected.Absent : Expected.Revision(present.Revision);
+            byte[] bytes = serialize(value);
+            TimeSpan? lifetime =
+                timeToLive is null && present?.ExpiresAt is { } expiry
+                    ? await _expiry.TimeUntilAsync(expiry, cancellation).ConfigureAwait(false)
+                    : timeToLive;
+            CompareAndSetResult result = await _client
+                .CompareAndSetAsync(key, expected, bytes, lifetime, cancellation)
+                .ConfigureAwait(false);
+            if (result.Succeeded)
+            {
+                return value;
+            }
+
+            present = Decode(key, result.Present);
+        }
+
+        throw new LatticeOverloadedException($"'{prefix}{key}' changed during all {MaxAttempts} attempts. Nothing was done. Use a lock.");
+    }
+
+    /// <summary>Deletes a record. Returns whether it existed.</summary>
+    public Task<bool> DeleteAsync(string key, CancellationToken cancellation = default) => _client.DeleteAsync(key, cancellation);
+
+    /// <summary>Reads all records, in the order of their keys.</summary>
+    public IAsyncEnumerable<LatticeValue<T>> ScanAsync(CancellationToken cancellation = default) =>
+        _client.ScanAsync(cancellation: cancellation).Select(found => Decode(found.KeyText, found.Record)!);
+
+    /// <summary>Delivers the changes, as <see cref="ILatticeClient.WatchAsync"/> does.</summary>
+    public IAsyncEnumerable<ValueChange<T>> WatchAsync(
+        WatchToken? after = null,
+        WatchOptions options = WatchOptions.None,
+        CancellationToken cancellation = default
+    ) => _client.WatchAsync(KeyRange.All, after, options, cancellation).Select(Convert);
+
+    /// <summary>Delivers the present records, then one <see cref="ChangeKind.Progress"/>, then every later change.</summary>
+    public IAsyncEnumerable<ValueChange<T>> SnapshotAndWatchAsync(
+        WatchOptions options = WatchOptions.None,
+        CancellationToken cancellation = default
+    ) => _client.SnapshotAndWatchAsync(KeyRange.All, options, cancellation).Select(Convert);
+
+    private ValueChange<T> Convert(Change change)
+    {
+        string key = change.KeyText;
+        return new ValueChange<T>(change.Kind, key, Decode(key, change.Record), Decode(key, change.Previous), change.Token);
+    }
+
+    private LatticeValue<T>? Decode(string key, LatticeRecord? record)
+    {
+        try
+        {
+            return record is null ? null : new(key, deserialize(record.Value), record.Revision, record.ExpiresAt);
+        }
+        catch (JsonException e)
+        {
+            throw new JsonException($"The value of '{prefix}{key}' is no {typeof(T).Name} in JSON: {e.Message}", e);
+        }
+    }
+}

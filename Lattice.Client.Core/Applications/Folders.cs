@@ -1,0 +1,21 @@
+namespace Lattice.Client.Core.Applications;
+
+/// <summary>The keys of the Orleans providers begin with <c>SERVICE/FOLDER/</c>.</summary>
+internal static class Folders
+{
+    public const string Layout = "layout";
+    public const string Silos = "silos";
+    public const string States = "state";
+    public const string StateParts = "state-parts";
+    public const string Journals = "journals";
+    public const string Transactions = "transactions";
+    public const string Reminders = "reminders";
+    public const string Streams = "streams";
+    public const string Indexes = "indexes";
+    public const string UniqueIndexes = "unique-indexes";
+    public const string Members = "members";
+    public const string Directory = "directory";
+    public const string DirectoryCleanup = "directory-cleanup";
+    public const string Moved = "moved";
+    public const string Probes = "probes";
+}
