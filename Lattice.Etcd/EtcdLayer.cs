@@ -4,7 +4,6 @@ using Lattice.Etcd.Keys;
 using Lattice.Etcd.Mvcc;
 using Lattice.Etcd.Sequencing;
 using Lattice.Etcd.Storage;
-using Lattice.Grains.Requests;
 using Lattice.Protocol.Requests;
 using Lattice.Protocol.Threading;
 using Microsoft.Extensions.Logging;

@@ -22,7 +22,7 @@ internal static class ScanCommand
             shell,
             "scan",
             "Prints records in the order of their keys, one per line: key, tab, value. Control characters are escaped. "
-                + "With --json, it is an export of one moment.",
+                + "With --json, it is an export of one moment, unless --limit cuts it off.",
             [prefix, from, to, limit, keysOnly],
             async (call, cancellation) =>
             {
@@ -86,7 +86,7 @@ internal static class ScanCommand
             var export = new RangeExport(call.Client, range, table);
             await (limit is { } count ? export.ReadFirstAsync(count, cancellation) : export.ReadAsync(cancellation));
             await using var lines = new LineBuffer(call.Shell);
-            foreach (ExportedRecord record in table.Read())
+            foreach (ExportedRecord record in table.Read().Take(limit ?? int.MaxValue))
             {
                 cancellation.ThrowIfCancellationRequested();
                 await record.PrintAsync(lines, onlyKeys: false, json: true);

@@ -38,16 +38,25 @@ internal sealed class RangeExport(LatticeClient client, KeyRange range, ExportTa
         await ReadLeasesAsync(cancellation);
     }
 
-    /// <summary>Reads the first records of the range. They may be of different moments.</summary>
+    /// <summary>Reads the first records of the range. If the limit cuts it off, they may be of different moments.</summary>
     public async Task ReadFirstAsync(int count, CancellationToken cancellation)
     {
         await ReadLeasesAsync(cancellation);
-        await foreach (ScannedRecord found in ILimitedScans.Of(client, range, (uint)count, keysOnly: false, cancellation).Take(count))
+        int read = 0;
+        await foreach (ScannedRecord found in ILimitedScans.Of(client, range, (uint)count + 1, keysOnly: false, cancellation))
         {
+            if (++read > count)
+            {
+                await ReadLeasesAsync(cancellation);
+                return;
+            }
+
             table.AddScanned(found);
         }
 
-        await ReadLeasesAsync(cancellation);
+        // The whole range is an export like any other.
+        table.ClearRecords();
+        await ReadAsync(cancellation);
     }
 
     private async Task<bool> TryReadOnePageAsync(CancellationToken cancellation)

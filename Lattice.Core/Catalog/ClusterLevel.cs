@@ -9,7 +9,7 @@ namespace Lattice.Core.Catalog;
 public sealed record ClusterLevel
 {
     /// <summary>Key of the record in the system group.</summary>
-    internal const string Key = "cluster/level";
+    public const string Key = "cluster/level";
 
     /// <summary>No level has been set yet.</summary>
     internal static ClusterLevel Unset { get; } = new();
@@ -25,6 +25,9 @@ public sealed record ClusterLevel
 
     /// <summary>Time since when all members support it, in milliseconds since 1970.</summary>
     public long NextSinceMs { get; init; }
+
+    /// <summary>Returns the level in the record; 0 if there is none.</summary>
+    public static int Of(SystemValue record) => record.Value.IsEmpty ? 0 : Decode(record.Value.Span).Level;
 
     internal byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, CatalogJson.Default.ClusterLevel);
 

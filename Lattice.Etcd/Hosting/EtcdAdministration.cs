@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Lattice.Core.Commands;
 using Lattice.Grains;
-using Lattice.Grains.Requests;
 using Lattice.Node.Admission;
 using Lattice.Node.Hosting;
 using Lattice.Node.Operations;

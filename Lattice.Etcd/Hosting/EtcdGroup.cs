@@ -1,6 +1,5 @@
 using Lattice.Core.Divergences;
 using Lattice.Core.Hosting;
-using Lattice.Core.Upgrade;
 using Lattice.Etcd.Storage;
 using Lattice.Grains;
 using Lattice.Grains.Requests;

@@ -31,6 +31,9 @@ internal sealed class Users(AuthState state)
     /// <summary>A client as long as authentication is off.</summary>
     public Principal Anyone { get; } = Principal.Anyone with { AuthRevision = state.Revision };
 
+    /// <summary>The size that <see cref="MaxBytes"/> limits.</summary>
+    public static int SizeOf(AuthState state) => new AuthState { Users = { state.Users }, Roles = { state.Roles } }.CalculateSize();
+
     public static ByteString NewSecret() => ByteString.CopyFrom(RandomNumberGenerator.GetBytes(32));
 
     public static bool IsSession(string? token) => token?.StartsWith(SessionPrefix, StringComparison.Ordinal) == true;
@@ -39,7 +42,7 @@ internal sealed class Users(AuthState state)
 
     public StoredUser? Find(string name) => _byName.Value.GetValueOrDefault(name);
 
-    /// <summary>Leaves out the users that a recovery has brought back after their <see cref="Logins">login</see> ended.</summary>
+    /// <summary>Leaves out what a recovery has brought back after it was withdrawn (<see cref="Logins"/>).</summary>
     public Users Without(WithdrawalList withdrawals)
     {
         if (_lastRestriction is { } last && last.Withdrawals == withdrawals)
@@ -47,20 +50,10 @@ internal sealed class Users(AuthState state)
             return last.Remaining;
         }
 
-        AuthState rest = state.Clone();
-        rest.Users.Clear();
-        rest.Users.AddRange(state.Users.Where(user => !withdrawals.HasLogin(Logins.Of(user))));
-        Users remaining = rest.Users.Count == state.Users.Count ? this : new Users(rest);
+        AuthState rest = Logins.Without(state, withdrawals.HasLogin);
+        Users remaining = rest.Equals(state) ? this : new Users(rest);
         _lastRestriction = new Restriction(withdrawals, remaining);
         return remaining;
-    }
-
-    /// <summary>Whether one of these users has every permission that a user of another revision has.</summary>
-    public bool HasRightsOf(StoredUser user, Users others, StoredUser other)
-    {
-        return user.Roles.Contains(Root) || (!other.Roles.Contains(Root) && HasAll(PermissionType.Read) && HasAll(PermissionType.Write));
-
-        bool HasAll(PermissionType type) => RangesOf(user, type).ToHashSet().IsSupersetOf(others.RangesOf(other, type));
     }
 
     /// <summary>Returns a token that all nodes accept until the user is deleted or gets another password. No node stores it.</summary>

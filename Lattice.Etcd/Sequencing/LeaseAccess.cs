@@ -1,5 +1,4 @@
 using Lattice.Etcd.Mvcc;
-using Lattice.Grains.Requests;
 using Lattice.Protocol.Requests;
 
 namespace Lattice.Etcd.Sequencing;

@@ -1,6 +1,5 @@
 using Grpc.Core;
 using Lattice.Etcd.Mvcc;
-using Lattice.Grains.Requests;
 using Lattice.Protocol.Requests;
 
 namespace Lattice.Etcd.Sequencing;

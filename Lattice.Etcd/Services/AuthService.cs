@@ -216,10 +216,7 @@ internal sealed class AuthService(EtcdLayer layer, Gatekeeper gate)
         while (true)
         {
             Users users = await ReadAsync(call);
-            AuthState before = users.State.Clone();
-
-            // They do not count towards the size.
-            before.EndedLogins.Clear();
+            AuthState before = users.State;
             Principal caller = await call.DemandAsync(LatticeRole.Admin);
             AuthState after = before.Clone();
             change(after);
@@ -228,14 +225,13 @@ internal sealed class AuthService(EtcdLayer layer, Gatekeeper gate)
                 return new EmptyResponse { Header = layer.Header() };
             }
 
-            Logins.Renew(users, after);
             (after.Revision, after.Secret) = (before.Revision + 1, after.Secret.IsEmpty ? Users.NewSecret() : after.Secret);
-            if (after.CalculateSize() > Math.Max(Users.MaxBytes, before.CalculateSize()))
+            if (Users.SizeOf(after) > Math.Max(Users.MaxBytes, Users.SizeOf(before)))
             {
                 throw Errors.Rejected($"users and roles may have {Users.MaxBytes >> 20} MiB together. Delete unused ones");
             }
 
-            Logins.NoteEnded(before, after);
+            Logins.NoteChange(before, after);
             try
             {
                 await layer.ProposeAsync(new Proposal { Auth = after, AuthRevision = before.Revision }, call.Cancellation);

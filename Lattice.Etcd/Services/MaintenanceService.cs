@@ -101,7 +101,12 @@ internal sealed class MaintenanceService(EtcdLayer layer, IEtcdAdministration ad
     {
         WithdrawalList withdrawals = administration.Withdrawals.Known;
         StoreImage image = await CaptureAsync(call);
-        StoreState state = image.State with { Users = image.State.Users.Without(withdrawals) };
+        AuthState users = image.State.Users.Without(withdrawals).State.Clone();
+
+        // etcd has no tokens. It is protected by its users instead, which needs the user root.
+        users.Enabled |=
+            administration.RequiresTokens && users.Users.Any(user => user.Name == Users.Root && user.Roles.Contains(Users.Root));
+        StoreState state = image.State with { Users = new Users(users) };
         BoltFile file = EtcdSnapshot.Of(image with { State = state });
         using var checksum = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         long remaining = file.Length;

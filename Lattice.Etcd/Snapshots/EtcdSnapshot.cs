@@ -14,7 +14,7 @@ internal static class EtcdSnapshot
         return new BoltFile([
             ("auth", [RowOf("authEnabled", [auth.Enabled ? (byte)1 : (byte)0]), RowOf("authRevision", BigEndian((long)auth.Revision))]),
             ("authRoles", ByName(auth.Roles, role => role.Name)),
-            ("authUsers", ByName(auth.Users.Select(user => new StoredUser(user) { Stamp = ByteString.Empty }), user => user.Name)),
+            ("authUsers", ByName(auth.Users, user => user.Name)),
             ("cluster", []),
             ("key", Versions(image)),
             ("lease", image.Leases.OrderBy(lease => (ulong)lease.ID).Select(lease => RowOf(BigEndian(lease.ID), lease))),

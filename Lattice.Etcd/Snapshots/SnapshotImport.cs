@@ -161,8 +161,8 @@ public sealed class SnapshotImport
         };
 
         // The users of an earlier import of this snapshot may be withdrawn by now.
-        Logins.Renew(Users.None, state);
-        return state.CalculateSize() > Users.MaxBytes
+        Logins.NoteChange(Users.None.State, state);
+        return Users.SizeOf(state) > Users.MaxBytes
                 ? throw new InvalidDataException($"its users and roles have more than {Users.MaxBytes >> 20} MiB")
             : state.Users.DistinctBy(user => user.Name).Count() < state.Users.Count ? throw new InvalidDataException("it has a user twice")
             : state.Users.Count + state.Roles.Count > 0 ? state

@@ -86,7 +86,7 @@ internal sealed class ImageImport(ulong id, long firstRecord, Journal journal, L
         }
 
         AuthState imported = ofLastPart ?? _store.Latest.Users.State.Clone();
-        Logins.NoteEnded(present, imported);
+        Logins.NoteChange(present, imported);
         return imported;
     }
 

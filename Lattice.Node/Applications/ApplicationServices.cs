@@ -1,6 +1,5 @@
 using Lattice.Client.Core.Applications;
 using Lattice.Node.Admission;
-using Lattice.Node.Routing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Node.Applications;

@@ -74,7 +74,7 @@ internal sealed class CallHandlers(
     }
 
     private async Task<OperationPlan> PlanAsync(OperationRequest request) =>
-        recovery.AddWarnings(request, await recovery.PlanAsync(request) ?? await operations.PlanAsync(request));
+        await recovery.AddWarningsAsync(request, await recovery.PlanAsync(request) ?? await operations.PlanAsync(request));
 
     private async Task<OperationReport> StartAsync(OperationRequest request)
     {

@@ -101,7 +101,7 @@ internal sealed partial class PeerListener(
         Outcome outcome = kind switch
         {
             PeerRequest.Read or PeerRequest.Write or PeerRequest.WriteHere => await system.AnswerAsync(kind, body).ConfigureAwait(false),
-            PeerRequest.Describe => recovery.Answer(kind, body.Span),
+            PeerRequest.Describe or PeerRequest.ValidTokens => recovery.Answer(kind, body.Span),
             PeerRequest.ForceElection when body.Length == sizeof(uint) => recovery.Answer(kind, body.Span),
             PeerRequest.Status => new Outcome(OutcomeKind.Done, CallCodec.Encode(status.Get()), 0),
             PeerRequest.ClusterStatus => new Outcome(

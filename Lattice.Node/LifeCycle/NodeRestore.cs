@@ -9,6 +9,7 @@ using Lattice.Core.Histories;
 using Lattice.Core.Maintenance;
 using Lattice.Core.Reports;
 using Lattice.Core.Snapshots;
+using Lattice.Core.Upgrade;
 using Lattice.Grains.Access;
 using Lattice.Node.Divergences;
 using Lattice.Node.Hosting;
@@ -309,8 +310,10 @@ internal sealed class NodeRestore(NodeSettings settings, IDisk disk, RestoreOpti
         }
 
         List<string> notices = [.. tokens.DescribeMissingSecrets()];
-        bool areAllKnown = ofNode is not null && _checks.HasDataOf(manifest) && !(carried.ForgottenUntil >= manifest.TakenAt);
-        if (!areAllKnown && tokens.DescribeValid(manifest.TakenAt, options.Archived is not null) is { } valid)
+        bool areLaterOnesListed = ClusterLevel.Of(ReadSystemRecord(reader, ClusterLevel.Key)) >= FeatureLevels.Withdrawals;
+        bool areAllKnown =
+            areLaterOnesListed && ofNode is not null && _checks.HasDataOf(manifest) && !(carried.ForgottenUntil >= manifest.TakenAt);
+        if (!areAllKnown && tokens.DescribeValid(manifest.TakenAt, areLaterOnesListed && options.Archived is not null) is { } valid)
         {
             Action<string> tell = options.Confirm ?? notices.Add;
             tell(valid);

@@ -47,7 +47,8 @@ internal sealed class RestoredTokens
         return names.Length == 0
             ? null
             : $"These tokens are valid after the restore: {names}. It is unknown here whether one was revoked or rotated after {since}. "
-                + "The node learns that from any other node that has kept its data. If there is none, revoke or rotate such a token again.";
+                + "The node learns that from any other node that has kept its data. If there is none, revoke or rotate such a token again. "
+                + TokenNames.AlsoOfEtcd;
     }
 
     /// <summary>Says how to get secrets in place of the withdrawn ones.</summary>

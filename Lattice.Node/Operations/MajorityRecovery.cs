@@ -3,7 +3,7 @@ using System.Text.Json;
 using Lattice.Core.Catalog;
 using Lattice.Core.Hosting;
 using Lattice.Core.Replication;
-using Lattice.Core.Upgrade;
+using Lattice.Grains.Access;
 using Lattice.Node.Hosting;
 using Lattice.Node.Peers;
 using Lattice.Node.Withdrawals;
@@ -49,10 +49,15 @@ internal sealed class MajorityRecovery(
     }
 
     /// <summary>Adds what the cluster's configuration means for a forced election.</summary>
-    public OperationPlan AddWarnings(OperationRequest request, OperationPlan plan)
+    public async Task<OperationPlan> AddWarningsAsync(OperationRequest request, OperationPlan plan)
     {
-        bool isForced = request.Kind == OperationKind.TransferLeadership && plan.Confirmation.Length > 0;
-        return isForced ? plan with { Warning = string.Join('\n', FindWarnings().Prepend(plan.Warning)) } : plan;
+        if (request.Kind != OperationKind.TransferLeadership || plan.Confirmation.Length == 0)
+        {
+            return plan;
+        }
+
+        string tokens = await NameValidTokensAsync().ConfigureAwait(false);
+        return plan with { Warning = string.Join('\n', FindWarnings(tokens).Prepend(plan.Warning)) };
     }
 
     /// <summary>Forces the elections of a confirmed request, if that is necessary. The operation reports whether they succeeded.</summary>
@@ -90,13 +95,19 @@ internal sealed class MajorityRecovery(
         }
     }
 
-    /// <summary>Answers <see cref="PeerRequest.Describe"/> and <see cref="PeerRequest.ForceElection"/>.</summary>
+    /// <summary>Answers the requests of a node that plans or forces an election.</summary>
     internal Outcome Answer(PeerRequest request, ReadOnlySpan<byte> body)
     {
         if (request == PeerRequest.Describe)
         {
             IEnumerable<GroupMembership> replicas = host.Status().Replicas.Select(replica => GroupObservation.Describe(replica, default));
             return new Outcome(OutcomeKind.Done, JsonSerializer.SerializeToUtf8Bytes(replicas), 0);
+        }
+
+        if (request == PeerRequest.ValidTokens)
+        {
+            IEnumerable<TokenRecord> valid = (credentials.Tokens ?? []).Where(token => token.RefusalAt(time.GetUtcNow()) is null);
+            return new Outcome(OutcomeKind.Done, JsonSerializer.SerializeToUtf8Bytes(valid.Select(token => token.Name)), 0);
         }
 
         host.Administration.ForceRecovery(BinaryPrimitives.ReadUInt32LittleEndian(body));
@@ -112,12 +123,25 @@ internal sealed class MajorityRecovery(
         return snapshot.System.Members.Voters.Count == 0 && 2 * snapshot.Nodes.Count <= expected ? new() { Refusal = refusal } : null;
     }
 
-    private IEnumerable<string> FindWarnings()
+    /// <summary>This node may have lost its data, so all nodes that answer count.</summary>
+    private async Task<string> NameValidTokensAsync()
     {
-        if (TokenNames.OfValid(credentials.Tokens ?? [], time.GetUtcNow()) is { Length: > 0 } names)
+        IEnumerable<int> nodes = members.Expected().Append(self.Node).Distinct();
+        Outcome[] answers = await Task.WhenAll(nodes.Select(node => AskAsync(node, PeerRequest.ValidTokens, default)))
+            .ConfigureAwait(false);
+        return TokenNames.Of(
+            answers
+                .Where(answer => answer.Kind == OutcomeKind.Done)
+                .SelectMany(answer => JsonSerializer.Deserialize<string[]>(answer.Result.Span)!)
+        );
+    }
+
+    private IEnumerable<string> FindWarnings(string tokens)
+    {
+        if (tokens.Length > 0)
         {
-            yield return $"These tokens are valid here: {names}. If only the missing nodes know that one was revoked or rotated, it is "
-                + "valid again until one of them returns. Repeat such a change after the election.";
+            yield return $"These tokens are valid here: {tokens}. If only the missing nodes know that one was revoked or rotated, it is "
+                + $"valid again until one of them returns. Repeat such a change after the election. {TokenNames.AlsoOfEtcd}";
         }
 
         if (self.Archive is not null)

@@ -43,4 +43,7 @@ internal enum PeerRequest : byte
 
     /// <summary>Gives the receiver the sender's withdrawals, and asks for its own.</summary>
     Withdrawals,
+
+    /// <summary>The names of the tokens that the node accepts, for the plan of a forced election.</summary>
+    ValidTokens,
 }

@@ -1,6 +1,7 @@
 using Lattice.Archive.Format;
 using Lattice.Archive.Timelines;
 using Lattice.Core.Consensus;
+using Lattice.Core.Upgrade;
 using Lattice.Node.Withdrawals;
 
 namespace Lattice.Node.Standby;
@@ -267,7 +268,9 @@ public sealed class Promoter(ArchiveRoot root, IPromotionSite site, PromotionOpt
             return "";
         }
 
-        bool hasList = (await ArchivedWithdrawals.ReadAsync(root, Current.Header.ClusterId)).List is not null;
+        bool hasList =
+            furthest.Level >= FeatureLevels.Withdrawals
+            && (await ArchivedWithdrawals.ReadAsync(root, Current.Header.ClusterId)).List is not null;
         string tokens = furthest.ValidTokens is [_, ..] names
             ? $"{names}, and those of the tokens files"
             : "the tokens of the tokens files";
@@ -281,7 +284,7 @@ public sealed class Promoter(ArchiveRoot root, IPromotionSite site, PromotionOpt
         return hasList && hasPrimaryStopped
             ? ""
             : $"\nA token that was revoked or rotated after {(hasList ? "the end of the archive" : "that time")} is valid again. "
-                + $"That may be: {tokens}. Repeat such a change after the promotion.";
+                + $"That may be: {tokens}. Repeat such a change after the promotion. {TokenNames.AlsoOfEtcd}";
     }
 
     private async Task<TimelineHeader> SealAsync(int[] allNodes, CancellationToken cancellation)

@@ -368,6 +368,7 @@ public sealed class StandbyNode : IAsyncDisposable
             Request = source?.Request,
             Cut = file.Cut,
             ValidTokens = _tokenNames,
+            Level = follower?.State.Level ?? 0,
             Problem = problem ?? DescribeFormerData(),
             Obstacle = phase == StandbyPhase.Following ? FindObstacle(source?.Request) : null,
         };

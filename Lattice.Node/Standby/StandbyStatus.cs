@@ -3,7 +3,6 @@ using System.Text.Json.Serialization;
 using Lattice.Archive.Format;
 using Lattice.Core.Consensus;
 using Lattice.Core.Histories;
-using Lattice.Node.Settings;
 
 namespace Lattice.Node.Standby;
 
@@ -63,6 +62,9 @@ public sealed record StandbyStatus(Member Self, string Source, TimeSpan Delay)
 
     /// <summary>The names of the primary's tokens that are valid in its state; null from versions up to 0.6.0.</summary>
     public string? ValidTokens { get; init; }
+
+    /// <summary>The feature level of its state; 0 from versions up to 0.6.0.</summary>
+    public int Level { get; init; }
 
     /// <summary>Whether it serves all machines and users without tokens.</summary>
     public bool IsInsecure { get; init; }

@@ -17,6 +17,7 @@ internal sealed class ArchiveState
     private static readonly TimeSpan LossIsShownFor = TimeSpan.FromDays(1);
 
     private readonly ArchivePolicy? _policy;
+    private readonly Func<ArchiveKeys> _loadKeys;
     private readonly TimeProvider _time;
     private ulong _newestMs;
     private ulong _verifiedMs;
@@ -29,6 +30,7 @@ internal sealed class ArchiveState
     public ArchiveState(NodeInfo node, ReplicaHost host, LatticeMeter meter, TimeProvider time)
     {
         (_policy, _time) = (node.Archive, time);
+        _loadKeys = node.Archive?.LoadKeys ?? (() => ArchiveKeys.Load(node.Settings.Archive.KeyFile));
         ReadKeys();
         meter.CreateObservableGauge(
             "lattice_archive_age_seconds",
@@ -115,7 +117,7 @@ internal sealed class ArchiveState
     {
         try
         {
-            _keyIds = Array.ConvertAll(_policy?.LoadKeys().Ids ?? [], id => id.ToString("x16", CultureInfo.InvariantCulture));
+            _keyIds = Array.ConvertAll(_loadKeys().Ids, id => id.ToString("x16", CultureInfo.InvariantCulture));
         }
         catch (IOException)
         {
@@ -124,17 +126,24 @@ internal sealed class ArchiveState
         }
     }
 
-    public NodeStatus AddTo(NodeStatus status) =>
-        _policy is null
-            ? status
-            : status with
-            {
-                ArchivedUntilMs = (long)NewestMs,
-                ArchiveFailure = Failures,
-                ArchiveTarget = _policy.Address,
-                ArchiveKeyIds = _keyIds,
-                ArchiveKeepDays = (int)_policy.Keep.TotalDays,
-            };
+    public NodeStatus AddTo(NodeStatus status)
+    {
+        if (_policy is null)
+        {
+            // A key without a target encrypts the backups. No archiver or probe reads it then.
+            ReadKeys();
+            return status with { ArchiveKeyIds = _keyIds };
+        }
+
+        return status with
+        {
+            ArchivedUntilMs = (long)NewestMs,
+            ArchiveFailure = Failures,
+            ArchiveTarget = _policy.Address,
+            ArchiveKeyIds = _keyIds,
+            ArchiveKeepDays = (int)_policy.Keep.TotalDays,
+        };
+    }
 
     private sealed record Loss(string Text, long NoticedAt);
 }

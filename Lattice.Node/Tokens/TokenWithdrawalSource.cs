@@ -1,5 +1,6 @@
 using Lattice.Core.Catalog;
 using Lattice.Core.Hosting;
+using Lattice.Core.Upgrade;
 using Lattice.Grains.Access;
 using Lattice.Node.Withdrawals;
 
@@ -47,9 +48,19 @@ internal sealed class TokenWithdrawalSource(ReplicaHost host, TimeProvider time)
         let newest = successors.MaxBy(successor => successor.CreatedAt)!
         select TokenWithdrawals.Rotation(former, newest.CreatedAt, newest);
 
-    private IEnumerable<Withdrawal> FindChanged(ClusterTokens tokens, ulong revision) =>
+    private IEnumerable<Withdrawal> FindChanged(ClusterTokens tokens, ulong revision)
+    {
+        // Version 0.6.0 may have run with this data and have narrowed any token.
+        bool areChangesUnknown = _former == ClusterTokens.None && host.Level < FeatureLevels.Withdrawals;
+        IEnumerable<TokenRecord> changed = areChangesUnknown ? tokens.All : FindWithOtherOptions(tokens);
+        return from token in changed
+            where token.RevokedAt is null
+            select new Withdrawal(Withdrawal.ChangedRights, token.Hash, time.GetUtcNow()) { Rights = token, Revision = revision };
+    }
+
+    private IEnumerable<TokenRecord> FindWithOtherOptions(ClusterTokens tokens) =>
         from token in tokens.All
         join TokenRecord former in _former.All on token.Hash equals former.Hash
-        where token.RevokedAt is null && token.DescribeOptions() != former.DescribeOptions()
-        select new Withdrawal(Withdrawal.ChangedRights, token.Hash, time.GetUtcNow()) { Rights = token, Revision = revision };
+        where token.DescribeOptions() != former.DescribeOptions()
+        select token;
 }

@@ -33,7 +33,7 @@ public sealed class ExportTests : IAsyncLifetime
         var sums = new List<long>();
         while (sums.Count < 40)
         {
-            List<ExportedRecord> records = await ExportAsync(reader, "bank/");
+            List<ExportedRecord> records = await ExportAsync(reader, "bank/", limit: sums.Count % 2 == 0 ? null : 10 * Accounts);
             sums.Add(records.Sum(record => long.Parse(record.Found.Record.Text, CultureInfo.InvariantCulture)));
         }
 
@@ -142,10 +142,11 @@ public sealed class ExportTests : IAsyncLifetime
         Assert.Equal(10, (await ExportAsync(_cluster.Operator, "shop/")).Count);
     }
 
-    private static async Task<List<ExportedRecord>> ExportAsync(LatticeClient client, string prefix)
+    private static async Task<List<ExportedRecord>> ExportAsync(LatticeClient client, string prefix, int? limit = null)
     {
         using var table = new ExportTable();
-        await new RangeExport(client, KeyRange.Prefix(prefix), table).ReadAsync(CancellationToken.None);
+        var export = new RangeExport(client, KeyRange.Prefix(prefix), table);
+        await (limit is { } count ? export.ReadFirstAsync(count, default) : export.ReadAsync(default));
         return [.. table.Read()];
     }
 }

@@ -185,6 +185,30 @@ public sealed class ImportTests(ImportTests.UsedEtcd etcd) : IClassFixture<Impor
     }
 
     [Fact]
+    public async Task A_snapshot_of_a_cluster_with_tokens_is_protected_by_its_users_and_its_import_withdraws_none()
+    {
+        using var folder = new TestFolder();
+        string url = $"http://127.0.0.1:{Ports.Free()}";
+        await using TokenCluster cluster = await TokenCluster.StartAsync(1, s =>
+            s with
+            {
+                Etcd = s.Etcd with { Address = new Uri(url).Authority },
+            }
+        );
+        await File.WriteAllTextAsync(folder.File("token"), cluster.OperatorToken);
+        foreach (string command in (string[])["user add root:secret", "user grant-role root root", $"snapshot save {folder.File("db")}"])
+        {
+            await Tool.EtcdctlAsync(url, $"--user operator:{cluster.OperatorToken} {command}");
+        }
+
+        // The import asks if the snapshot's authentication is off.
+        await ImportAsync(cluster.Nodes, folder.File("db"), succeeds: true, ["--token-file", folder.File("token")]);
+
+        await Tool.EtcdctlAsync(url, "--user root:secret get k");
+        Assert.Equal(0, cluster.Nodes[1].Services.GetRequiredService<ILoginWithdrawals>().Known.Count);
+    }
+
+    [Fact]
     public void Damage_in_a_file_without_a_checksum_gives_no_other_exception()
     {
         byte[] database = File.ReadAllBytes(etcd.Snapshot)[..^32];

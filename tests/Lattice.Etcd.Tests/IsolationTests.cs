@@ -171,7 +171,9 @@ public sealed class IsolationTests : IAsyncLifetime, IDisposable
             await RootAsync($"user add {name}:password");
         }
 
+        await RootAsync("user grant-role widened shop");
         byte[] backup = await _cluster.Nodes.BackUpAsync(_cluster.OperatorToken);
+        await RootAsync("user revoke-role widened shop");
         await RootAsync("user delete deleted");
         await Tool.EtcdctlAsync(
             _nodes[0].Url,
@@ -183,9 +185,11 @@ public sealed class IsolationTests : IAsyncLifetime, IDisposable
 
         await RestoreWithWithdrawalsOfAsync(node: 3, backup);
 
-        Assert.Equal("operator widened", (await RootAsync("user list")).Trim().ReplaceLineEndings(" "));
+        Assert.Equal("operator shop widened", (await RootAsync("user list")).Trim().ReplaceLineEndings(" "));
+        Assert.DoesNotContain("shop/", await RootAsync("role get shop"), StringComparison.Ordinal);
+        Assert.DoesNotContain("shop", await RootAsync("user get widened"), StringComparison.Ordinal);
         Assert.Contains(
-            "invalid auth token",
+            "permission denied",
             await PostAsync(_nodes[1], session, "kv/range", $$"""{"key":{{Shop}}}"""),
             StringComparison.Ordinal
         );
@@ -247,9 +251,9 @@ public sealed class IsolationTests : IAsyncLifetime, IDisposable
         Protos.AuthState before = layer.Space.Users!.State;
         var after = new Protos.AuthState(before) { Revision = before.Revision + 1 };
         after.Users.Clear();
-        Logins.NoteEnded(before, after);
+        Logins.NoteChange(before, after);
         await layer.ProposeAsync(new Protos.Proposal { Auth = after, AuthRevision = before.Revision }, default);
-        return Logins.Of(Assert.Single(before.Users));
+        return after.EndedLogins[0];
     }
 
     /// <summary>Restores all nodes. One keeps its withdrawals, as <c>lattice restore</c> does with a node's former data.</summary>

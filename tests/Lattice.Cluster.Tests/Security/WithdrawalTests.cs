@@ -2,11 +2,14 @@ using Lattice.Archive.Format;
 using Lattice.Archive.Targets;
 using Lattice.Archive.Timelines;
 using Lattice.Core.Catalog;
+using Lattice.Grains;
 using Lattice.Grains.Access;
 using Lattice.Node.Admission;
 using Lattice.Node.LifeCycle;
+using Lattice.Node.Operations;
 using Lattice.Node.Tokens;
 using Lattice.Node.Withdrawals;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Lattice.Cluster.Tests.Security;
 
@@ -121,6 +124,32 @@ public sealed class WithdrawalTests
                 StringComparison.Ordinal
             )
         );
+    }
+
+    [Fact]
+    [Full(Part.Security)]
+    public async Task An_empty_node_names_the_tokens_of_the_node_that_a_forced_election_continues_from()
+    {
+        await using TokenCluster cluster = await TokenCluster.StartAsync(nodes: 3);
+        await cluster.CreateAsync("shop", "write:shop/");
+        await cluster.Nodes.StopAsync(1);
+        await cluster.Nodes.StopAsync(2);
+        Directory.Delete(cluster.Nodes.DataOf(2), recursive: true);
+        await cluster.Nodes.StartAsync(2);
+        var request = new OperationRequest
+        {
+            Id = Guid.NewGuid(),
+            Kind = OperationKind.TransferLeadership,
+            Node = 3,
+            Who = "test",
+        };
+
+        OperationPlan plan = await cluster
+            .Nodes[2]
+            .Services.GetRequiredService<MajorityRecovery>()
+            .AddWarningsAsync(request, new OperationPlan { Confirmation = "yes" });
+
+        Assert.Contains("valid here: operator, shop.", plan.Warning, StringComparison.Ordinal);
     }
 
     private static TokenRecord Token(string name, LatticeRole role = LatticeRole.Write) =>

@@ -6,11 +6,14 @@ namespace Lattice.EndToEnd.Tests.Archives;
 [Full(Part.Archive)]
 public sealed class EncryptedBackupTests
 {
-    [Fact]
-    public void A_host_whose_configuration_lacks_the_clusters_key_writes_no_plain_backup()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_host_whose_configuration_lacks_the_clusters_key_writes_no_plain_backup(bool hasTarget)
     {
         using var folder = new TestFolder();
-        string archive = Settings(Directory.CreateDirectory(folder.File("archive")).FullName, WriteKey(folder.File("key")));
+        string target = hasTarget ? Directory.CreateDirectory(folder.File("archive")).FullName : "";
+        string archive = Settings(target, WriteKey(folder.File("key")));
         using var cluster = new TestCluster(nodes: 1, archive);
         cluster.StartAll();
         cluster.WaitUntilHealthy();

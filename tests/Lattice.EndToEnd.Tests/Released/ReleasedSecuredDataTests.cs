@@ -36,6 +36,24 @@ public sealed class ReleasedSecuredDataTests : IDisposable
         AssertEtcdUserKeepsPasswordAndRole();
     }
 
+    [Fact]
+    public void A_restore_names_the_tokens_if_a_version_without_a_list_may_have_withdrawn_one()
+    {
+        Unpack("0.6.0");
+        _node.Start();
+        _node.Succeed("token revoke limited");
+        _node.Cluster[1].Terminate();
+
+        ProcessResult restore = _node.Cluster.Run("restore", "1", _node.Backup, "--key-file", _node.KeyFile);
+
+        restore.AssertSucceeded();
+        Assert.Contains(
+            "valid after the restore: full, operator, shop, viewer.",
+            restore.Output + restore.Errors,
+            StringComparison.Ordinal
+        );
+    }
+
     [Theory]
     [MemberData(nameof(Versions))]
     public void An_encrypted_backup_of_a_release_is_verified_and_restored(string version)
