@@ -1,3 +1,5 @@
+using Lattice.Protocol.Threading;
+
 namespace Lattice.Client.Core.Groups;
 
 /// <summary>Finds out why a request has met locks until its timeout. Thread-safe.</summary>
@@ -9,11 +11,19 @@ internal sealed class LockCauses(Func<uint, GroupReader> readerOf, LatticeClient
     private readonly Lock _gate = new();
     private (Task<uint[]> Silent, long BeganMs)? _survey;
 
-    public async Task<string> DescribeAsync(Topology known) =>
-        await FindSilentGroupsAsync(known).ConfigureAwait(false) is [var silent, ..]
+    public async Task<string> DescribeAsync(Topology known)
+    {
+        Task<uint[]> survey = FindSilentGroupsAsync(known);
+        if (!await survey.WaitAtMostAsync(options.AttemptTimeout, options.Runtime.Time).ConfigureAwait(false))
+        {
+            return "Check 'lattice status'.";
+        }
+
+        return await survey.ConfigureAwait(false) is [var silent, ..]
             ? $"Group {silent} does not answer, and the keys of the transactions that it decides stay locked: check 'lattice status'."
             : "All groups are available. So either many transactions compete for the key, or their client has died within the last 6 s. "
                 + "Keys with the same tag need no locks.";
+    }
 
     private Task<uint[]> FindSilentGroupsAsync(Topology known)
     {

@@ -10,6 +10,9 @@ namespace Lattice.Grains;
 /// </summary>
 public static class ShardGrainExtensions
 {
+    // That of LatticeClient, which outlasts a failover.
+    private const int TimeoutMs = 10_000;
+
     /// <summary>Returns the grain of the group that has a key. The grain keeps serving the key if that moves to another group.</summary>
     public static async Task<IShardGrain> GetShardAsync(this IGrainFactory grains, string key) =>
         grains.GetGrain<IShardGrain>(await grains.GetGrain<INodeGrain>(0).GroupOf(SlotHash.SlotOf(Bytes(key))));
@@ -77,7 +80,7 @@ public static class ShardGrainExtensions
 
     private static async Task<ReadOnlyMemory<byte>> SendAsync(Func<ShardRequest, ValueTask<ShardReply>> call, byte[] batch)
     {
-        ShardReply reply = await call(new ShardRequest { Payload = batch });
+        ShardReply reply = await call(new ShardRequest { Payload = batch, TimeoutMs = TimeoutMs });
         return reply.Status == ShardStatus.Ok ? reply.Payload : throw new ShardException(reply.Status, reply.Message);
     }
 }

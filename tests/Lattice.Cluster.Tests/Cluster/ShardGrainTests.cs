@@ -109,8 +109,10 @@ public sealed class ShardGrainTests(SharedNode shared) : IClassFixture<SharedNod
         {
             for (ReadOnlyMemory<byte> from = Bytes("key/"); !from.IsEmpty; )
             {
-                var request = new ShardRequest { Payload = QueryBatch.EncodeScan(new ScanPage(from, default, Limit: 100, KeysOnly: true)) };
-                ScanResult page = QueryBatch.DecodeScan((await grains.GetGrain<IShardGrain>(group).Query(request)).Payload);
+                byte[] scan = QueryBatch.EncodeScan(new ScanPage(from, default, Limit: 100, KeysOnly: true));
+                ShardReply reply = await grains.GetGrain<IShardGrain>(group).Query(new ShardRequest { Payload = scan, TimeoutMs = 25_000 });
+                Assert.True(reply.Status == ShardStatus.Ok, $"{reply.Status}: {reply.Message}");
+                ScanResult page = QueryBatch.DecodeScan(reply.Payload);
                 keys.AddRange(page.Records.Select(found => found.KeyText));
                 from = page.Next;
             }
