@@ -226,8 +226,15 @@ public sealed class ClusterReplay
         }
 
         // Earlier steps do not wait: the entries that they need are all before the moment, and a rare order could block them for ever.
-        return next.TimeMs < BeforeLastSteps(knownMs) || !BreaksLayout(group);
+        return next.TimeMs < BeforeLastSteps(knownMs) || !(BreaksLayout(group) || OvertakesOthers(group, untilMs, knownMs));
     }
+
+    /// <summary>
+    /// Whether the next entry is a step of a move that would pass an earlier entry of another group. The catalog could otherwise begin and
+    /// cancel a move before the source has taken its first step, which would then never fit.
+    /// </summary>
+    private bool OvertakesOthers(ReplayedGroup group, ulong untilMs, ulong knownMs) =>
+        ChangesLayout(group) && Groups.Any(other => other.Next?.TimeMs < group.Next!.Value.TimeMs && MayCommit(other, untilMs, knownMs));
 
     private bool NeedsNoCause((uint Group, ulong Index) entry) => Invented.Contains(entry) || _aheadOfCause.Contains(entry);
 
