@@ -7,7 +7,7 @@ IDistributedApplicationBuilder builder = DistributedApplication.CreateBuilder(ar
 
 IResourceBuilder<LatticeResource> lattice = builder
     .AddLattice("lattice")
-    .WithExecutable(BuiltAssembly(new Projects.Lattice_Cli(), "lattice.dll"))
+    .WithExecutable(BuiltServer(builder.AppHostDirectory))
     .WithNodes(options.GetValue("nodes", 3));
 
 if (options["root"] is { } root)
@@ -25,7 +25,7 @@ if (options["membership"] is { } membership)
 }
 
 builder
-    .AddProject<Projects.WebService>("web-service")
+    .AddDotnetProject("web-service", "../samples/WebService")
     .WithHttpEndpoint()
     .WithReference(lattice)
     .WaitFor(lattice)
@@ -34,7 +34,7 @@ builder
     .WithEnvironment("OTEL_EXPORTER_OTLP_TIMEOUT", "1000");
 
 builder
-    .AddProject<Projects.Shop>("shop")
+    .AddDotnetProject("shop", "../samples/Shop")
     .WithHttpEndpoint()
     .WithEndpoint(name: "silo", env: "Orleans__Endpoints__SiloPort", isProxied: false)
     // Otherwise the silo would wait for that of an earlier start, if that was killed.
@@ -60,8 +60,8 @@ static void StoreMembershipInPostgres(IResourceBuilder<LatticeResource> lattice)
         .WithNodes(lattice.Resource.Nodes.Count, node => node.WithEnvironment("PGPASSWORD", server.PasswordParameter).WaitFor(database));
 }
 
-static string BuiltAssembly(IProjectMetadata project, string name)
+static string BuiltServer(string appHostFolder)
 {
     string configuration = Assembly.GetExecutingAssembly().GetCustomAttribute<AssemblyConfigurationAttribute>()!.Configuration;
-    return Path.Combine(Path.GetDirectoryName(project.ProjectPath)!, "bin", configuration, "net10.0", name);
+    return Path.GetFullPath($"../Lattice.Cli/bin/{configuration}/net11.0/lattice.dll", appHostFolder);
 }

@@ -3,7 +3,7 @@
 # Usage: notices.sh RUNTIME-IDENTIFIER >THIRD-PARTY-NOTICES.txt   (after 'dotnet publish Lattice.Cli -c Release -r RUNTIME-IDENTIFIER')
 set -euo pipefail
 cd "$(dirname "$0")/.."
-dependencies=Lattice.Cli/bin/Release/net10.0/${1:?Usage: notices.sh RUNTIME-IDENTIFIER}/lattice.deps.json
+dependencies=Lattice.Cli/bin/Release/net11.0/${1:?Usage: notices.sh RUNTIME-IDENTIFIER}/lattice.deps.json
 # On Windows, lines end with a carriage return, and paths have backslashes.
 cache=$(dotnet nuget locals global-packages --list | tr -d '\r' | tr '\134' / | sed -n 's/^global-packages: //p')
 packages=$(tr -d '\r' <"$dependencies" | sed -nE 's/^ *"path": "(.*)",$/\1/p; s/^ *"runtimepack\.(.*\/.*)": \{$/\1/p' |

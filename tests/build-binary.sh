@@ -56,6 +56,9 @@ build_release() {
     trap 'rm -rf "$work"' EXIT
     git clone --quiet --shared --no-checkout . "$work/source"
     git -C "$work/source" checkout --quiet --detach "$commit"
+    # The present SDK builds it. The server brings the runtime of its release, and the other programs use the installed one.
+    cp global.json "$work/source"
+    options+=(-p:RollForward=Major)
     rm -rf "$work/source/tests/Lattice.FormerClient"
     mkdir "$work/source/tests/Lattice.FormerClient"
     cp tests/Lattice.FormerClient/*.{cs,csproj} "$work/source/tests/Lattice.FormerClient"
@@ -89,7 +92,7 @@ case $kind in
     packages)
         folder=$PWD/artifacts/test-packages
         # They have the assemblies of the last build, which may be older than the sources.
-        other_inputs=$(for project in Lattice.*/; do cat "$project"obj/Release/net10.0/*.dll; done | cksum)
+        other_inputs=$(for project in Lattice.*/; do cat "$project"obj/Release/net11.0/*.dll; done | cksum)
         once pack
         echo "$folder"
         exit

@@ -22,7 +22,7 @@ internal sealed class RunningSilos(ILatticeClient client, TimeProvider time, Tex
             return;
         }
 
-        await notices.WriteLineAsync(
+        notices.WriteLine(
             $"lattice: Checking whether silos of '{name}' still run. That takes up to {SiloAnnouncement.TimeToLive.TotalSeconds} s."
         );
         long began = time.GetTimestamp();
@@ -56,7 +56,7 @@ internal sealed class RunningSilos(ILatticeClient client, TimeProvider time, Tex
         }
         catch (LatticeAccessException)
         {
-            await notices.WriteLineAsync("lattice: The token may not read all of the service, so running silos are not noticed.");
+            notices.WriteLine("lattice: The token may not read all of the service, so running silos are not noticed.");
             return [];
         }
     }

@@ -95,14 +95,14 @@ internal sealed class PrefixRestore(
             await target.FinishAsync();
             if (live > 0)
             {
-                await notices.WriteLineAsync($"lattice: {ApplicationRecords.LiveNotice}: {live}.");
+                notices.WriteLine($"lattice: {ApplicationRecords.LiveNotice}: {live}.");
             }
 
             return (written, deletions.Written);
         }
         catch (OperationCanceledException)
         {
-            await notices.WriteLineAsync("lattice: The records may be restored in part. Repeat the command to restore the rest.");
+            notices.WriteLine("lattice: The records may be restored in part. Repeat the command to restore the rest.");
             throw;
         }
         catch (LatticeException e) when (e is not LatticeAccessException)

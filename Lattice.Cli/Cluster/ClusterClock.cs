@@ -24,7 +24,7 @@ internal sealed class ClusterClock(TimeProvider local) : TimeProvider
         }
         catch (LatticeAccessException)
         {
-            await notices.WriteLineAsync(
+            notices.WriteLine(
                 "lattice: A token that can only read some keys cannot learn the nodes' time. So this machine's clock decides which records "
                     + string.Create(CultureInfo.InvariantCulture, $"have expired: {local.GetUtcNow():yyyy-MM-dd HH:mm:ss} UTC.")
             );

@@ -76,6 +76,6 @@ internal sealed class ClusterConnection : IAsyncDisposable
     {
         await Client.DrainAsync();
         Task closing = Task.Run(async () => await Client.DisposeAsync());
-        await ((Task)Task.WhenAny(closing, Task.Delay(CloseTimeout)));
+        await closing.WaitAsync(CloseTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

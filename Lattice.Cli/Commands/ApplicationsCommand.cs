@@ -92,7 +92,7 @@ internal sealed class ApplicationsCommand(Shell shell)
                 : ApplicationText.LinesOf(report).Select(columns => string.Join('\t', columns.Select(Escape)));
             foreach (string line in lines)
             {
-                await shell.Out.WriteLineAsync(line);
+                shell.Out.WriteLine(line);
             }
         }
 
@@ -108,7 +108,7 @@ internal sealed class ApplicationsCommand(Shell shell)
     {
         QueueStatus[] queues = await SurveyAsync(call, cancellation);
         long count = (await Task.WhenAll(queues.Select(status => handle(new DeadLetters(call.Client, status.Queue))))).Sum();
-        await shell.Out.WriteLineAsync(
+        shell.Out.WriteLine(
             call.Json
                 ? JsonSerializer.Serialize(new DeadLettersReport(count), CliJson.Lines.DeadLettersReport)
                 : $"{verb} {count} {(count == 1 ? "dead letter" : "dead letters")}"
@@ -128,7 +128,7 @@ internal sealed class ApplicationsCommand(Shell shell)
 
         Confirm(call, $"This deletes the events that are kept for '{Escape(name)}'. If the class returns, it gets only later events.");
         await RecordsOf(call).UpdateAsync(layout => layout.With(provider, layout.Streams[provider].Forget(name)), cancellation);
-        await shell.Out.WriteLineAsync($"forgot {Escape(name)}");
+        shell.Out.WriteLine($"forgot {Escape(name)}");
         return ExitCodes.Success;
     }
 

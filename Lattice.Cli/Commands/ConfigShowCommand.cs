@@ -30,7 +30,7 @@ internal static class ConfigShowCommand
                     return ExitCodes.Negative;
                 }
 
-                await shell.Out.WriteLineAsync(SettingsPrinter.Print(settings).TrimEnd());
+                shell.Out.WriteLine(SettingsPrinter.Print(settings).TrimEnd());
                 return ExitCodes.Success;
             }
         );

@@ -43,10 +43,10 @@ internal static class ConfigValidateCommand
                 ];
                 foreach (string warning in warnings)
                 {
-                    await shell.Error.WriteLineAsync($"{path}: warning: {warning}");
+                    shell.Error.WriteLine($"{path}: warning: {warning}");
                 }
 
-                await shell.Out.WriteLineAsync($"{path}: valid");
+                shell.Out.WriteLine($"{path}: valid");
                 return ExitCodes.Success;
             }
         );

@@ -20,7 +20,7 @@ internal static class CountCommand
             {
                 byte[] wanted = call.Key(call.Parsed.GetValue(prefix) ?? "");
                 long records = await CountAsync(call.Client, wanted, cancellation);
-                await call.Shell.Out.WriteLineAsync(
+                call.Shell.Out.WriteLine(
                     call.Json
                         ? JsonSerializer.Serialize(PrefixReport.Of(wanted, records), CliJson.Lines.PrefixReport)
                         : records.ToString(CultureInfo.InvariantCulture)

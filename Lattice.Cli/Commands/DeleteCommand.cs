@@ -35,11 +35,11 @@ internal static class DeleteCommand
                 }
                 else if (deleted)
                 {
-                    await call.Shell.Out.WriteLineAsync("deleted");
+                    call.Shell.Out.WriteLine("deleted");
                 }
                 else
                 {
-                    await call.Shell.Error.WriteLineAsync($"lattice: There is no record '{ByteText.Escape(target)}'; nothing was deleted.");
+                    call.Shell.Error.WriteLine($"lattice: There is no record '{ByteText.Escape(target)}'; nothing was deleted.");
                 }
 
                 return deleted ? ExitCodes.Success : ExitCodes.Negative;

@@ -47,9 +47,7 @@ internal static class EtcdCommand
                 SnapshotImport snapshot = Read(path);
                 if (!snapshot.HasChecksum)
                 {
-                    await shell.Error.WriteLineAsync(
-                        $"lattice: {path} has no checksum. A copy of etcd's database may lack the writes in its log."
-                    );
+                    shell.Error.WriteLine($"lattice: {path} has no checksum. A copy of etcd's database may lack the writes in its log.");
                 }
 
                 if (await ActivatesUsersAsync(connection.Administration, snapshot.Summary, cancellation))
@@ -58,7 +56,7 @@ internal static class EtcdCommand
                 }
 
                 EtcdImportOutput done = await ImportAsync(shell, connection.Administration, snapshot, cancellation);
-                await shell.Out.WriteLineAsync(
+                shell.Out.WriteLine(
                     parsed.GetValue(options.Json) ? JsonSerializer.Serialize(done, CliJson.Indented.EtcdImportOutput) : Describe(done)
                 );
                 return ExitCodes.Success;
@@ -110,7 +108,7 @@ internal static class EtcdCommand
         for (int attempt = 1; !await SendAsync(shell, cluster, snapshot.Messages(id, PieceBytes), cancellation); attempt++)
         {
             const string Interrupted = "A change of the leader or another import has interrupted this one.";
-            await shell.Error.WriteLineAsync(
+            shell.Error.WriteLine(
                 attempt < MaxAttempts
                     ? $"lattice: {Interrupted} It begins again."
                     : throw new CommandFailedException(

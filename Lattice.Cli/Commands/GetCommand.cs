@@ -34,7 +34,7 @@ internal static class GetCommand
 
                 if (record is null)
                 {
-                    await call.Shell.Error.WriteLineAsync($"lattice: There is no record '{ByteText.Escape(wanted)}'.");
+                    call.Shell.Error.WriteLine($"lattice: There is no record '{ByteText.Escape(wanted)}'.");
                     return ExitCodes.Negative;
                 }
 

@@ -133,13 +133,17 @@ internal static class GrainsCommand
                 }
 
                 RecordReport value = new RecordReport().WithValue(state.Bytes.Span);
-                await (
-                    call.Json
-                        ? call.Shell.Out.WriteLineAsync(
-                            Json(Describe(state.Group, id, state.Record) with { Value = value.Value, ValueBase64 = value.ValueBase64 })
-                        )
-                        : call.PrintAsync(state.Bytes, cancellation)
-                );
+                if (call.Json)
+                {
+                    call.Shell.Out.WriteLine(
+                        Json(Describe(state.Group, id, state.Record) with { Value = value.Value, ValueBase64 = value.ValueBase64 })
+                    );
+                }
+                else
+                {
+                    await call.PrintAsync(state.Bytes, cancellation);
+                }
+
                 return ExitCodes.Success;
             },
             DataOptions.Json

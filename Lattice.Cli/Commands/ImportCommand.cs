@@ -124,12 +124,12 @@ internal static class ImportCommand
 
         if (run.Reserved > 0)
         {
-            await shell.Error.WriteLineAsync($"lattice: {run.Reserved} {ReservedNotice}");
+            shell.Error.WriteLine($"lattice: {run.Reserved} {ReservedNotice}");
         }
 
         if (run.Live > 0)
         {
-            await shell.Error.WriteLineAsync($"lattice: {ApplicationRecords.LiveNotice}: {run.Live}.");
+            shell.Error.WriteLine($"lattice: {ApplicationRecords.LiveNotice}: {run.Live}.");
         }
 
         long conflicts = abandoned?.Conflicts ?? 0;

@@ -55,7 +55,7 @@ internal static class LockCommand
                 using CommandGuard? guard = CommandGuard.TryStart(start, () => held.TimeLeft);
                 if (guard is null)
                 {
-                    await shell.Error.WriteLineAsync(
+                    shell.Error.WriteLine(
                         "lattice: Without /bin/sh, the command continues without the lock if lattice is killed or suspended."
                     );
                 }

@@ -36,17 +36,17 @@ internal static class PrefixDeletion
         long removed = await RemoveAsync(call.Client, prefix, which, cancellation);
         if (call.Json)
         {
-            await call.Shell.Out.WriteLineAsync(JsonSerializer.Serialize(PrefixReport.Of(prefix, removed), CliJson.Lines.PrefixReport));
+            call.Shell.Out.WriteLine(JsonSerializer.Serialize(PrefixReport.Of(prefix, removed), CliJson.Lines.PrefixReport));
         }
         else if (removed > 0)
         {
-            await call.Shell.Out.WriteLineAsync(
+            call.Shell.Out.WriteLine(
                 string.Create(CultureInfo.InvariantCulture, $"deleted {removed} {(removed == 1 ? "record" : "records")}")
             );
         }
         else
         {
-            await call.Shell.Error.WriteLineAsync($"lattice: There are no records{which}; nothing was deleted.");
+            call.Shell.Error.WriteLine($"lattice: There are no records{which}; nothing was deleted.");
         }
 
         return removed > 0 ? ExitCodes.Success : ExitCodes.Negative;

@@ -42,11 +42,15 @@ internal static class PutCommand
                     ? Operation.PutWithLease(target, bytes, id)
                     : Operation.Put(target, bytes, call.Parsed.GetValue(ttl));
                 ulong revision = (await call.Client.ExecuteAsync(new([], [put]), cancellation)).Revision;
-                await (
-                    call.Json
-                        ? call.PrintAsync(RecordReport.Of(target) with { Revision = revision })
-                        : call.Shell.Out.WriteLineAsync(string.Create(CultureInfo.InvariantCulture, $"revision {revision}"))
-                );
+                if (call.Json)
+                {
+                    await call.PrintAsync(RecordReport.Of(target) with { Revision = revision });
+                }
+                else
+                {
+                    call.Shell.Out.WriteLine(string.Create(CultureInfo.InvariantCulture, $"revision {revision}"));
+                }
+
                 return ExitCodes.Success;
             }
         );

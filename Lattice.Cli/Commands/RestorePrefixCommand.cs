@@ -75,7 +75,7 @@ internal static class RestorePrefixCommand
                 using OpenArchive source = archive.Open(shell, call.Parsed, settings: null, scratch: null, cancellation);
                 using RestoredState state = await source.RestoreAsync(call.Parsed.GetValue(archive.At)!.Value);
                 var replay = ReplayReport.Of(state);
-                await shell.Error.WriteLineAsync(replay.Describe());
+                shell.Error.WriteLine(replay.Describe());
                 var restorable = new RestorableSource(() => state.Records(wanted));
                 return await run.RestoreAsync(restorable, replay.Cluster, replay.Reached, replay, cancellation);
             }
@@ -147,7 +147,7 @@ internal static class RestorePrefixCommand
             long leased = Grain is null ? restorable.Leased : 0;
             if (leased > 0)
             {
-                await Call.Shell.Error.WriteLineAsync($"lattice: {ImportReport.LeasedNotice}: {leased}.");
+                Call.Shell.Error.WriteLine($"lattice: {ImportReport.LeasedNotice}: {leased}.");
             }
 
             bool hasRecords = deletes || written > 0 || difference is not (null or { Missing: 0, Changed: 0, Unchanged: 0 });
@@ -160,15 +160,15 @@ internal static class RestorePrefixCommand
             };
             if (Call.Json)
             {
-                await Call.Shell.Out.WriteLineAsync(JsonSerializer.Serialize(report, CliJson.Lines.PrefixReport));
+                Call.Shell.Out.WriteLine(JsonSerializer.Serialize(report, CliJson.Lines.PrefixReport));
             }
             else if (hasRecords)
             {
-                await Call.Shell.Out.WriteLineAsync(Describe(report));
+                Call.Shell.Out.WriteLine(Describe(report));
             }
             else
             {
-                await Call.Shell.Error.WriteLineAsync(
+                Call.Shell.Error.WriteLine(
                     $"lattice: The {source} has no records {Selection}{(replay is null ? "" : " at that moment")}; nothing was changed. "
                         + "Expired and leased records do not count."
                 );

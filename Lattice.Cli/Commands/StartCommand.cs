@@ -34,7 +34,7 @@ internal static class StartCommand
         SettingsResult loaded = SettingsFile.Load(config, node, shell.Paths);
         if (loaded.Settings is not { } settings)
         {
-            await shell.Error.WriteLineAsync(
+            shell.Error.WriteLine(
                 $"lattice: ERROR: The configuration '{config}' has mistakes, so node {node} was not started. Correct them:"
             );
             await ConfigValidateCommand.PrintAsync(shell.Error, loaded.Errors);

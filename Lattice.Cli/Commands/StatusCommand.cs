@@ -76,7 +76,7 @@ internal static class StatusCommand
                 Write(shell, view, only, parsed.GetValue(verbose), parsed.GetValue(json));
                 if (view.Nodes.All(n => !n.Status.Reachable))
                 {
-                    await shell.Error.WriteLineAsync($"lattice: {ClusterConnection.DescribeFailure(location)}");
+                    shell.Error.WriteLine($"lattice: {ClusterConnection.DescribeFailure(location)}");
                 }
 
                 return view.Health switch

@@ -68,7 +68,7 @@ internal static class StopCommand
         if (door == PortState.Closed)
         {
             await RequireNoStandbyAsync(location, node, cancellation);
-            await shell.Out.WriteLineAsync($"Node {node} is not running.");
+            shell.Out.WriteLine($"Node {node} is not running.");
             return ExitCodes.Success;
         }
 
@@ -85,7 +85,7 @@ internal static class StopCommand
 
         if (door == PortState.Unreachable)
         {
-            await shell.Out.WriteLineAsync(
+            shell.Out.WriteLine(
                 $"Node {node} is stopping. Its address is unreachable from this machine, so this command cannot wait for it."
             );
             return ExitCodes.Success;
@@ -103,7 +103,7 @@ internal static class StopCommand
             }
         }
 
-        await shell.Out.WriteLineAsync($"Node {node} has stopped.");
+        shell.Out.WriteLine($"Node {node} has stopped.");
         return ExitCodes.Success;
     }
 

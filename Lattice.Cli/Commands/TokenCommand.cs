@@ -87,7 +87,7 @@ internal static class TokenCommand
                 }
 
                 string where = reply is null ? $"in {target.File.Path}. {CopyAdvice(target)}" : DescribeReach(reply);
-                await shell.Out.WriteLineAsync($"The token '{change.Name}' is changed {where}");
+                shell.Out.WriteLine($"The token '{change.Name}' is changed {where}");
                 IEnumerable<TokenRecord> tokens = reply?.Tokens.Select(listed => listed.Token) ?? target.File.Read();
                 await WarnAsync(shell, change, tokens.LastOrDefault(token => token.Name == change.Name));
                 return ExitCodes.Success;
@@ -145,7 +145,7 @@ internal static class TokenCommand
                     ? target.File.Rotate(rotation, now)
                     : [.. reply.Tokens.Select(listed => listed.Token)];
                 await PrintSecretAsync(shell, token, target, reply);
-                await shell.Error.WriteLineAsync(DescribeEnds(successor: entries[0], former: entries.Skip(1)));
+                shell.Error.WriteLine(DescribeEnds(successor: entries[0], former: entries.Skip(1)));
                 if (reply is not null)
                 {
                     await AdministratorSecrets.UpdateFileAsync(shell, target.LocalFile, rotation.Name, file =>
@@ -179,13 +179,13 @@ internal static class TokenCommand
                 );
                 if (reply is null && target.FileReason.Length > 0)
                 {
-                    await shell.Error.WriteLineAsync($"{target.FileReason} These are the tokens in {target.File.Path}.");
+                    shell.Error.WriteLine($"{target.FileReason} These are the tokens in {target.File.Path}.");
                 }
 
                 DateTimeOffset now = DateTimeOffset.UtcNow;
                 if (parsed.GetValue(json))
                 {
-                    await shell.Out.WriteLineAsync(JsonSerializer.Serialize(TokensOutput.Of(tokens, now), CliJson.Indented.TokensOutput));
+                    shell.Out.WriteLine(JsonSerializer.Serialize(TokensOutput.Of(tokens, now), CliJson.Indented.TokensOutput));
                     return ExitCodes.Success;
                 }
 
@@ -205,7 +205,7 @@ internal static class TokenCommand
                         (token with { Role = LatticeRole.None }).DescribeOptions(),
                         only,
                     ];
-                    await shell.Out.WriteLineAsync(string.Join("  ", parts.Where(p => p.Length > 0)));
+                    shell.Out.WriteLine(string.Join("  ", parts.Where(p => p.Length > 0)));
                 }
 
                 return ExitCodes.Success;
@@ -235,7 +235,7 @@ internal static class TokenCommand
                     cancellation
                 );
                 bool was = reply is null ? RevokeInFile(target, revoked) : reply.Outcome == TokenOutcome.Done;
-                await shell.Out.WriteLineAsync(
+                shell.Out.WriteLine(
                     !was ? $"The token '{revoked}' is already revoked."
                     : reply is null
                         ? $"The token '{revoked}' is revoked in {target.File.Path}. "

@@ -38,11 +38,15 @@ internal static class TxnCommand
             {
                 Transaction transaction = await ReadAsync(shell, call.Parsed.GetRequiredValue(file), cancellation);
                 TransactionOutcome outcome = await transaction.RunAsync(call.Client, cancellation);
-                await (
-                    call.Json
-                        ? shell.Out.WriteLineAsync(JsonSerializer.Serialize(TransactionReport.Of(outcome), CliJson.Lines.TransactionReport))
-                        : PrintAsync(shell, outcome)
-                );
+                if (call.Json)
+                {
+                    shell.Out.WriteLine(JsonSerializer.Serialize(TransactionReport.Of(outcome), CliJson.Lines.TransactionReport));
+                }
+                else
+                {
+                    await PrintAsync(shell, outcome);
+                }
+
                 return outcome.Succeeded ? ExitCodes.Success : ExitCodes.Negative;
             }
         );

@@ -25,7 +25,7 @@ internal static class UsageCommand
                 TokenUsageReport report = await connection.Administration.UsageAsync(cancellation);
                 if (parsed.GetValue(options.Json))
                 {
-                    await shell.Out.WriteLineAsync(JsonSerializer.Serialize(report, CliJson.Indented.TokenUsageReport));
+                    shell.Out.WriteLine(JsonSerializer.Serialize(report, CliJson.Indented.TokenUsageReport));
                 }
                 else if (report.Applications.Count > 0)
                 {
@@ -33,14 +33,12 @@ internal static class UsageCommand
                 }
                 else
                 {
-                    await shell.Error.WriteLineAsync(
-                        "Usage is counted for each token, and this cluster uses none ([security] tokens_file)."
-                    );
+                    shell.Error.WriteLine("Usage is counted for each token, and this cluster uses none ([security] tokens_file).");
                 }
 
                 if (!report.IsComplete)
                 {
-                    await shell.Error.WriteLineAsync("lattice: A node did not answer or is still counting, so the figures may be too low.");
+                    shell.Error.WriteLine("lattice: A node did not answer or is still counting, so the figures may be too low.");
                 }
 
                 return ExitCodes.Success;

@@ -46,7 +46,7 @@ internal static class WatchCommand
                     bool isProgress = change.Kind == ChangeKind.Progress;
                     if ((!isProgress || isInSnapshot || call.Parsed.GetValue(progress)) && left-- > 0)
                     {
-                        await shell.Out.WriteLineAsync(call.Json ? JsonOf(change) : TextOf(change));
+                        shell.Out.WriteLine(call.Json ? JsonOf(change) : TextOf(change));
                     }
 
                     isInSnapshot &= !isProgress;

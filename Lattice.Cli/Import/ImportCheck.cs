@@ -52,7 +52,7 @@ internal static class ImportCheck
                 {
                     mistakes++;
                     firstMistake ??= e.Line;
-                    await shell.Error.WriteLineAsync(e.In(file));
+                    shell.Error.WriteLine(e.In(file));
                 }
             }
         }

@@ -16,7 +16,7 @@ internal static class OperationHistoryQuery
             async (parsed, cancellation) =>
             {
                 OperationHistory history = await AskAsync(shell, options, parsed, cancellation);
-                await shell.Out.WriteAsync(parsed.GetValue(options.Json) ? json(history) + Environment.NewLine : text(history));
+                shell.Out.Write(parsed.GetValue(options.Json) ? json(history) + Environment.NewLine : text(history));
             }
         );
         return options.On(command);
@@ -37,7 +37,7 @@ internal static class OperationHistoryQuery
             OperationHistory history = await connection.Administration.OperationsAsync(cancellation);
             if (history.JournalFailure is { } failure)
             {
-                await shell.Error.WriteLineAsync(
+                shell.Error.WriteLine(
                     $"lattice: The history of operations is unavailable. This list has only those in one node's memory: {failure}"
                 );
             }

@@ -55,9 +55,7 @@ internal sealed class OperationRunner
         );
         if (report.Facts.TryGetValue("corrected", out string? corrected))
         {
-            await _shell.Error.WriteLineAsync(
-                $"lattice: Replaces '{corrected}', which was running. This command continues from its state."
-            );
+            _shell.Error.WriteLine($"lattice: Replaces '{corrected}', which was running. This command continues from its state.");
         }
 
         report = await WatchAsync(connection.Administration, report, cancellation);
@@ -103,7 +101,7 @@ internal sealed class OperationRunner
             "It may be cancelled: repeat the command to find out."
         );
         report = await WatchAsync(connection.Administration, report!, cancellation);
-        await _shell.Out.WriteLineAsync(
+        _shell.Out.WriteLine(
             _json
                 ? JsonSerializer.Serialize(OperationOutput.Of(report), CliJson.Lines.OperationOutput)
                 : $"'{report.Request.Title}': {report.Failure}"
@@ -157,7 +155,7 @@ internal sealed class OperationRunner
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
-            await _shell.Error.WriteLineAsync(
+            _shell.Error.WriteLine(
                 $"lattice: '{report.Request.Title}' continues in the cluster. 'lattice admin operations' shows its "
                     + $"progress, 'lattice admin cancel {ShortId(report)}' cancels it."
             );

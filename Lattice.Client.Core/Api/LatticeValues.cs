@@ -48,7 +48,7 @@ public sealed class LatticeValues<T>(
     /// <summary>Stores JSON with the default options, by reflection.</summary>
     [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
     public LatticeValues(ILatticeClient client, string prefix)
-        : this(client, prefix, (JsonTypeInfo<T>)JsonSerializerOptions.Default.GetTypeInfo(typeof(T))) { }
+        : this(client, prefix, JsonSerializerOptions.Default.GetTypeInfo<T>()) { }
 
     /// <summary>Stores JSON with a given serializer, usually from a source-generated context.</summary>
     public LatticeValues(ILatticeClient client, string prefix, JsonTypeInfo<T> json)

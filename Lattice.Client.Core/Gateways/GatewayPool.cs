@@ -198,12 +198,17 @@ internal sealed class GatewayPool : IGatewayPool
             if (_greetings is null && Array.Exists(_gateways, gateway => gateway.HasArchive))
             {
                 ConnectToAll();
-                _greetings = Task.WhenAny(Task.WhenAll(_gateways.Select(gateway => gateway.FirstAttempt)), Task.Delay(OtherSitePatience));
+                _greetings = AwaitFirstAttemptsAsync();
             }
 
             return _greetings ?? Task.CompletedTask;
         }
     }
+
+    private async Task AwaitFirstAttemptsAsync() =>
+        await Task.WhenAll(_gateways.Select(gateway => gateway.FirstAttempt))
+            .WaitAsync(OtherSitePatience)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private Rank RankOf(NodeGateway gateway, int preferred, IGateway? not) =>
         gateway switch

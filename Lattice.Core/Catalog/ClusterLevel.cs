@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace Lattice.Core.Catalog;
 
@@ -15,6 +16,7 @@ public sealed record ClusterLevel
     internal static ClusterLevel Unset { get; } = new();
 
     /// <summary>Format version of the record.</summary>
+    [JsonRequired]
     public int Version { get; init; } = 1;
 
     /// <summary>The level; 0: not set yet, which means the first level.</summary>

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace Lattice.Core.Catalog;
 
@@ -14,6 +15,7 @@ public sealed record LeaderPreference
     internal static LeaderPreference None { get; } = new();
 
     /// <summary>Format version of the record.</summary>
+    [JsonRequired]
     public int Version { get; init; } = 1;
 
     /// <summary>The node; 0: none.</summary>

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace Lattice.Core.Catalog;
 
@@ -15,6 +16,7 @@ public sealed record NodeRegistry
     internal static NodeRegistry Empty { get; } = new();
 
     /// <summary>Format version of the record.</summary>
+    [JsonRequired]
     public int Version { get; init; } = 1;
 
     /// <summary>Address of each node for the other nodes, host:port, by node id.</summary>

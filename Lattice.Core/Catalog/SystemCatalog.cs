@@ -69,6 +69,7 @@ public sealed record SystemCatalog
     public static SystemCatalog Empty { get; } = new();
 
     /// <summary>Format version of the record.</summary>
+    [JsonRequired]
     public int Version { get; init; } = 1;
 
     public string Name { get; init; } = "";
@@ -289,16 +290,6 @@ public sealed record SystemCatalog
     public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, CatalogJson.Default.SystemCatalog);
 
     /// <exception cref="CatalogFormatException">The record has a newer format, or is damaged.</exception>
-    public static SystemCatalog Decode(ReadOnlySpan<byte> value)
-    {
-        SystemCatalog catalog = SystemRecord.Decode(Key, value, CatalogJson.Default.SystemCatalog, static c => c.Version);
-
-        // Earlier versions did not write these fields.
-        return catalog with
-        {
-            Moved = catalog.Moved.IsDefault ? [] : catalog.Moved,
-            Moves = catalog.Moves.IsDefault ? [] : catalog.Moves,
-            Former = catalog.Former.IsDefault ? [] : catalog.Former,
-        };
-    }
+    public static SystemCatalog Decode(ReadOnlySpan<byte> value) =>
+        SystemRecord.Decode(Key, value, CatalogJson.Default.SystemCatalog, static c => c.Version);
 }

@@ -23,6 +23,7 @@ public sealed record History(ulong Id, Branch[] Branches, ulong[] Replaced)
     // Half of the largest record.
     private const int MostBytes = 512 << 10;
 
+    [JsonRequired]
     public int Version { get; init; } = 1;
 
     /// <summary>The histories that must not be served once this one is known.</summary>

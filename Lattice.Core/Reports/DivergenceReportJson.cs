@@ -17,14 +17,12 @@ public static class DivergenceReportJson
     internal static JsonSerializerOptions Options { get; } = CreateOptions();
 
     /// <summary>Serializes a report or a part of it, indented.</summary>
-    public static string Write<T>(T part) => JsonSerializer.Serialize(part, TypeInfo<T>());
+    public static string Write<T>(T part) => JsonSerializer.Serialize(part, Options.GetTypeInfo<T>());
 
     /// <summary>Parses a report or a part of it.</summary>
     /// <exception cref="JsonException">The text is not JSON, or not this part of a report.</exception>
     public static T Read<T>(string json) =>
-        JsonSerializer.Deserialize(json, TypeInfo<T>()) ?? throw new JsonException("The document is null.");
-
-    private static JsonTypeInfo<T> TypeInfo<T>() => (JsonTypeInfo<T>)Options.GetTypeInfo(typeof(T));
+        JsonSerializer.Deserialize(json, Options.GetTypeInfo<T>()) ?? throw new JsonException("The document is null.");
 
     private static JsonSerializerOptions CreateOptions()
     {

@@ -20,6 +20,7 @@ internal sealed record SiloRecord
     public static SiloRecord Empty { get; } = new();
 
     /// <summary>Version of the record's format.</summary>
+    [JsonRequired]
     public int Format { get; init; } = 1;
 
     /// <summary>Version of the table. Every change increments it.</summary>

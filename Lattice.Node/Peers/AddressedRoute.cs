@@ -23,7 +23,7 @@ public sealed class AddressedRoute(Func<Task<FrameConnection?>> connect) : IPeer
 
     private async ValueTask ConnectAndSendAsync(ReadOnlyMemory<byte> frame)
     {
-        await Task.WhenAny(_link.ConnectAsync(), Task.Delay(Timeout)).ConfigureAwait(false);
+        await _link.ConnectAsync().WaitAsync(Timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         FrameConnection open = _link.Open ?? throw new IOException("The peer is unreachable.");
         await open.SendAsync(frame).ConfigureAwait(false);
     }

@@ -45,7 +45,7 @@ internal sealed class HaltedNodeAnalysis(NodeSettings settings, TextWriter outpu
             Environment.GetEnvironmentVariable
         );
         report = report with { Analysis = await analyst.AnalyzeAsync(report, cancellation).ConfigureAwait(false) };
-        await output.WriteAsync(DivergenceReportText.FormatModelAnalysis(report.Analysis)).ConfigureAwait(false);
+        output.Write(DivergenceReportText.FormatModelAnalysis(report.Analysis));
         Save(report, needsLock);
     }
 

@@ -32,7 +32,8 @@ internal sealed class CachedQuery<T>(Func<Task<T?>> look, TimeSpan fresh, TimePr
             looking = _inFlight ??= LookAsync();
         }
 
-        if (await Task.WhenAny(looking, Task.Delay(timeout, time)).ConfigureAwait(false) == looking)
+        await ((Task)looking).WaitAsync(timeout, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (looking.IsCompleted)
         {
             return await looking.ConfigureAwait(false);
         }

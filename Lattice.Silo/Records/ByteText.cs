@@ -35,7 +35,7 @@ public static class ByteText
             bool valid = Rune.DecodeFromUtf8(bytes, out Rune rune, out int used) == System.Buffers.OperationStatus.Done;
             if (valid && !Rune.IsControl(rune) && rune.Value != '\\')
             {
-                text.Append(rune.ToString());
+                text.Append(rune);
             }
             else
             {

@@ -98,9 +98,7 @@ public static class LatticeServer
         {
             if (process.Restarts.Pause > TimeSpan.Zero)
             {
-                await errors
-                    .WriteLineAsync($"lattice: Node {settings.Node} restarts in {process.Restarts.Pause.TotalSeconds:0} s.")
-                    .ConfigureAwait(false);
+                errors.WriteLine($"lattice: Node {settings.Node} restarts in {process.Restarts.Pause.TotalSeconds:0} s.");
                 await Task.Delay(process.Restarts.Pause, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
 
@@ -156,12 +154,12 @@ public static class LatticeServer
                 process.Restarts.RetryRebuild();
             }
 
-            await errors.WriteLineAsync($"lattice: ERROR: {AccessMessages.Elsewhere(e.Message)}").ConfigureAwait(false);
+            errors.WriteLine($"lattice: ERROR: {AccessMessages.Elsewhere(e.Message)}");
             return Diverged;
         }
         catch (Exception e) when (NodeFailure.Explain(settings, e) is { } reason)
         {
-            await errors.WriteLineAsync($"lattice: ERROR: {AccessMessages.Elsewhere(reason)}").ConfigureAwait(false);
+            errors.WriteLine($"lattice: ERROR: {AccessMessages.Elsewhere(reason)}");
             return NodeFailure.IsDataFailure(e) ? UnusableData : CannotStart;
         }
     }
@@ -206,12 +204,10 @@ public static class LatticeServer
             }
             catch (Exception e) when (lifetime.ApplicationStarted.IsCancellationRequested && NodeFailure.Explain(settings, e) is { } reason)
             {
-                await errors
-                    .WriteLineAsync(
-                        $"lattice: The node did not stop gracefully. {AccessMessages.Elsewhere(reason)} Correct the cause, "
-                            + "then start the node again. All acknowledged writes are in its log."
-                    )
-                    .ConfigureAwait(false);
+                errors.WriteLine(
+                    $"lattice: The node did not stop gracefully. {AccessMessages.Elsewhere(reason)} Correct the cause, "
+                        + "then start the node again. All acknowledged writes are in its log."
+                );
                 fatal.TrySet(e);
                 process.Restarts.GiveUp();
             }
@@ -220,7 +216,7 @@ public static class LatticeServer
         if (fatal.Reason is (NodeStartException or AbandonedHistoryException) and var cannotRun && !process.Restarts.IsPlanned)
         {
             // The log has it too, but before the errors of an interrupted start.
-            await errors.WriteLineAsync($"lattice: ERROR: {cannotRun.Message}").ConfigureAwait(false);
+            errors.WriteLine($"lattice: ERROR: {cannotRun.Message}");
         }
 
         return fatal.ExitCode;

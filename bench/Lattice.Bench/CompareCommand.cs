@@ -93,7 +93,7 @@ internal static class CompareCommand
                         LatticeSetup own = name == LatticePeer.OtherName ? otherSetup : setup;
                         started.Add(StoreClients.Create(name, Path.Combine(folder.Path, name), own));
                         await started[^1].StartAsync(cancellation).ConfigureAwait(false);
-                        await Console.Error.WriteLineAsync($"{name}: {started[^1].Description}");
+                        Console.Error.WriteLine($"{name}: {started[^1].Description}");
                     }
 
                     RunReport report = await Comparison

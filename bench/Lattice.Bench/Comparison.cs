@@ -68,15 +68,13 @@ internal static class Comparison
                         RoundResult result = await MeasureAsync(peer, stores[peer.Name], work, time, cancellation);
                         cancellation.ThrowIfCancellationRequested();
                         results.Add(result);
-                        await output
-                            .WriteLineAsync(
-                                string.Create(
-                                    CultureInfo.InvariantCulture,
-                                    $"  {work.Name, -16} {peer.Name, -20} round {round}: {result.OperationsPerSecond, 9:0} /s "
-                                        + $"  p50 {result.P50, 7:0} us   p99 {result.P99, 7:0} us   errors {result.Errors}"
-                                )
+                        output.WriteLine(
+                            string.Create(
+                                CultureInfo.InvariantCulture,
+                                $"  {work.Name, -16} {peer.Name, -20} round {round}: {result.OperationsPerSecond, 9:0} /s "
+                                    + $"  p50 {result.P50, 7:0} us   p99 {result.P99, 7:0} us   errors {result.Errors}"
                             )
-                            .ConfigureAwait(false);
+                        );
                     }
                 }
             }
@@ -92,9 +90,7 @@ internal static class Comparison
                             .RunAsync(peer, stores[peer.Name], fault, cancellation)
                             .ConfigureAwait(false);
                         losses.Add(loss);
-                        await output
-                            .WriteLineAsync($"  {fault} leader {peer.Name, -18} round {round}: {loss.WithoutWritesMs:0} ms without writes")
-                            .ConfigureAwait(false);
+                        output.WriteLine($"  {fault} leader {peer.Name, -18} round {round}: {loss.WithoutWritesMs:0} ms without writes");
                     }
                 }
             }

@@ -64,12 +64,10 @@ internal static class MemoryCommand
         IStoreClient store = await StoreClients.ConnectAsync(peer.Name, peer.Address, cancellation).ConfigureAwait(false);
         await using var closing = store.ConfigureAwait(false);
         var seen = new List<long[]>();
-        await Console
-            .Out.WriteLineAsync(
-                $"| minute | operations/s | {string.Join(" | ", Enumerable.Range(1, nodes).Select(node => $"node {node}, MiB"))} "
-                    + $"|\n| ---: | ---: |{string.Concat(Enumerable.Repeat(" ---: |", nodes))}"
-            )
-            .ConfigureAwait(false);
+        Console.Out.WriteLine(
+            $"| minute | operations/s | {string.Join(" | ", Enumerable.Range(1, nodes).Select(node => $"node {node}, MiB"))} "
+                + $"|\n| ---: | ---: |{string.Concat(Enumerable.Repeat(" ---: |", nodes))}"
+        );
         for (int minute = 1; minute <= minutes; minute++)
         {
             var time = new RoundTime(TimeSpan.FromMinutes(1), TimeSpan.Zero);
@@ -80,28 +78,24 @@ internal static class MemoryCommand
                 time.Measured
             );
             seen.Add([.. Enumerable.Range(1, nodes).Select(node => peer.ResidentBytes(node) >> 20)]);
-            await Console
-                .Out.WriteLineAsync(
-                    string.Create(
-                        CultureInfo.InvariantCulture,
-                        $"| {minute} | {round.OperationsPerSecond:N0} | {string.Join(" | ", seen[^1])} |"
-                    )
+            Console.Out.WriteLine(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"| {minute} | {round.OperationsPerSecond:N0} | {string.Join(" | ", seen[^1])} |"
                 )
-                .ConfigureAwait(false);
+            );
         }
 
         int third = seen.Count / 3;
         double growth = Enumerable
             .Range(0, nodes)
             .Max(node => seen.TakeLast(third).Average(m => m[node]) / seen.SkipLast(third).TakeLast(third).Average(m => m[node]));
-        await Console
-            .Out.WriteLineAsync(
-                string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"Memory growth from the middle to the last third, highest of all nodes: {growth:0.00} (at most {MaxGrowth:0.0})."
-                )
+        Console.Out.WriteLine(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"Memory growth from the middle to the last third, highest of all nodes: {growth:0.00} (at most {MaxGrowth:0.0})."
             )
-            .ConfigureAwait(false);
+        );
         return growth <= MaxGrowth;
     }
 }

@@ -72,7 +72,7 @@ internal static class RecipesCommand
         var results = new List<RoundResult>();
         for (int round = 0; round <= rounds; round++)
         {
-            await Console.Error.WriteLineAsync(round == 0 ? "warm-up" : $"round {round} of {rounds}");
+            Console.Error.WriteLine(round == 0 ? "warm-up" : $"round {round} of {rounds}");
             foreach (Recipe recipe in All)
             {
                 foreach ((IPeer peer, IRecipes store) in peers)

@@ -29,14 +29,14 @@ internal static partial class ReportCommand
                 ];
                 if (measurements.Length == 0)
                 {
-                    await Console.Error.WriteLineAsync($"{file} has no such command.");
+                    Console.Error.WriteLine($"{file} has no such command.");
                     return 1;
                 }
 
                 var failed = new List<string>();
                 foreach (string arguments in measurements)
                 {
-                    await Console.Error.WriteLineAsync($"== {DateTime.Now:T} bench {arguments}");
+                    Console.Error.WriteLine($"== {DateTime.Now:T} bench {arguments}");
                     (string table, int exitCode) = await RunAsync(arguments, parsed.GetValue(binary)!, cancellation);
 
                     // A missed limit has a table too. It replaces the former one, so that the page keeps no better figures.

@@ -74,15 +74,13 @@ internal static class ScaleCommand
                             .ConfigureAwait(false)
                     );
 
-                    await Console
-                        .Error.WriteLineAsync(
-                            string.Create(
-                                CultureInfo.InvariantCulture,
-                                $"  {value:N0} {growth.Unit}: {points[^1].WritesPerSecond:0} writes/s, "
-                                    + $"{points[^1].ReadsPerSecond:0} reads/s"
-                            )
+                    Console.Error.WriteLine(
+                        string.Create(
+                            CultureInfo.InvariantCulture,
+                            $"  {value:N0} {growth.Unit}: {points[^1].WritesPerSecond:0} writes/s, "
+                                + $"{points[^1].ReadsPerSecond:0} reads/s"
                         )
-                        .ConfigureAwait(false);
+                    );
                 }
 
                 var report = new GrowthReport(growth, time, points);

@@ -11,7 +11,7 @@ host=$!
 trap 'kill $host; wait; rm -rf "$work"' EXIT
 
 config=$work/cluster/etc/lattice/node1.toml
-lattice() { dotnet Lattice.Cli/bin/Release/net10.0/lattice.dll "$@" --config "$config"; }
+lattice() { dotnet Lattice.Cli/bin/Release/net11.0/lattice.dll "$@" --config "$config"; }
 
 until lattice status >/dev/null 2>&1; do
     ((SECONDS < 600)) && kill -0 $host || { cat "$work/log" >&2; exit 1; }

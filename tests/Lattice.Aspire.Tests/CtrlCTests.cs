@@ -44,7 +44,7 @@ public sealed partial class CtrlCTests
     {
         string project = Path.GetDirectoryName(Projects.Lattice_AppHost.ProjectPath + Path.DirectorySeparatorChar)!;
         string configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
-        string program = Path.Combine(project, "bin", configuration, "net10.0", "Lattice.AppHost.dll");
+        string program = Path.Combine(project, "bin", configuration, "net11.0", "Lattice.AppHost.dll");
 
         // Processes in the background of a shell ignore SIGINT, and so do those that they start.
         var start = new ProcessStartInfo("env", ["--default-signal=INT", "dotnet", program, "--nodes", "1", "--root", folder.Path])

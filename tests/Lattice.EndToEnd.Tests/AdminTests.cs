@@ -395,7 +395,7 @@ public sealed class AdminTests(ITestOutputHelper output)
     private static JsonElement Json(ProcessResult result, int allowed = 0)
     {
         Assert.True(result.ExitCode == 0 || result.ExitCode == allowed, result.ToString());
-        return JsonDocument.Parse(result.Output).RootElement;
+        return JsonElement.Parse(result.Output);
     }
 
     private static void Succeeds(ProcessResult result) =>

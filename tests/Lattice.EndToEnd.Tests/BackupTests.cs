@@ -178,7 +178,7 @@ public sealed class BackupTests(ITestOutputHelper output)
             TimeSpan.FromSeconds(20),
             cluster.Logs
         );
-        JsonElement operation = JsonDocument.Parse(listed.Output).RootElement.GetProperty("operations")[0];
+        JsonElement operation = JsonElement.Parse(listed.Output).GetProperty("operations")[0];
         Assert.Equal(("backup 1", "done"), (operation.GetProperty("operation").GetString(), operation.GetProperty("state").GetString()));
         Assert.Contains('@', operation.GetProperty("who").GetString()!);
         Assert.True(long.Parse(operation.GetProperty("facts").GetProperty("bytes").GetString()!, CultureInfo.InvariantCulture) > 0);

@@ -235,9 +235,9 @@ public sealed class KillTests(ITestOutputHelper output)
             () => cluster.Run("admin", "operations", "--json"),
             r =>
                 r.ExitCode == 0
-                && JsonDocument
+                && JsonElement
                     .Parse(r.Output)
-                    .RootElement.GetProperty("operations")
+                    .GetProperty("operations")
                     .EnumerateArray()
                     .All(o => o.GetProperty("state").GetString() is "done" or "failed"),
             TimeSpan.FromSeconds(120),

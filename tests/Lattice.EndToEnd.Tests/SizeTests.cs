@@ -15,7 +15,7 @@ public sealed class SizeTests(ITestOutputHelper output)
     [Alone]
     public void A_cluster_lives_through_restarts_a_split_and_a_restore_without_errors_or_needless_copies()
     {
-        string bench = Path.Combine(Repository.Root, "bench/Lattice.Bench/bin/Release/net10.0/Lattice.Bench.dll");
+        string bench = Path.Combine(Repository.Root, "bench/Lattice.Bench/bin/Release/net11.0/Lattice.Bench.dll");
         Assert.True(File.Exists(bench), "Build the benchmark first: dotnet build Lattice.sln -c Release");
 
         ProcessResult life = ProcessResult.OfTool(

@@ -35,7 +35,7 @@ async Task<int> ExploreAsync(ParseResult parsed, CancellationToken cancellation)
     }
     catch (Exception e) when (e is FormatException or IOException or OperationCanceledException)
     {
-        await Console.Error.WriteLineAsync($"The exploration is not complete. {e.Message}");
+        Console.Error.WriteLine($"The exploration is not complete. {e.Message}");
         return 2;
     }
 }

@@ -19,7 +19,7 @@ command -v afl-fuzz >/dev/null || { apt-get update -qq && apt-get install -y -qq
 dotnet build tests/Lattice.Fuzzing -c Release -clp:ErrorsOnly
 rm -rf "$program" "${folder:?}/$target"
 mkdir -p "$examples"
-cp -r tests/Lattice.Fuzzing/bin/Release/net10.0 "$program"
+cp -r tests/Lattice.Fuzzing/bin/Release/net11.0 "$program"
 
 # Instrumented code runs only under the fuzzer, so the examples come first.
 dotnet "$program/Lattice.Fuzzing.dll" examples "$target" "$examples"

@@ -27,7 +27,7 @@ internal static class AcknowledgeRebuildCommand
                 await using ClusterConnection connection = await ClusterConnection.OpenAsync(location, within, cancellation);
                 int id = parsed.GetValue(node);
                 RequireCaughtUp(await StatusQuery.AskAsync(location, within, cancellation), id);
-                await shell.Out.WriteLineAsync(
+                shell.Out.WriteLine(
                     await connection.Administration.AcknowledgeRebuildAsync(id, Shell.Operator, cancellation) switch
                     {
                         null => throw new CommandFailedException(

@@ -36,7 +36,7 @@ internal static class AnalyzeCommand
                 ReportedAnalysis analysis = analyst is null
                     ? new ReportedAnalysis { Rules = RuleBasedAnalyzer.Analyze(read) }
                     : await analyst.AnalyzeAsync(read, cancellation);
-                await shell.Out.WriteLineAsync(
+                shell.Out.WriteLine(
                     parsed.GetValue(json)
                         ? DivergenceReportJson.Write(analysis)
                         : DivergenceReportText.Format(read with { Analysis = analysis }).TrimEnd('\n')

@@ -41,7 +41,7 @@ internal static class DrillCommand
                     Shell.Operator,
                     cancellation
                 );
-                await shell.Out.WriteLineAsync(reply.Message);
+                shell.Out.WriteLine(reply.Message);
                 return ExitCodes.Success;
             }
         );

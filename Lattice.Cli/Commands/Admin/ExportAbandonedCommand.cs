@@ -91,7 +91,7 @@ internal static class ExportAbandonedCommand
 
     private static async Task<int> RunAsync(Shell shell, NodeCoreOptions node, BackupTarget? backup, CancellationToken cancellation)
     {
-        await shell.Error.WriteLineAsync($"lattice: Reading the data of node {node.Node} in {node.DataDirectory}.");
+        shell.Error.WriteLine($"lattice: Reading the data of node {node.Node} in {node.DataDirectory}.");
         var disk = new PhysicalDisk();
         using IDirectoryLock held = disk.Directories.Lock(node.DataDirectory);
         try
@@ -115,12 +115,12 @@ internal static class ExportAbandonedCommand
         if (backup is not null)
         {
             StateExport.Write(shell, data.State, BackupManifest.Of(data), backup.File, cancellation, backup.Keys);
-            await shell.Out.WriteLineAsync($"{backup.File} is a backup with all data of node {data.State.Info.Node}.");
+            shell.Out.WriteLine($"{backup.File} is a backup with all data of node {data.State.Info.Node}.");
             return ExitCodes.Success;
         }
 
         long count = await PrintAsync(shell, data, cancellation);
-        await shell.Error.WriteLineAsync(
+        shell.Error.WriteLine(
             $"lattice: Records that the cluster may lack: {count}. 'lattice import' writes those whose keys have not changed since. "
                 + "The list shows no deletions, tokens or etcd keys. --backup FILE saves all data of the node."
         );

@@ -20,14 +20,14 @@ internal static class IncidentsCommand
             {
                 ClusterLocation location = ClusterLocator.Of(shell).Locate(parsed.GetValue(options.Config));
                 IncidentHistory history = await AskAsync(location, TimeSpan.FromSeconds(parsed.GetValue(options.Timeout)), cancellation);
-                await shell.Out.WriteAsync(
+                shell.Out.Write(
                     parsed.GetValue(options.Json)
                         ? JsonSerializer.Serialize(IncidentsReport.Of(history), CliJson.Indented.IncidentsReport) + Environment.NewLine
                         : string.Concat(history.Incidents.Select(IncidentReport.Text))
                 );
                 if (history.StorageFailure is { } failure)
                 {
-                    await shell.Error.WriteLineAsync(
+                    shell.Error.WriteLine(
                         $"lattice: The stored incidents are unavailable. This list has only those in the verifiers' memory: {failure}"
                     );
                 }
@@ -37,7 +37,7 @@ internal static class IncidentsCommand
                     return ExitCodes.Success;
                 }
 
-                await shell.Error.WriteLineAsync(
+                shell.Error.WriteLine(
                     $"lattice: The verifier of group {string.Join(", ", history.SilentGroups)} did not answer, so its "
                         + "incidents are missing. Repeat the command in a moment: if its node is lost, the verifier moves "
                         + "to another one."

@@ -53,7 +53,7 @@ internal static class PromoteCommand
                     options,
                     cancellation
                 );
-                await shell.Out.WriteLineAsync(Describe(seal, options));
+                shell.Out.WriteLine(Describe(seal, options));
                 return await AwaitLeadersAsync(shell, location, cancellation);
             }
         );
@@ -92,7 +92,7 @@ internal static class PromoteCommand
             TimelineHeader seal = await promoter.RunAsync(cancellation);
             if (promoter.WasPromoted)
             {
-                await shell.Out.WriteLineAsync($"This site is the primary already, since its promotion at {Moment.Text(seal.BeganMs)}:");
+                shell.Out.WriteLine($"This site is the primary already, since its promotion at {Moment.Text(seal.BeganMs)}:");
             }
 
             return seal;
@@ -157,7 +157,7 @@ internal static class PromoteCommand
                     or ClusterHealth.Degraded
             )
             {
-                await shell.Out.WriteLineAsync("The cluster serves reads and writes.");
+                shell.Out.WriteLine("The cluster serves reads and writes.");
                 return ExitCodes.Success;
             }
 

@@ -41,7 +41,7 @@ internal static class RebalanceCommand
                 }
 
                 OperationPlan plan = await runner.PlanAsync(request, cancellation);
-                await shell.Out.WriteLineAsync(Describe(plan.Moves ?? [], parsed.GetValue(options.Json)));
+                shell.Out.WriteLine(Describe(plan.Moves ?? [], parsed.GetValue(options.Json)));
                 return ExitCodes.Success;
             }
         );

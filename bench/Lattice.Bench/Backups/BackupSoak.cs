@@ -74,7 +74,7 @@ internal static class BackupSoak
 
         Console.Write(table);
         double median = shares.Order().ElementAt(shares.Count / 2);
-        await Console.Error.WriteLineAsync(
+        Console.Error.WriteLine(
             $"Median share: {median:P0}. Limits: at least {LeastShare:P0}, and less than {MiB(MaxBytesMore)} MiB more memory."
         );
         return isFlat && median >= LeastShare;

@@ -75,10 +75,10 @@ internal static class ClientProcesses
         IStoreClient store = await StoreClients.ConnectAsync(peer, address, cancellation).ConfigureAwait(false);
         await using (store.ConfigureAwait(false))
         {
-            await Console.Out.WriteLineAsync(Ready).ConfigureAwait(false);
+            Console.Out.WriteLine(Ready);
             await Console.In.ReadLineAsync(cancellation).ConfigureAwait(false);
             Latencies measured = await LoadRound.RunAsync(store, work, time, cancellation).ConfigureAwait(false);
-            await Console.Out.WriteLineAsync(JsonSerializer.Serialize(measured)).ConfigureAwait(false);
+            Console.Out.WriteLine(JsonSerializer.Serialize(measured));
         }
     }
 

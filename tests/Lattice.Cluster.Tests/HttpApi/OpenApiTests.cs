@@ -148,7 +148,7 @@ public sealed class OpenApiTests
             };
         }
 
-        async Task<Dictionary<string, OpenApiMediaType>> ContentAsync(string contentType, string name, Type type)
+        async Task<Dictionary<string, IOpenApiMediaType>> ContentAsync(string contentType, string name, Type type)
         {
             context.Document!.AddComponent(name, await context.GetOrCreateSchemaAsync(type, parameterDescription: null, cancellation));
             return new() { [contentType] = new OpenApiMediaType { Schema = new OpenApiSchemaReference(name, context.Document) } };

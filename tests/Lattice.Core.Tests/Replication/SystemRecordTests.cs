@@ -16,7 +16,9 @@ public class SystemRecordTests
         Divergence found = Assert.Throws<StateDivergenceException>(() => Read(f)).Divergence;
         Assert.Equal((DivergenceKind.Effects, f.Machine.Applied), (found.Kind, found.Entry));
         Assert.Equal(B(NodeRegistry.Key), Assert.Single(found.Records).Key.ToArray());
-        f.Put(NodeRegistry.Key, """{"Version":99}""");
+        f.Put(NodeRegistry.Key, "{}");
+        Assert.Throws<StateDivergenceException>(() => Read(f));
+        f.Put(NodeRegistry.Key, """{"version":99}""");
         Assert.Throws<CatalogFormatException>(() => Read(f));
     }
 

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Lattice.EndToEnd.Tests.Harness;
 using Lattice.EndToEnd.Tests.Kubernetes;

@@ -236,6 +236,6 @@ internal sealed class LatticePeer(string folder, LatticeSetup setup) : IReplicat
         string text = await command.StandardOutput.ReadToEndAsync(cancellation).ConfigureAwait(false);
         await errors.ConfigureAwait(false);
         await command.WaitForExitAsync(cancellation).ConfigureAwait(false);
-        return text.Length == 0 ? null : JsonDocument.Parse(text).RootElement;
+        return text.Length == 0 ? null : JsonElement.Parse(text);
     }
 }
