@@ -6,12 +6,12 @@
 #   windows   this version for Wine, which cannot run a single file. The samples that the tests run there lie beside it
 #   next      this version with a higher version number and feature level
 #   packages  a folder with the packages, after 'dotnet build Lattice.sln -c Release'
-#   0.6.0     a former release, from its commit. It is built once, into the user's cache, with a client and Orleans applications
+#   0.6.0     the last release, from its commit. It is built once, into the user's cache, with a client and an Orleans application
 set -euo pipefail
 cd "$(dirname "$0")/.."
 kind=${1:?Usage: build-binary.sh test|release|windows|next|packages|VERSION}
 
-declare -A releases=([0.1.0]=934faa1 [0.2.0]=35f3d2f [0.3.0]=a1c6c58 [0.4.0]=4310e46b [0.5.0]=62f36795 [0.6.0]=ab0adf5a)
+declare -A releases=([0.6.0]=ab0adf5a)
 
 # Settings of a test host or of .ci/run must not affect the build.
 unset "${!MSBUILD@}" "${!MSBuild@}" "${!VSTEST@}" RestoreLockedMode NuGetAudit
@@ -66,8 +66,7 @@ build_release() {
         cd "$work/source"
         publish Lattice.Cli "${options[@]}" -r "$platform" -p:PublishReadyToRun=false -o ../built/lattice
         publish tests/Lattice.FormerClient "${options[@]}" -o ../built/client
-        [ ! -d tests/Lattice.TestApplication ] || publish tests/Lattice.TestApplication "${options[@]}" -o ../built/application
-        [ "$kind" != 0.5.0 ] || publish samples/EmbeddedGrains "${options[@]}" -o ../built/embedded
+        publish tests/Lattice.TestApplication "${options[@]}" -o ../built/application
     )
     # Another run may have been faster.
     mv -T "$work/built" "$into" || [ -d "$into" ]

@@ -19,7 +19,7 @@ jobs:
     timeout-minutes: 60
     steps:
       - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates curl git libicu72
-      # With the history: the tests of upgrades build former releases.
+      # With the history: the tests of upgrades build the last release.
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0

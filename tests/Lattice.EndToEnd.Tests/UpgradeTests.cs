@@ -19,12 +19,14 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         UpgradeAsync(new FormerRelease("0.6.0"), level: 6);
 
     [Fact]
-    public void An_older_cluster_names_the_remedy_and_is_raised_after_a_stop_without_a_gap_in_its_archive()
+    public void A_cluster_below_level_6_names_the_remedy_and_is_raised_after_a_stop_without_a_gap_in_its_archive()
     {
-        var release = new FormerRelease("0.5.0");
+        var release = new FormerRelease("0.6.0");
         using var folder = new TestFolder();
         string target = Directory.CreateDirectory(folder.File("archive")).FullName;
-        using var cluster = new TestCluster(extra: ArchiveCommands.Settings(target, ArchiveCommands.WriteKey(folder.File("key"))));
+        string archive = ArchiveCommands.Settings(target, ArchiveCommands.WriteKey(folder.File("key")));
+        using var cluster = new TestCluster(extra: archive, name: ReleasedData.ClusterName);
+        new ReleasedData("0.5.0").Unpack(Path.GetDirectoryName(cluster.DataOf(1))!);
         cluster.StartAll(release.Binary);
         cluster.WaitUntilHealthy();
         cluster.WaitForArchive(DateTimeOffset.UtcNow);
@@ -64,11 +66,14 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         cluster.StartAll(release.Binary);
         cluster.WaitUntilHealthy();
         using var client = NodeProcess.OfProgram("dotnet", [release.Client, cluster.Name, .. cluster.Gateways]);
-        await using ApplicationProcesses? application = release.Application is { } program ? new(cluster.ClientOptions(), program) : null;
-        await (application?.StartAsync() ?? Task.CompletedTask);
-        ApplicationLoad[] loads = application is { Client: var grains }
-            ? [new LedgerLoad(grains, writers: 2), new TransactionLoad(grains, writers: 1), new StreamLoad(grains, writers: 1)]
-            : [];
+        await using var application = new ApplicationProcesses(cluster.ClientOptions(), release.Application);
+        await application.StartAsync();
+        ApplicationLoad[] loads =
+        [
+            new LedgerLoad(application.Client, writers: 2),
+            new TransactionLoad(application.Client, writers: 1),
+            new StreamLoad(application.Client, writers: 1),
+        ];
         Array.ForEach(loads, load => load.Start());
 
         await UnderLoadAsync(cluster, works => upgrade.Run(level, FeatureLevels.Newest, () =>
@@ -95,7 +100,7 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         Assert.Equal("works", read.Output);
         Eventually.Holds(() => cluster.RunBinary(release.Binary, [], "status"), status => status.ExitCode == 0, Timeout, cluster.Logs);
         client.Kill();
-        await (application?.StopAsync() ?? Task.CompletedTask);
+        await application.StopAsync();
         await cluster.AssertStatesAreEqualAsync();
     }
 

@@ -1,4 +1,5 @@
 using Lattice.EndToEnd.Tests.Harness;
+using Lattice.EndToEnd.Tests.Released;
 using static Lattice.EndToEnd.Tests.Archives.ArchiveCommands;
 using static Lattice.EndToEnd.Tests.Archives.StandbySites;
 
@@ -64,7 +65,7 @@ public sealed class FollowingTests
     [Fact]
     public void A_delayed_standby_can_be_promoted_as_soon_as_its_primary_has_a_history()
     {
-        using var sites = new StandbySites(primaryNodes: 1, standbyNodes: 1, primaryBinary: LatticeBinary.Build("0.5.0"));
+        using var sites = new StandbySites(primaryNodes: 3, standbyNodes: 1, olderData: new ReleasedData("0.5.0"));
         TestCluster west = sites.West;
         sites.East.Set(1, "delay_minutes = 0", "delay_minutes = 60");
         sites.East.StartAll();

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Lattice.Client;
 using Lattice.EndToEnd.Tests.Harness;
+using Lattice.EndToEnd.Tests.Released;
 using static Lattice.EndToEnd.Tests.Archives.ArchiveCommands;
 
 namespace Lattice.EndToEnd.Tests.Archives;
@@ -11,25 +12,30 @@ internal sealed class StandbySites : IDisposable
     private readonly TestFolder _folder = new();
     private readonly string _targets;
 
-    /// <summary>Without <paramref name="targets"/>, the archives are in a directory. <paramref name="prepare"/> gets each site.</summary>
+    /// <summary>
+    /// Without <paramref name="targets"/>, the archives are in a directory. <paramref name="prepare"/> gets each site.
+    /// With <paramref name="olderData"/>, the primary runs the last release on that data, and so has the data's feature level.
+    /// </summary>
     public StandbySites(
         int primaryNodes,
         int standbyNodes,
         string extra = "",
         string? targets = null,
         Action<TestCluster>? prepare = null,
-        string? primaryBinary = null
+        ReleasedData? olderData = null
     )
     {
         _targets = targets ?? _folder.Path;
         Array.ForEach(["west", "east"], site => Directory.CreateDirectory(_folder.File(site)));
         WriteKey(KeyFile);
-        West = new TestCluster(primaryNodes, $"{extra}\n{ArchiveOf("west")}", shards: 2);
+        string? name = olderData is null ? null : ReleasedData.ClusterName;
+        West = new TestCluster(primaryNodes, $"{extra}\n{ArchiveOf("west")}", shards: 2, name);
+        olderData?.Unpack(Path.GetDirectoryName(West.DataOf(1))!);
         East = new TestCluster(standbyNodes, $"{extra}\n{ArchiveOf("east")}", name: West.Name);
         prepare?.Invoke(West);
         prepare?.Invoke(East);
         Follow(East, "west");
-        West.StartAll(primaryBinary);
+        West.StartAll(olderData is null ? null : LatticeBinary.Build("0.6.0"));
         West.WaitUntilHealthy(Deadline);
     }
 

@@ -12,8 +12,8 @@ internal sealed class FormerRelease(string version)
     /// <summary><c>Lattice.FormerClient</c>, compiled with the client of this release.</summary>
     public string Client => Beside("client/Lattice.FormerClient.dll");
 
-    /// <summary>The release's <c>Lattice.TestApplication</c>; null if it had no Orleans providers.</summary>
-    public string? Application => Beside("application/Lattice.TestApplication.dll") is var file && File.Exists(file) ? file : null;
+    /// <summary>The release's <c>Lattice.TestApplication</c>.</summary>
+    public string Application => Beside("application/Lattice.TestApplication.dll");
 
     private string Beside(string file) => Path.GetFullPath(Path.Combine(Binary, "../..", file));
 }

@@ -43,7 +43,7 @@ internal sealed class ReleasedData(string version)
 
     public IEnumerable<string[]> JsonOutputs => File.ReadLines(PathOf("-json.txt")).Select(line => line.Split('\t'));
 
-    /// <summary>Null for 0.1.0, which had only plain records.</summary>
+    /// <summary>Null for 0.1.0 and 0.2.0, which had only plain records.</summary>
     public ReleasedFacts? Facts =>
         File.Exists(PathOf("-facts.json")) ? JsonSerializer.Deserialize<ReleasedFacts>(File.ReadAllText(PathOf("-facts.json"))) : null;
 

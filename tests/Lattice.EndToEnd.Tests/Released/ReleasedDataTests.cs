@@ -12,6 +12,7 @@ public sealed class ReleasedDataTests
 {
     [Theory]
     [InlineData("0.1.0")]
+    [InlineData("0.2.0")]
     [InlineData("0.3.0")]
     [InlineData("0.4.0")]
     [InlineData("0.5.0")]
