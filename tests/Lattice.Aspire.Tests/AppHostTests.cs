@@ -19,7 +19,7 @@ public sealed class AppHostTests(DevelopmentCluster cluster) : IClassFixture<Dev
     // The request in the service, the client's call, and steps on the leader.
     private static readonly string[] WriteSpans =
     [
-        "Microsoft.AspNetCore.Hosting.HttpRequestIn",
+        "PUT /records/{key}",
         "lattice.write",
         "lattice.propose",
         "lattice.replicate",
@@ -38,7 +38,7 @@ public sealed class AppHostTests(DevelopmentCluster cluster) : IClassFixture<Dev
 
         using HttpClient dashboard = cluster.CreateDashboardClient();
         await Eventually.HoldsAsync(
-            async () => Traces(await dashboard.GetStringAsync(new Uri("api/telemetry/spans", UriKind.Relative))),
+            async () => Traces(await dashboard.GetStringAsync(new Uri("api/telemetry/spans?limit=100000", UriKind.Relative))),
             traces => traces.Any(spans => spans.IsSupersetOf(WriteSpans)),
             Timeout,
             "the dashboard has the trace of the write"

@@ -1,6 +1,8 @@
+using System.Data;
 using Lattice.Client;
 using Lattice.EndToEnd.Tests.Archives;
 using Lattice.EndToEnd.Tests.Harness;
+using Microsoft.Data.Sqlite;
 
 namespace Lattice.EndToEnd.Tests.Released;
 
@@ -40,7 +42,11 @@ public sealed class KilledClusterTests : IDisposable
         Start("0.1.0");
 
         await AssertPairsAreWholeAsync();
-        Assert.Contains("sqlite", _cluster.Succeed("status", "--verbose"), StringComparison.OrdinalIgnoreCase);
+        using var database = new SqliteConnection($"Data Source={Data}/membership.db;Mode=ReadOnly;Pooling=False");
+        await database.OpenAsync();
+        using var active = new SqliteCommand("SELECT Port FROM OrleansMembershipTable WHERE Status = 3 ORDER BY SiloName", database);
+        using SqliteDataReader rows = await active.ExecuteReaderAsync();
+        Assert.Equal(_cluster.Nodes.Select(_cluster.SiloPortOf), rows.Cast<IDataRecord>().Select(row => (int)row.GetInt64(0)));
     }
 
     private void Start(string name)
