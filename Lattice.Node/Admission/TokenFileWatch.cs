@@ -64,12 +64,14 @@ internal sealed partial class TokenFileWatch(
             .ChangeAsync(
                 SystemValue.TokensKey,
                 host.Tokens,
-                value =>
+                record =>
                 {
-                    ClusterTokens known = ClusterTokens.Decode(value);
+                    ClusterTokens known = ClusterTokens.Decode(record.Value);
                     ClusterTokens? changed = known.WithRevoked(revoked, time.GetUtcNow());
                     isFull = changed is null;
-                    return changed is null || ReferenceEquals(changed, known) ? null : changed.Encode();
+                    return changed is null || ReferenceEquals(changed, known)
+                        ? null
+                        : new TokenLineage(known, record.Revision).EncodeNext(changed);
                 },
                 ChangeTimeout
             )

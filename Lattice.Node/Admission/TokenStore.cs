@@ -226,7 +226,8 @@ public sealed partial class TokenStore
             byHash[token.Hash] = byHash.TryGetValue(token.Hash, out TokenRecord? other) ? other.RestrictedBy(token) : token;
         }
 
-        byHash = byHash.Values.ToDictionary(t => t.Hash, t => withdrawn.Restrict(t, cluster.Revision), StringComparer.Ordinal);
+        var lineage = new TokenLineage(_ofCluster, cluster.Revision);
+        byHash = byHash.Values.ToDictionary(t => t.Hash, t => withdrawn.Restrict(t, lineage), StringComparer.Ordinal);
         return new Reading(cluster, withdrawn, byHash, new ConcurrentDictionary<string, TokenRecord>(StringComparer.Ordinal));
     }
 

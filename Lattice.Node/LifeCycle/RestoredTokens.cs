@@ -28,7 +28,8 @@ internal sealed class RestoredTokens
                 .GroupBy(token => token.Hash, StringComparer.Ordinal)
                 .Select(same => same.Aggregate((one, other) => one.RestrictedBy(other))),
         ];
-        _after = [.. _before.Select(token => Withdrawals.Restrict(token, record.Revision))];
+        var lineage = new TokenLineage(ofCluster, record.Revision);
+        _after = [.. _before.Select(token => Withdrawals.Restrict(token, lineage))];
         _now = now;
     }
 

@@ -39,7 +39,7 @@ internal sealed class CatalogStore(SystemRecordStore store, ReplicaHost host)
             failure = await store.ChangeAsync(
                 SystemCatalog.Key,
                 known,
-                value => change(SystemCatalog.Decode(value.Span))?.Encode(),
+                record => change(SystemCatalog.Decode(record.Value.Span))?.Encode(),
                 Timeout
             );
         }
@@ -58,7 +58,7 @@ internal sealed class CatalogStore(SystemRecordStore store, ReplicaHost host)
         string? failure = await store.ChangeAsync(
             CancelledMove.Key,
             SystemValue.None,
-            value => CancelledMove.Names(value.Span, id) ? null : CancelledMove.Encode(id),
+            record => CancelledMove.Names(record.Value.Span, id) ? null : CancelledMove.Encode(id),
             Timeout
         );
         if (failure is not null)

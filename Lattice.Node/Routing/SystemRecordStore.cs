@@ -135,15 +135,15 @@ internal sealed class SystemRecordStore(ReplicaHost host, LeaderRouter leaders, 
     /// <param name="key">Key of the record.</param>
     /// <param name="known">The record as this node knows it. If it is stale, the change is recomputed from the current one.</param>
     /// <param name="change">
-    /// Computes the new value from the current one, which is empty if there is no record. Returns null if nothing changes. May be
+    /// Computes the new value from the current record, whose value is empty if there is none. Returns null if nothing changes. May be
     /// called several times, also with its own result.
     /// </param>
     /// <param name="within">Timeout.</param>
     /// <returns>Reason why the change failed or its outcome is unknown; null on success.</returns>
-    public async Task<string?> ChangeAsync(string key, SystemValue known, Func<ReadOnlyMemory<byte>, byte[]?> change, TimeSpan within)
+    public async Task<string?> ChangeAsync(string key, SystemValue known, Func<SystemValue, byte[]?> change, TimeSpan within)
     {
         long began = time.GetTimestamp();
-        while (change(known.Value) is { } changed)
+        while (change(known) is { } changed)
         {
             TimeSpan left = within - time.GetElapsedTime(began);
             SystemWrite written =

@@ -38,6 +38,9 @@ internal sealed record ClusterTokens
     /// </summary>
     public IReadOnlyList<TokenRecord> RevokedOfFiles { get; init; } = [];
 
+    /// <summary>See <see cref="TokenLineage"/>; null if version 0.6.0 or an earlier one wrote the record.</summary>
+    public IReadOnlyList<ulong>? Lineage { get; init; }
+
     [JsonIgnore]
     public IEnumerable<TokenRecord> All => Created.Concat(RevokedOfFiles);
 

@@ -177,13 +177,15 @@ internal sealed class TokenService(
         string? failure = await records.ChangeAsync(
             SystemValue.TokensKey,
             host.Tokens,
-            value =>
+            record =>
             {
-                ClusterTokens known = ClusterTokens.Decode(value);
+                ClusterTokens known = ClusterTokens.Decode(record.Value);
                 ClusterTokens? changed = change(known);
                 isFull = changed is null;
                 isChanged |= changed is not null && !ReferenceEquals(changed, known);
-                return changed is null || ReferenceEquals(changed, known) ? null : changed.Encode();
+                return changed is null || ReferenceEquals(changed, known)
+                    ? null
+                    : new TokenLineage(known, record.Revision).EncodeNext(changed);
             },
             ChangeTimeout
         );

@@ -55,7 +55,12 @@ internal sealed class TokenWithdrawalSource(ReplicaHost host, TimeProvider time)
         IEnumerable<TokenRecord> changed = areChangesUnknown ? tokens.All : FindWithOtherOptions(tokens);
         return from token in changed
             where token.RevokedAt is null
-            select new Withdrawal(Withdrawal.ChangedRights, token.Hash, time.GetUtcNow()) { Rights = token, Revision = revision };
+            select new Withdrawal(Withdrawal.ChangedRights, token.Hash, time.GetUtcNow())
+            {
+                Rights = token,
+                Revision = revision,
+                History = host.HistoryId,
+            };
     }
 
     private IEnumerable<TokenRecord> FindWithOtherOptions(ClusterTokens tokens) =>

@@ -7,8 +7,8 @@ namespace Lattice.Node.Tokens;
 internal static class TokenWithdrawals
 {
     /// <summary>Returns the token without what was withdrawn; the same object if nothing was.</summary>
-    /// <param name="revision">The revision of the cluster's tokens. A later one may have granted a right again.</param>
-    public static TokenRecord Restrict(this WithdrawalList list, TokenRecord token, ulong revision)
+    /// <param name="lineage">That of the cluster's tokens. After a change that they contain, a right may have been granted again.</param>
+    public static TokenRecord Restrict(this WithdrawalList list, TokenRecord token, TokenLineage lineage)
     {
         if (token.RevokedAt is not null)
         {
@@ -25,7 +25,7 @@ internal static class TokenWithdrawals
             token = token with { ExpiresAt = rotation.At };
         }
 
-        if (list.Find(Withdrawal.ChangedRights, token.Hash) is { Rights: { } rights } change && change.Revision > revision)
+        foreach (TokenRecord rights in list.FindLostRights(token, lineage))
         {
             TokenRecord narrowed = token.RestrictedBy(rights);
             token = narrowed.DescribeOptions() == token.DescribeOptions() ? token : narrowed;
@@ -68,4 +68,11 @@ internal static class TokenWithdrawals
         from token in tokens
         where token.RevokedAt is not null
         select new Withdrawal(Withdrawal.RevokedToken, token.Hash, token.RevokedAt!.Value);
+
+    /// <summary>A later secret has the rights of the one that it was rotated from, but its own expiry.</summary>
+    private static IEnumerable<TokenRecord> FindLostRights(this WithdrawalList list, TokenRecord token, TokenLineage lineage) =>
+        from change in list.ChangesByName[token.Name]
+        where !lineage.Contains(change.Revision)
+        where change.Hash == token.Hash || change.Rights!.CreatedAt < token.CreatedAt
+        select change.Hash == token.Hash ? change.Rights! : change.Rights! with { ExpiresAt = null };
 }

@@ -30,7 +30,7 @@ internal sealed partial class WithdrawalRecorder(
     // The tokens of the node when the record last lacked nothing. They are another object after any change of record, file or list.
     private volatile IReadOnlyCollection<TokenRecord>? _checked;
 
-    /// <summary>Precedes every other change of the tokens, because a narrowing of rights applies only to earlier revisions.</summary>
+    /// <summary>Precedes every other change of the tokens, because a narrowing applies until the record contains it.</summary>
     public async Task RecordAsync()
     {
         if (credentials.Tokens is not { } known || known == _checked || host.LeaderOf(SystemCatalog.Group) == 0)
@@ -40,16 +40,20 @@ internal sealed partial class WithdrawalRecorder(
 
         SystemValue record = host.Tokens;
         ClusterTokens stored = ClusterTokens.Decode(record.Value);
-        TokenRecord[] withdrawn = [.. FindUnrecorded(stored, record.Revision, known)];
-        if (withdrawn.Length == 0 || stored.WithRestricted(withdrawn, _time.GetUtcNow()) is not { } changed)
+        var lineage = new TokenLineage(stored, record.Revision);
+        WithdrawalList list = withdrawals.Current;
+        TokenRecord[] withdrawn = [.. FindUnrecorded(list, stored, lineage, known)];
+        ulong[] carried = [.. list.ChangesByName.SelectMany(named => named).Select(c => c.Revision).Where(r => !lineage.Contains(r))];
+        if ((withdrawn.Length == 0 && carried.Length == 0) || stored.WithRestricted(withdrawn, _time.GetUtcNow()) is not { } changed)
         {
             _checked = known;
             return;
         }
 
         // After a conflict, the next call decides anew: the newer record may have granted a right again.
-        SystemWrite write = await records.WriteAsync(SystemValue.TokensKey, record.Revision, changed.Encode(), WriteTimeout);
-        if (write.Outcome == SystemWriteOutcome.Done)
+        byte[] value = lineage.EncodeNext(changed, carried);
+        SystemWrite write = await records.WriteAsync(SystemValue.TokensKey, record.Revision, value, WriteTimeout);
+        if (write.Outcome == SystemWriteOutcome.Done && withdrawn.Length > 0)
         {
             LogRecorded(TokenNames.Of(withdrawn));
         }
@@ -58,12 +62,16 @@ internal sealed partial class WithdrawalRecorder(
     /// <inheritdoc/>
     protected override Task RunOnceAsync(CancellationToken stopping) => RecordAsync();
 
-    private IEnumerable<TokenRecord> FindUnrecorded(ClusterTokens stored, ulong revision, IEnumerable<TokenRecord> known)
+    private IEnumerable<TokenRecord> FindUnrecorded(
+        WithdrawalList list,
+        ClusterTokens stored,
+        TokenLineage lineage,
+        IEnumerable<TokenRecord> known
+    )
     {
-        WithdrawalList list = withdrawals.Current;
         IEnumerable<TokenRecord> ofCluster =
             from token in stored.All
-            let restricted = list.Restrict(token, revision)
+            let restricted = list.Restrict(token, lineage)
             where !ReferenceEquals(restricted, token)
             select restricted;
         IEnumerable<TokenRecord> ofFile = known.ExceptBy(stored.All.Select(token => token.Hash), token => token.Hash).Where(IsEnded);

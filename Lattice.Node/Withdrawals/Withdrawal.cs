@@ -22,7 +22,12 @@ internal sealed record Withdrawal(string Kind, string Hash, DateTimeOffset At)
     /// <summary>For <see cref="ChangedRights"/>: the revision of the cluster's tokens that has these rights.</summary>
     public ulong Revision { get; init; }
 
-    /// <summary>Decides between two entries of the same kind and hash, on every node alike.</summary>
+    /// <summary>For <see cref="ChangedRights"/>: where it was seen. A change does not replace that of another history.</summary>
+    public ulong History { get; init; }
+
+    internal (string Kind, string Hash, ulong History) Key => (Kind, Hash, History);
+
+    /// <summary>Decides between two entries with the same key, on every node alike.</summary>
     public bool Replaces(Withdrawal other) => Revision == other.Revision ? At < other.At : Revision > other.Revision;
 }
 

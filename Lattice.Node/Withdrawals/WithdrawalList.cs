@@ -12,9 +12,9 @@ public sealed class WithdrawalList
     /// <summary>Beyond this size, the oldest entries are forgotten. It holds about 8,000, and fits into a request to a peer.</summary>
     internal const int MaxBytes = 1 << 20;
 
-    private readonly Dictionary<(string Kind, string Hash), Withdrawal> _entries;
+    private readonly Dictionary<(string Kind, string Hash, ulong History), Withdrawal> _entries;
 
-    private WithdrawalList(Dictionary<(string Kind, string Hash), Withdrawal> entries, DateTimeOffset? forgottenUntil) =>
+    private WithdrawalList(Dictionary<(string Kind, string Hash, ulong History), Withdrawal> entries, DateTimeOffset? forgottenUntil) =>
         (_entries, ForgottenUntil) = (entries, forgottenUntil);
 
     public static WithdrawalList None { get; } = new([], forgottenUntil: null);
@@ -23,6 +23,12 @@ public sealed class WithdrawalList
     internal DateTimeOffset? ForgottenUntil { get; }
 
     internal int Count => _entries.Count;
+
+    /// <summary>The entries of <see cref="Withdrawal.ChangedRights"/>, by the name of their token.</summary>
+    internal ILookup<string, Withdrawal> ChangesByName =>
+        field ??= _entries
+            .Values.Where(entry => entry is { Kind: Withdrawal.ChangedRights, Rights: not null })
+            .ToLookup(entry => entry.Rights!.Name, StringComparer.Ordinal);
 
     /// <exception cref="InvalidDataException">The bytes are no list. The message continues a sentence about them.</exception>
     internal static WithdrawalList Decode(ReadOnlySpan<byte> json)
@@ -42,12 +48,12 @@ public sealed class WithdrawalList
     public WithdrawalList Union(WithdrawalList other) => With(other._entries.Values, other.ForgottenUntil);
 
     /// <summary>Whether a login of <see cref="ILoginWithdrawals"/> is withdrawn.</summary>
-    public bool HasLogin(string login) => _entries.ContainsKey((Withdrawal.Login, login));
+    public bool HasLogin(string login) => _entries.ContainsKey((Withdrawal.Login, login, 0));
 
     /// <summary>Returns the same object if the entries add nothing.</summary>
     internal WithdrawalList With(IEnumerable<Withdrawal> entries) => With(entries, forgottenUntil: null);
 
-    internal Withdrawal? Find(string kind, string hash) => _entries.GetValueOrDefault((kind, hash));
+    internal Withdrawal? Find(string kind, string hash) => _entries.GetValueOrDefault((kind, hash, 0UL));
 
     internal byte[] Encode() =>
         JsonSerializer.SerializeToUtf8Bytes(new Content([.. NewestFirst(_entries.Values)], ForgottenUntil), WithdrawalJson.Default.Content);
@@ -56,13 +62,14 @@ public sealed class WithdrawalList
         entries
             .OrderByDescending(entry => entry.At)
             .ThenBy(entry => entry.Hash, StringComparer.Ordinal)
-            .ThenBy(entry => entry.Kind, StringComparer.Ordinal);
+            .ThenBy(entry => entry.Kind, StringComparer.Ordinal)
+            .ThenBy(entry => entry.History);
 
     private static DateTimeOffset? Later(DateTimeOffset? one, DateTimeOffset? other) => one is null || other > one ? other : one;
 
     private static WithdrawalList Limit(IEnumerable<Withdrawal> entries, DateTimeOffset? forgottenUntil)
     {
-        var kept = new Dictionary<(string Kind, string Hash), Withdrawal>();
+        var kept = new Dictionary<(string Kind, string Hash, ulong History), Withdrawal>();
         int bytes = 0;
         foreach (Withdrawal entry in NewestFirst(entries))
         {
@@ -72,7 +79,7 @@ public sealed class WithdrawalList
                 return new WithdrawalList(kept, Later(forgottenUntil, entry.At));
             }
 
-            kept.Add((entry.Kind, entry.Hash), entry);
+            kept.Add(entry.Key, entry);
         }
 
         return new WithdrawalList(kept, forgottenUntil);
@@ -87,10 +94,10 @@ public sealed class WithdrawalList
             return this;
         }
 
-        var all = new Dictionary<(string Kind, string Hash), Withdrawal>(_entries);
+        var all = new Dictionary<(string Kind, string Hash, ulong History), Withdrawal>(_entries);
         foreach (Withdrawal entry in added.Where(entry => IsNew(entry, all)))
         {
-            all[(entry.Kind, entry.Hash)] = entry;
+            all[entry.Key] = entry;
         }
 
         // A full list may drop all that was added. It must not count as changed then, or two nodes would send it to each other for ever.
@@ -98,8 +105,8 @@ public sealed class WithdrawalList
         bool isChanged = united.ForgottenUntil != ForgottenUntil || united._entries.Values.Any(entry => IsNew(entry, _entries));
         return isChanged ? united : this;
 
-        static bool IsNew(Withdrawal entry, Dictionary<(string Kind, string Hash), Withdrawal> known) =>
-            !known.TryGetValue((entry.Kind, entry.Hash), out Withdrawal? same) || entry.Replaces(same);
+        static bool IsNew(Withdrawal entry, Dictionary<(string Kind, string Hash, ulong History), Withdrawal> known) =>
+            !known.TryGetValue(entry.Key, out Withdrawal? same) || entry.Replaces(same);
     }
 
     internal sealed record Content(Withdrawal[] Entries, DateTimeOffset? ForgottenUntil);

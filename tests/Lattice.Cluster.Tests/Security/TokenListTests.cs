@@ -60,7 +60,8 @@ public sealed class TokenListTests : IDisposable
         ClusterTokens full = ClusterTokens
             .None.WithRevoked(Enumerable.Range(0, ClusterTokens.MaxEntries - 1).Select(Longest), _time.Now)!
             .With(Token("valid", "valid"), _time.Now)!;
-        Assert.True(full.Encode().Length < 1 << 20);
+        IEnumerable<ulong> revisions = Enumerable.Range(0, 2 * TokenLineage.MaxRevisions).Select(i => ulong.MaxValue - (ulong)i);
+        Assert.True(new TokenLineage(full, revision: 1).EncodeNext(full, revisions).Length < 1 << 20);
         Assert.Null(full.With(Token("next", "next"), _time.Now));
 
         ClusterTokens changed = full.WithRevoked([Token("valid", "valid")], _time.Now)!.With(Token("next", "next"), _time.Now)!;

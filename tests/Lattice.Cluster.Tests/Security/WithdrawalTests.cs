@@ -27,7 +27,7 @@ public sealed class WithdrawalTests
         WithdrawalList united = WithdrawalList.Decode(one.Union(other).Encode());
 
         Assert.Equal(other.Union(one).Encode(), united.Encode());
-        Assert.Equal((3, Now), (united.Count, united.Restrict(Token("shop"), revision: 1).ExpiresAt));
+        Assert.Equal((3, Now), (united.Count, united.Restrict(Token("shop"), At(1)).ExpiresAt));
         Assert.Same(united, united.Union(other));
     }
 
@@ -44,15 +44,19 @@ public sealed class WithdrawalTests
     }
 
     [Fact]
-    public void Narrowed_rights_apply_to_earlier_revisions_only()
+    public void Narrowed_rights_apply_until_the_tokens_contain_the_change()
     {
         TokenRecord wide = Token("shop") with { Certificate = "shop" };
         TokenRecord narrow = Token("shop") with { Role = LatticeRole.None, Grants = [new Grant(LatticeRole.Read, "shop/")] };
         Withdrawal change = Of(Withdrawal.ChangedRights, "shop", Now) with { Rights = narrow, Revision = 7 };
         WithdrawalList list = WithdrawalList.Decode(ListOf(change).Encode());
 
-        Assert.Equal("--allow read:shop/", list.Restrict(wide, revision: 6).DescribeOptions());
-        Assert.Same(wide, list.Restrict(wide, revision: 8));
+        Assert.Equal("--allow read:shop/", list.Restrict(wide, At(6)).DescribeOptions());
+        Assert.Same(wide, list.Restrict(wide, At(8)));
+        var recovered = new TokenLineage(ClusterTokens.Decode(At(6).EncodeNext(ClusterTokens.None)), revision: 100);
+        Assert.Equal("--allow read:shop/", list.Restrict(wide, recovered).DescribeOptions());
+        var recorded = new TokenLineage(ClusterTokens.Decode(recovered.EncodeNext(ClusterTokens.None, 7)), revision: 101);
+        Assert.Same(wide, list.Restrict(wide, recorded));
     }
 
     [Fact]
@@ -87,8 +91,8 @@ public sealed class WithdrawalTests
 
         WithdrawalList found = (await ArchivedWithdrawals.ReadAsync(root, cluster: 1)).List!;
 
-        Assert.NotNull(found.Restrict(Token("shop"), revision: 1).RevokedAt);
-        Assert.Null(found.Restrict(Token("operator"), revision: 1).RevokedAt);
+        Assert.NotNull(found.Restrict(Token("shop"), At(1)).RevokedAt);
+        Assert.Null(found.Restrict(Token("operator"), At(1)).RevokedAt);
     }
 
     [Theory]
@@ -104,7 +108,7 @@ public sealed class WithdrawalTests
         WithdrawalList list = WithdrawalList.Decode(ListOf([.. TokenWithdrawals.FindEnded(rotated)]).Encode());
 
         var again = new TokenRotation("shop", AccessToken.HashOf("again"), TimeSpan.Zero, ExpiresAt: null);
-        TokenRecord successor = again.CreateSuccessor(list.WithOwnLifetime(list.Restrict(restored, revision: 1)), Now.AddHours(1));
+        TokenRecord successor = again.CreateSuccessor(list.WithOwnLifetime(list.Restrict(restored, At(1))), Now.AddHours(1));
 
         Assert.Equal(lifetime, successor.ExpiresAt - successor.CreatedAt);
     }
@@ -154,6 +158,8 @@ public sealed class WithdrawalTests
 
     private static TokenRecord Token(string name, LatticeRole role = LatticeRole.Write) =>
         new(name, role, AccessToken.HashOf(name), Now.AddDays(-1), ExpiresAt: null, RevokedAt: null);
+
+    private static TokenLineage At(ulong revision) => new(ClusterTokens.None, revision);
 
     private static Withdrawal Of(string kind, string name, DateTimeOffset at) => new(kind, AccessToken.HashOf(name), at);
 

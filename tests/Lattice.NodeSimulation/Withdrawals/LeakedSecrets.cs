@@ -42,6 +42,22 @@ internal sealed class LeakedSecrets(SimulatedCluster cluster, SeededRandom rando
         }
     }
 
+    /// <summary>Makes changes that grant nothing, in a history that may not know of the withdrawals yet.</summary>
+    public async Task ChangeAfterRecoveryAsync(Region site, int node)
+    {
+        Func<LatticeAdminClient, Task<TokenReply>>[] changes =
+        [
+            admin => admin.CreateTokenAsync(SimulatedTokens.Create("other", LatticeRole.Read), "operator"),
+            admin => admin.UpdateTokenAsync(new TokenChange(Narrowed) { QuotaRequests = 1_000 }, "operator"),
+            admin =>
+                admin.RotateTokenAsync(new TokenRotation(Narrowed, AccessToken.HashOf("fifth"), TimeSpan.FromDays(1), null), "operator"),
+        ];
+        foreach (Func<LatticeAdminClient, Task<TokenReply>> change in changes.Where(_ => random.Chance(0.5)))
+        {
+            await ChangeAsync(site, node, change);
+        }
+    }
+
     /// <summary>Checks each node from the moment at which it knows a leader until it has recorded the withdrawals.</summary>
     public async Task RequireWithdrawnAsync(Region site, IReadOnlyCollection<Machine> machines)
     {
@@ -68,7 +84,7 @@ internal sealed class LeakedSecrets(SimulatedCluster cluster, SeededRandom rando
 
     private static string? FindRevived(SimulatedNode node, IEnumerable<TokenRecord> tokens) =>
         tokens
-            .Where(token => token.Hash == AccessToken.HashOf(token.Name))
+            .Where(token => token.Name == Narrowed || token.Hash == AccessToken.HashOf(token.Name))
             .Where(token => token.RefusalAt(node.Clock.GetUtcNow() + ClockTolerance) is null)
             .FirstOrDefault(token => token is { Name: Revoked or Rotated or RotatedOfFile } or { Name: Narrowed, Role: LatticeRole.Write })
             ?.Name;

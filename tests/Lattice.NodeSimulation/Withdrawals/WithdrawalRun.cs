@@ -149,8 +149,10 @@ internal sealed class WithdrawalRun
         });
         if (_recovery == Recovery.ElectionWithReturningNode)
         {
-            // It stops when it meets the new history, because it has writes that the cluster lacks.
             Cluster.Await("the election", () => elected);
+            Cluster.Await("other changes of tokens", () => _secrets.ChangeAfterRecoveryAsync(_primary, left.Id));
+
+            // It stops when it meets the new history, because it has writes that the cluster lacks.
             Cluster.Abandon = (machine, _) => Stop(machine);
             Start(lost[0]);
             Wait(2);
