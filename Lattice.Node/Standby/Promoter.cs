@@ -283,7 +283,7 @@ public sealed class Promoter(ArchiveRoot root, IPromotionSite site, PromotionOpt
 
         return hasList && hasPrimaryStopped
             ? ""
-            : $"\nA token that was revoked or rotated after {(hasList ? "the end of the archive" : "that time")} is valid again. "
+            : $"\nA token that was revoked or rotated after {(hasList ? "the end of the archive" : "that time")} can be valid again. "
                 + $"That may be: {tokens}. Repeat such a change after the promotion. {TokenNames.AlsoOfEtcd}";
     }
 
