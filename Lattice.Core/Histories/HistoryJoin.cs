@@ -46,8 +46,9 @@ internal sealed class HistoryJoin(NodeIdentity node, HistoryFile known, WriteAhe
         }
 
         // Otherwise the machines that a restore has replaced could recover that history among themselves.
-        bool isExpected = Array.TrueForAll(Missed, branch => branch.Absent.Contains(node.Node));
-        return HasVote && !isExpected ? "This node is no member there, or another machine has taken its place." : null;
+        return HasVote && !Array.TrueForAll(Missed, Expects)
+            ? "This node is no member there, or another machine has taken its place."
+            : null;
     }
 
     /// <exception cref="AbandonedHistoryException">The node cannot join. Nothing was changed.</exception>
@@ -87,6 +88,11 @@ internal sealed class HistoryJoin(NodeIdentity node, HistoryFile known, WriteAhe
 
         return EntryPayload.Decode(entry.Data).Batches.Any(batch => group != SystemCatalog.Group || OperatorRecords.AreIn(batch.Span));
     }
+
+    /// <summary>A system group that has kept its leader may have added this node after the survey.</summary>
+    private bool Expects(Branch branch) =>
+        branch.Absent.Contains(node.Node)
+        || (branch.Unbroken.Contains(SystemCatalog.Group) && branch.Participants.All(other => other.Node != node.Node));
 
     private AbandonedHistoryException DescribeTakeover()
     {

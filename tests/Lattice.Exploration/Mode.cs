@@ -29,6 +29,7 @@ internal sealed record Mode(string Name, string Project, string[] Arguments, int
         Core,
         new("corrupt", CoreProject, [.. Core.Arguments, "--corrupt"], 60),
         new("corrupt-commands", CoreProject, [.. Core.Arguments, "--corrupt", "--only", "a command does something else on one node"], 60),
+        new("old-data", CoreProject, [.. Core.Arguments, "--old-data"], 60),
         Nodes,
         Archive,
         ArchiveLife,

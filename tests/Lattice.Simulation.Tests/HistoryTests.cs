@@ -120,6 +120,20 @@ public sealed class HistoryTests
         Assert.All(_cluster.Machines, machine => Assert.Equal(restored.Id, machine.Process!.Core.Identity.History));
     }
 
+    [Fact]
+    public void A_node_joins_that_became_a_member_after_the_survey_of_a_recovery()
+    {
+        ClusterHistory first = Begin(seed: 1);
+        Member[] surveyed = [.. Enumerable.Range(1, 2).Select(node => _cluster[node].Process!.Core.History.Report().Sender)];
+        var branch = new Branch(ClusterHistory.NewBranchId(new Random(1)), first.Id, 0, false, surveyed, [], [], [.. _cluster.Groups]);
+
+        _cluster[1].Process!.Enter(() => _cluster[1].Process!.Core.History.Meet(first.Continue(branch, [])));
+
+        Await("all have the new history", () => _cluster.Machines.All(machine => HistoryOf(machine.Id)?.Id == branch.Id));
+        Write("new");
+        AwaitVoters("new", 1, 2, 3);
+    }
+
     // Figure 8 of the Raft paper.
     [Theory]
     [MemberData(nameof(Seeds))]

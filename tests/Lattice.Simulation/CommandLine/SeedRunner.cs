@@ -163,6 +163,7 @@ internal sealed class SeedRunner(SeedRunnerOptions options)
         );
         command += run.Operations > 0 ? string.Create(CultureInfo.InvariantCulture, $" --operations {run.Operations}") : "";
         command += run.Nodes is { } nodes ? string.Create(CultureInfo.InvariantCulture, $" --nodes {nodes}") : "";
+        command += run.HasOldData ? " --old-data" : "";
         command += run.Corrupts ? " --corrupt" : "";
         command += run.OnlyCorruption is { } only ? $" --only \"{only}\"" : "";
         command += run.MaxFaults is { } faults ? string.Create(CultureInfo.InvariantCulture, $" --faults {faults}") : "";

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Lattice.Core.Disk;
 using Lattice.Core.State;
 using Lattice.Core.Storage;
@@ -95,7 +96,8 @@ internal sealed class SimulatedStateStore(SeededRandom random, PowerSwitch power
         }
 
         Change(row, null);
-        return () => RowTree.Get(Rows, row.Key) is null;
+        bool wasInState = IsOfPresentEpoch(row.Key);
+        return () => wasInState && IsOfPresentEpoch(row.Key) && RowTree.Get(Rows, row.Key) is null;
     }
 
     /// <summary>The group's metadata row, which contains the applied index, as seen by the running process; null: there is none.</summary>
@@ -116,6 +118,13 @@ internal sealed class SimulatedStateStore(SeededRandom random, PowerSwitch power
         _durable = Rows = RowTree.Set(Rows, StateKeys.Prefix(group, epoch, RowKind.Meta), meta);
         _unflushed.Clear();
         return true;
+    }
+
+    /// <summary>The rows of other epochs wait for their deletion, or are of a snapshot that is not installed.</summary>
+    private bool IsOfPresentEpoch(byte[] row)
+    {
+        uint group = BinaryPrimitives.ReadUInt32BigEndian(row);
+        return RowTree.Get(Rows, StateKeys.Root(group)) is { } root && GroupMeta.DecodeRoot(group, root) == StateKeys.EpochOf(row);
     }
 
     private RowTree? PickRow(SeededRandom chance, Func<RowTree, bool> isWanted)
