@@ -37,7 +37,7 @@ internal static class ImportSource
 
     /// <summary>The text is decoded ahead of the records, so the cause may be in a later line.</summary>
     public static ImportLineException NotUtf8(long line, Exception? cause) =>
-        new($"The text from here on is not all UTF-8. {StrictText.Remedy}", cause) { Line = line, IsLast = true };
+        new($"The text from here on is damaged, or not all UTF-8. {StrictText.Remedy}", cause) { Line = line, IsLast = true };
 
     private static async Task<byte> PeekAsync(PipeReader text, CancellationToken cancellation)
     {

@@ -25,6 +25,7 @@ internal static class Utf8Input
             char[] piece = new char[32 << 10];
             while (await text.ReadAsync(piece) is > 0 and int read)
             {
+                StrictText.RequireUndamaged(text, piece.AsSpan(0, read));
                 await utf8.WriteAsync(piece.AsMemory(0, read));
             }
         }

@@ -11,7 +11,7 @@ public static class BoundedInput
     internal const int TextLimit = 1 << 20;
 
     private const int PieceBytes = 64 << 10;
-    private const string NotText = $"the file is not UTF-8 text. {StrictText.Remedy}";
+    private const string NotText = $"the file is damaged, or is not UTF-8 text. {StrictText.Remedy}";
 
     /// <summary>Reads a file as <see cref="StrictText"/>.</summary>
     /// <exception cref="InputFileException">The file exceeds the limit or has another encoding.</exception>
@@ -66,6 +66,7 @@ public static class BoundedInput
         {
             using StreamReader reader = StrictText.Open(new MemoryStream(content));
             string text = reader.ReadToEnd();
+            StrictText.RequireUndamaged(reader, text);
             return text.Contains('\0', StringComparison.Ordinal) ? throw new InputFileException(NotText) : text;
         }
         catch (DecoderFallbackException)

@@ -15,4 +15,14 @@ public static class StrictText
 
     /// <summary>The reader throws a <see cref="DecoderFallbackException"/> for bytes that are not UTF-8.</summary>
     public static StreamReader Open(Stream file) => new(file, Utf8, bufferSize: 64 << 10);
+
+    /// <summary>After the mark of UTF-16, a reader replaces damaged characters instead of throwing.</summary>
+    /// <exception cref="DecoderFallbackException">The text that it has returned has such a replacement.</exception>
+    public static void RequireUndamaged(StreamReader reader, ReadOnlySpan<char> text)
+    {
+        if (reader.CurrentEncoding is not UTF8Encoding && text.Contains((char)Rune.ReplacementChar.Value))
+        {
+            throw new DecoderFallbackException("The text has a damaged or incomplete character.");
+        }
+    }
 }

@@ -189,6 +189,18 @@ public sealed class ImportSourceTests
     }
 
     [Theory]
+    [InlineData(new byte[] { 0x66 })]
+    [InlineData(new byte[] { 0x3D, 0xD8, 0x66, 0x00 })]
+    public async Task Incomplete_characters_of_UTF_16_are_refused(byte[] end)
+    {
+        byte[] file = [.. Encoding.Unicode.Preamble, .. Encoding.Unicode.GetBytes("key,value\na,b"), .. end];
+
+        ImportLineException refused = await Assert.ThrowsAsync<ImportLineException>(() => ReadAsync(file));
+
+        Assert.Contains("damaged", refused.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("{\"key\":\"a\",\"value\":\"")]
     [InlineData("key,value\na,\"")]
     public async Task An_endless_record_is_refused_at_a_limit(string start)
