@@ -156,7 +156,7 @@ public sealed class LatticeAdminClient
 
     /// <summary>Starts a backup of a node. It ends with <see cref="CloseBackupAsync"/>, or if no part is read for a minute.</summary>
     public Task<BackupTicket> OpenBackupAsync(int node, Guid id, string who, CancellationToken cancellation = default) =>
-        _calls.CallNodeAsync(node, AdminCalls.BackupOpen, new BackupOpenArguments(node, id, who), cancellation);
+        _calls.CallNodeAsync(node, AdminCalls.BackupOpen, new BackupOpenArguments(node, id, who) { RespectsKey = true }, cancellation);
 
     /// <summary>Returns the incident whose rebuild was acknowledged; empty: there is none; null: the node did not respond.</summary>
     internal Task<string?> AcknowledgeRebuildAsync(int node, string who, CancellationToken cancellation) =>
@@ -164,7 +164,12 @@ public sealed class LatticeAdminClient
 
     /// <summary>Starts a backup of some groups of a node.</summary>
     internal Task<BackupTicket> OpenGroupBackupAsync(int node, Guid id, string who, uint[] groups, CancellationToken cancellation) =>
-        _calls.CallNodeAsync(node, AdminCalls.BackupOpen, new BackupOpenArguments(node, id, who, groups), cancellation);
+        _calls.CallNodeAsync(
+            node,
+            AdminCalls.BackupOpen,
+            new BackupOpenArguments(node, id, who, groups) { RespectsKey = true },
+            cancellation
+        );
 
     /// <summary>Reads a part of a backup: the next one, or the previous one again. Parts are numbered from 0.</summary>
     public Task<BackupPart> ReadBackupAsync(int node, Guid id, long number, CancellationToken cancellation = default) =>

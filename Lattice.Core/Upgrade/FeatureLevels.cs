@@ -18,6 +18,9 @@ public static class FeatureLevels
     /// <summary>No node can run a version that keeps no list of withdrawals, so the lists have all that follow.</summary>
     public const int Withdrawals = 7;
 
+    /// <summary>A cluster with a key gives no backup to a client that would not check it.</summary>
+    public const int EncryptedBackups = 7;
+
 #if LATTICE_NEXT
     /// <summary>The next version, as built by the tests of upgrades (-p:LatticeNext=true). This version rejects its entries.</summary>
     public const int Newest = 8;

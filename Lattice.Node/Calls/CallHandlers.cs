@@ -34,7 +34,7 @@ internal sealed class CallHandlers(
         calls.Map(AdminCalls.Drill, (a, caller) => relay.DrillAsync(a.Node, a.Kind, a.Group, caller.Describe(a.Who)));
         calls.Map(AdminCalls.AcknowledgeRebuild, (a, caller) => relay.AcknowledgeRebuildAsync(a.Node, caller.Describe(a.Who)));
         calls.Map(AdminCalls.Verify, (a, _) => relay.VerifyAsync(a.Node, a.Begin));
-        calls.Map(AdminCalls.BackupOpen, (a, caller) => relay.OpenBackupAsync(a.Node, a.Id, caller.Describe(a.Who), a.Groups));
+        calls.Map(AdminCalls.BackupOpen, (a, caller) => relay.OpenBackupAsync(a with { Who = caller.Describe(a.Who) }));
         calls.Map(AdminCalls.BackupRead, (a, _) => relay.ReadBackupAsync(a.Node, a.Id, a.Number));
         calls.Map(AdminCalls.BackupClose, (a, _) => relay.CloseBackupAsync(a.Node, a.Id, a.IsWhole));
         calls.Map(AdminCalls.PlanOperation, (a, caller) => PlanAsync(a with { Who = caller.Describe(a.Who) }));

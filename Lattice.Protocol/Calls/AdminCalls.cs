@@ -59,7 +59,12 @@ internal sealed record AcknowledgeArguments(int Node, string Who);
 
 internal sealed record VerifyArguments(int Node, bool Begin);
 
-internal sealed record BackupOpenArguments(int Node, Guid Id, string Who, uint[]? Groups = null);
+internal sealed record BackupOpenArguments(int Node, Guid Id, string Who, uint[]? Groups = null)
+{
+    /// <summary>False from version 0.6.0, which writes a plain file also if the cluster has a key.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool RespectsKey { get; init; }
+}
 
 internal sealed record BackupReadArguments(int Node, Guid Id, long Number);
 

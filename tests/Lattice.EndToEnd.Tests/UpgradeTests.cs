@@ -45,6 +45,22 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         cluster.Succeed("archive", "verify");
     }
 
+    [Fact]
+    public void The_command_of_the_last_release_gets_no_plain_backup_of_a_cluster_with_a_key()
+    {
+        using var folder = new TestFolder();
+        using var cluster = new TestCluster(nodes: 1, $"[archive]\nkey_file = \"{ArchiveCommands.WriteKey(folder.File("key"))}\"");
+        cluster.StartAll();
+        cluster.WaitUntilHealthy();
+        string[] backup = ["backup", "1", folder.File("backup"), "--endpoints", cluster.GatewayOf(1)];
+
+        ProcessResult refused = cluster.RunBinary(new FormerRelease("0.6.0").Binary, [], backup);
+
+        Assert.Contains("The cluster has an encryption key", refused.Errors, StringComparison.Ordinal);
+        Assert.False(File.Exists(folder.File("backup")));
+        cluster.Succeed([.. backup, "--key-file", folder.File("key")]);
+    }
+
     /// <summary>Once this version is released, it is too late to mend how it treats its successor.</summary>
     [Fact]
     public async Task This_version_can_be_upgraded_to_one_with_a_higher_feature_level()

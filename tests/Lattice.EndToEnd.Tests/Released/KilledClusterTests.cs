@@ -1,6 +1,5 @@
 using System.Data;
 using Lattice.Client;
-using Lattice.EndToEnd.Tests.Archives;
 using Lattice.EndToEnd.Tests.Harness;
 using Microsoft.Data.Sqlite;
 
