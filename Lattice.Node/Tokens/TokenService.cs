@@ -115,6 +115,7 @@ internal sealed class TokenService(
             return Refused(refusal);
         }
 
+        withdrawals.Learn(WithdrawalList.None.With([withdrawals.Current.Link(successor, former)]));
         TokenReply reply = await ChangeAsync($"token rotate {rotation.Name}", who, known =>
         {
             if (known.Created.Any(token => token.Hash == successor.Hash))

@@ -15,7 +15,7 @@ internal static class TokenWithdrawals
             return token;
         }
 
-        if (list.Find(Withdrawal.RevokedToken, token.Hash) is { } revocation)
+        if (list.FindOfToken(Withdrawal.RevokedToken, token.Hash).MinBy(entry => entry.At) is { } revocation)
         {
             return token with { RevokedAt = revocation.At };
         }
@@ -52,6 +52,16 @@ internal static class TokenWithdrawals
     public static Withdrawal Rotation(TokenRecord former, DateTimeOffset end, TokenRecord? successor) =>
         new(Withdrawal.RotatedSecret, former.Hash, end) { NextLifetime = successor?.ExpiresAt - successor?.CreatedAt };
 
+    /// <summary>Returns the entry by which a new secret shares what is withdrawn from its token in any history.</summary>
+    public static Withdrawal Link(this WithdrawalList list, TokenRecord successor, TokenRecord former) =>
+        new(Withdrawal.LaterSecret, successor.Hash, successor.CreatedAt) { Origin = list.OriginOf(former.Hash) };
+
+    /// <summary>Returns the revisions of the changes that the cluster's tokens do not contain.</summary>
+    public static IEnumerable<ulong> FindLostRevisions(this WithdrawalList list, TokenLineage lineage) =>
+        from entry in list.Entries
+        where entry.Kind == Withdrawal.ChangedRights && !lineage.Contains(entry.Revision)
+        select entry.Revision;
+
     /// <summary>
     /// Returns a secret with the lifetime that the next one inherits. If a recovery has lost its successor, its own expiry is only the end
     /// that the rotation gave it.
@@ -69,10 +79,9 @@ internal static class TokenWithdrawals
         where token.RevokedAt is not null
         select new Withdrawal(Withdrawal.RevokedToken, token.Hash, token.RevokedAt!.Value);
 
-    /// <summary>A later secret has the rights of the one that it was rotated from, but its own expiry.</summary>
+    /// <summary>The secrets of a token share its rights, but each has its own expiry.</summary>
     private static IEnumerable<TokenRecord> FindLostRights(this WithdrawalList list, TokenRecord token, TokenLineage lineage) =>
-        from change in list.ChangesByName[token.Name]
-        where !lineage.Contains(change.Revision)
-        where change.Hash == token.Hash || change.Rights!.CreatedAt < token.CreatedAt
+        from change in list.FindOfToken(Withdrawal.ChangedRights, token.Hash)
+        where change.Rights is not null && !lineage.Contains(change.Revision)
         select change.Hash == token.Hash ? change.Rights! : change.Rights! with { ExpiresAt = null };
 }

@@ -43,7 +43,7 @@ internal sealed partial class WithdrawalRecorder(
         var lineage = new TokenLineage(stored, record.Revision);
         WithdrawalList list = withdrawals.Current;
         TokenRecord[] withdrawn = [.. FindUnrecorded(list, stored, lineage, known)];
-        ulong[] carried = [.. list.ChangesByName.SelectMany(named => named).Select(c => c.Revision).Where(r => !lineage.Contains(r))];
+        ulong[] carried = [.. list.FindLostRevisions(lineage)];
         if ((withdrawn.Length == 0 && carried.Length == 0) || stored.WithRestricted(withdrawn, _time.GetUtcNow()) is not { } changed)
         {
             _checked = known;

@@ -11,10 +11,14 @@ internal sealed record Withdrawal(string Kind, string Hash, DateTimeOffset At)
     public const string RevokedToken = "revoked";
     public const string RotatedSecret = "rotated";
     public const string ChangedRights = "changed";
+    public const string LaterSecret = "successor";
     public const string Login = "login";
 
     /// <summary>For <see cref="RotatedSecret"/>: the lifetime of the secret that has replaced it; null if that does not expire.</summary>
     public TimeSpan? NextLifetime { get; init; }
+
+    /// <summary>For <see cref="LaterSecret"/>: the hash of the token's first secret.</summary>
+    public string? Origin { get; init; }
 
     /// <summary>For <see cref="ChangedRights"/>: the token after the change.</summary>
     public TokenRecord? Rights { get; init; }

@@ -24,11 +24,9 @@ public sealed class WithdrawalList
 
     internal int Count => _entries.Count;
 
-    /// <summary>The entries of <see cref="Withdrawal.ChangedRights"/>, by the name of their token.</summary>
-    internal ILookup<string, Withdrawal> ChangesByName =>
-        field ??= _entries
-            .Values.Where(entry => entry is { Kind: Withdrawal.ChangedRights, Rights: not null })
-            .ToLookup(entry => entry.Rights!.Name, StringComparer.Ordinal);
+    internal IEnumerable<Withdrawal> Entries => _entries.Values;
+
+    private ILookup<string, Withdrawal> ByOrigin => field ??= Entries.ToLookup(entry => OriginOf(entry.Hash), StringComparer.Ordinal);
 
     /// <exception cref="InvalidDataException">The bytes are no list. The message continues a sentence about them.</exception>
     internal static WithdrawalList Decode(ReadOnlySpan<byte> json)
@@ -54,6 +52,12 @@ public sealed class WithdrawalList
     internal WithdrawalList With(IEnumerable<Withdrawal> entries) => With(entries, forgottenUntil: null);
 
     internal Withdrawal? Find(string kind, string hash) => _entries.GetValueOrDefault((kind, hash, 0UL));
+
+    /// <summary>Returns the hash of the first secret of the token that has this one.</summary>
+    internal string OriginOf(string hash) => Find(Withdrawal.LaterSecret, hash)?.Origin ?? hash;
+
+    /// <summary>Returns the entries of all secrets of a token, also of those that it has got in another history.</summary>
+    internal IEnumerable<Withdrawal> FindOfToken(string kind, string hash) => ByOrigin[OriginOf(hash)].Where(entry => entry.Kind == kind);
 
     internal byte[] Encode() =>
         JsonSerializer.SerializeToUtf8Bytes(new Content([.. NewestFirst(_entries.Values)], ForgottenUntil), WithdrawalJson.Default.Content);

@@ -60,6 +60,18 @@ public sealed class WithdrawalTests
     }
 
     [Fact]
+    public void A_revocation_reaches_the_secrets_of_other_histories_but_no_new_token_of_that_name()
+    {
+        TokenRecord first = Token("shop");
+        TokenRecord Secret(string secret) => first with { Hash = AccessToken.HashOf(secret) };
+        WithdrawalList list = ListOf(WithdrawalList.None.Link(Secret("second"), first), WithdrawalList.None.Link(Secret("other"), first));
+        list = list.With([list.Link(Secret("third"), Secret("second")), Of(Withdrawal.RevokedToken, "third", Now)]);
+
+        Assert.Equal(Now, WithdrawalList.Decode(list.Encode()).Restrict(Secret("other"), At(1)).RevokedAt);
+        Assert.Null(list.Restrict(Secret("created again"), At(1)).RevokedAt);
+    }
+
+    [Fact]
     public void A_restore_names_the_tokens_that_stay_valid_and_those_that_need_a_new_secret()
     {
         var backup = new ClusterTokens { Created = [Token("kept"), Token("rotated"), Token("in-file"), Token("root", LatticeRole.Admin)] };

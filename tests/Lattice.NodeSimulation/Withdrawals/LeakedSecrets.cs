@@ -51,6 +51,7 @@ internal sealed class LeakedSecrets(SimulatedCluster cluster, SeededRandom rando
             admin => admin.UpdateTokenAsync(new TokenChange(Narrowed) { QuotaRequests = 1_000 }, "operator"),
             admin =>
                 admin.RotateTokenAsync(new TokenRotation(Narrowed, AccessToken.HashOf("fifth"), TimeSpan.FromDays(1), null), "operator"),
+            admin => admin.RotateTokenAsync(new TokenRotation(Revoked, AccessToken.HashOf("sixth"), TimeSpan.Zero, null), "operator"),
         ];
         foreach (Func<LatticeAdminClient, Task<TokenReply>> change in changes.Where(_ => random.Chance(0.5)))
         {
@@ -84,7 +85,7 @@ internal sealed class LeakedSecrets(SimulatedCluster cluster, SeededRandom rando
 
     private static string? FindRevived(SimulatedNode node, IEnumerable<TokenRecord> tokens) =>
         tokens
-            .Where(token => token.Name == Narrowed || token.Hash == AccessToken.HashOf(token.Name))
+            .Where(token => token.Name is Narrowed or Revoked || token.Hash == AccessToken.HashOf(token.Name))
             .Where(token => token.RefusalAt(node.Clock.GetUtcNow() + ClockTolerance) is null)
             .FirstOrDefault(token => token is { Name: Revoked or Rotated or RotatedOfFile } or { Name: Narrowed, Role: LatticeRole.Write })
             ?.Name;
