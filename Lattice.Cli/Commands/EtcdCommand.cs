@@ -28,7 +28,7 @@ internal static class EtcdCommand
     public static Command Create(Shell shell)
     {
         var file = new Argument<string>("SNAPSHOT") { Description = "File of 'etcdctl snapshot save', of etcd 3.4 to 3.6" };
-        var yes = new Option<bool>("--yes") { Description = "Confirm that users can log in whose authentication was off in etcd" };
+        var yes = new Option<bool>("--yes") { Description = "Confirm that the snapshot's users can log in" };
         var options = new OperationOptions();
         Command import = options.On(
             new Command("import", "Imports a snapshot of etcd with revisions, history, leases, users and roles: all of it or nothing.")
@@ -72,14 +72,14 @@ internal static class EtcdCommand
                 + $"leases: {done.Leases:N0}, users: {done.Users:N0}, roles: {done.Roles:N0}."
         );
 
-    /// <summary>While etcd's authentication is off, any client can add a user with the role <c>root</c>.</summary>
+    /// <summary>In a cluster with tokens, users can log in also if the snapshot has authentication off.</summary>
     private static async Task<bool> ActivatesUsersAsync(
         LatticeAdminClient cluster,
         SnapshotSummary snapshot,
         CancellationToken cancellation
     )
     {
-        if (snapshot.Users == 0 || snapshot.RequiresUsers)
+        if (snapshot.Users == 0)
         {
             return false;
         }
@@ -92,8 +92,9 @@ internal static class EtcdCommand
     {
         IEnumerable<string> names = snapshot.UserNames.Select(name => ByteText.Escape(Encoding.UTF8.GetBytes(name)));
         string warning =
-            "Authentication is off in the snapshot, so any client of etcd may have added users. In a cluster with tokens, these users "
-            + $"can log in with their passwords and roles: {string.Join(", ", names)}.";
+            (snapshot.Summary.RequiresUsers ? "" : "Authentication is off in the snapshot, so any client of etcd may have added users. ")
+            + "These users can log in with the passwords and roles that they have in the snapshot, also if those were withdrawn since: "
+            + $"{string.Join(", ", names)}.";
         OperationConfirmation.Require(shell, new OperationPlan { Warning = warning, Confirmation = "yes" }, isAgreed);
     }
 

@@ -179,7 +179,7 @@ public sealed class ImportTests(ImportTests.UsedEtcd etcd) : IClassFixture<Impor
         await Tool.EtcdctlAsync(url, $"--user root:{cluster.OperatorToken} user add former:secret");
         ILoginWithdrawals withdrawals = cluster.Nodes[1].Services.GetRequiredService<ILoginWithdrawals>();
 
-        await ImportAsync(cluster.Nodes, etcd.Snapshot, succeeds: true, ["--token-file", folder.File("token")]);
+        await ImportAsync(cluster.Nodes, etcd.Snapshot, succeeds: true, ["--token-file", folder.File("token"), "--yes"]);
 
         await Eventually.HoldsAsync(() => withdrawals.Known.Count == 1, Deadline, "the former user is withdrawn");
     }
@@ -201,8 +201,12 @@ public sealed class ImportTests(ImportTests.UsedEtcd etcd) : IClassFixture<Impor
             await Tool.EtcdctlAsync(url, $"--user operator:{cluster.OperatorToken} {command}");
         }
 
-        // The import asks if the snapshot's authentication is off.
-        await ImportAsync(cluster.Nodes, folder.File("db"), succeeds: true, ["--token-file", folder.File("token")]);
+        string[] asOperator = ["--token-file", folder.File("token")];
+        string question = await ImportAsync(cluster.Nodes, folder.File("db"), succeeds: false, asOperator);
+        Assert.Matches("(?s)withdrawn since: root.*Not confirmed", question);
+        Assert.DoesNotContain("Authentication is off", question, StringComparison.Ordinal);
+
+        await ImportAsync(cluster.Nodes, folder.File("db"), succeeds: true, [.. asOperator, "--yes"]);
 
         await Tool.EtcdctlAsync(url, "--user root:secret get k");
         Assert.Equal(0, cluster.Nodes[1].Services.GetRequiredService<ILoginWithdrawals>().Known.Count);
