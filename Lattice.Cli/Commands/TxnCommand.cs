@@ -2,7 +2,6 @@ using System.Buffers;
 using System.CommandLine;
 using System.Globalization;
 using System.IO.Pipelines;
-using System.Text;
 using System.Text.Json;
 using Lattice.Cli.Import;
 using Lattice.Cli.Output;
@@ -55,20 +54,7 @@ internal static class TxnCommand
     private static async Task<Transaction> ReadAsync(Shell shell, string file, CancellationToken cancellation)
     {
         PipeReader input = Utf8Input.Open(file == StandardInput ? shell.OpenInput() : File.OpenRead(file));
-        ReadResult text;
-        try
-        {
-            text = await input.ReadAtLeastAsync(MaxBytes + 1, cancellation);
-        }
-        catch (DecoderFallbackException e)
-        {
-            throw new CommandFailedException(
-                ExitCodes.Negative,
-                $"The transaction is not UTF-8 text. Nothing was done. {StrictText.Remedy}",
-                e
-            );
-        }
-
+        ReadResult text = await input.ReadAtLeastAsync(MaxBytes + 1, cancellation);
         if (text.Buffer.Length > MaxBytes)
         {
             throw new CommandFailedException(
@@ -78,9 +64,18 @@ internal static class TxnCommand
             );
         }
 
+        byte[] json = text.Buffer.ToArray();
+        if (Utf8Input.IsDamaged(json))
+        {
+            throw new CommandFailedException(
+                ExitCodes.Negative,
+                $"The transaction is not UTF-8 text. Nothing was done. {StrictText.Remedy}"
+            );
+        }
+
         try
         {
-            return Transaction.Of(TransactionInput.Parse(text.Buffer.ToArray()));
+            return Transaction.Of(TransactionInput.Parse(json));
         }
         catch (FormatException e)
         {

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using System.Text;
 using Lattice.Node.Settings;
 
 namespace Lattice.Cli.Import;
@@ -23,21 +22,12 @@ internal static class ImportSource
     public static async Task<IRecordReader> OpenAsync(Stream input, TimeProvider time, CancellationToken cancellation)
     {
         PipeReader text = Utf8Input.Open(input);
-        try
-        {
-            bool isJson = await PeekAsync(text, cancellation) is (byte)'{' or (byte)'[';
-            return isJson ? new JsonLineReader(text, time) : new TableReader(text.AsStream(), time);
-        }
-        catch (DecoderFallbackException)
-        {
-            // The first read reports it, like any mistake in a line.
-            return new JsonLineReader(text, time);
-        }
+        bool isJson = await PeekAsync(text, cancellation) is (byte)'{' or (byte)'[';
+        return isJson ? new JsonLineReader(text, time) : new TableReader(text.AsStream(), time);
     }
 
-    /// <summary>The text is decoded ahead of the records, so the cause may be in a later line.</summary>
-    public static ImportLineException NotUtf8(long line, Exception? cause) =>
-        new($"The text from here on is damaged, or not all UTF-8. {StrictText.Remedy}", cause) { Line = line, IsLast = true };
+    public static ImportLineException NotUtf8(long line) =>
+        new($"The line is damaged or cut off, or the file is not UTF-8. {StrictText.Remedy}") { Line = line, IsLast = true };
 
     private static async Task<byte> PeekAsync(PipeReader text, CancellationToken cancellation)
     {

@@ -21,7 +21,7 @@ internal sealed class JsonLineReader(PipeReader input, TimeProvider time) : IRec
     {
         while (true)
         {
-            ReadResult read = await ReadMoreAsync(cancellation);
+            ReadResult read = await input.ReadAsync(cancellation);
             ReadOnlySequence<byte> text = read.Buffer;
             SequencePosition? end = FindLineEnd(text.Slice(_searched));
             if (end is null && text.Length > ImportSource.MaxRecordBytes)
@@ -82,18 +82,6 @@ internal sealed class JsonLineReader(PipeReader input, TimeProvider time) : IRec
         return reader.TryAdvanceToAny("\r\n"u8, advancePastDelimiter: false) ? reader.Position : null;
     }
 
-    private async ValueTask<ReadResult> ReadMoreAsync(CancellationToken cancellation)
-    {
-        try
-        {
-            return await input.ReadAsync(cancellation);
-        }
-        catch (DecoderFallbackException e)
-        {
-            throw ImportSource.NotUtf8(_lines + 1, e);
-        }
-    }
-
     private ImportRecord? Parse(ReadOnlySequence<byte> text)
     {
         ReadOnlySpan<byte> line = text.IsSingleSegment ? text.FirstSpan : text.ToArray();
@@ -102,14 +90,15 @@ internal sealed class JsonLineReader(PipeReader input, TimeProvider time) : IRec
             return null;
         }
 
+        if (Utf8Input.IsDamaged(line))
+        {
+            throw ImportSource.NotUtf8(_lines);
+        }
+
         var reader = new Utf8JsonReader(line);
         try
         {
             return Parse(ref reader);
-        }
-        catch (JsonException e) when (line.Contains((byte)0))
-        {
-            throw ImportSource.NotUtf8(_lines, e);
         }
         catch (JsonException e)
         {

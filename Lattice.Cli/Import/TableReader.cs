@@ -47,9 +47,9 @@ internal sealed class TableReader : IRecordReader
         {
             while (await (Interlocked.Exchange(ref _ahead, null) ?? _table.ReadAsync(cancellation).AsTask()))
             {
-                if (_columns is null && _table.RawRecord.Contains((byte)0))
+                if (Utf8Input.IsDamaged(_table.RawRecord))
                 {
-                    throw ImportSource.NotUtf8(_table.LineNumber, cause: null);
+                    throw ImportSource.NotUtf8(_table.LineNumber);
                 }
 
                 // Tools that write TSV do not quote. So a quote within a field is text there, as in a JSON value.
@@ -71,10 +71,6 @@ internal sealed class TableReader : IRecordReader
             }
 
             return _columns is null && _titles > 0 ? throw Header("key or value is missing.") : null;
-        }
-        catch (DecoderFallbackException e)
-        {
-            throw ImportSource.NotUtf8(_table.LineNumber + 1, e);
         }
         catch (CsvFormatException e)
         {

@@ -3,7 +3,7 @@ using Lattice.Node.Settings;
 
 namespace Lattice.Cli.Import;
 
-/// <summary>Passes the text of a file on as UTF-8.</summary>
+/// <summary>Passes the text of a file on as UTF-8. A damaged character stays in its line, for <see cref="IsDamaged"/>.</summary>
 internal static class Utf8Input
 {
     /// <summary>Reading from a terminal or a pipe cannot be cancelled. Reading from the returned pipe can.</summary>
@@ -15,6 +15,8 @@ internal static class Utf8Input
         return pipe.Reader;
     }
 
+    public static bool IsDamaged(ReadOnlySpan<byte> text) => text.Contains((byte)StrictText.Damage);
+
     private static async Task PumpAsync(Stream input, PipeWriter output)
     {
         Exception? failure = null;
@@ -25,7 +27,7 @@ internal static class Utf8Input
             char[] piece = new char[32 << 10];
             while (await text.ReadAsync(piece) is > 0 and int read)
             {
-                StrictText.RequireUndamaged(text, piece.AsSpan(0, read));
+                StrictText.MarkDamage(text, piece.AsSpan(0, read));
                 await utf8.WriteAsync(piece.AsMemory(0, read));
             }
         }

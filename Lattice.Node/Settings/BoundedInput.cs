@@ -62,17 +62,10 @@ public static class BoundedInput
 
     private static string Decode(byte[] content)
     {
-        try
-        {
-            using StreamReader reader = StrictText.Open(new MemoryStream(content));
-            string text = reader.ReadToEnd();
-            StrictText.RequireUndamaged(reader, text);
-            return text.Contains('\0', StringComparison.Ordinal) ? throw new InputFileException(NotText) : text;
-        }
-        catch (DecoderFallbackException)
-        {
-            throw new InputFileException(NotText);
-        }
+        using StreamReader reader = StrictText.Open(new MemoryStream(content));
+        char[] text = reader.ReadToEnd().ToCharArray();
+        StrictText.MarkDamage(reader, text);
+        return text.Contains(StrictText.Damage) ? throw new InputFileException(NotText) : new string(text);
     }
 }
 

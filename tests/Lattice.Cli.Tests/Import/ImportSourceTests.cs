@@ -21,6 +21,8 @@ public sealed class ImportSourceTests
         ";",
         "\t",
         "\uFEFF",
+        "\uFFFD",
+        "\uFFFE",
         "\0",
         "=1+1",
         "+1",
@@ -186,6 +188,21 @@ public sealed class ImportSourceTests
 
             Assert.Contains("Save the file as UTF-8", refused.Message, StringComparison.Ordinal);
         }
+    }
+
+    [Theory]
+    [InlineData("a,b\n", "z,caf", 0xE9)]
+    [InlineData("a,b\n", "z,caf", 0)]
+    [InlineData("{\"key\":\"a\",\"value\":\"b\"}\n", "{\"key\":\"caf", 0xE9)]
+    public async Task Damage_is_refused_with_its_line(string line, string last, byte damage)
+    {
+        string first = line[0] == '{' ? line : "key,value\n";
+        byte[] before = Encoding.UTF8.GetBytes(first + string.Concat(Enumerable.Repeat(line, 20_000)) + last);
+
+        ImportLineException refused = await Assert.ThrowsAsync<ImportLineException>(() => ReadAsync([.. before, damage, (byte)'\n']));
+
+        Assert.Equal(20_002, refused.Line);
+        Assert.Contains("damaged", refused.Message, StringComparison.Ordinal);
     }
 
     [Theory]
