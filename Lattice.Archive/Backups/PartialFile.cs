@@ -13,6 +13,7 @@ public sealed class PartialFile : IBackupOutput
     public PartialFile(string path)
     {
         _path = Path.GetFullPath(path);
+        DiskSync.RequireReplaceable(_path);
         DiskSync.CreateDirectory(Path.GetDirectoryName(_path)!);
         _file = PrivateFile.Open(PartialPath);
     }

@@ -31,6 +31,16 @@ public static partial class DiskSync
         Directory,
     }
 
+    /// <summary>Checks the name that a finished file is going to get. The renaming would remove whatever has it.</summary>
+    /// <exception cref="IOException">It is not that of a regular file.</exception>
+    public static void RequireReplaceable(string path)
+    {
+        if (OperatingSystem.IsLinux() && Posix.IsIrregular(path))
+        {
+            throw new IOException($"{path} is a link, a folder, a device or a pipe, and is not replaced. Name a regular file.");
+        }
+    }
+
     /// <summary>Makes the content and the length of a file durable.</summary>
     /// <exception cref="DiskFailedException">The sync failed.</exception>
     internal static void SyncData(SafeFileHandle file, string path) => Sync(file, path, Scope.Data);

@@ -35,6 +35,12 @@ internal static partial class Posix
     private const int StatxUser = 20;
     private const uint StatxOwner = 0x8 | 0x10;
 
+    // stx_mode is at offset 28, and its upper four bits are the type.
+    private const int StatxMode = 28;
+    private const uint StatxType = 0x1;
+    private const int RegularFile = 8;
+    private const int DoNotFollowLink = 0x100;
+
     public static bool IsFull(int error) => error is NoSpace or QuotaLinux || (error == QuotaMac && OperatingSystem.IsMacOS());
 
     public static bool IsFailure(int error) => error is InputOutput;
@@ -192,6 +198,14 @@ internal static partial class Posix
             : throw new IOException(
                 $"The owner of {path} could not be read: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}."
             );
+    }
+
+    /// <summary>Whether the name exists, and is something else than a regular file.</summary>
+    public static bool IsIrregular(string path)
+    {
+        Span<byte> answer = stackalloc byte[StatxSize];
+        return StatX(CurrentDirectory, path, DoNotFollowLink, StatxType, ref MemoryMarshal.GetReference(answer)) == 0
+            && MemoryMarshal.Read<ushort>(answer[StatxMode..]) >> 12 != RegularFile;
     }
 
     /// <summary>Sets owner and group of a file. Has no effect without permission.</summary>

@@ -5,6 +5,22 @@ namespace Lattice.Cli.Tests;
 
 public sealed class WrittenBackupTests
 {
+    [Theory]
+    [InlineData("mkfifo")]
+    [InlineData("ln -s /dev/null")]
+    [Full(Part.Linux)]
+    public void A_backup_replaces_only_a_regular_file(string create)
+    {
+        using var folder = new TestFolder();
+        using var creation = System.Diagnostics.Process.Start("env", [.. create.Split(' '), folder.File("name")]);
+        creation.WaitForExit();
+
+        IOException refused = Assert.Throws<IOException>(() => new PartialFile(folder.File("name")));
+
+        Assert.Contains("Name a regular file", refused.Message, StringComparison.Ordinal);
+        Assert.Single(Directory.GetFileSystemEntries(folder.Path));
+    }
+
     // Another process changes the open file, which Windows forbids.
     [Fact]
     [Full(Part.Linux)]
