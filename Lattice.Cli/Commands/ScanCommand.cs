@@ -22,7 +22,7 @@ internal static class ScanCommand
             shell,
             "scan",
             "Prints records in the order of their keys, one per line: key, tab, value. Control characters are escaped. "
-                + "With --json, it is an export of one moment, unless --limit cuts it off.",
+                + "With --json, it is an export of one moment.",
             [prefix, from, to, limit, keysOnly],
             async (call, cancellation) =>
             {

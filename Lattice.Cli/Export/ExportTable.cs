@@ -62,7 +62,7 @@ internal sealed class ExportTable : IDisposable
     public void AddAttachment(ReadOnlySpan<byte> key, ulong revision, ulong lease) =>
         Run(_addAttachment, key.ToArray(), (long)revision, (long)lease);
 
-    public void ClearRecords() => Execute("DELETE FROM records");
+    public void ClearRecords() => Execute("DELETE FROM records; DELETE FROM expiries");
 
     public IEnumerable<ExportedRecord> Read()
     {

@@ -38,25 +38,38 @@ internal sealed class RangeExport(LatticeClient client, KeyRange range, ExportTa
         await ReadLeasesAsync(cancellation);
     }
 
-    /// <summary>Reads the first records of the range. If the limit cuts it off, they may be of different moments.</summary>
+    /// <summary>Reads a beginning of the range that has at least this many records at that moment, or else the whole range.</summary>
     public async Task ReadFirstAsync(int count, CancellationToken cancellation)
     {
-        await ReadLeasesAsync(cancellation);
-        int read = 0;
-        await foreach (ScannedRecord found in ILimitedScans.Of(client, range, (uint)count + 1, keysOnly: false, cancellation))
+        // Records may be deleted between the search for the end and the export.
+        for (long wanted = count; await FindKeyAfterAsync(wanted, cancellation) is { } end; wanted *= 2)
         {
-            if (++read > count)
+            await new RangeExport(client, range with { To = end.Key }, table).ReadAsync(cancellation);
+            if (table.Read().Skip(count - 1).Any())
             {
-                await ReadLeasesAsync(cancellation);
                 return;
             }
 
-            table.AddScanned(found);
+            table.ClearRecords();
         }
 
-        // The whole range is an export like any other.
-        table.ClearRecords();
         await ReadAsync(cancellation);
+    }
+
+    private async Task<ScannedRecord?> FindKeyAfterAsync(long count, CancellationToken cancellation)
+    {
+        long read = 0;
+        await foreach (
+            ScannedRecord found in ILimitedScans.Of(client, range, uint.CreateSaturating(count + 1), keysOnly: true, cancellation)
+        )
+        {
+            if (++read > count)
+            {
+                return found;
+            }
+        }
+
+        return null;
     }
 
     private async Task<bool> TryReadOnePageAsync(CancellationToken cancellation)

@@ -30,11 +30,14 @@ public sealed class ExportTests : IAsyncLifetime
         using var ended = new CancellationTokenSource();
         Task load = Task.WhenAll([PassChequeAsync(), .. Enumerable.Range(0, 16).Select(TransferAsync)]);
 
+        int?[] limits = [null, Accounts, Accounts + 1, 10 * Accounts];
         var sums = new List<long>();
         while (sums.Count < 40)
         {
-            List<ExportedRecord> records = await ExportAsync(reader, "bank/", limit: sums.Count % 2 == 0 ? null : 10 * Accounts);
-            sums.Add(records.Sum(record => long.Parse(record.Found.Record.Text, CultureInfo.InvariantCulture)));
+            int? limit = limits[sums.Count % limits.Length];
+            List<ExportedRecord> records = await ExportAsync(reader, "bank/", limit);
+            int omittedCheque = limit == Accounts ? 7 : 0;
+            sums.Add(omittedCheque + records.Sum(record => long.Parse(record.Found.Record.Text, CultureInfo.InvariantCulture)));
         }
 
         await ended.CancelAsync();
@@ -147,6 +150,6 @@ public sealed class ExportTests : IAsyncLifetime
         using var table = new ExportTable();
         var export = new RangeExport(client, KeyRange.Prefix(prefix), table);
         await (limit is { } count ? export.ReadFirstAsync(count, default) : export.ReadAsync(default));
-        return [.. table.Read()];
+        return [.. table.Read().Take(limit ?? int.MaxValue)];
     }
 }
