@@ -81,6 +81,9 @@ internal sealed class PatroniMember : IDisposable
         }
     }
 
+    /// <summary>Patroni 3.0.2 may skip the rewind of a demoted server that was killed, which then never follows the new primary.</summary>
+    public void DeleteData() => Directory.Delete($"{_folder.Path}/data", recursive: true);
+
     public void Dispose()
     {
         Kill();

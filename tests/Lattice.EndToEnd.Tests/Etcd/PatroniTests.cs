@@ -61,6 +61,7 @@ public sealed class PatroniTests(ITestOutputHelper output)
             pair.A.Kill();
             cluster.Machine.Join();
             cluster.WaitUntilHealthy();
+            pair.A.DeleteData();
             pair.A.Start();
         }
     }
