@@ -28,7 +28,7 @@ internal sealed partial class NodeWithdrawals
     }
 
     /// <summary>False if nothing can be withdrawn on this node.</summary>
-    public bool IsUsed => _sources.Length > 0 || _node.Settings.Etcd.Address.Length > 0;
+    public bool IsUsed => _sources.Length > 0;
 
     /// <summary>The same object until it changes. It may lack the latest withdrawals of the node's own state.</summary>
     public WithdrawalList Current => _current;

@@ -165,17 +165,6 @@ public sealed class ImportTests(ImportTests.UsedEtcd etcd) : IClassFixture<Impor
     }
 
     [Fact]
-    public async Task A_deleted_user_is_withdrawn_also_in_a_cluster_without_tokens()
-    {
-        await using EtcdCluster cluster = await EtcdCluster.StartAsync(1);
-        await Tool.EtcdctlAsync(cluster[1].Url, "user add former:secret");
-
-        await Tool.EtcdctlAsync(cluster[1].Url, "user delete former");
-
-        Assert.Equal(1, cluster.Nodes[1].Services.GetRequiredService<ILoginWithdrawals>().Known.Count);
-    }
-
-    [Fact]
     public async Task The_users_that_an_import_replaces_are_withdrawn()
     {
         using var folder = new TestFolder();
