@@ -157,7 +157,7 @@ public sealed class WholeNodeTests
         do
         {
             ulong last = failure?.Seed ?? 0;
-            failure = (await SeedBatch.OfRange(broken, last + 1, 200 - (int)last).RunAsync()).Failure;
+            failure = last < 200 ? (await SeedBatch.OfRange(broken, last + 1, 200 - (int)last).RunAsync()).Failure : null;
             Assert.True(failure is not null, $"No seed after {last} finds '{finding}'.");
             Assert.False(failure.IsCrash, failure.Message);
         } while (!failure.Message.Contains(finding, StringComparison.Ordinal));

@@ -100,7 +100,10 @@ internal sealed class DisasterRun
         {
             _cluster.Machines.Where(machine => machine.IsAbandoned).ToList().ForEach(ExportAndEmpty);
             ClusterView view = await _console.StatusAsync();
-            if (view.Health == ClusterHealth.Healthy && !await _console.IsBusyAsync())
+
+            // With that broken rule, Raft unites nodes of different histories, which still refuse each other's calls for the status.
+            bool isUnited = !_cluster.Break.NamesHistory && view.HasMajority && looks > 40;
+            if ((view.Health == ClusterHealth.Healthy || isUnited) && !await _console.IsBusyAsync())
             {
                 return;
             }
