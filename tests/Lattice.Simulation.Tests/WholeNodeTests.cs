@@ -122,12 +122,13 @@ public sealed class WholeNodeTests
     [Theory]
     [InlineData("no node has kept a copy")]
     [InlineData("knew of the new history")]
+    [InlineData("False alarm of node")]
     [Full(Part.Simulator)]
-    public Task Without_histories_acknowledged_writes_are_lost(string finding) =>
+    public Task Without_histories_writes_are_lost_and_good_nodes_halt(string finding) =>
         FindAsync(Mode.Disasters.Breaking("no-histories"), finding);
 
     [Theory]
-    [InlineData("unnamed-frames", "False alarm of node")]
+    [InlineData("unnamed-frames", "The cluster does not recover")]
     [InlineData("hide-unserved-slots", "The status was Healthy, and no group serves slot")]
     [InlineData("skip-barrier", "After a restore from one backup")]
     [Full(Part.Simulator)]
