@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using System.Text;
 using Lattice.Node.Settings;
 
 namespace Lattice.Cli.Import;
@@ -23,12 +24,17 @@ internal static class Utf8Input
         try
         {
             using StreamReader text = StrictText.Open(input);
-            await using var utf8 = new StreamWriter(output.AsStream(leaveOpen: true)) { AutoFlush = true };
+            Encoder utf8 = Encoding.UTF8.GetEncoder();
             char[] piece = new char[32 << 10];
             while (await text.ReadAsync(piece) is > 0 and int read)
             {
                 StrictText.MarkDamage(text, piece.AsSpan(0, read));
-                await utf8.WriteAsync(piece.AsMemory(0, read));
+                utf8.Convert(piece.AsSpan(0, read), output, flush: false, out _, out _);
+                if ((await output.FlushAsync()).IsCompleted)
+                {
+                    // The reader has closed the pipe, and the input may be endless.
+                    break;
+                }
             }
         }
         catch (Exception e)

@@ -227,6 +227,7 @@ public sealed class ImportSourceTests
         ImportLineException refused = await Assert.ThrowsAsync<ImportLineException>(() => ReadAsync(endless));
 
         Assert.True(refused.IsLast);
+        await endless.Closed.Task.WaitAsync(TimeSpan.FromSeconds(10));
         Assert.InRange(endless.BytesRead, ImportSource.MaxRecordBytes, 3L * ImportSource.MaxRecordBytes);
     }
 
@@ -256,6 +257,8 @@ public sealed class ImportSourceTests
     {
         public long BytesRead { get; private set; }
 
+        public TaskCompletionSource Closed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
         public override bool CanRead => true;
 
         public override bool CanSeek => false;
@@ -280,6 +283,12 @@ public sealed class ImportSourceTests
 
             BytesRead += count;
             return count;
+        }
+
+        public override void Close()
+        {
+            Closed.TrySetResult();
+            base.Close();
         }
 
         public override void Flush() { }
